@@ -58,7 +58,7 @@ class SlabView implements Form {
 }
 
 /** Fixed-size slots in slabs that are never freed, as in a custom allocator. */
-class OwnPlaces implements Form {
+class SlabSlots implements Form {
   readonly slabs: Buffer[] = [];
   readonly #perSlab: number = Math.floor(SLAB_BYTES / VALUE_BYTES);
 
@@ -67,13 +67,13 @@ class OwnPlaces implements Form {
     while (this.slabs.length <= slabAt) {
       this.slabs.push(Buffer.allocUnsafeSlow(SLAB_BYTES));
     }
-    const place = (key % this.#perSlab) * VALUE_BYTES;
-    this.slabs[slabAt]?.set(source.subarray(at, at + VALUE_BYTES), place);
+    const offset = (key % this.#perSlab) * VALUE_BYTES;
+    this.slabs[slabAt]?.set(source.subarray(at, at + VALUE_BYTES), offset);
   }
 
   get(key: number, to: Buffer): void {
-    const place = (key % this.#perSlab) * VALUE_BYTES;
-    this.slabs[Math.floor(key / this.#perSlab)]?.copy(to, 0, place, place + VALUE_BYTES);
+    const offset = (key % this.#perSlab) * VALUE_BYTES;
+    this.slabs[Math.floor(key / this.#perSlab)]?.copy(to, 0, offset, offset + VALUE_BYTES);
   }
 }
 
@@ -93,7 +93,7 @@ class Latin1String implements Form {
 const FORMS: Readonly<Record<string, () => Form>> = {
   "a separate buffer": () => new OwnBuffer(),
   "a view of a slab": () => new SlabView(),
-  "a slot in a slab": () => new OwnPlaces(),
+  "a slot in a slab": () => new SlabSlots(),
   "a latin1 string": () => new Latin1String(),
 };
 

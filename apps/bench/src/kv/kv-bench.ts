@@ -30,7 +30,7 @@ export interface KvBenchOptions extends KvTargetOptions, MemberChangeOptions {
 }
 
 /** How long the killed node stays down. */
-const AWAY_MS = 2000;
+const DOWNTIME_MS = 2000;
 const CATCH_UP_MS = 60_000;
 const MAX_SHOWN_PROBLEMS = 20;
 
@@ -166,7 +166,7 @@ async function killLeaderLater(
     async () => (await cluster.leader()) ?? new Error("no leader"),
   );
   await leader.kill("SIGKILL");
-  await pause(AWAY_MS);
+  await pause(DOWNTIME_MS);
   await leader.start();
   return leader;
 }

@@ -50,10 +50,10 @@ export function metricsCommand(): Command {
         KvTarget.open({ ...optionsOf(options), endpoints: "", http });
       await using measured = await open(true);
       await using plain = await open(false);
-      const asking =
+      const scraping =
         scrapeEvery === 0
           ? undefined
-          : setInterval(() => void askAll(measured), scrapeEvery * 1000);
+          : setInterval(() => void scrapeAll(measured), scrapeEvery * 1000);
       try {
         const run = async ({ kv, pids }: KvTarget): Promise<Run> => {
           const load = new KvLoad(kv, keys, inFlight, valueSize, null);
@@ -90,14 +90,14 @@ export function metricsCommand(): Command {
         };
         print(report, options.output);
       } finally {
-        clearInterval(asking);
+        clearInterval(scraping);
       }
     });
 }
 
-async function askAll({ cluster }: KvTarget): Promise<void> {
+async function scrapeAll({ cluster }: KvTarget): Promise<void> {
   for (const { host, httpPort } of cluster?.nodes ?? []) {
-    const answer = await fetch(`http://${host}:${httpPort}/metrics`).catch(() => null); // The server may be stopping.
-    await answer?.text().catch(() => "");
+    const response = await fetch(`http://${host}:${httpPort}/metrics`).catch(() => null); // The server may be stopping.
+    await response?.text().catch(() => "");
   }
 }

@@ -48,7 +48,7 @@ export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailo
     const leaderId = await waitUntilHealthy(target, groupId);
     await load.send(0);
     const pauseMs = isPlanned
-      ? await handOver(target, groupId, load)
+      ? await transferLeadership(target, groupId, load)
       : await killLeader(target, leaderId, load);
     pausesMs.push(Math.round(pauseMs));
   }
@@ -78,7 +78,11 @@ async function killLeader(target: KvTarget, leaderId: number, load: MqLoad): Pro
 }
 
 /** Transfers leadership while sending messages sequentially. Throws if a send fails. */
-async function handOver({ raft }: KvTarget, groupId: number, load: MqLoad): Promise<number> {
+async function transferLeadership(
+  { raft }: KvTarget,
+  groupId: number,
+  load: MqLoad,
+): Promise<number> {
   let isOver = false;
   const transfer = new RaftAdmin(raft, groupId).transferLeadership().finally(() => {
     isOver = true;

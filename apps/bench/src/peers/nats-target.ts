@@ -59,7 +59,7 @@ export class NatsTarget extends PeerServers {
       deliver_policy: "all",
       max_ack_pending: -1,
     };
-    await this.#ask(`$JS.API.CONSUMER.DURABLE.CREATE.${STREAM}.${name}`, {
+    await this.#request(`$JS.API.CONSUMER.DURABLE.CREATE.${STREAM}.${name}`, {
       stream_name: STREAM,
       config,
     });
@@ -117,7 +117,7 @@ export class NatsTarget extends PeerServers {
   async #createStream(port: number, replicas: number): Promise<void> {
     this.#connection ??= await this.#connect(port);
     const config = { name: STREAM, subjects: [SUBJECT], storage: "file", num_replicas: replicas };
-    const answer = await this.#ask(`$JS.API.STREAM.CREATE.${STREAM}`, config);
+    const answer = await this.#request(`$JS.API.STREAM.CREATE.${STREAM}`, config);
     if (answer.includes('"error"')) {
       throw new Error(answer);
     }
@@ -144,8 +144,8 @@ export class NatsTarget extends PeerServers {
     return connection;
   }
 
-  #ask(subject: string, question: object): Promise<string> {
-    const text = JSON.stringify(question);
+  #request(subject: string, request: object): Promise<string> {
+    const text = JSON.stringify(request);
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`no response to ${subject}`)), 2000);
       this.#onResponse = (answer) => {

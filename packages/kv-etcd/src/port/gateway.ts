@@ -69,11 +69,11 @@ async function serveMethod(
   const message = readJson(method.request, await readBody(request));
   // A lock request may wait indefinitely.
   request.socket.setTimeout(0);
-  const answered = writeJson(
+  const result = writeJson(
     method.response,
     await call(method, store, message, originOf(request, response)),
   );
-  send(response, 200, isKeepAlive ? { result: answered } : answered);
+  send(response, 200, isKeepAlive ? { result: result } : result);
 }
 
 async function serveWatch(
@@ -82,8 +82,8 @@ async function serveWatch(
   response: ServerResponse,
 ): Promise<void> {
   const message = readJson(WATCH_REQUEST, await readBody(request));
-  const tell = beginStream(request, response, WATCH_RESPONSE);
-  const session = new WatchSession(store, originOf(request, response), tell);
+  const sendResult = beginStream(request, response, WATCH_RESPONSE);
+  const session = new WatchSession(store, originOf(request, response), sendResult);
   const closed = new Promise((resolve) => {
     response.once("close", resolve);
   });
@@ -110,12 +110,12 @@ function beginStream(
   request: IncomingMessage,
   response: ServerResponse,
   type: protobuf.Type,
-): (answered: Plain) => Promise<void> {
+): (result: Plain) => Promise<void> {
   // The stream may be idle for a long time.
   request.socket.setTimeout(0);
   response.writeHead(200, { "content-type": "application/json" });
-  return async (answered) => {
-    const line = JSON.stringify({ result: writeJson(type, answered) });
+  return async (result) => {
+    const line = JSON.stringify({ result: writeJson(type, result) });
     if (!response.write(`${line}\n`)) {
       await whenWritable(response);
     }

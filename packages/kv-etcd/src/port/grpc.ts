@@ -20,23 +20,23 @@ import { GrpcFrames, toFrame } from "./grpc-frames.ts";
 import { whenWritable } from "./when-writable.ts";
 import type { EtcdHost } from "../etcd-host.ts";
 
-const LOOK_MS = 1000;
+const CHECK_INTERVAL_MS = 1000;
 /** An election normally completes within this many checks. */
-const MAX_LOOKS = 5;
+const MAX_CHECKS = 5;
 
 /**
- * Calls `onLost` once when this member has had no leader for MAX_LOOKS checks. Returns a function that stops checking.
+ * Calls `onLost` once when this member has had no leader for MAX_CHECKS checks. Returns a function that stops checking.
  */
 function watchLeader(host: EtcdHost, onLost: () => void): () => void {
-  let looks = 0;
-  const look = async (): Promise<void> => {
+  let checks = 0;
+  const check = async (): Promise<void> => {
     const { leaderId } = await host.status();
-    looks = leaderId === 0 ? looks + 1 : 0;
-    if (looks === MAX_LOOKS) {
+    checks = leaderId === 0 ? checks + 1 : 0;
+    if (checks === MAX_CHECKS) {
       onLost();
     }
   };
-  const timer = setInterval(() => void look(), LOOK_MS);
+  const timer = setInterval(() => void check(), CHECK_INTERVAL_MS);
   return () => clearInterval(timer);
 }
 

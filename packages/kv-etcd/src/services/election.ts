@@ -28,15 +28,15 @@ export async function campaign(
   origin: EtcdOrigin,
 ): Promise<Plain> {
   const client = await store.client();
-  const line = toText(name);
-  const position = await joinQueue(client, line, BigInt(lease), value);
+  const queue = toText(name);
+  const position = await joinQueue(client, queue, BigInt(lease), value);
   const leader = {
     name,
     key: toBytes(position.key),
     rev: position.createRevision,
     lease: String(position.lease),
   };
-  const revision = await waitForTurn(store, line, position, endOf(origin));
+  const revision = await waitForTurn(store, queue, position, endOf(origin));
   return { header: store.header(revision), leader };
 }
 
@@ -96,23 +96,27 @@ export async function observe(
   origin: EtcdOrigin,
   send: (response: Plain) => Promise<void>,
 ): Promise<void> {
-  const line = toText(name);
+  const queue = toText(name);
   const signal = endOf(origin);
-  let told = 0;
-  const tell = async (client: KvClient): Promise<number> => {
-    const { entries, revision } = await readQueue(client, line);
+  let sentRevision = 0;
+  const sendLeader = async (client: KvClient): Promise<number> => {
+    const { entries, revision } = await readQueue(client, queue);
     const [first] = entries;
-    if (first !== undefined && first.node.modRevision !== told) {
-      told = first.node.modRevision;
+    if (first !== undefined && first.node.modRevision !== sentRevision) {
+      sentRevision = first.node.modRevision;
       await send(toLeader(store, first, revision));
     }
     return revision;
   };
   const follow = async (client: KvClient): Promise<void> => {
-    const from = (await tell(client)) + 1;
-    for await (const { events } of await client.watch(`${line}/`, { prefix: true, from, signal })) {
+    const from = (await sendLeader(client)) + 1;
+    for await (const { events } of await client.watch(`${queue}/`, {
+      prefix: true,
+      from,
+      signal,
+    })) {
       if (events.length > 0) {
-        await tell(client);
+        await sendLeader(client);
       }
     }
   };

@@ -17,9 +17,9 @@ export async function lock(
   origin: EtcdOrigin,
 ): Promise<Plain> {
   const client = await store.client();
-  const line = toText(name);
-  const position = await joinQueue(client, line, BigInt(lease), NOTHING);
-  const revision = await waitForTurn(store, line, position, endOf(origin));
+  const queue = toText(name);
+  const position = await joinQueue(client, queue, BigInt(lease), NOTHING);
+  const revision = await waitForTurn(store, queue, position, endOf(origin));
   return { header: store.header(revision), key: toBytes(position.key) };
 }
 

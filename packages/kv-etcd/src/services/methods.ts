@@ -48,12 +48,12 @@ export interface Method {
   run(store: EtcdStore, request: Plain, origin: EtcdOrigin): Promise<Plain>;
 }
 
-const toBeThere = (): readonly RequiredPermission[] => [];
+const noPermissions = (): readonly RequiredPermission[] => [];
 
 function method(
   name: string,
   run: Method["run"],
-  needs: Method["needs"] = toBeThere,
+  needs: Method["needs"] = noPermissions,
   response: string = name,
 ): Method {
   return {
@@ -110,7 +110,7 @@ const METHODS: readonly (readonly [grpc: string, json: readonly string[], Method
   [
     "etcdserverpb.Maintenance/Defragment",
     ["maintenance/defragment"],
-    method("Status", defragment, toBeThere, "Compaction"),
+    method("Status", defragment, noPermissions, "Compaction"),
   ],
   [
     "etcdserverpb.Maintenance/MoveLeader",

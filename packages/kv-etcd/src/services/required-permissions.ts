@@ -4,7 +4,7 @@ import { commonBegin, toSpan, type SpanFields } from "./key-range.ts";
 import { toText } from "./store.ts";
 import type { DeleteRequest, PutRequest, TxnRequest } from "./txn.ts";
 
-interface LineRequest {
+interface QueueRequest {
   readonly name?: Uint8Array;
 }
 
@@ -23,11 +23,11 @@ export function toDelete(fields: DeleteRequest): readonly RequiredPermission[] {
 }
 
 /** For acquiring a lock or campaigning. */
-export function toWriteQueue({ name }: LineRequest): readonly RequiredPermission[] {
+export function toWriteQueue({ name }: QueueRequest): readonly RequiredPermission[] {
   return [{ right: "write", key: `${toText(name ?? NOTHING)}/`, isPrefix: true }];
 }
 
-export function toReadQueue({ name }: LineRequest): readonly RequiredPermission[] {
+export function toReadQueue({ name }: QueueRequest): readonly RequiredPermission[] {
   return [{ right: "read", key: `${toText(name ?? NOTHING)}/`, isPrefix: true }];
 }
 

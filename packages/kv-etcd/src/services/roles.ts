@@ -27,7 +27,7 @@ export async function userGet(store: EtcdStore, { name = "" }: NamedRole): Promi
   const users = await store.host.access.roles.users();
   const found = users.find((user) => user.name === name);
   if (found === undefined) {
-    throw unmet("user name not found");
+    throw failedPrecondition("user name not found");
   }
   return { header: store.header(), roles: found.roles };
 }
@@ -48,7 +48,7 @@ export async function userRevokeRole(
 ): Promise<Plain> {
   const { roles } = await userGet(store, { name });
   if (!(roles as readonly string[]).includes(role)) {
-    throw unmet("role is not granted to the user");
+    throw failedPrecondition("role is not granted to the user");
   }
   await store.host.access.roles.assign(name, [], [role]);
   return { header: store.header() };
@@ -62,7 +62,7 @@ export async function roleList(store: EtcdStore): Promise<Plain> {
 export async function roleAdd(store: EtcdStore, { name = "" }: NamedRole): Promise<Plain> {
   const { roles } = store.host.access;
   if ((await roles.all()).some((role) => role.name === name)) {
-    throw unmet("role name already exists");
+    throw failedPrecondition("role name already exists");
   }
   await roles.add(name);
   return { header: store.header() };
@@ -90,7 +90,7 @@ export async function roleGrant(
   await findRole(store, name);
   const { permType = "READ" } = perm;
   if (permType === "WRITE") {
-    throw unkept("write-only permissions are not supported; use readwrite");
+    throw unsupported("write-only permissions are not supported; use readwrite");
   }
   const right = permType === "READ" ? "read" : "write";
   await store.host.access.roles.grant(name, right, toPrefix(perm));
@@ -104,7 +104,7 @@ export async function roleRevoke(
   const prefix = toPrefix(range);
   const { grants } = await findRole(store, role);
   if (!grants.some((grant) => grant.prefix === prefix)) {
-    throw unmet("permission is not granted to the role");
+    throw failedPrecondition("permission is not granted to the role");
   }
   await store.host.access.roles.revoke(role, prefix);
   return { header: store.header() };
@@ -113,7 +113,7 @@ export async function roleRevoke(
 async function findRole(store: EtcdStore, name: string): Promise<EtcdRole> {
   const found = (await store.host.access.roles.all()).find((role) => role.name === name);
   if (found === undefined) {
-    throw unmet("role name not found");
+    throw failedPrecondition("role name not found");
   }
   return found;
 }
@@ -129,7 +129,7 @@ function toPrefix({ key = NOTHING, range_end: end = NOTHING }: Permission): stri
     throw rejected("key is not provided");
   }
   if (!from.endsWith("/") || to !== `${from.slice(0, -1)}${AFTER_SLASH}`) {
-    throw unkept("a permission must cover a prefix that ends with a slash");
+    throw unsupported("a permission must cover a prefix that ends with a slash");
   }
   return Buffer.from(key).toString().replace(/^\//u, "").slice(0, -1);
 }
@@ -140,10 +140,10 @@ function toRange(prefix: string): Permission {
     : { key: Buffer.from(`/${prefix}/`), range_end: Buffer.from(`/${prefix}${AFTER_SLASH}`) };
 }
 
-function unmet(text: string): EtcdError {
+function failedPrecondition(text: string): EtcdError {
   return new EtcdError(GrpcStatus.precondition, `etcdserver: ${text}`);
 }
 
-function unkept(text: string): EtcdError {
+function unsupported(text: string): EtcdError {
   return new EtcdError(GrpcStatus.unimplemented, `etcdserver: ${text}`);
 }

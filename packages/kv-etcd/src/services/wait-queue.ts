@@ -44,7 +44,7 @@ export async function waitForTurn(
 ): Promise<number> {
   for (;;) {
     try {
-      const revision = await lookBefore(await store.client(), name, position, signal);
+      const revision = await waitForPredecessor(await store.client(), name, position, signal);
       if (revision > 0) {
         return revision;
       }
@@ -58,7 +58,7 @@ export async function waitForTurn(
 }
 
 /** Returns the store's revision if the waiter is first. Otherwise waits until its predecessor leaves and returns 0. */
-async function lookBefore(
+async function waitForPredecessor(
   client: KvClient,
   name: string,
   position: QueuePosition,

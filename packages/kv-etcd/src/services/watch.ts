@@ -50,7 +50,7 @@ export class WatchSession {
   readonly #awaited: number[] = [];
   #nextId = 0;
   /** The newest revision for which events were sent. */
-  #toldRevision = 0;
+  #sentRevision = 0;
 
   constructor(store: EtcdStore, origin: EtcdOrigin, send: Send) {
     this.#store = store;
@@ -158,7 +158,7 @@ export class WatchSession {
         compact_revision: oldestRevision,
         cancel_reason: oldestRevision > 0 ? undefined : toEtcdError(error).message,
       }).catch(ignore);
-      await this.#tellProgress();
+      await this.#sendProgress();
     }
   }
 
@@ -169,7 +169,7 @@ export class WatchSession {
     request: WatchCreateRequest,
   ): Promise<void> {
     for await (const change of await this.#open(served, span, request)) {
-      await this.#tell(id, served, span, change, request.progress_notify === true);
+      await this.#sendChange(id, served, span, change, request.progress_notify === true);
     }
   }
 
@@ -192,7 +192,7 @@ export class WatchSession {
     });
   }
 
-  async #tell(
+  async #sendChange(
     id: number,
     served: ServedWatch,
     span: KeySpan,
@@ -202,7 +202,7 @@ export class WatchSession {
     served.revision = Math.max(served.revision, revision);
     const wanted = events.filter(({ key }) => isWithin(key, span));
     if (wanted.length > 0) {
-      this.#toldRevision = Math.max(this.#toldRevision, revision);
+      this.#sentRevision = Math.max(this.#sentRevision, revision);
     }
     if (wanted.length > 0 || (kind === "bookmark" && wantsProgress)) {
       await this.#send({
@@ -211,7 +211,7 @@ export class WatchSession {
         events: wanted.map((event) => toEvent(event, revision)),
       });
     }
-    await this.#tellProgress();
+    await this.#sendProgress();
   }
 
   #endDenied(): void {
@@ -224,7 +224,7 @@ export class WatchSession {
         void this.#send({ header, watch_id: id, canceled: true, cancel_reason }).catch(ignore);
       }
     }
-    void this.#tellProgress();
+    void this.#sendProgress();
   }
 
   async #cancel(id: number): Promise<void> {
@@ -233,7 +233,7 @@ export class WatchSession {
       this.#watches.delete(id);
       served.end.abort();
       await this.#send({ header: this.#store.header(), watch_id: id, canceled: true });
-      await this.#tellProgress();
+      await this.#sendProgress();
     }
   }
 
@@ -243,14 +243,14 @@ export class WatchSession {
     } catch {
       // Without a leader, the current revision is unknown. The client will ask again.
     }
-    await this.#tellProgress();
+    await this.#sendProgress();
   }
 
   /** Never rejects. Idle watches advance through the bookmarks that they receive every few seconds. */
-  async #tellProgress(): Promise<void> {
+  async #sendProgress(): Promise<void> {
     for (let [asked] = this.#awaited; asked !== undefined; [asked] = this.#awaited) {
       // Clients resume from this revision after a disconnect, so it must cover the events already sent.
-      const next = Math.max(asked, this.#toldRevision);
+      const next = Math.max(asked, this.#sentRevision);
       for (const { revision } of this.#watches.values()) {
         if (revision < next) {
           return;

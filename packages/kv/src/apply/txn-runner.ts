@@ -55,7 +55,7 @@ export class TxnRunner {
     tree.begin();
     writer.u8(0);
     writer.u64(0);
-    const rejection = this.#carryOut(txn, begin);
+    const rejection = this.#execute(txn, begin);
     if (rejection !== 0) {
       tree.rollBack();
       writer.pos = begin;
@@ -68,7 +68,7 @@ export class TxnRunner {
   }
 
   /** `u8 operations`, then per operation `u8 kind` and its result. Writes the outcome at `outcomeAt`. */
-  #carryOut({ compare, success, failure }: TxnFields, outcomeAt: number): Rejection | 0 {
+  #execute({ compare, success, failure }: TxnFields, outcomeAt: number): Rejection | 0 {
     const isHeld = compare.every((each) => holds(this.#tree, each, this.#buf));
     const operations = isHeld ? success : failure;
     const writer = this.#writer;
@@ -104,7 +104,7 @@ export class TxnRunner {
         }
         const outcome = tree.makeDirectory(operation.key, this.#timestampMs, lease);
         writer.u8(outcome > 0 ? 1 : 0);
-        return refusalOf(outcome);
+        return rejectionOf(outcome);
       }
       case OperationKind.delete:
         return this.#delete(operation);
@@ -123,7 +123,7 @@ export class TxnRunner {
         // `u8 outcome`, then the nested results.
         const outcomeAt = writer.pos;
         writer.u8(0);
-        return this.#carryOut(operation.txn, outcomeAt);
+        return this.#execute(operation.txn, outcomeAt);
       }
     }
   }
@@ -137,9 +137,9 @@ export class TxnRunner {
       return Rejection.isDirectory;
     }
     const isStored = node === null || (flags & PutFlag.ifAbsent) === 0;
-    const isTold = (flags & PutFlag.previous) !== 0;
-    writer.u8((isStored ? 1 : 0) | (isTold ? 2 : 0));
-    if (isTold) {
+    const wantsPrevious = (flags & PutFlag.previous) !== 0;
+    writer.u8((isStored ? 1 : 0) | (wantsPrevious ? 2 : 0));
+    if (wantsPrevious) {
       writeNode(writer, node);
     }
     if (!isStored) {
@@ -152,7 +152,9 @@ export class TxnRunner {
       const wanted = this.#leaseOf(lease);
       return wanted === undefined
         ? Rejection.leaseUnknown
-        : refusalOf(tree.create(key, this.#buf, value.start, value.end, this.#timestampMs, wanted));
+        : rejectionOf(
+            tree.create(key, this.#buf, value.start, value.end, this.#timestampMs, wanted),
+          );
     }
     const { recordBuf, recordStart, recordEnd } = node;
     const wanted =
@@ -171,7 +173,7 @@ export class TxnRunner {
           wanted,
         )
       : tree.update(node, this.#buf, value.start, value.end, this.#timestampMs, wanted);
-    return refusalOf(outcome);
+    return rejectionOf(outcome);
   }
 
   /** Returns null for no lease and undefined for an unknown lease. */
@@ -191,9 +193,9 @@ export class TxnRunner {
     writer.u64(0);
     writer.u32(0);
     const isOne = selection.scope === Scope.key;
-    const isTold = (flags & DeleteFlag.previous) !== 0;
-    const nodes = isTold || !isOne ? selectedForDelete(tree, selection) : [];
-    if (isTold) {
+    const wantsPrevious = (flags & DeleteFlag.previous) !== 0;
+    const nodes = wantsPrevious || !isOne ? selectedForDelete(tree, selection) : [];
+    if (wantsPrevious) {
       for (const node of nodes) {
         writeEntry(writer, node, false);
         if (writer.pos > MAX_TXN_ANSWER_BYTES) {
@@ -241,6 +243,6 @@ function selectedForDelete(tree: Tree, selection: Selection): readonly Node[] {
   return nodes;
 }
 
-function refusalOf(outcome: number): Rejection | 0 {
+function rejectionOf(outcome: number): Rejection | 0 {
   return outcome < 0 ? (outcome as Rejection) : 0;
 }

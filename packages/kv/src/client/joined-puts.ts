@@ -57,9 +57,9 @@ export class JoinedPuts {
   /** The previous turn had more than one put. */
   #isBusy = false;
   /** The group has confirmed that it supports joined puts. */
-  #isTaken = false;
+  #isSupported = false;
   /** Earliest time of the next probe, by performance.now(). */
-  #askMs = 0;
+  #nextProbeMs = 0;
   #pauseMs = FIRST_PAUSE_MS;
 
   constructor(calls: GroupCalls) {
@@ -93,10 +93,10 @@ export class JoinedPuts {
   }
 
   #begin(): Request | null {
-    if (!this.#isTaken && performance.now() >= this.#askMs) {
-      void this.#ask();
+    if (!this.#isSupported && performance.now() >= this.#nextProbeMs) {
+      void this.#probe();
     }
-    if (this.#isTaken && this.#openPuts < MAX_OPEN_PUTS && this.#calls.gather(this.#send)) {
+    if (this.#isSupported && this.#openPuts < MAX_OPEN_PUTS && this.#calls.gather(this.#send)) {
       this.#gathered = { batch: SPARE.pop() ?? new PutBatch(), keys: [], waiting: [] };
     }
     return this.#gathered;
@@ -112,22 +112,24 @@ export class JoinedPuts {
     const request = this.#gathered;
     if (request !== null) {
       this.#gathered = null;
-      void this.#carryOut(request);
+      void this.#execute(request);
     }
   };
 
-  async #carryOut(request: Request): Promise<void> {
+  async #execute(request: Request): Promise<void> {
     const { batch, keys, waiting } = request;
     this.#openPuts += keys.length;
     try {
       const outcomes = await this.#call(request);
       for (let i = 0; i < keys.length; i++) {
         const outcome = outcomes[i] as JoinedOutcome;
-        waiting[i]?.(typeof outcome === "number" ? outcome : refused(outcome, keys[i] as string));
+        waiting[i]?.(
+          typeof outcome === "number" ? outcome : rejectedPut(outcome, keys[i] as string),
+        );
       }
     } catch (error) {
       // Probe again: the group's maximum entry size may have been lowered.
-      this.#isTaken = false;
+      this.#isSupported = false;
       keys.forEach((key, i) =>
         waiting[i]?.(rejectAtCaller(ownError(error as Error, request, key))),
       );
@@ -157,17 +159,19 @@ export class JoinedPuts {
   }
 
   /** Probes for support with an empty request. Any failure counts as unsupported; the puts report their own errors. */
-  async #ask(): Promise<void> {
-    this.#askMs = Infinity;
-    const question = { batch: new PutBatch(), keys: [], waiting: [] };
-    const [answer] = await Promise.allSettled([this.#call(question)]);
-    this.#isTaken = answer.status === "fulfilled";
-    this.#pauseMs = this.#isTaken ? FIRST_PAUSE_MS : Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
-    this.#askMs = performance.now() + this.#pauseMs;
+  async #probe(): Promise<void> {
+    this.#nextProbeMs = Infinity;
+    const probe = { batch: new PutBatch(), keys: [], waiting: [] };
+    const [response] = await Promise.allSettled([this.#call(probe)]);
+    this.#isSupported = response.status === "fulfilled";
+    this.#pauseMs = this.#isSupported
+      ? FIRST_PAUSE_MS
+      : Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
+    this.#nextProbeMs = performance.now() + this.#pauseMs;
   }
 }
 
-function refused({ rejection, reason }: RejectedPut, key: string): Promise<never> {
+function rejectedPut({ rejection, reason }: RejectedPut, key: string): Promise<never> {
   const code = rejectionCode(rejection);
   return rejectAtCaller(new KvError({ code, reason: reason || rejectionReason(rejection), key }));
 }

@@ -24,15 +24,15 @@ export class KeyCalls {
   /** Null if each put is a separate request. */
   readonly #puts: JoinedPuts | null;
 
-  /** `patienceMs` is the default timeout of a call, or Infinity if only the channel knows it. */
-  constructor(calls: GroupCalls, patienceMs: number, joinsPuts: boolean) {
+  /** `defaultTimeoutMs` is the default timeout of a call, or Infinity if only the channel knows it. */
+  constructor(calls: GroupCalls, defaultTimeoutMs: number, joinsPuts: boolean) {
     this.#calls = calls;
     this.#gets = new JoinedGets(
       {
         one: (key, timeoutMs) => this.#get(null, key, { timeoutMs }),
         many: (keys) => this.batchGet({ keys, flags: flagsOf(undefined) }, undefined),
       },
-      patienceMs,
+      defaultTimeoutMs,
     );
     this.#puts = joinsPuts ? new JoinedPuts(calls) : null;
   }

@@ -91,10 +91,10 @@ export class KvClient {
     this.#rules = options.flat === true ? FLAT_KEYS : TREE_KEYS;
     this.#calls = new GroupCalls(channel, options);
     const channelMs = channel instanceof RaftClient ? channel.timeoutMs : Infinity;
-    const patienceMs = options.timeoutMs ?? channelMs;
+    const defaultTimeoutMs = options.timeoutMs ?? channelMs;
     const { joinPuts = true, session = false, tree = "users" } = options;
     const mayJoin = !session && tree === "users" && channel.gather !== undefined;
-    this.#keys = new KeyCalls(this.#calls, patienceMs, joinPuts && mayJoin);
+    this.#keys = new KeyCalls(this.#calls, defaultTimeoutMs, joinPuts && mayJoin);
     this.leases = new KvLeases(this.#calls);
     this.#watches = new ClientWatches(channel, {
       command: this.#calls.numberOf(KvCommand.watch),
@@ -247,8 +247,8 @@ export class KvClient {
    * does not affect the others. The limits are 1024 transactions and 2 MiB.
    */
   batch(txns: readonly Txn[], options?: KvCallOptions): Promise<readonly BatchResult[]> {
-    const made = makeTxns(txns, this.#rules);
-    const [error, request] = "bytes" in made ? [null, made] : [made, NO_TXNS];
+    const encoded = makeTxns(txns, this.#rules);
+    const [error, request] = "bytes" in encoded ? [null, encoded] : [encoded, NO_TXNS];
     return this.#calls.call(
       error,
       KvCommand.txn,

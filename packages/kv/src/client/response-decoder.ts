@@ -21,7 +21,7 @@ import { decodeTxns, type BatchResult } from "../command/txn/txn-response.ts";
 
 /** Decodes a client's responses and tracks the highest revision in them. */
 export class ResponseDecoder {
-  // The two most common decoders do not use `#noting`, so that V8 keeps them monomorphic.
+  // The two most common decoders do not use `#tracking`, so that V8 keeps them monomorphic.
   readonly write: Decode<number> = (body, start, end) => {
     const revision = decodeRevision(body, start, end);
     this.note(revision);
@@ -34,24 +34,24 @@ export class ResponseDecoder {
     }
     return node;
   };
-  readonly cas: Decode<CasResult> = this.#noting(decodeCasReply, (result) =>
+  readonly cas: Decode<CasResult> = this.#tracking(decodeCasReply, (result) =>
     result.isSwapped ? result.revision : result.modRevision,
   );
-  readonly txns: Decode<readonly BatchResult[]> = this.#noting(decodeTxns, lastRevision);
-  readonly puts: Decode<readonly BatchPutResult[]> = this.#noting(
+  readonly txns: Decode<readonly BatchResult[]> = this.#tracking(decodeTxns, lastRevision);
+  readonly puts: Decode<readonly BatchPutResult[]> = this.#tracking(
     decodeBatchPutReply,
     lastRevision,
   );
-  readonly joined: Decode<readonly JoinedOutcome[]> = this.#noting(
+  readonly joined: Decode<readonly JoinedOutcome[]> = this.#tracking(
     decodeJoinedReply,
     (outcomes) => outcomes.findLast((outcome) => typeof outcome === "number") ?? 0,
   );
-  readonly nodes: Decode<BatchGetReply> = this.#noting(decodeBatchGetReply, revisionOf);
-  readonly list: Decode<KvPage<KvEntry>> = this.#noting(decodeListReply, revisionOf);
-  readonly listedKeys: Decode<KvPage<KvKey>> = this.#noting(decodeKeysReply, revisionOf);
-  readonly count: Decode<CountResponse> = this.#noting(decodeCountReply, revisionOf);
-  readonly entries: Decode<ReadReply<KvEntry>> = this.#noting(decodeEntries, revisionOf);
-  readonly keys: Decode<ReadReply<KvKey>> = this.#noting(decodeKeys, revisionOf);
+  readonly nodes: Decode<BatchGetReply> = this.#tracking(decodeBatchGetReply, revisionOf);
+  readonly list: Decode<KvPage<KvEntry>> = this.#tracking(decodeListReply, revisionOf);
+  readonly listedKeys: Decode<KvPage<KvKey>> = this.#tracking(decodeKeysReply, revisionOf);
+  readonly count: Decode<CountResponse> = this.#tracking(decodeCountReply, revisionOf);
+  readonly entries: Decode<ReadReply<KvEntry>> = this.#tracking(decodeEntries, revisionOf);
+  readonly keys: Decode<ReadReply<KvKey>> = this.#tracking(decodeKeys, revisionOf);
   #revision = 0;
 
   get revision(): number {
@@ -64,11 +64,11 @@ export class ResponseDecoder {
     }
   }
 
-  #noting<T>(decode: Decode<T>, revisionIn: (answer: T) => number): Decode<T> {
+  #tracking<T>(decode: Decode<T>, revisionIn: (response: T) => number): Decode<T> {
     return (body, start, end) => {
-      const answer = decode(body, start, end);
-      this.note(revisionIn(answer));
-      return answer;
+      const response = decode(body, start, end);
+      this.note(revisionIn(response));
+      return response;
     };
   }
 }

@@ -11,7 +11,7 @@ export interface ValueRange {
 }
 
 /** Thrown to abort the parsing of a request. */
-class Refused extends Error {
+class RequestRejected extends Error {
   readonly rejection: Rejection;
 
   constructor(rejection: Rejection) {
@@ -31,7 +31,7 @@ export class RequestReader {
   }
 
   rejectRequest(rejection: Rejection): never {
-    throw new Refused(rejection);
+    throw new RequestRejected(rejection);
   }
 
   /** `u16 length · key` */
@@ -90,7 +90,7 @@ export function readRequest<T>(
     reader.bytes.expectEnd();
     return fields;
   } catch (error) {
-    if (error instanceof Refused) {
+    if (error instanceof RequestRejected) {
       return error.rejection;
     }
     if (error instanceof CodecError) {

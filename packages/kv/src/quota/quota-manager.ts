@@ -53,7 +53,7 @@ class QuotaUsage {
 
 /** Time slice for counting before yielding to the event loop. */
 const TURN_MS = 2;
-const LOOKS_AT_ONCE = 200;
+const NODES_PER_TIME_CHECK = 200;
 
 /**
  * Tracks the usage of directories that have a quota. It counts once, in time slices, and then
@@ -80,7 +80,7 @@ export class QuotaManager {
   begin(quotas: readonly KvQuota[]): boolean {
     if (quotas !== this.#quotas) {
       this.#quotas = quotas;
-      this.#countAnew();
+      this.#recount();
     }
     this.#planned.clear();
     for (const usage of this.#usages) {
@@ -128,7 +128,7 @@ export class QuotaManager {
       }
     }
     if (cursor.isLost) {
-      this.#countAnew();
+      this.#recount();
       return false;
     }
     return true;
@@ -147,7 +147,7 @@ export class QuotaManager {
     }
   }
 
-  #countAnew(): void {
+  #recount(): void {
     this.#cursor = null;
     this.#usages = this.#quotas.map((quota) => new QuotaUsage(quota));
     const { history, revision } = this.#tree;
@@ -199,7 +199,7 @@ function countSome(
     return null;
   }
   const walk = new TreeWalk(pinned, directory, after, true);
-  for (let looks = 1; ; looks++) {
+  for (let visited = 1; ; visited++) {
     const node = walk.next();
     if (node === null) {
       return null;
@@ -208,7 +208,7 @@ function countSome(
       usage.keys++;
       usage.bytes += node.key.length + node.valueLength;
     }
-    if (looks % LOOKS_AT_ONCE === 0 && performance.now() > untilMs) {
+    if (visited % NODES_PER_TIME_CHECK === 0 && performance.now() > untilMs) {
       return node.key;
     }
   }

@@ -17,8 +17,8 @@ type Shape<T> = { readonly [Field in keyof Required<T>]: (value: unknown) => boo
 function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
   return (
     isRecord(value) &&
-    Object.entries<(field: unknown) => boolean>(shape).every(([name, isRight]) =>
-      isRight(value[name]),
+    Object.entries<(field: unknown) => boolean>(shape).every(([name, isValid]) =>
+      isValid(value[name]),
     )
   );
 }
@@ -40,8 +40,8 @@ function isLabels(value: unknown): boolean {
   return isRecord(value) && Object.values(value).every(isText);
 }
 
-function optional(isRight: (value: unknown) => boolean): (value: unknown) => boolean {
-  return (value) => value === undefined || isRight(value);
+function optional(isValid: (value: unknown) => boolean): (value: unknown) => boolean {
+  return (value) => value === undefined || isValid(value);
 }
 
 /** An immutable, complete copy of a namespace's values. */
@@ -167,7 +167,7 @@ function fromRecord<T>(key: string, node: KvNode, shape: Shape<T>): T {
     // Invalid JSON fails the shape check below.
   }
   if (!isRecord(record) || record["format"] !== FORMAT || !hasShape(record, shape)) {
-    throw damaged(key, "the record is not in a format that this version can read");
+    throw corruptRecord(key, "the record is not in a format that this version can read");
   }
   const { format: _format, ...content } = record;
   return content as T;
@@ -196,7 +196,7 @@ export function toReleaseRecord({ values, ...fields }: Release): string {
 export function fromReleaseRecord(key: string, node: KvNode): Release {
   const { values, ...fields } = fromRecord(key, node, RELEASE);
   if (hashEntries(values) !== fields.hash) {
-    throw damaged(key, "the values do not match their hash");
+    throw corruptRecord(key, "the values do not match their hash");
   }
   return {
     ...fields,
@@ -204,7 +204,7 @@ export function fromReleaseRecord(key: string, node: KvNode): Release {
   };
 }
 
-function damaged(key: string, problem: string): KvError {
+function corruptRecord(key: string, problem: string): KvError {
   return new KvError({
     code: "DT_KV_RELEASE_DAMAGED",
     problems: [`${JSON.stringify(key)}: ${problem}`],

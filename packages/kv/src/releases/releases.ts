@@ -72,7 +72,7 @@ const KEPT_RELEASES = 100;
 const HISTORY_LIMIT = 100;
 
 /** A key that a change depends on. The change is rejected if the key was modified after it was read. */
-type Ground = "current" | "draft";
+type Precondition = "current" | "draft";
 
 /**
  * Manages the releases of a namespace. Edits collect in a draft and are published together.
@@ -216,7 +216,7 @@ export class Releases {
 
   async #release(
     seen: ReleaseState,
-    grounds: readonly Ground[],
+    preconditions: readonly Precondition[],
     values: StoredValues,
     note: PublishNote,
   ): Promise<Release> {
@@ -237,14 +237,14 @@ export class Releases {
       { op: "put", key: this.#keys.release(number), value: toReleaseRecord(release) },
       ...this.#writesOf(change),
     ];
-    if (grounds.includes("draft")) {
+    if (preconditions.includes("draft")) {
       writes.push({ op: "delete", key: this.#keys.draft });
     }
     const old = number - KEPT_RELEASES;
     if (old > 0 && old !== change.release && !change.rules.some((rule) => rule.release === old)) {
       writes.push({ op: "delete", key: this.#keys.release(old) });
     }
-    await this.#commit(seen, grounds, writes);
+    await this.#commit(seen, preconditions, writes);
     return release;
   }
 
@@ -265,15 +265,15 @@ export class Releases {
     ];
   }
 
-  /** Writes only if the keys in `grounds` are unchanged since `seen` was read. */
+  /** Writes only if the keys in `preconditions` are unchanged since `seen` was read. */
   async #commit(
     seen: ReleaseState,
-    grounds: readonly Ground[],
+    preconditions: readonly Precondition[],
     success: readonly TxnOperation[],
   ): Promise<void> {
-    const compare = grounds.map((ground) => ({
-      key: this.#keys[ground],
-      modRevision: seen[`${ground}Revision`],
+    const compare = preconditions.map((precondition) => ({
+      key: this.#keys[precondition],
+      modRevision: seen[`${precondition}Revision`],
     }));
     const { isSuccess } = await this.#kv.txn({ compare, success });
     if (!isSuccess) {

@@ -96,22 +96,22 @@ export function guarded(
 function allowsField(
   guard: KvGuard,
   request: IncomingRequest,
-  right: KvPermission,
+  permission: KvPermission,
   body: Buffer,
   start: number,
   keyEnd: number,
 ): boolean {
   const keyFrom = keyStart(body, start + KEY_LENGTH_BYTES, keyEnd);
-  return keyEnd < 0 || allows(guard, request, right, body, keyFrom, keyEnd);
+  return keyEnd < 0 || allows(guard, request, permission, body, keyFrom, keyEnd);
 }
 
 function allows(
   guard: KvGuard,
   request: IncomingRequest,
-  right: KvPermission,
+  permission: KvPermission,
   body: Buffer,
   start: number,
   end: number,
 ): boolean {
-  return guard.allows(request, right, body.toString("utf8", start, end), false);
+  return guard.allows(request, permission, body.toString("utf8", start, end), false);
 }

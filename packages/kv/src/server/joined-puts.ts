@@ -21,7 +21,7 @@ import type { ResolvedKvServerOptions } from "./options.ts";
 import { rejectRequest } from "./reject.ts";
 
 /** One element per put of a request: its rejection, or null if it may be stored. */
-type Verdicts = readonly (RejectedPut | null)[];
+type Decisions = readonly (RejectedPut | null)[];
 
 const DENIED: RejectedPut = { rejection: Rejection.denied, reason: "" };
 
@@ -42,19 +42,19 @@ export function joinedPutsHandler(
       return;
     }
     if (walk.count === 0) {
-      answerQuestion(group, joinPuts, request);
+      respondToProbe(group, joinPuts, request);
       return;
     }
-    const verdicts = guard === null ? null : judge(group, guard, manager, request, body, walk);
-    const proposal = new JoinedProposal(request, verdicts);
-    if (verdicts?.includes(null) === false) {
+    const decisions = guard === null ? null : checkPuts(group, guard, manager, request, body, walk);
+    const proposal = new JoinedProposal(request, decisions);
+    if (decisions?.includes(null) === false) {
       proposal.succeed([]);
     } else if (hasSpace?.() === false && leads(group)) {
       proposal.fail(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
-    } else if (verdicts === null) {
+    } else if (decisions === null) {
       group.propose(EntryKind.batchPut, body, start, end, proposal);
     } else {
-      const { buf, pos } = withoutRefused(body, start, end, verdicts);
+      const { buf, pos } = withoutRejected(body, start, end, decisions);
       group.propose(EntryKind.batchPut, buf, 0, pos, proposal);
     }
   };
@@ -63,7 +63,7 @@ export function joinedPutsHandler(
 /**
  * Confirms support only if joining cannot cause a rejection: all members support it, and any request fits in an entry.
  */
-function answerQuestion(group: GroupHandle, isWanted: boolean, request: IncomingRequest): void {
+function respondToProbe(group: GroupHandle, isWanted: boolean, request: IncomingRequest): void {
   const isKnown = (group.status?.().level ?? JOINED_PUTS_LEVEL) >= JOINED_PUTS_LEVEL;
   if (isWanted && isKnown && (group.options?.maxEntryBytes ?? Infinity) >= MAX_JOINED_BYTES) {
     request.reply(encodeJoinedReply, []);
@@ -73,46 +73,51 @@ function answerQuestion(group: GroupHandle, isWanted: boolean, request: Incoming
 }
 
 /** Checks permissions, then quotas. Returns null if all puts may be stored. */
-function judge(
+function checkPuts(
   group: GroupHandle,
   guard: KvGuard,
   manager: QuotaManager,
   request: IncomingRequest,
   body: Buffer,
   walk: BatchPutWalk,
-): Verdicts | null {
+): Decisions | null {
   const quotas = guard.quotas(request.groupId);
   const isLimited = quotas.length > 0 && leads(group);
   if (!guard.isOn && !isLimited) {
     return null;
   }
-  const verdicts: (RejectedPut | null)[] = [];
+  const decisions: (RejectedPut | null)[] = [];
   while (walk.next()) {
     const { keyEnd, valueStart, valueEnd } = walk;
     const keyFrom = keyStart(body, walk.keyStart, keyEnd);
-    let verdict: RejectedPut | null = null;
+    let decision: RejectedPut | null = null;
     if (
       guard.isOn &&
       !guard.allows(request, "write", body.toString("utf8", keyFrom, keyEnd), false)
     ) {
-      verdict = DENIED;
+      decision = DENIED;
     } else if (isLimited && manager.begin(quotas)) {
       manager.plan(readKey(body, keyFrom, keyEnd), valueEnd - valueStart);
       const reason = manager.exceeded?.describe();
-      verdict = reason === undefined ? null : { rejection: Rejection.quota, reason };
+      decision = reason === undefined ? null : { rejection: Rejection.quota, reason };
     }
-    verdicts.push(verdict);
+    decisions.push(decision);
   }
-  return verdicts.every((verdict) => verdict === null) ? null : verdicts;
+  return decisions.every((decision) => decision === null) ? null : decisions;
 }
 
-function withoutRefused(body: Buffer, start: number, end: number, verdicts: Verdicts): ByteWriter {
+function withoutRejected(
+  body: Buffer,
+  start: number,
+  end: number,
+  decisions: Decisions,
+): ByteWriter {
   const writer = new ByteWriter(end - start);
-  writer.u16(verdicts.filter((verdict) => verdict === null).length);
+  writer.u16(decisions.filter((decision) => decision === null).length);
   const walk = new BatchPutWalk(body, start, end);
-  for (const verdict of verdicts) {
+  for (const decision of decisions) {
     walk.next();
-    if (verdict === null) {
+    if (decision === null) {
       writer.range(body, walk.keyStart - KEY_LENGTH_BYTES, walk.valueEnd);
     }
   }
@@ -122,11 +127,11 @@ function withoutRefused(body: Buffer, start: number, end: number, verdicts: Verd
 /** Responds with the outcome of each put, including those that were left out of the entry. */
 class JoinedProposal implements Proposal<KvResult> {
   readonly #request: IncomingRequest;
-  readonly #verdicts: Verdicts | null;
+  readonly #decisions: Decisions | null;
 
-  constructor(request: IncomingRequest, verdicts: Verdicts | null) {
+  constructor(request: IncomingRequest, decisions: Decisions | null) {
     this.#request = request;
-    this.#verdicts = verdicts;
+    this.#decisions = decisions;
   }
 
   succeed(result: KvResult): void {
@@ -136,7 +141,7 @@ class JoinedProposal implements Proposal<KvResult> {
     }
     const applied = result as readonly number[];
     let next = 0;
-    const outcomes = this.#verdicts?.map((verdict) => verdict ?? (applied[next++] as number));
+    const outcomes = this.#decisions?.map((decision) => decision ?? (applied[next++] as number));
     this.#request.reply(encodeJoinedReply, outcomes ?? applied);
   }
 

@@ -18,7 +18,7 @@ import { LeaseManager } from "./lease-manager.ts";
 import { WriteProposal } from "./proposals.ts";
 import { rejectRequest } from "./reject.ts";
 
-type Asked = Extract<LeaseFields, { readonly ids: readonly bigint[] }>;
+type LeaseQuery = Extract<LeaseFields, { readonly ids: readonly bigint[] }>;
 
 /**
  * Revoking a lease requires write permission on its keys, and listing them requires read
@@ -31,10 +31,16 @@ export function leaseHandler(
   guard: KvGuard | null,
 ): Handler {
   const manager = new LeaseManager(group, tree, entryKind);
-  const allows = (request: IncomingRequest, right: KvPermission, lease: Lease | null): boolean =>
+  const allows = (
+    request: IncomingRequest,
+    permission: KvPermission,
+    lease: Lease | null,
+  ): boolean =>
     guard === null ||
     !guard.isOn ||
-    [...(lease?.nodes ?? [])].every(({ key }) => guard.allows(request, right, keyText(key), false));
+    [...(lease?.nodes ?? [])].every(({ key }) =>
+      guard.allows(request, permission, keyText(key), false),
+    );
   return (request, body, start, end) => {
     const fields = readLease(body, start, end, tree.rules);
     if (typeof fields === "number") {
@@ -78,7 +84,7 @@ function serve(group: GroupHandle, waiter: ReadWaiter): void {
 class WaitingLeases implements ReadWaiter {
   readonly #request: IncomingRequest;
   readonly #tree: Tree;
-  readonly #fields: Asked;
+  readonly #fields: LeaseQuery;
   readonly #manager: LeaseManager;
   readonly #mayRead: (lease: Lease) => boolean;
   readonly #arrivedMs: number = performance.now();
@@ -86,7 +92,7 @@ class WaitingLeases implements ReadWaiter {
   constructor(
     request: IncomingRequest,
     tree: Tree,
-    fields: Asked,
+    fields: LeaseQuery,
     manager: LeaseManager,
     mayRead: (lease: Lease) => boolean,
   ) {

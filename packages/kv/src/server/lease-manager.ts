@@ -7,12 +7,12 @@ import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 
 /** The interval between expiry checks. A lease may outlive its TTL by this much. */
-const LOOK_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 /** A check that is this late means that the process stalled, and renewals may be waiting unread. */
 const PAUSE_MS = 250;
 /** Only leases with at least this TTL have their remaining time checkpointed in the log for the next leader. */
-const NOTED_TTL_MS = 120_000;
-const NOTE_STEP_MS = 60_000;
+const CHECKPOINT_MIN_TTL_MS = 120_000;
+const CHECKPOINT_STEP_MS = 60_000;
 
 /**
  * Runs on the leader and expires leases by proposing log entries. Renewals are kept in memory. A new leader
@@ -27,12 +27,12 @@ export class LeaseManager {
   readonly #writer = new ByteWriter();
   /** The term in which this node manages the leases, or 0. */
   #term = 0;
-  #isAsking = false;
+  #isConfirming = false;
   /** When the next check is due. */
   #plannedMs = Infinity;
   #timer: NodeJS.Timeout | null = null;
   /** Renewals that wait for an in-flight checkpoint. */
-  readonly #afterNotes: (() => void)[] = [];
+  readonly #afterCheckpoint: (() => void)[] = [];
 
   constructor(
     group: GroupHandle,
@@ -56,7 +56,7 @@ export class LeaseManager {
     const term = this.#leadingTerm();
     if (term !== this.#term) {
       this.#term = 0;
-      this.#ask();
+      this.#confirmLeadership();
     } else if (term !== 0) {
       if (lateMs > PAUSE_MS) {
         this.#postpone(lateMs);
@@ -97,7 +97,7 @@ export class LeaseManager {
     const note = (): void => {
       if (noted.some(({ isNoting }) => isNoting)) {
         // The in-flight checkpoint will change their generation.
-        this.#afterNotes.push(note);
+        this.#afterCheckpoint.push(note);
         return;
       }
       const notes = noted.map(({ id, generation, ttlMs }) => ({
@@ -121,11 +121,11 @@ export class LeaseManager {
 
   #schedule(): void {
     const isOver = (this.#group.stopped ?? null) !== null || this.#tree.leases.size === 0;
-    this.#plannedMs = isOver ? Infinity : this.#now() + LOOK_MS;
+    this.#plannedMs = isOver ? Infinity : this.#now() + CHECK_INTERVAL_MS;
     if (this.#timer !== null) {
       clearTimeout(this.#timer);
     }
-    this.#timer = isOver ? null : setTimeout(() => this.look(), LOOK_MS).unref();
+    this.#timer = isOver ? null : setTimeout(() => this.look(), CHECK_INTERVAL_MS).unref();
   }
 
   #leadingTerm(): number {
@@ -134,18 +134,18 @@ export class LeaseManager {
   }
 
   /** Starts managing leases once all entries committed in earlier terms are applied. */
-  #ask(): void {
-    if (this.#isAsking || this.#leadingTerm() === 0) {
+  #confirmLeadership(): void {
+    if (this.#isConfirming || this.#leadingTerm() === 0) {
       return;
     }
-    this.#isAsking = true;
+    this.#isConfirming = true;
     this.#group.read({
       ready: () => {
-        this.#isAsking = false;
+        this.#isConfirming = false;
         this.#lead();
       },
       fail: () => {
-        this.#isAsking = false;
+        this.#isConfirming = false;
       },
     });
   }
@@ -192,9 +192,9 @@ export class LeaseManager {
       } else if (
         !lease.isNoting &&
         silent.length < limit &&
-        ttlMs >= NOTED_TTL_MS &&
+        ttlMs >= CHECKPOINT_MIN_TTL_MS &&
         remainingMs < ttlMs / 2 &&
-        lease.remainingMs - remainingMs >= NOTE_STEP_MS
+        lease.remainingMs - remainingMs >= CHECKPOINT_STEP_MS
       ) {
         silent.push(lease);
         notes.push({ id, generation, remainingMs });
@@ -207,7 +207,7 @@ export class LeaseManager {
       mark(true);
       const end = (): void => {
         mark(false);
-        this.#afterNotes.splice(0).forEach((note) => note());
+        this.#afterCheckpoint.splice(0).forEach((note) => note());
       };
       this.#propose(LeaseAction.note, notes, { succeed: end, fail: end });
     }

@@ -43,8 +43,8 @@ export const allowsRange: Access = (guard, request, body, start, end, rules) => 
   const fields = readReadRequest(body, start, end, rules);
   return (
     typeof fields === "number" ||
-    allowsSelection(fields.query.selection, "read", (right, key, isPrefix) =>
-      guard.allows(request, right, keyText(key), isPrefix),
+    allowsSelection(fields.query.selection, "read", (permission, key, isPrefix) =>
+      guard.allows(request, permission, keyText(key), isPrefix),
     )
   );
 };
@@ -74,7 +74,7 @@ class WaitingRange implements ReadWaiter {
     if (Math.max(revision, minRevision) > this.#tree.revision) {
       rejectRequest(this.#request, Rejection.futureRevision);
     } else if (reader === null) {
-      refuseCompacted(this.#request, this.#tree.history.floor - 1);
+      rejectCompacted(this.#request, this.#tree.history.floor - 1);
     } else {
       const { maxListEntries, maxReplyBytes } = this.#options;
       const page = readPage(reader, query, maxListEntries, maxReplyBytes);
@@ -88,7 +88,7 @@ class WaitingRange implements ReadWaiter {
   }
 }
 
-function refuseCompacted(request: IncomingRequest, oldestRevision: number): void {
+function rejectCompacted(request: IncomingRequest, oldestRevision: number): void {
   const rejection = Rejection.compacted;
   request.failWith(
     Status.invalid,

@@ -4,10 +4,10 @@ import { rejectionReason } from "../rejection-reason.ts";
 
 /** Responds with a rejection. Nothing was changed. */
 export function rejectRequest(request: IncomingRequest, rejection: Rejection): void {
-  request.fail(refusalStatus(rejection), rejectionCode(rejection), rejectionReason(rejection));
+  request.fail(rejectionStatus(rejection), rejectionCode(rejection), rejectionReason(rejection));
 }
 
-function refusalStatus(rejection: Rejection): Status {
+function rejectionStatus(rejection: Rejection): Status {
   switch (rejection) {
     case Rejection.keyTooLong:
     case Rejection.valueTooLarge:

@@ -6,7 +6,7 @@ import type { KeyRules } from "../store/key-rules.ts";
 import { Scope, type Selection } from "../store/query/selection.ts";
 import type { KvGuard, KvPermission } from "./guard.ts";
 
-type Allows = (right: KvPermission, key: ByteKey, isPrefix: boolean) => boolean;
+type Allows = (permission: KvPermission, key: ByteKey, isPrefix: boolean) => boolean;
 
 /** Checks the operations of every branch, and also the comparisons, because their outcome reveals a key's state. */
 export function allowsTxns(
@@ -18,8 +18,8 @@ export function allowsTxns(
   rules: KeyRules,
 ): boolean {
   const txns = readTxns(body, start, end, rules);
-  const allows: Allows = (right, key, isPrefix) =>
-    guard.allows(request, right, keyText(key), isPrefix);
+  const allows: Allows = (permission, key, isPrefix) =>
+    guard.allows(request, permission, keyText(key), isPrefix);
   return typeof txns === "number" || txns.every((txn) => allowsTxn(txn, allows));
 }
 
@@ -48,16 +48,16 @@ function allowsOperation(operation: OperationFields, allows: Allows): boolean {
 
 export function allowsSelection(
   { scope, key, end }: Selection,
-  right: KvPermission,
+  permission: KvPermission,
   allows: Allows,
 ): boolean {
   return scope === Scope.range
-    ? allows(right, commonBegin(key, end), true)
-    : allows(right, key, scope === Scope.prefix);
+    ? allows(permission, commonPrefix(key, end), true)
+    : allows(permission, key, scope === Scope.prefix);
 }
 
 /** Returns the common prefix of all keys in a range. */
-function commonBegin(from: ByteKey, end: ByteKey): ByteKey {
+function commonPrefix(from: ByteKey, end: ByteKey): ByteKey {
   let length = 0;
   while (length < from.length && from.charCodeAt(length) === end.charCodeAt(length)) {
     length++;

@@ -57,7 +57,7 @@ export class Settings<T> {
   constructor(kv: KvClient, options: SettingsOptions<T>) {
     const { file, namespace, releases = false } = options;
     const namespaces = typeof namespace === "string" ? [namespace] : namespace;
-    const events = { onState: () => void this.#load(), onAway: this.#onAway };
+    const events = { onState: () => void this.#load(), onAway: this.#onUnavailable };
     const instance = thisInstance(options.instance);
     const { signal } = this.#closing;
     this.#options = options;
@@ -151,13 +151,13 @@ export class Settings<T> {
       try {
         this.#take(await this.#check(layers), "server", releases);
         this.#problem = null;
-        this.#tellOthers(null);
+        this.#reportStatus(null);
         await this.#file?.write({ revision, savedMs: Date.now(), layers, releases });
       } catch (error) {
         const problem = asProblem(error);
         this.#report(problem);
         if (problem.code === "DT_KV_SETTINGS_INVALID") {
-          this.#tellOthers(problem.message);
+          this.#reportStatus(problem.message);
         }
       }
     }
@@ -177,7 +177,7 @@ export class Settings<T> {
       throw cause;
     }
     const value = await this.#check(kept?.layers ?? []).catch((error: unknown) => {
-      throw notOfServer(`and there is no valid fallback: ${String(error)}`, cause);
+      throw fallbackError(`and there is no valid fallback: ${String(error)}`, cause);
     });
     if (this.#source === "server") {
       // The server has responded in the meantime.
@@ -189,9 +189,9 @@ export class Settings<T> {
         : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
     this.#take(value, kept === null ? "defaults" : "file", kept?.releases ?? []);
     if (cause?.code === "DT_KV_SETTINGS_INVALID") {
-      this.#tellOthers(cause.message);
+      this.#reportStatus(cause.message);
     }
-    this.#report(notOfServer(`so ${from} are in use`, cause));
+    this.#report(fallbackError(`so ${from} are in use`, cause));
   }
 
   async #readFile(): Promise<KeptSettings | null> {
@@ -222,12 +222,12 @@ export class Settings<T> {
     }
   }
 
-  #tellOthers(problem: string | null): void {
+  #reportStatus(problem: string | null): void {
     this.#records.forEach((record, i) => record.tell({ release: this.#releases[i] ?? 0, problem }));
   }
 
-  readonly #onAway = (error: unknown): void => {
-    this.#report(notOfServer("so the current settings stay in use", error));
+  readonly #onUnavailable = (error: unknown): void => {
+    this.#report(fallbackError("so the current settings stay in use", error));
   };
 
   #report(problem: KvError): void {
@@ -239,7 +239,7 @@ export class Settings<T> {
   }
 }
 
-function notOfServer(use: string, cause: unknown): KvError {
+function fallbackError(use: string, cause: unknown): KvError {
   const why = cause instanceof Error ? cause.message : "the cluster does not respond";
   const problems = [`the settings cannot be loaded from the server, ${use}`, why];
   return new KvError({ code: "DT_KV_SETTINGS_LOCAL", problems }, { cause });

@@ -62,12 +62,12 @@ export class TreeRestore {
   }
 
   add(chunk: Buffer): void {
-    refusing(() => this.#add(chunk));
+    asSnapshotErrors(() => this.#add(chunk));
   }
 
   /** Completes the restore after the last chunk. */
   finish(): void {
-    refusing(() => this.#finish());
+    asSnapshotErrors(() => this.#finish());
   }
 
   #add(chunk: Buffer): void {
@@ -115,7 +115,7 @@ export class TreeRestore {
       return 0;
     }
     if (this.#isEnded) {
-      return this.#handOn(bytes, at);
+      return this.#forward(bytes, at);
     }
     if (bytes[at] === SnapshotNodeKind.end) {
       return left < END_BYTES ? 0 : this.#end(bytes, at);
@@ -175,7 +175,7 @@ export class TreeRestore {
     }
   }
 
-  #handOn(bytes: Buffer, at: number): number {
+  #forward(bytes: Buffer, at: number): number {
     if (this.#next === null) {
       throw bad("the snapshot has trailing data");
     }
@@ -380,7 +380,7 @@ function checkRecord(
 }
 
 /** Converts errors from lower layers, such as an oversized number or a duplicate node, to DT_KV_BAD_SNAPSHOT. */
-function refusing(run: () => void): void {
+function asSnapshotErrors(run: () => void): void {
   try {
     run();
   } catch (cause) {

@@ -16,11 +16,11 @@ const BATCH_BYTES = 256 << 10;
 const LONG_CHANGES = 1000;
 const LONG_BYTES = 4 << 20;
 /** Up to this many streams are flushed immediately, before the writers get their responses. */
-const HASTY_STREAMS = 8;
+const MAX_EAGER_STREAMS = 8;
 /** Time slice for watches before yielding to the event loop. */
 const TURN_MS = 5;
 /** The interval of idle bookmarks and staleness checks. */
-const LOOK_MS = 5000;
+const CHECK_INTERVAL_MS = 5000;
 /** A replica whose data may be older than this contacts its leader. */
 const MAX_AGE_MS = 10_000;
 
@@ -48,7 +48,7 @@ export class WatchHub implements HistoryListener {
   /** The tree's group, or null until the watch command is registered. */
   group: Pick<GroupHandle, "freshness" | "read"> | null = null;
   /** A read that checks contact with the leader is in flight. */
-  #isAsking = false;
+  #isProbing = false;
   /** In-process listeners, by key. */
   readonly #callbacks = new WatchIndex<() => void>();
   readonly #called: (() => void)[] = [];
@@ -84,7 +84,7 @@ export class WatchHub implements HistoryListener {
   add(stream: WatchSubscriber): void {
     this.#begin();
     if (this.#streams.size === 0) {
-      this.#timer = setInterval(this.#look, LOOK_MS);
+      this.#timer = setInterval(this.#check, CHECK_INTERVAL_MS);
       this.#timer.unref();
     }
     this.#streams.add(stream);
@@ -173,7 +173,7 @@ export class WatchHub implements HistoryListener {
   readonly #run = (): void => {
     this.#isScheduled = false;
     const untilMs = performance.now() + TURN_MS;
-    let isDone = this.#giveNew(untilMs);
+    let isDone = this.#distributeNew(untilMs);
     this.#callBack();
     while (isDone && this.#late.size > 0) {
       for (const stream of this.#late) {
@@ -199,7 +199,7 @@ export class WatchHub implements HistoryListener {
   }
 
   /** Distributes newly applied changes. Returns false if the time slice ran out. */
-  #giveNew(untilMs: number): boolean {
+  #distributeNew(untilMs: number): boolean {
     const cursor = this.#cursor;
     const batch = this.#batch;
     if (cursor === null) {
@@ -266,7 +266,7 @@ export class WatchHub implements HistoryListener {
     for (const stream of touched) {
       stream.flush(this.#batch);
     }
-    if (touched.length <= HASTY_STREAMS) {
+    if (touched.length <= MAX_EAGER_STREAMS) {
       for (const stream of touched) {
         stream.flushNow();
       }
@@ -297,13 +297,13 @@ export class WatchHub implements HistoryListener {
     }
   }
 
-  readonly #look = (): void => {
+  readonly #check = (): void => {
     if (this.#markedAt < this.#next - 1) {
       this.#mark();
     }
-    if (this.group !== null && !this.#isAsking && this.group.freshness().ageMs > MAX_AGE_MS) {
-      this.#isAsking = true;
-      this.group.read(this.#asked, true);
+    if (this.group !== null && !this.#isProbing && this.group.freshness().ageMs > MAX_AGE_MS) {
+      this.#isProbing = true;
+      this.group.read(this.#probeWaiter, true);
     }
   };
 
@@ -311,12 +311,12 @@ export class WatchHub implements HistoryListener {
    * A partitioned replica closes its streams so that clients move to another node. Otherwise their
    * watches would stall silently.
    */
-  readonly #asked: ReadWaiter = {
+  readonly #probeWaiter: ReadWaiter = {
     ready: () => {
-      this.#isAsking = false;
+      this.#isProbing = false;
     },
     fail: () => {
-      this.#isAsking = false;
+      this.#isProbing = false;
       this.replaced();
     },
   };

@@ -41,7 +41,7 @@ export function describeConfigs(
   { peer }: Caller,
 ): object {
   const results = resources.map(({ resourceType, resourceName, names }) => {
-    const answer = (errorCode: ErrorCode, configs: readonly Config[]): object => ({
+    const respond = (errorCode: ErrorCode, configs: readonly Config[]): object => ({
       errorCode,
       errorMessage: null,
       resourceType,
@@ -59,18 +59,18 @@ export function describeConfigs(
       })),
     });
     if (resourceType === ResourceType.broker) {
-      return answer(ErrorCode.none, []);
+      return respond(ErrorCode.none, []);
     }
     if (resourceType !== ResourceType.topic) {
-      return answer(ErrorCode.invalidRequest, []);
+      return respond(ErrorCode.invalidRequest, []);
     }
     if (!host.access.allows(peer, "read", resourceName)) {
-      return answer(ErrorCode.topicDenied, []);
+      return respond(ErrorCode.topicDenied, []);
     }
     const [groupId] = host.topics.find(resourceName)?.groupIds ?? [];
     return groupId === undefined
-      ? answer(ErrorCode.unknownTopicOrPartition, [])
-      : answer(ErrorCode.none, [...configsOf(host.optionsOf(groupId)), ...FIXED]);
+      ? respond(ErrorCode.unknownTopicOrPartition, [])
+      : respond(ErrorCode.none, [...configsOf(host.optionsOf(groupId)), ...FIXED]);
   });
   return { results };
 }
@@ -98,34 +98,34 @@ export async function alterConfigs(
   { peer }: Caller,
 ): Promise<object> {
   const responses = resources.map(async ({ resourceType, resourceName, configs }) => {
-    const answer = (errorCode: ErrorCode, errorMessage: string | null): object => {
+    const respond = (errorCode: ErrorCode, errorMessage: string | null): object => {
       return { errorCode, errorMessage, resourceType, resourceName };
     };
     if (resourceType !== ResourceType.topic) {
-      return answer(
+      return respond(
         ErrorCode.invalidRequest,
         "only topic configs can be changed; configure nodes in their configuration files",
       );
     }
     if (!host.access.allows(peer, "admin", resourceName)) {
-      return answer(ErrorCode.topicDenied, "changing a topic requires the admin permission");
+      return respond(ErrorCode.topicDenied, "changing a topic requires the admin permission");
     }
     if (host.topics.find(resourceName) === null) {
-      return answer(ErrorCode.unknownTopicOrPartition, `topic ${resourceName} does not exist`);
+      return respond(ErrorCode.unknownTopicOrPartition, `topic ${resourceName} does not exist`);
     }
     const options = changeTopicConfigs(configs);
     if (typeof options === "string") {
-      return answer(ErrorCode.invalidConfig, options);
+      return respond(ErrorCode.invalidConfig, options);
     }
     try {
       if (!validateOnly) {
         await host.alterTopic(resourceName, { options });
       }
-      return answer(ErrorCode.none, null);
+      return respond(ErrorCode.none, null);
     } catch (error) {
       const message = error instanceof Error ? error.message : null;
       const code = codeOf(error);
-      return answer(code === ErrorCode.invalidTopic ? ErrorCode.invalidConfig : code, message);
+      return respond(code === ErrorCode.invalidTopic ? ErrorCode.invalidConfig : code, message);
     }
   });
   return { responses: await Promise.all(responses) };

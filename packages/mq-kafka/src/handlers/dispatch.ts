@@ -61,7 +61,7 @@ const HANDLERS: Readonly<Record<ApiName, Handler>> = {
 
 /** The requests that are allowed before authentication. */
 const OPEN: ReadonlySet<ApiName> = new Set(["apiVersions", "saslHandshake", "saslAuthenticate"]);
-const STRANGER: KafkaPeer = { identity: { kind: "anonymous", name: "" }, address: "" };
+const ANONYMOUS: KafkaPeer = { identity: { kind: "anonymous", name: "" }, address: "" };
 
 const VERSIONS = {
   errorCode: ErrorCode.none,
@@ -116,7 +116,7 @@ export async function dispatch(
   }
   const request = reader.message(api.request);
   const clientId = frame.toString("utf8", 10, clientIdEnd);
-  const caller: Caller = { ...origin, peer: peer ?? STRANGER, clientId, version };
+  const caller: Caller = { ...origin, peer: peer ?? ANONYMOUS, clientId, version };
   const response = await HANDLERS[name](host, request as never, caller);
   return response === null ? null : encode(api, version, correlation, response);
 }

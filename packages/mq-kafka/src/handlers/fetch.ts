@@ -70,7 +70,7 @@ export async function fetch(
   });
   const known = parts.filter(({ errorCode }) => errorCode === ErrorCode.none);
   const limit = Math.max(1, request.maxBytes);
-  await lookNow(host, known, limit);
+  await pollNow(host, known, limit);
   const waitMs = Math.min(request.maxWaitMs, MAX_WAIT_MS);
   const minBytes = Math.min(request.minBytes, limit, MAX_WAITING_BYTES);
   if (waitMs > 0 && known.length > 0 && !hasEnough(parts, minBytes)) {
@@ -78,7 +78,7 @@ export async function fetch(
     const endMs = performance.now() + waitMs;
     let leftMs = waitMs;
     while (leftMs > 0 && !closed.aborted && !hasEnough(parts, minBytes)) {
-      await lookUntil(host, known, limit - bytesOf(parts), leftMs, closed);
+      await pollUntil(host, known, limit - bytesOf(parts), leftMs, closed);
       leftMs = Math.floor(endMs - performance.now());
       if (leftMs > 0 && !hasEnough(parts, minBytes)) {
         await sleep(Math.min(leftMs, PAUSE_MS));
@@ -92,21 +92,21 @@ export async function fetch(
  * Polls all leaders without waiting for data. A slow leader does not delay the others for long; its
  * partitions are returned empty.
  */
-async function lookNow(host: KafkaHost, parts: readonly Part[], maxBytes: number): Promise<void> {
+async function pollNow(host: KafkaHost, parts: readonly Part[], maxBytes: number): Promise<void> {
   const late = new AbortController();
-  const looks = byLeader(host, parts).map((some) => look(host, some, maxBytes, 0, late.signal));
-  if (looks.length > 0) {
-    await Promise.race(looks);
+  const polls = byLeader(host, parts).map((some) => poll(host, some, maxBytes, 0, late.signal));
+  if (polls.length > 0) {
+    await Promise.race(polls);
   }
   const timer = setTimeout(() => late.abort(), LATE_MS);
-  await Promise.all(looks);
+  await Promise.all(polls);
   clearTimeout(timer);
 }
 
 /**
  * Polls for records after the last poll. Resolves when one leader responds, the time is up or the client disconnects.
  */
-async function lookUntil(
+async function pollUntil(
   host: KafkaHost,
   parts: readonly Part[],
   maxBytes: number,
@@ -118,15 +118,15 @@ async function lookUntil(
   const end = (): void => ended.abort();
   closed.addEventListener("abort", end, { signal });
   const timer = setTimeout(end, waitMs);
-  parts.forEach(goOn);
-  const looks = byLeader(host, parts).map((some) => look(host, some, maxBytes, waitMs, signal));
-  await Promise.race(looks);
+  parts.forEach(advanceOffset);
+  const polls = byLeader(host, parts).map((some) => poll(host, some, maxBytes, waitMs, signal));
+  await Promise.race(polls);
   clearTimeout(timer);
   end();
-  await Promise.all(looks);
+  await Promise.all(polls);
 }
 
-function goOn(part: Part): void {
+function advanceOffset(part: Part): void {
   const last = batchesOf(part.records.at(-1) ?? null).at(-1);
   if (last !== undefined) {
     part.offset = readUint64(last, 0) + recordCount(last, 0);
@@ -144,7 +144,7 @@ function byLeader(host: KafkaHost, parts: readonly Part[]): readonly (readonly P
   });
 }
 
-async function look(
+async function poll(
   host: KafkaHost,
   parts: readonly Part[],
   maxBytes: number,
@@ -170,7 +170,7 @@ async function look(
     await Promise.all(
       parts.length === 1
         ? []
-        : elsewhere.map((part) => look(host, [part], maxBytes, waitMs, signal)),
+        : elsewhere.map((part) => poll(host, [part], maxBytes, waitMs, signal)),
     );
   } catch (error) {
     if (!signal.aborted) {

@@ -31,7 +31,7 @@ function coordinatorOf(host: KafkaHost, group: string): number | null {
     : (groupIds[partitionOf(Buffer.from(group), groupIds.length)] ?? null);
 }
 
-function ask<T>(
+function callCoordinator<T>(
   host: KafkaHost,
   group: string,
   command: number,
@@ -46,8 +46,8 @@ function ask<T>(
   return host.channel.call(command, coordinator, encodeJson, request, decodeJson<T>, options);
 }
 
-function askClassic<T>(host: KafkaHost, request: ClassicRequest, timeoutMs?: number): Promise<T> {
-  return ask(host, request.group, MqCommand.classic, request, timeoutMs);
+function callClassic<T>(host: KafkaHost, request: ClassicRequest, timeoutMs?: number): Promise<T> {
+  return callCoordinator(host, request.group, MqCommand.classic, request, timeoutMs);
 }
 
 /** Maps transient errors to a code that makes the client retry. */
@@ -138,18 +138,18 @@ export async function joinGroup(
   };
   try {
     await checkUse(host, peer, groupId, subscribedTopics(protocolType, member));
-    const answer = await askClassic<JoinResponse>(
+    const response = await callClassic<JoinResponse>(
       host,
       { ask: "join", group: groupId, protocolType, member, needsId: version >= 4 },
       rebalanceTimeoutMs + 10_000,
     );
     return {
-      errorCode: answer.error,
-      generationId: answer.generation,
-      protocolName: answer.protocol,
-      leader: answer.leaderId,
-      memberId: answer.memberId,
-      members: answer.members.map(([id, instanceId, metadata]) => ({
+      errorCode: response.error,
+      generationId: response.generation,
+      protocolName: response.protocol,
+      leader: response.leaderId,
+      memberId: response.memberId,
+      members: response.members.map(([id, instanceId, metadata]) => ({
         memberId: id,
         groupInstanceId: instanceId === "" ? null : instanceId,
         metadata: Buffer.from(metadata, "base64"),
@@ -175,7 +175,7 @@ export async function syncGroup(
     const shares = assignments.map(
       (each) => [each.memberId, each.assignment.toString("base64")] as const,
     );
-    const { error, assignment = "" } = await askClassic<Partial<SyncResponse>>(
+    const { error, assignment = "" } = await callClassic<Partial<SyncResponse>>(
       host,
       { ask: "sync", group: groupId, memberId, generation: generationId, assignments: shares },
       REBALANCE_MS,
@@ -197,7 +197,7 @@ export async function heartbeat(
       memberId,
       generation: generationId,
     } as const;
-    const { error } = await askClassic<{ readonly error: number }>(host, request);
+    const { error } = await callClassic<{ readonly error: number }>(host, request);
     return { errorCode: error };
   } catch (error) {
     return { errorCode: codeOfGroup(error) };
@@ -234,7 +234,7 @@ export async function leaveGroup(
           memberId: member.memberId,
           instanceId,
         } as const;
-        const { error } = await askClassic<{ readonly error: number }>(host, asked);
+        const { error } = await callClassic<{ readonly error: number }>(host, asked);
         return { ...member, errorCode: error };
       }),
     );
@@ -296,7 +296,7 @@ export async function offsetCommit(
     const generation = memberId === "" ? {} : { generation: generationId };
     const commit = { group: groupId, memberId, positions, ...generation };
     if (positions.length > 0) {
-      await ask<CommitReply>(host, groupId, MqCommand.commit, commit);
+      await callCoordinator<CommitReply>(host, groupId, MqCommand.commit, commit);
     }
   } catch (error) {
     errorCode = codeOfGroup(error);
@@ -374,7 +374,9 @@ async function offsetsOf(
 
 async function describe(host: KafkaHost, group: string): Promise<GroupDescription | null> {
   const command = MqCommand.describeGroup;
-  const [found] = await ask<readonly GroupDescription[]>(host, group, command, { group });
+  const [found] = await callCoordinator<readonly GroupDescription[]>(host, group, command, {
+    group,
+  });
   return found ?? null;
 }
 
@@ -429,7 +431,12 @@ export async function deleteGroups(
     try {
       await checkUse(host, peer, groupId);
       const request = { group: groupId };
-      const { isDeleted } = await ask<DeleteReply>(host, groupId, MqCommand.deleteGroup, request);
+      const { isDeleted } = await callCoordinator<DeleteReply>(
+        host,
+        groupId,
+        MqCommand.deleteGroup,
+        request,
+      );
       return { groupId, errorCode: isDeleted ? ErrorCode.none : ErrorCode.unknownGroup };
     } catch (error) {
       const isInUse = (error as { remoteCode?: string }).remoteCode === "DT_MQ_GROUP_IN_USE";

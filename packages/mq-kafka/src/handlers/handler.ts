@@ -46,12 +46,12 @@ export function findOffset(host: KafkaHost, groupId: number, target: SeekTarget)
 /** Handles each partition independently. */
 export async function eachPartition<P, R>(
   topics: readonly TopicPart<P>[],
-  answer: (topic: string, partition: P) => Promise<R>,
+  handle: (topic: string, partition: P) => Promise<R>,
 ): Promise<{ name: string; partitions: R[] }[]> {
   return Promise.all(
     topics.map(async ({ name, partitions }) => ({
       name,
-      partitions: await Promise.all(partitions.map((partition) => answer(name, partition))),
+      partitions: await Promise.all(partitions.map((partition) => handle(name, partition))),
     })),
   );
 }

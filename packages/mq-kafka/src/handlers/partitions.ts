@@ -21,32 +21,32 @@ export async function createPartitions(
 ): Promise<object> {
   const nodeIds = new Set((await host.brokers()).map(({ nodeId }) => nodeId));
   const results = topics.map(async ({ name, count, assignments }) => {
-    const answer = (errorCode: ErrorCode, errorMessage: string | null): object => {
+    const respond = (errorCode: ErrorCode, errorMessage: string | null): object => {
       return { name, errorCode, errorMessage };
     };
     if (!host.access.allows(peer, "admin", name)) {
-      return answer(ErrorCode.topicDenied, "changing a topic requires the admin permission");
+      return respond(ErrorCode.topicDenied, "changing a topic requires the admin permission");
     }
     const known = host.topics.find(name)?.groupIds.length ?? 0;
     if (known === 0) {
-      return answer(ErrorCode.unknownTopicOrPartition, `topic ${name} does not exist`);
+      return respond(ErrorCode.unknownTopicOrPartition, `topic ${name} does not exist`);
     }
     if (count <= known) {
       const problem = `topic ${name} has ${known} partitions, and the new count must be higher`;
-      return answer(ErrorCode.invalidPartitions, problem);
+      return respond(ErrorCode.invalidPartitions, problem);
     }
     const named = assignments?.flatMap(({ brokerIds }) => brokerIds) ?? [];
     const missing = named.find((nodeId) => !nodeIds.has(nodeId));
     if (missing !== undefined) {
-      return answer(ErrorCode.invalidAssignment, `node ${missing} does not exist`);
+      return respond(ErrorCode.invalidAssignment, `node ${missing} does not exist`);
     }
     try {
       if (!validateOnly) {
         await host.alterTopic(name, { partitions: count });
       }
-      return answer(ErrorCode.none, null);
+      return respond(ErrorCode.none, null);
     } catch (error) {
-      return answer(codeOf(error), error instanceof Error ? error.message : null);
+      return respond(codeOf(error), error instanceof Error ? error.message : null);
     }
   });
   return { results: await Promise.all(results) };

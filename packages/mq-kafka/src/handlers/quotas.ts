@@ -1,18 +1,18 @@
 import { ErrorCode } from "../protocol/error-code.ts";
 
 /** Responds like a Kafka broker without quota support. */
-const REFUSED = {
+const REJECTION = {
   errorCode: ErrorCode.unsupportedVersion,
   errorMessage: "client quotas are not supported",
 } as const;
 
 export function describeQuotas(): object {
-  return { ...REFUSED, entries: null };
+  return { ...REJECTION, entries: null };
 }
 
 export function alterQuotas(
   _host: unknown,
   { entries }: { readonly entries: readonly { readonly entity: readonly object[] }[] },
 ): object {
-  return { entries: entries.map(({ entity }) => ({ ...REFUSED, entity })) };
+  return { entries: entries.map(({ entity }) => ({ ...REJECTION, entity })) };
 }

@@ -185,7 +185,7 @@ export async function createTopics(
     const partitions = wanted.partitions === -1 ? assignments.length || 1 : wanted.partitions;
     const replicas =
       wanted.replicationFactor > 0 ? wanted.replicationFactor : assignments[0]?.brokerIds.length;
-    const answer = (
+    const respond = (
       errorCode: ErrorCode,
       errorMessage: string | null,
       replicationFactor: number = replicas ?? -1,
@@ -193,29 +193,29 @@ export async function createTopics(
       return { name, errorCode, errorMessage, partitions, replicationFactor, configs: null };
     };
     if (!host.access.allows(peer, "admin", name)) {
-      return answer(ErrorCode.topicDenied, "creating a topic requires the admin permission");
+      return respond(ErrorCode.topicDenied, "creating a topic requires the admin permission");
     }
     if (partitions < 1) {
-      return answer(ErrorCode.invalidPartitions, "a topic must have at least one partition");
+      return respond(ErrorCode.invalidPartitions, "a topic must have at least one partition");
     }
     if (host.topics.find(name) !== null) {
-      return answer(ErrorCode.topicExists, `topic ${name} already exists`);
+      return respond(ErrorCode.topicExists, `topic ${name} already exists`);
     }
     const options = readTopicConfigs(wanted.configs);
     if (typeof options === "string") {
-      return answer(ErrorCode.invalidConfig, options);
+      return respond(ErrorCode.invalidConfig, options);
     }
     if (validateOnly) {
-      return answer(NAME.test(name) ? ErrorCode.none : ErrorCode.invalidTopic, null);
+      return respond(NAME.test(name) ? ErrorCode.none : ErrorCode.invalidTopic, null);
     }
     try {
-      return answer(
+      return respond(
         ErrorCode.none,
         null,
         await host.createTopic({ name, partitions, replicas, options }),
       );
     } catch (error) {
-      return answer(codeOf(error), error instanceof Error ? error.message : null);
+      return respond(codeOf(error), error instanceof Error ? error.message : null);
     }
   });
   return { topics: await Promise.all(created) };

@@ -93,28 +93,28 @@ export class KafkaConnection {
       socket.pause();
     }
     const before = this.#last;
-    const answered = dispatch(this.#host, frame.bytes, {
+    const response = dispatch(this.#host, frame.bytes, {
       login: this.#login,
       clientHost: socket.remoteAddress ?? "",
       turn: before,
       closed: this.#closed.signal,
     });
     // A failure is handled below, in request order.
-    answered.catch(() => {});
+    response.catch(() => {});
     this.#last = (async () => {
       await before;
       try {
-        const parts = await answered;
+        const parts = await response;
         if (parts !== null && !socket.destroyed) {
           this.#write(parts);
           if (socket.writableNeedDrain) {
             await whenRead(socket);
           }
         }
-        const { refusal } = this.#login;
-        if (refusal !== null && !this.#isOver) {
+        const { refusal: rejection } = this.#login;
+        if (rejection !== null && !this.#isOver) {
           this.#isOver = true;
-          this.#onError(new ProtocolError(`authentication failed: ${refusal}`));
+          this.#onError(new ProtocolError(`authentication failed: ${rejection}`));
           socket.end();
         }
       } catch (error) {

@@ -23,13 +23,13 @@ async function sample(): Promise<SoakClientSample> {
   return { memory, connections: load.openConnections, ...load.tally() };
 }
 
-async function answer(question: unknown): Promise<void> {
-  if (question === "cut") {
+async function handle(request: unknown): Promise<void> {
+  if (request === "cut") {
     const connection = load.clients[randomInt(load.clients.length)]?.connection;
     connection?.destroy(CUT);
     return;
   }
-  if (question === "finish") {
+  if (request === "finish") {
     isOver = true;
     await paced;
     await load.close();
@@ -39,5 +39,5 @@ async function answer(question: unknown): Promise<void> {
   process.send?.(await sample());
 }
 
-process.on("message", (question) => void answer(question));
+process.on("message", (request) => void handle(request));
 announce(ratePerSec);

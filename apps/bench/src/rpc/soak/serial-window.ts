@@ -18,9 +18,9 @@ export class SerialWindow {
       this.#first += 8;
     }
     const wasSeen = this.has(serial);
-    const place = serial % this.#size;
-    const at = place >>> 3;
-    this.#bits[at] = (this.#bits[at] ?? 0) | (1 << (place & 7));
+    const position = serial % this.#size;
+    const at = position >>> 3;
+    this.#bits[at] = (this.#bits[at] ?? 0) | (1 << (position & 7));
     return !wasSeen;
   }
 
@@ -29,9 +29,10 @@ export class SerialWindow {
     if (serial < this.#first) {
       return true;
     }
-    const place = serial % this.#size;
+    const position = serial % this.#size;
     return (
-      serial < this.#first + this.#size && ((this.#bits[place >>> 3] ?? 0) >> (place & 7)) % 2 === 1
+      serial < this.#first + this.#size &&
+      ((this.#bits[position >>> 3] ?? 0) >> (position & 7)) % 2 === 1
     );
   }
 }

@@ -89,7 +89,7 @@ export class HeldLeases {
       const ends = Array.from(this.#leases, ({ aliveUntilMs }) => aliveUntilMs);
       const nextMs = Math.min(this.#isRenewing ? Infinity : this.#renewAtMs(), ...ends);
       const waitMs = Math.max(0, nextMs - performance.now());
-      this.#timer = setTimeout(this.#look, Math.min(waitMs, MAX_TIMER_MS)).unref();
+      this.#timer = setTimeout(this.#check, Math.min(waitMs, MAX_TIMER_MS)).unref();
     }
   }
 
@@ -102,7 +102,7 @@ export class HeldLeases {
     return Math.max(this.#notBeforeMs, Math.min(...due));
   }
 
-  readonly #look = (): void => {
+  readonly #check = (): void => {
     const nowMs = performance.now();
     for (const lease of this.#leases) {
       if (lease.aliveUntilMs <= nowMs) {

@@ -84,11 +84,11 @@ export class KvLock implements AsyncDisposable {
 
   /** Calls `listener` once when the lock is lost, or immediately if it is already lost. */
   onLost(listener: (reason: KvError) => void): this {
-    const tell = (): void => listener(this.signal.reason as KvError);
+    const notify = (): void => listener(this.signal.reason as KvError);
     if (this.signal.aborted) {
-      tell();
+      notify();
     } else {
-      this.signal.addEventListener("abort", tell, { once: true });
+      this.signal.addEventListener("abort", notify, { once: true });
     }
     return this;
   }

@@ -66,7 +66,7 @@ export class LockQueue {
       const put: TxnPut = { op: "put", key, value, lease: id, ifAbsent: true };
       const holding = this.#kv.leases.hold(ttlMs, { id, signal });
       // Pipelined: this request is sent with the lease grant and arrives after it.
-      const joining = this.#look(key, put, signal).catch(() => null);
+      const joining = this.#readPosition(key, put, signal).catch(() => null);
       const lease = await holding.catch((error: unknown) => {
         // The grant may have succeeded, and the lease would then block other waiters.
         void this.#kv.leases.revoke(id).catch(() => undefined);
@@ -100,7 +100,7 @@ export class LockQueue {
   async #join(key: string, put: TxnPut, signal: AbortSignal): Promise<QueuePosition> {
     for (;;) {
       try {
-        return await this.#look(key, put, signal);
+        return await this.#readPosition(key, put, signal);
       } catch (error) {
         const mayHaveExecuted = (error as { readonly mayHaveExecuted?: boolean }).mayHaveExecuted;
         if (signal.aborted || mayHaveExecuted !== true) {
@@ -114,7 +114,7 @@ export class LockQueue {
   async #wait(key: string, first: QueuePosition, signal: AbortSignal): Promise<true> {
     let position = first;
     while (position.ahead !== null) {
-      const isGone = await this.#gone(position.ahead, position.revision, signal);
+      const isGone = await this.#waitForDelete(position.ahead, position.revision, signal);
       if (isGone && position.isNext) {
         // The key may have been deleted manually.
         const own = await this.#kv.get(key, { signal });
@@ -123,13 +123,13 @@ export class LockQueue {
         }
         return true;
       }
-      position = await this.#look(key, null, signal);
+      position = await this.#readPosition(key, null, signal);
     }
     return true;
   }
 
   /** Waits until the key is deleted. Resolves with false if the history was compacted; the caller then reads again. */
-  async #gone(key: string, revision: number, signal: AbortSignal): Promise<boolean> {
+  async #waitForDelete(key: string, revision: number, signal: AbortSignal): Promise<boolean> {
     try {
       const watch = await this.#kv.watch(key, { only: "deletes", from: revision + 1, signal });
       const { done } = await watch.next();
@@ -143,7 +143,7 @@ export class LockQueue {
     }
   }
 
-  async #look(
+  async #readPosition(
     key: string,
     put: TxnPut | null,
     signal: AbortSignal | undefined,

@@ -133,7 +133,7 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
    * the listener throws, the watch ends.
    */
   onChange(listener: (change: KvChange) => unknown): this {
-    void this.#tell(listener);
+    void this.#deliver(listener);
     return this;
   }
 
@@ -146,7 +146,7 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
     return this;
   }
 
-  async #tell(listener: (change: KvChange) => unknown): Promise<void> {
+  async #deliver(listener: (change: KvChange) => unknown): Promise<void> {
     let failure: Error | null = null;
     try {
       for await (const change of this) {

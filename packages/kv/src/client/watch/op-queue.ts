@@ -10,14 +10,14 @@ const MAX_OPS = 1000;
 export class OpQueue implements AsyncIterableIterator<readonly WatchOp[], undefined> {
   #ops: WatchOp[] = [];
   #resolve: ((result: IteratorResult<readonly WatchOp[], undefined>) => void) | null = null;
-  #isTelling = false;
+  #isFlushScheduled = false;
   #hasEnded = false;
 
   push(op: WatchOp): void {
     this.#ops.push(op);
-    if (this.#resolve !== null && !this.#isTelling) {
-      this.#isTelling = true;
-      queueMicrotask(this.#tell);
+    if (this.#resolve !== null && !this.#isFlushScheduled) {
+      this.#isFlushScheduled = true;
+      queueMicrotask(this.#flush);
     }
   }
 
@@ -36,7 +36,7 @@ export class OpQueue implements AsyncIterableIterator<readonly WatchOp[], undefi
     return new Promise((resolve) => {
       this.#resolve = resolve;
       if (this.#ops.length > 0) {
-        this.#tell();
+        this.#flush();
       }
     });
   }
@@ -50,8 +50,8 @@ export class OpQueue implements AsyncIterableIterator<readonly WatchOp[], undefi
     return this;
   }
 
-  readonly #tell = (): void => {
-    this.#isTelling = false;
+  readonly #flush = (): void => {
+    this.#isFlushScheduled = false;
     if (this.#resolve !== null && this.#ops.length > 0) {
       const value = this.#ops.splice(0, countOfMessage(this.#ops));
       this.#resolve({ value, done: false });

@@ -21,7 +21,7 @@ import { decodeReply } from "../reply.ts";
 
 export const BATCH_GET_HEADER_BYTES = 3;
 /** Replaces the node kind for a rejected key. */
-const REFUSED = 3;
+const REJECTED = 3;
 
 export interface BatchGetRequest {
   readonly keys: readonly string[];
@@ -82,25 +82,25 @@ export type BatchGetOutcome = Node | null | Rejection;
  */
 export function encodeBatchGetReply(
   writer: ByteWriter,
-  answer: {
+  response: {
     readonly revision: number;
     readonly outcomes: readonly BatchGetOutcome[];
     /** The request has FLAG_LEASES. */
     readonly hasLeases: boolean;
   },
 ): void {
-  writer.u64(answer.revision);
-  writer.u16(answer.outcomes.length);
-  for (const outcome of answer.outcomes) {
+  writer.u64(response.revision);
+  writer.u16(response.outcomes.length);
+  for (const outcome of response.outcomes) {
     if (outcome === null) {
       writer.u8(NodeKind.absent);
     } else if (typeof outcome === "number") {
-      writer.u8(REFUSED);
+      writer.u8(REJECTED);
       writer.u8(-outcome);
     } else {
-      writer.u8(answer.hasLeases ? leasedKind(outcome) : nodeKind(outcome));
+      writer.u8(response.hasLeases ? leasedKind(outcome) : nodeKind(outcome));
       writeRecordField(writer, outcome);
-      if (answer.hasLeases) {
+      if (response.hasLeases) {
         writeLeaseField(writer, outcome);
       }
     }
@@ -138,7 +138,7 @@ function readResult(reader: ByteReader): BatchGetResult {
   switch (kind) {
     case NodeKind.absent:
       return { isOk: true, node: null };
-    case REFUSED:
+    case REJECTED:
       return { isOk: false, code: rejectionCode(rejectionFromWire(reader.u8())) };
     default:
       return { isOk: true, node: readRecordField(reader, kind) };

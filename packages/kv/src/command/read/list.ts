@@ -100,9 +100,9 @@ export interface ListAnswer {
  * `u64 revision · u8 flags (1 more) · u32 count`, then per node `u8 kind · u16 keyLength · key` and, unless keys
  * only, `u32 length · record`. With FLAG_LEASES, 16 may be added to the kind, and `u64 lease` follows.
  */
-export function encodeListReply(writer: ByteWriter, answer: ListAnswer): void {
-  const { page, isKeysOnly, hasLeases } = answer;
-  writer.u64(answer.revision);
+export function encodeListReply(writer: ByteWriter, response: ListAnswer): void {
+  const { page, isKeysOnly, hasLeases } = response;
+  writer.u64(response.revision);
   writer.u8(page.hasMore ? FLAG_MORE : 0);
   writer.u32(page.nodes.length);
   for (const node of page.nodes) {
@@ -128,9 +128,9 @@ export interface CountResponse {
 }
 
 /** `u64 revision · u64 count` */
-export function encodeCountReply(writer: ByteWriter, answer: CountResponse): void {
-  writer.u64(answer.revision);
-  writer.u64(answer.count);
+export function encodeCountReply(writer: ByteWriter, response: CountResponse): void {
+  writer.u64(response.revision);
+  writer.u64(response.count);
 }
 
 export function decodeCountReply(body: Buffer, start: number, end: number): CountResponse {

@@ -132,9 +132,9 @@ export interface ReadAnswer {
 }
 
 /** `u64 revision`, then the page (see `encodeRangePage`). */
-export function encodeReadReply(writer: ByteWriter, answer: ReadAnswer): void {
-  writer.u64(answer.revision);
-  encodeRangePage(writer, answer.page, answer.isKeysOnly);
+export function encodeReadReply(writer: ByteWriter, response: ReadAnswer): void {
+  writer.u64(response.revision);
+  encodeRangePage(writer, response.page, response.isKeysOnly);
 }
 
 export interface ReadReply<T> extends KvPage<T> {

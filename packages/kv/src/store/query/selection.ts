@@ -74,15 +74,15 @@ class FirstWalk implements NodeWalk {
 /** Stops at the first node past the end. */
 class UntilWalk implements NodeWalk {
   readonly #walk: NodeWalk;
-  readonly #isBehind: (node: Node) => boolean;
+  readonly #isPastEnd: (node: Node) => boolean;
 
-  constructor(walk: NodeWalk, isBehind: (node: Node) => boolean) {
+  constructor(walk: NodeWalk, isPastEnd: (node: Node) => boolean) {
     this.#walk = walk;
-    this.#isBehind = isBehind;
+    this.#isPastEnd = isPastEnd;
   }
 
   next(): Node | null {
     const node = this.#walk.next();
-    return node === null || this.#isBehind(node) ? null : node;
+    return node === null || this.#isPastEnd(node) ? null : node;
   }
 }
