@@ -57,7 +57,7 @@ export class FiberGroup implements api.FiberGroup {
   }
 
   start<T>(name: string, body: () => FiberGen<T>, options: FiberOptions = {}): Fiber<T> {
-    this.#refuseEnded();
+    this.#assertNotEnded();
     const isDaemon = options.daemon ?? false;
     const priority = options.priority ?? this.#options.priority;
     if (priority !== 0 && priority !== 1 && priority !== 2) {
@@ -80,7 +80,7 @@ export class FiberGroup implements api.FiberGroup {
   }
 
   post(task: () => void): void {
-    this.#refuseEnded();
+    this.#assertNotEnded();
     if (this.#tasks.size >= this.#options.maxQueuedTasks) {
       throw new FiberError({
         code: "DT_FIBER_TASKS_FULL",
@@ -198,7 +198,7 @@ export class FiberGroup implements api.FiberGroup {
     return new AggregateError(failures, `several uncaught errors in group ${this.name}`);
   }
 
-  #refuseEnded(): void {
+  #assertNotEnded(): void {
     if (this.#stage === ENDED) {
       throw new FiberError({ code: "DT_FIBER_GROUP_ENDED", group: this.name });
     }

@@ -28,7 +28,7 @@ export class FiberLock implements WaitTarget {
     const wait = beginWait<boolean>(this, false, timeoutMs);
     if (this.#owner === wait.fiber) {
       wait.abandon();
-      this.#refuse(`fiber ${wait.fiber.name} already holds it`);
+      this.#throwMisuse(`fiber ${wait.fiber.name} already holds it`);
     }
     if (this.#owner === null) {
       this.#grant(wait.fiber);
@@ -54,7 +54,7 @@ export class FiberLock implements WaitTarget {
   release(): void {
     const fiber = requireFiber(`releasing lock ${this.name}`);
     if (this.#owner !== fiber) {
-      this.#refuse(`fiber ${fiber.name} released it without holding it`);
+      this.#throwMisuse(`fiber ${fiber.name} released it without holding it`);
     }
     fiber.noteLockReleased(this.name);
     this.#owner = null;
@@ -84,7 +84,7 @@ export class FiberLock implements WaitTarget {
     fiber.noteLockHeld(this.name);
   }
 
-  #refuse(problem: string): never {
+  #throwMisuse(problem: string): never {
     throw new FiberError({ code: "DT_FIBER_LOCK_MISUSE", lock: this.name, problem });
   }
 }

@@ -41,7 +41,7 @@ export class FiberReadWriteLock implements WaitTarget {
   releaseRead(): void {
     const fiber = requireFiber(`releasing lock ${this.name}`);
     if (!this.#readers.delete(fiber)) {
-      this.#refuse(`fiber ${fiber.name} released a read lock it does not hold`);
+      this.#throwMisuse(`fiber ${fiber.name} released a read lock it does not hold`);
     }
     fiber.noteLockReleased(this.name);
     this.#grantWaiting();
@@ -50,7 +50,7 @@ export class FiberReadWriteLock implements WaitTarget {
   releaseWrite(): void {
     const fiber = requireFiber(`releasing lock ${this.name}`);
     if (this.#writer !== fiber) {
-      this.#refuse(`fiber ${fiber.name} released a write lock it does not hold`);
+      this.#throwMisuse(`fiber ${fiber.name} released a write lock it does not hold`);
     }
     this.#writer = null;
     fiber.noteLockReleased(this.name);
@@ -67,7 +67,7 @@ export class FiberReadWriteLock implements WaitTarget {
     const { fiber } = wait;
     if (this.#isHeldBy(fiber)) {
       wait.abandon();
-      this.#refuse(`fiber ${fiber.name} already holds it`);
+      this.#throwMisuse(`fiber ${fiber.name} already holds it`);
     }
     wait.enlist(this.#waiters, mode);
     // If the lock is free and the queue was empty, this completes the wait before the fiber suspends.
@@ -100,7 +100,7 @@ export class FiberReadWriteLock implements WaitTarget {
     return this.#writer === fiber || this.#readers.has(fiber);
   }
 
-  #refuse(problem: string): never {
+  #throwMisuse(problem: string): never {
     throw new FiberError({ code: "DT_FIBER_LOCK_MISUSE", lock: this.name, problem });
   }
 }

@@ -14,10 +14,10 @@ export function beginWait<T>(
 ): Parking<T> {
   const fiber = runningFiber;
   if (fiber === null) {
-    return refuseOutside(target);
+    return throwOutsideFiber(target);
   }
   if (Number.isNaN(timeoutMs)) {
-    return refuseTimeout();
+    return throwInvalidTimeout();
   }
   const parking = fiber.parking;
   parking.arm(target, onTimeout);
@@ -25,12 +25,12 @@ export function beginWait<T>(
   return parking as Parking<T>;
 }
 
-function refuseOutside(target: WaitTarget): never {
+function throwOutsideFiber(target: WaitTarget): never {
   const operation = `waiting for ${target.describeWait()}`;
   throw new FiberError({ code: "DT_FIBER_OUTSIDE_FIBER", operation });
 }
 
-function refuseTimeout(): never {
+function throwInvalidTimeout(): never {
   const problem = "must be a number, got NaN";
   throw new FiberError({ code: "DT_FIBER_ARGUMENT", argument: "timeoutMs", problem });
 }

@@ -167,7 +167,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
   /** Starts a wait. Throws a pending interrupt, if there is one. */
   arm(target: WaitTarget, onTimeout: unknown): void {
     if (this.#phase !== IDLE) {
-      this.#refuseUnused();
+      this.#throwUnused();
     }
     if (this.fiber.hasPendingInterrupt) {
       throw this.fiber.takeInterrupt();
@@ -262,7 +262,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     return this.#pendingResult;
   }
 
-  #refuseUnused(): never {
+  #throwUnused(): never {
     const error = this.unusedError();
     this.abandon();
     throw error;

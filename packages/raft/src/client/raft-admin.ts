@@ -70,8 +70,8 @@ export class RaftAdmin {
   /** Performs a complete membership change. Resolves when the final configuration is committed. */
   async changeMembers(target: MemberTarget, options: ChangeMembersOptions = {}): Promise<void> {
     const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const answerMs = Math.min(timeoutMs * RESPONSE_PART, MAX_RESPONSE_MS);
-    const endMs = performance.now() + timeoutMs - answerMs;
+    const responseMs = Math.min(timeoutMs * RESPONSE_PART, MAX_RESPONSE_MS);
+    const endMs = performance.now() + timeoutMs - responseMs;
     const change = {
       target: setOf(target),
       force: options.force === true,
@@ -127,7 +127,7 @@ export class RaftAdmin {
       encodeAdminRequest,
       request,
       decodeAdminReply,
-      { timeoutMs, idempotent, toError: asItIs },
+      { timeoutMs, idempotent, toError: unchanged },
     );
   }
 }
@@ -141,7 +141,7 @@ const NOTHING: AdminRequest = {
   look: undefined,
 };
 
-function asItIs(error: RpcError): Error {
+function unchanged(error: RpcError): Error {
   return error;
 }
 

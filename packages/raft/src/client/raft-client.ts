@@ -143,7 +143,7 @@ export class RaftClient {
   ): Promise<T> {
     const timeoutMs = options?.timeoutMs ?? this.#timeoutMs;
     if (Number.isNaN(timeoutMs)) {
-      return Promise.reject(timeIsNoNumber());
+      return Promise.reject(invalidTimeout());
     }
     this.#router.routeOf(groupId).sendGathered();
     if (options?.session === true) {
@@ -189,7 +189,7 @@ export class RaftClient {
         options,
         resolve,
       );
-      if (options?.signal !== undefined && !this.#heed(options.signal, call)) {
+      if (options?.signal !== undefined && !this.#attachSignal(options.signal, call)) {
         return;
       }
       if (options?.anyMember === true) {
@@ -301,7 +301,7 @@ export class RaftClient {
   }
 
   /** Attaches the signal to the call. Returns false if the signal is already aborted. */
-  #heed(signal: AbortSignal, call: ClientCall): boolean {
+  #attachSignal(signal: AbortSignal, call: ClientCall): boolean {
     call.abort = new CallAbort(signal, () => this.#router.cancel(call));
     if (signal.aborted) {
       this.#router.cancel(call);
@@ -311,7 +311,7 @@ export class RaftClient {
 
   /** Asks connected nodes where a group is hosted. Nodes of older versions do not support this request. */
   async #locate(groupId: number): Promise<Endpoint[]> {
-    const answers = await Promise.allSettled(
+    const results = await Promise.allSettled(
       this.#links
         .all()
         .filter(({ client }) => client.isConnected)
@@ -319,7 +319,7 @@ export class RaftClient {
           client.call(LOCATE_COMMAND, 0, LOCATE_MS, encodeGroupId, groupId, decodeMembers),
         ),
     );
-    return answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
+    return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
   }
 
   /** Drops a node that is no longer a member. Such a node completes or rejects its pending calls promptly. */
@@ -333,7 +333,7 @@ export class RaftClient {
 
   #assertUsable(timeoutMs: number): void {
     if (Number.isNaN(timeoutMs)) {
-      throw timeIsNoNumber();
+      throw invalidTimeout();
     }
     if (this.#router.isClosed) {
       throw new RaftError({ code: "DT_RAFT_CLIENT_CLOSED" });
@@ -353,6 +353,6 @@ const RULES = {
   maxWaitingCalls: is.optional(is.integer(1)),
 };
 
-function timeIsNoNumber(): RaftError {
+function invalidTimeout(): RaftError {
   return new RaftError({ code: "DT_RAFT_OPTIONS", problems: ["timeoutMs: not a number"] });
 }

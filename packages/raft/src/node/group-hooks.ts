@@ -33,8 +33,8 @@ export class HookCaller {
   readonly #onLeading: (term: number | null) => unknown;
   readonly #onApplied: (index: number) => unknown;
   /** The last term passed to `onLeading`; 0 for null or if it has not been called. */
-  #toldTerm = 0;
-  #toldIndex: number;
+  #notifiedTerm = 0;
+  #notifiedIndex: number;
   /** The last term in which this node was seen as leader, and the commit index at that time. */
   #seenTerm = 0;
   #committedIndex = 0;
@@ -45,29 +45,32 @@ export class HookCaller {
     this.#parts = parts;
     this.#onLeading = onLeading;
     this.#onApplied = onApplied;
-    this.#toldIndex = parts.applies.appliedIndex;
+    this.#notifiedIndex = parts.applies.appliedIndex;
   }
 
   afterTurn(): void {
     const { core, applies } = this.#parts;
-    if (this.#toldTerm !== 0 && (core.role !== Role.leader || core.term !== this.#toldTerm)) {
+    if (
+      this.#notifiedTerm !== 0 &&
+      (core.role !== Role.leader || core.term !== this.#notifiedTerm)
+    ) {
       this.stop();
     }
     const { appliedIndex } = applies;
-    if (appliedIndex !== this.#toldIndex) {
-      this.#toldIndex = appliedIndex;
+    if (appliedIndex !== this.#notifiedIndex) {
+      this.#notifiedIndex = appliedIndex;
       this.#call(this.#onApplied, appliedIndex);
     }
     // A hook may have stopped the group.
-    if (this.#toldTerm === 0 && core.isReadable && this.#parts.availability.stopped === null) {
+    if (this.#notifiedTerm === 0 && core.isReadable && this.#parts.availability.stopped === null) {
       this.#lead(core.term, core.commitIndex, applies.appliedIndex);
     }
   }
 
   /** Reports the loss of leadership. */
   stop(): void {
-    if (this.#toldTerm !== 0) {
-      this.#toldTerm = 0;
+    if (this.#notifiedTerm !== 0) {
+      this.#notifiedTerm = 0;
       this.#call(this.#onLeading, null);
     }
   }
@@ -78,7 +81,7 @@ export class HookCaller {
       this.#committedIndex = commitIndex;
     }
     if (appliedIndex >= this.#committedIndex) {
-      this.#toldTerm = term;
+      this.#notifiedTerm = term;
       this.#call(this.#onLeading, term);
     }
   }

@@ -7,7 +7,7 @@ import { type Output, Role, type SnapshotWork } from "../core/output.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { TurnTimes } from "./scheduler/group-meter.ts";
 import type { GroupParts } from "./group-parts.ts";
-import { type GroupTicks, LOOK_BYTES } from "./scheduler/group-ticks.ts";
+import { type GroupTicks, MAINTENANCE_BYTES } from "./scheduler/group-ticks.ts";
 import { ReadFastPath } from "./pipeline/read-fast-path.ts";
 import type { GroupQuiescence } from "./quiesce/group-quiescence.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -27,7 +27,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   readonly #stateMachine: StateMachine<R>;
   #isInTurn = false;
   /** When the total of written bytes reaches this, the group requests an early tick. */
-  #lookBytes = 0;
+  #maintenanceBytes = 0;
   readonly #config: BaseGroupConfig<R>;
   readonly #deps: GroupDeps;
   readonly #ticks: GroupTicks<R>;
@@ -38,7 +38,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   /** The last leader that was logged; 0 for none. */
   #leaderId = 0;
   /** Run deferred, because a signal given within a turn starts the next turn without letting other work run. */
-  readonly #goOn = (): void => this.#parts.signal.give();
+  readonly #resume = (): void => this.#parts.signal.give();
 
   constructor(
     config: BaseGroupConfig<R>,
@@ -182,7 +182,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       this.#noteChanges(output);
     }
     if (answers.length > 0) {
-      this.#parts.adminRequests.onAnswers(answers);
+      this.#parts.adminRequests.onResponses(answers);
     }
     executor.execute(output);
     for (const call of witnessCalls) {
@@ -192,8 +192,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       this.#ticks.hurry();
       this.#executeSnapshotWork(snapshots, write?.io.sequence ?? 0);
     }
-    if (write !== null && writes.totalBytes >= this.#lookBytes) {
-      this.#lookBytes = writes.totalBytes + LOOK_BYTES;
+    if (write !== null && writes.totalBytes >= this.#maintenanceBytes) {
+      this.#maintenanceBytes = writes.totalBytes + MAINTENANCE_BYTES;
       this.#ticks.hurry();
     }
   }
@@ -247,7 +247,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     }
     reads.queue.serve(index);
     if (hasMore) {
-      this.#clock.defer(this.#goOn);
+      this.#clock.defer(this.#resume);
     }
   }
 }

@@ -83,7 +83,7 @@ export function describeStatus(
   hookFailures = 0,
   pendingReads = 0,
   snapshot: GroupStatus["snapshot"] = null,
-  standstill: Pick<GroupStatus, "leaderlessMs" | "witnessFault"> = LED,
+  leaderless: Pick<GroupStatus, "leaderlessMs" | "witnessFault"> = LED,
 ): GroupStatus {
   return {
     groupId,
@@ -102,7 +102,7 @@ export function describeStatus(
     configuration: core.configuration,
     progress: core.progress().map(({ id, matchIndex }) => ({ nodeId: id, matchIndex })),
     aloneMs: core.aloneMs,
-    ...standstill,
+    ...leaderless,
     lastStampMs: core.lastStampMs,
     isRemoved: core.isRemoved,
     level,

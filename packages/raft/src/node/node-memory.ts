@@ -5,7 +5,7 @@ export type MemoryLimits = Pick<CoreOptions, "tailBytes" | "windowBytes">;
 
 /** A group is busy if it recently wrote more than this, or has more than this in flight to a follower. */
 const BUSY_BYTES = 128 << 10;
-const LATELY_MS = 1000;
+const RECENT_MS = 1000;
 /** The minimum of each limit, however many groups are busy. */
 const LEAST_BYTES = 256 << 10;
 /** Busy groups share this multiple of one group's configured limit. */
@@ -43,7 +43,7 @@ export class GroupMemory {
   /** Called periodically with the group's total bytes written and the bytes in flight to a follower. */
   note(writtenBytes: number, windowBytes: number, nowMs: number): void {
     const isBusy = Math.max(writtenBytes - this.#markedBytes, windowBytes) > BUSY_BYTES;
-    const isOver = nowMs - this.#markedMs >= LATELY_MS;
+    const isOver = nowMs - this.#markedMs >= RECENT_MS;
     if (isOver) {
       this.#markedBytes = writtenBytes;
       this.#markedMs = nowMs;

@@ -103,7 +103,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
         snapshotConfig: configOf(snapshot),
         appliedIndex: snapshot?.index ?? 0,
         level: end.level,
-        lastStampMs: end.stampMs,
+        lastStampMs: end.timestampMs,
         version: softwareVersion(),
         seed: config.seed,
         firstLeader: config.firstLeader ?? 0,
@@ -183,8 +183,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Runs `handIn` as a session call. It may propose at most one entry, which is applied the first time; a retry gets
-   * the first result. The association survives `await` and lasts until the entry is applied or `isAnswered` returns
+   * Runs `handler` as a session call. It may propose at most one entry, which is applied the first time; a retry gets
+   * the first result. The association survives `await` and lasts until the entry is applied or `hasResponded` returns
    * true. To extend it to work passed to a queue or a fiber, wrap that work with Node's `AsyncLocalStorage.bind`.
    *
    * Fails with the errors of `propose`, with DT_RAFT_SESSION_EXPIRED (also for a wrong secret), and
@@ -192,11 +192,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    */
   inSession(
     call: SessionCallId,
-    handIn: () => void,
-    refused: Pick<Proposal<R>, "fail">,
-    isAnswered: () => boolean = () => false,
+    handler: () => void,
+    waiter: Pick<Proposal<R>, "fail">,
+    hasResponded: () => boolean = () => false,
   ): void {
-    this.#parts.proposals.inSession(call, handIn, refused, isAnswered);
+    this.#parts.proposals.inSession(call, handler, waiter, hasResponded);
   }
 
   /**

@@ -39,27 +39,27 @@ export class WitnessClient {
   call(call: WitnessCall): void {
     const { clock, timeoutMs, onInput } = this.#parts;
     const { witness, number } = call;
-    let isAnswered = false;
-    const answer = (state: WitnessState | null, isSwapped: boolean): void => {
-      if (!isAnswered) {
-        isAnswered = true;
+    let isSettled = false;
+    const settle = (state: WitnessState | null, isSwapped: boolean): void => {
+      if (!isSettled) {
+        isSettled = true;
         clock.clearTimer(timer);
         onInput({ kind: InputKind.witness, answer: { witness, number, state, isSwapped } });
       }
     };
     const timer = clock.setTimer(clock.nowMs() + timeoutMs(), () => {
       this.#note(witness, "silent", null);
-      answer(null, false);
+      settle(null, false);
     });
     this.#ask(call).then(
       ({ state, isSwapped }) => {
         this.#seen = state;
         this.#note(witness, state === null ? "absent" : "", null);
-        answer(state, isSwapped);
+        settle(state, isSwapped);
       },
       (error: unknown) => {
         this.#note(witness, "silent", error);
-        answer(null, false);
+        settle(null, false);
       },
     );
   }

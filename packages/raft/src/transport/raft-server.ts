@@ -147,8 +147,8 @@ export class RaftServer {
     const processId = randomBytes(16).toString("hex");
     const { isMember, stores } = config;
     const capabilities = [...storeCapabilities(stores), ...BUILD_CAPABILITIES];
-    const placed = members.find((member) => member.nodeId === nodeId);
-    const { host, port } = config.advertise ?? placed ?? config.listen ?? { host: "", port: 0 };
+    const ownMember = members.find((member) => member.nodeId === nodeId);
+    const { host, port } = config.advertise ?? ownMember ?? config.listen ?? { host: "", port: 0 };
     const rpc = { ...MEMBER_LINK, ...definedFields(config.rpcClient) };
     const self: Self = {
       clusterId,

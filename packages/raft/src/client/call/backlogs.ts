@@ -1,7 +1,7 @@
 import type { ClientCall, GroupRoute } from "./client-call.ts";
 
 /** Interval for checking deadlines and retrying connections that may have capacity although no response arrived. */
-const LOOK_MS = 50;
+const CHECK_MS = 50;
 
 export interface BacklogEvents {
   routes(): Iterable<GroupRoute>;
@@ -29,12 +29,12 @@ export class Backlogs {
   putFirst(call: ClientCall): void {
     this.#isFull = true;
     call.route.backlog.unshift(call);
-    this.#look();
+    this.#startTimer();
   }
 
   putLast(call: ClientCall): void {
     call.route.backlog.push(call);
-    this.#look();
+    this.#startTimer();
   }
 
   /** Called when a call has completed. */
@@ -56,8 +56,8 @@ export class Backlogs {
     this.#timer = null;
   }
 
-  #look(): void {
-    this.#timer ??= setInterval(() => this.#onTimer(), LOOK_MS);
+  #startTimer(): void {
+    this.#timer ??= setInterval(() => this.#onTimer(), CHECK_MS);
   }
 
   #onTimer(): void {

@@ -254,7 +254,7 @@ export class CallRouter implements CallOwner {
     let parent: CallParent | null = null;
     if (call.options?.onAnswer !== undefined && connection !== null) {
       const { clusterId, nodeId } = connection.peer;
-      call.answerer = { clusterId, nodeId, note: null };
+      call.responder = { clusterId, nodeId, note: null };
       parent = ASKS_NOTE;
     }
     if (abort === null || connection === null) {
@@ -365,7 +365,7 @@ export class CallRouter implements CallOwner {
 
   #expire(call: ClientCall): void {
     const { timeoutMs, attempts: tried } = call;
-    this.#endUnanswered(call, { code: "DT_RAFT_NO_LEADER", timeoutMs, tried });
+    this.#failWithoutResponse(call, { code: "DT_RAFT_NO_LEADER", timeoutMs, tried });
   }
 
   #rejectGroup(waiter: LeaderWaiter): void {
@@ -379,7 +379,7 @@ export class CallRouter implements CallOwner {
 
   #reject(waiter: LeaderWaiter, fault: RaftFault): void {
     if (waiter instanceof ClientCall) {
-      this.#endUnanswered(waiter, fault);
+      this.#failWithoutResponse(waiter, fault);
     } else {
       waiter.onNoNode(fault);
     }
@@ -391,7 +391,7 @@ export class CallRouter implements CallOwner {
   }
 
   /** Rejects with `fault` if no attempt can have executed, and with DT_RAFT_OUTCOME_UNKNOWN otherwise. */
-  #endUnanswered(call: ClientCall, fault: RaftFault): void {
+  #failWithoutResponse(call: ClientCall, fault: RaftFault): void {
     const options = call.lastError === null ? {} : { cause: call.lastError };
     call.reject(new RaftError(call.isAmbiguous ? unknownOutcome(call) : fault, options));
   }

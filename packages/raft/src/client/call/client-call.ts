@@ -55,7 +55,7 @@ export class ClientCall implements CallCompletion {
   /** Null for a call without a signal. */
   abort: CallAbort | null = null;
   /** The node handling the attempt. Null unless the caller asked for the responder. */
-  answerer: Responder | null = null;
+  responder: Responder | null = null;
   readonly #owner: CallOwner;
   readonly #resolve: (value: unknown) => void;
 
@@ -97,8 +97,8 @@ export class ClientCall implements CallCompletion {
   }
 
   onNote(note: Buffer): void {
-    if (this.answerer !== null) {
-      this.answerer = { ...this.answerer, note: Buffer.from(note) };
+    if (this.responder !== null) {
+      this.responder = { ...this.responder, note: Buffer.from(note) };
     }
   }
 
@@ -106,8 +106,8 @@ export class ClientCall implements CallCompletion {
     let value: unknown;
     try {
       value = this.decode(body, start, end);
-      if (this.answerer !== null) {
-        this.options?.onAnswer?.(this.answerer);
+      if (this.responder !== null) {
+        this.options?.onAnswer?.(this.responder);
       }
     } catch (error) {
       this.#end();
@@ -115,7 +115,7 @@ export class ClientCall implements CallCompletion {
       return;
     }
     if (this.link !== null) {
-      this.link.answers++;
+      this.link.responses++;
     }
     this.#end();
     this.#resolve(value);

@@ -13,9 +13,9 @@ export interface GroupQueriesEvents {
 }
 
 /** The query to send to a node when its previous query completes. */
-interface NextAsk {
+interface NextQuery {
   readonly groupIds: Set<number>;
-  readonly answer: Promise<StatusReply>;
+  readonly response: Promise<StatusReply>;
 }
 
 /**
@@ -26,7 +26,7 @@ export class GroupQueries {
   readonly #events: GroupQueriesEvents;
   /** The in-flight query of each link. */
   readonly #asked = new WeakMap<Link, Promise<unknown>>();
-  readonly #next = new WeakMap<Link, NextAsk>();
+  readonly #next = new WeakMap<Link, NextQuery>();
 
   constructor(events: GroupQueriesEvents) {
     this.#events = events;
@@ -34,8 +34,8 @@ export class GroupQueries {
 
   /** Returns a connected node's status, including at least this group. Rejects if the node does not respond. */
   ask(link: Link, groupId: number): Promise<StatusReply> {
-    const underWay = this.#asked.get(link);
-    if (underWay === undefined) {
+    const inFlight = this.#asked.get(link);
+    if (inFlight === undefined) {
       return this.#send(link, new Set([groupId]));
     }
     let next = this.#next.get(link);
@@ -45,21 +45,21 @@ export class GroupQueries {
         this.#next.delete(link);
         return this.#send(link, groupIds);
       };
-      next = { groupIds, answer: underWay.then(sendNext, sendNext) };
+      next = { groupIds, response: inFlight.then(sendNext, sendNext) };
       this.#next.set(link, next);
     }
     next.groupIds.add(groupId);
-    return next.answer;
+    return next.response;
   }
 
   #send(link: Link, groupIds: ReadonlySet<number>): Promise<StatusReply> {
-    const answer = this.#call(link, groupIds).finally(() => {
-      if (this.#asked.get(link) === answer) {
+    const response = this.#call(link, groupIds).finally(() => {
+      if (this.#asked.get(link) === response) {
         this.#asked.delete(link);
       }
     });
-    this.#asked.set(link, answer);
-    return answer;
+    this.#asked.set(link, response);
+    return response;
   }
 
   async #call(link: Link, groupIds: ReadonlySet<number>): Promise<StatusReply> {

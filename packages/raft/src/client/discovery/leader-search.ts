@@ -134,17 +134,17 @@ export class LeaderSearch {
       const stop = (): void => end(null);
       const timer = setTimeout(stop, timeoutMs);
       this.#stops.add(stop);
-      const settle = (link: Link, answer: NodeResponse | null) => {
+      const settle = (link: Link, response: NodeResponse | null) => {
         left--;
-        if (answer !== null && answer.leader !== null) {
-          named.push(answer.leader);
+        if (response !== null && response.leader !== null) {
+          named.push(response.leader);
         }
-        if (answer?.isServing === true) {
+        if (response?.isServing === true) {
           members.push(link);
-        } else if (answer?.hasGroup === false) {
+        } else if (response?.hasGroup === false) {
           without++;
         }
-        if (answer?.leads === true) {
+        if (response?.leads === true) {
           end(link);
         } else if (left === 0) {
           end(null);
@@ -152,7 +152,7 @@ export class LeaderSearch {
       };
       for (const link of links) {
         this.#ask(link, route.groupId).then(
-          (answer) => settle(link, answer),
+          (response) => settle(link, response),
           () => settle(link, null),
         );
       }

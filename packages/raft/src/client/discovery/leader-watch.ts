@@ -4,23 +4,23 @@ import { ClientCall, HANGING, type GroupRoute } from "../call/client-call.ts";
 import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 
-const LOOK_MS = 100;
+const CHECK_MS = 100;
 /** The number of checks between probes of a node that responds to probes but not to calls. */
-const LOOKS_BETWEEN = 5;
+const CHECKS_BETWEEN_PROBES = 5;
 const RESPONSE_MS = 1000;
 /** No group has this id, so the node reports only its own status. */
 const NO_GROUP: ReadonlySet<number> = new Set([0]);
 /** A node is unresponsive if a probe is still pending after this many checks. */
-const HANGING_LOOKS = 2;
+const UNRESPONSIVE_CHECKS = 2;
 
 /** The state of a node that has pending calls and responds to none of them. */
 interface Silence {
   /** The link's response count at the last check. */
-  readonly answers: number;
-  looks: number;
-  isAsked: boolean;
+  readonly responses: number;
+  checks: number;
+  isProbing: boolean;
   /** Checks since the probe was sent; 0 once the node has responded. */
-  unanswered: number;
+  pendingChecks: number;
 }
 
 /**
@@ -42,7 +42,7 @@ export class LeaderWatch {
   /** Called when a call starts. */
   onStart(): void {
     if (this.#timer === null) {
-      this.#timer = setInterval(() => this.#look(), LOOK_MS);
+      this.#timer = setInterval(() => this.#check(), CHECK_MS);
       this.#timer.unref();
     }
   }
@@ -52,18 +52,18 @@ export class LeaderWatch {
   }
 
   /** Stops the timer when no node has pending calls. */
-  #look(): void {
+  #check(): void {
     const silences = new Map<Link, Silence>();
     for (const link of this.#links.all()) {
       const { connection } = link.client;
       // Streams may be idle for long periods. StreamWatch monitors them.
       if (connection !== null && connection.pendingCalls > connection.streams.openedCount) {
-        const { answers } = link;
+        const { responses } = link;
         const before = this.#silences.get(link);
         const silence =
-          before?.answers === answers
+          before?.responses === responses
             ? before
-            : { answers, looks: 0, isAsked: false, unanswered: 0 };
+            : { responses, checks: 0, isProbing: false, pendingChecks: 0 };
         silences.set(link, silence);
         if (silence === before) {
           this.#onSilent(link, silence);
@@ -78,13 +78,13 @@ export class LeaderWatch {
   }
 
   #onSilent(link: Link, silence: Silence): void {
-    if (silence.isAsked) {
-      silence.unanswered++;
-    } else if (silence.unanswered > 0 || silence.looks++ % LOOKS_BETWEEN === 0) {
-      silence.isAsked = true;
+    if (silence.isProbing) {
+      silence.pendingChecks++;
+    } else if (silence.pendingChecks > 0 || silence.checks++ % CHECKS_BETWEEN_PROBES === 0) {
+      silence.isProbing = true;
       void this.#ask(link, silence);
     }
-    if (silence.unanswered >= HANGING_LOOKS) {
+    if (silence.pendingChecks >= UNRESPONSIVE_CHECKS) {
       const nowMs = performance.now();
       link.client.connection?.cancelEach(
         (call) => call instanceof ClientCall && call.isImpatient(nowMs),
@@ -95,17 +95,17 @@ export class LeaderWatch {
 
   /** Never rejects. */
   async #ask(link: Link, silence: Silence): Promise<void> {
-    const { answers } = link;
+    const { responses } = link;
     try {
       await link.client.call(STATUS_COMMAND, 0, RESPONSE_MS, encodeGroupIds, NO_GROUP, () => null);
-      silence.unanswered = 0;
+      silence.pendingChecks = 0;
     } catch {
       for (const route of this.#routes()) {
-        if (route.leader === link && link.answers === answers) {
+        if (route.leader === link && link.responses === responses) {
           route.leader = null;
         }
       }
     }
-    silence.isAsked = false;
+    silence.isProbing = false;
   }
 }

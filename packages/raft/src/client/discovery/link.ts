@@ -15,7 +15,7 @@ export class Link {
   readonly name: string;
   readonly client: RpcClient;
   /** The number of responses received, used to detect an unresponsive node. */
-  answers = 0;
+  responses = 0;
 
   /** `serverName` is the host name to verify the certificate against when the endpoint is one of its IP addresses. */
   constructor(endpoint: Endpoint, options: LinkOptions, serverName: string | null = null) {

@@ -13,7 +13,7 @@ export class Links {
   /** Names of the nodes that the application calls directly. */
   readonly #held = new Set<string>();
   /** Maps each link created by `addAddress` to the configured endpoint that resolved to it. */
-  readonly #behind = new Map<string, string>();
+  readonly #resolvedFrom = new Map<string, string>();
   /** Replaced links that still have calls in flight. */
   readonly #leaving = new Set<Link>();
   /** Index of the link that `nextConnected` last returned. */
@@ -66,7 +66,7 @@ export class Links {
     if (!this.#links.has(name)) {
       this.#links.set(name, new Link(endpoint, this.#options, serverName));
       this.#configured.add(name);
-      this.#behind.set(name, addressText({ host: serverName, port }));
+      this.#resolvedFrom.set(name, addressText({ host: serverName, port }));
     }
   }
 
@@ -75,11 +75,11 @@ export class Links {
     const { port } = named;
     const current = new Set(hosts.map((host) => addressText({ host, port })));
     const dropped: Link[] = [];
-    for (const [name, behind] of this.#behind) {
+    for (const [name, origin] of this.#resolvedFrom) {
       const link = this.#links.get(name);
-      const isLeft = behind === addressText(named) && !current.has(name);
+      const isLeft = origin === addressText(named) && !current.has(name);
       if (isLeft && link?.client.isConnected !== true) {
-        this.#behind.delete(name);
+        this.#resolvedFrom.delete(name);
         this.#configured.delete(name);
         this.#links.delete(name);
         dropped.push(...(link === undefined ? [] : [link]));

@@ -86,9 +86,9 @@ export class MemberWatch {
     }
     // Request only the groups in use, because a node may host thousands of others.
     const groupIds = new Set([...routes.map(({ groupId }) => groupId), ...this.#membersOf.keys()]);
-    const answered = await this.#ask(leaders, groupIds);
+    const responded = await this.#ask(leaders, groupIds);
     for (const { groupId, leader } of routes) {
-      if (leader === null || !answered.has(leader.name)) {
+      if (leader === null || !responded.has(leader.name)) {
         for (const endpoint of this.#membersOf.get(groupId)?.endpoints ?? []) {
           others.set(addressText(endpoint), endpoint);
         }
@@ -97,15 +97,15 @@ export class MemberWatch {
     for (const name of leaders.keys()) {
       others.delete(name);
     }
-    this.#forgetGroups(new Map([...answered, ...(await this.#ask(others, groupIds))]));
+    this.#forgetGroups(new Map([...responded, ...(await this.#ask(others, groupIds))]));
     this.#forget();
   }
 
   /** Forgets a group when none of its responding members has hosted it for a full interval. */
-  #forgetGroups(answers: ReadonlyMap<string, ReadonlySet<number>>): void {
+  #forgetGroups(responses: ReadonlyMap<string, ReadonlySet<number>>): void {
     const orphans = new Set<number>();
     for (const [groupId, { names }] of this.#membersOf) {
-      const asked = [...names].flatMap((name) => answers.get(name) ?? []);
+      const asked = [...names].flatMap((name) => responses.get(name) ?? []);
       const isMissed = asked.length > 0 && !asked.some((groupIds) => groupIds.has(groupId));
       if (isMissed && this.#orphans.has(groupId)) {
         this.#membersOf.delete(groupId);
@@ -121,20 +121,20 @@ export class MemberWatch {
     endpoints: ReadonlyMap<string, Endpoint>,
     groupIds: ReadonlySet<number>,
   ): Promise<Map<string, Set<number>>> {
-    const answers = new Map<string, Set<number>>();
+    const responses = new Map<string, Set<number>>();
     await Promise.all(
       [...endpoints].map(async ([name, endpoint]) => {
         try {
           const reply = await this.#events.status(endpoint, groupIds);
           this.note(reply);
           const serving = reply.groups.map(({ groupId }) => groupId);
-          answers.set(name, new Set([...serving, ...reply.idleGroups]));
+          responses.set(name, new Set([...serving, ...reply.idleGroups]));
         } catch {
           // The next refresh retries.
         }
       }),
     );
-    return answers;
+    return responses;
   }
 
   #forget(): void {

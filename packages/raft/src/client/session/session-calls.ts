@@ -9,7 +9,7 @@ const SESSION_EXPIRED_CODE = "DT_RAFT_SESSION_EXPIRED";
 /** The maximum delay of a Node timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
-const UNANSWERED_CODES: ReadonlySet<RaftError["code"]> = new Set([
+const NO_RESPONSE_CODES: ReadonlySet<RaftError["code"]> = new Set([
   "DT_RAFT_NO_LEADER",
   "DT_RAFT_OUTCOME_UNKNOWN",
 ] as const);
@@ -67,7 +67,7 @@ export class SessionCalls {
         });
       } catch (error) {
         if (!(error instanceof SessionExpired) || performance.now() >= deadlineMs) {
-          throw error instanceof SessionExpired ? error.refusal : error;
+          throw error instanceof SessionExpired ? error.rejection : error;
         }
         sessions.forget(id);
       } finally {
@@ -106,10 +106,10 @@ async function beginWithin(
   try {
     for (;;) {
       const isAborted = signal?.aborted === true;
-      const beginning = isAborted ? null : orUnanswered(sessions.begin());
+      const beginning = isAborted ? null : orTimeoutError(sessions.begin());
       const slot = await Promise.race([beginning, late]);
       if (slot === null || signal?.aborted === true) {
-        void beginning?.then(giveBack, () => {}); // The caller is no longer waiting.
+        void beginning?.then(releaseSlot, () => {}); // The caller is no longer waiting.
       }
       if (signal?.aborted === true) {
         throw new RaftError({ code: "DT_RAFT_CANCELLED", taken: false }, { cause: signal.reason });
@@ -132,16 +132,16 @@ async function beginWithin(
 /**
  * Resolves with the error if opening the session timed out. Retrying is safe, because an unused session is harmless.
  */
-function orUnanswered(beginning: Promise<SessionSlot>): Promise<SessionSlot | RaftError> {
+function orTimeoutError(beginning: Promise<SessionSlot>): Promise<SessionSlot | RaftError> {
   return beginning.catch((error: unknown) => {
-    if (error instanceof RaftError && UNANSWERED_CODES.has(error.code)) {
+    if (error instanceof RaftError && NO_RESPONSE_CODES.has(error.code)) {
       return error;
     }
     throw error;
   });
 }
 
-function giveBack(slot: SessionSlot | RaftError): void {
+function releaseSlot(slot: SessionSlot | RaftError): void {
   if (!(slot instanceof RaftError)) {
     slot.session.end(slot.id);
   }
@@ -150,11 +150,11 @@ function giveBack(slot: SessionSlot | RaftError): void {
 /** The session has expired, and no attempt can have executed in it. */
 class SessionExpired extends Error {
   override readonly name = "SessionExpired" as const;
-  readonly refusal: Error;
+  readonly rejection: Error;
 
   constructor(rejection: Error) {
     super("the session has expired");
-    this.refusal = rejection;
+    this.rejection = rejection;
   }
 }
 

@@ -49,7 +49,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
   }
 
   /** `request` is a single request or an iterable of them. The node must show a sign of life within `responseMs`. */
-  open(groupId: number, request: unknown, answerMs: number): void {
+  open(groupId: number, request: unknown, responseMs: number): void {
     const { command, encode, requestType } = this.#method;
     const { streams, streamWindow } = this.connection;
     const source = requestType === null ? null : sourceOf(request as AsyncIterable<unknown>);
@@ -75,7 +75,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
       this.#pump.start();
     }
     // Without a ping, an idle stream such as a watch is indistinguishable from an unresponsive node.
-    askForLife(this.connection, answerMs, (isAlive) => {
+    ping(this.connection, responseMs, (isAlive) => {
       this.isTaken ||= isAlive || this.received > 0;
       if (!this.isTaken) {
         this.cancel(HANGING);
@@ -134,12 +134,12 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
 }
 
 /** Pings the node and reports whether it responds in time. A lost connection is reported to its streams instead. */
-export function askForLife(
+export function ping(
   connection: Connection,
-  answerMs: number,
+  responseMs: number,
   onKnown: (isAlive: boolean) => void,
 ): void {
-  connection.start(PING_COMMAND, 0, answerMs, encodeNothing, null, {
+  connection.start(PING_COMMAND, 0, responseMs, encodeNothing, null, {
     onReply: () => onKnown(true),
     onFail: (error) => {
       // A ping that timed out in the local queue reveals nothing about the node.

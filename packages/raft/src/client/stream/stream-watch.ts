@@ -1,9 +1,9 @@
 import type { Connection } from "@dt/rpc";
 import { HANGING } from "../call/client-call.ts";
-import { askForLife, type StreamAttempt } from "./stream-attempt.ts";
+import { ping, type StreamAttempt } from "./stream-attempt.ts";
 
 /** Interval between liveness checks of the nodes that serve streams. */
-const LOOK_MS = 1000;
+const CHECK_MS = 1000;
 /** A node that is silent for this long is unresponsive. If it was the leader, another has been elected by then. */
 export const STREAM_RESPONSE_MS = 2000;
 
@@ -18,7 +18,7 @@ export class StreamWatch {
   add(attempt: StreamAttempt): void {
     this.#attempts.add(attempt);
     if (this.#timer === null) {
-      this.#timer = setInterval(() => this.#look(), LOOK_MS);
+      this.#timer = setInterval(() => this.#check(), CHECK_MS);
       this.#timer.unref();
     }
   }
@@ -31,17 +31,17 @@ export class StreamWatch {
     }
   }
 
-  #look(): void {
-    const hasSpoken = new Map<Connection, boolean>();
+  #check(): void {
+    const hasTraffic = new Map<Connection, boolean>();
     for (const attempt of this.#attempts) {
       const { connection, received, seen } = attempt;
-      hasSpoken.set(connection, hasSpoken.get(connection) === true || received > seen);
+      hasTraffic.set(connection, hasTraffic.get(connection) === true || received > seen);
       attempt.seen = received;
     }
-    for (const [connection, isAlive] of hasSpoken) {
+    for (const [connection, isAlive] of hasTraffic) {
       if (!isAlive) {
-        askForLife(connection, STREAM_RESPONSE_MS, (answers) => {
-          if (!answers) {
+        ping(connection, STREAM_RESPONSE_MS, (hasResponded) => {
+          if (!hasResponded) {
             this.#leave(connection);
           }
         });

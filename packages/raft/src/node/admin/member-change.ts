@@ -54,7 +54,7 @@ export class MemberChange {
   async run(): Promise<void> {
     const { core, adminRequests } = this.#parts;
     await this.#untilSettled();
-    this.#assertMakesSense();
+    this.#validate();
     if (!this.#rules.isForced) {
       await this.#prepare(this.#lists(), membersOf(this.#target), { isTrial: true });
       await this.#addObservers();
@@ -63,7 +63,7 @@ export class MemberChange {
     if (!ids.includes(core.id) && core.role === Role.leader) {
       const successors = ids.filter((id) => core.configuration.voters.includes(id));
       if (successors.length > 0) {
-        await this.#handOverTo(successors);
+        await this.#transferTo(successors);
         throw adminRequests.notLeader();
       }
     }
@@ -84,18 +84,18 @@ export class MemberChange {
     const { voters } = this.#target;
     const { configuration } = this.#parts.core;
     const known = [...configuration.voters, ...configuration.observers];
-    const strangers = voters.filter(({ nodeId }) => !known.includes(nodeId));
-    if (strangers.length === 0) {
+    const newcomers = voters.filter(({ nodeId }) => !known.includes(nodeId));
+    if (newcomers.length === 0) {
       return;
     }
-    const observers = [...configuration.observers, ...strangers.map(({ nodeId }) => nodeId)];
+    const observers = [...configuration.observers, ...newcomers.map(({ nodeId }) => nodeId)];
     const next = { voters: configuration.voters, observers };
-    await this.#prepare(next, strangers, {});
+    await this.#prepare(next, newcomers, {});
     await this.#untilSettled();
   }
 
   /** Tries the successors round-robin until one takes over, so that one slow node does not fail the change. */
-  async #handOverTo(successors: readonly NodeId[]): Promise<void> {
+  async #transferTo(successors: readonly NodeId[]): Promise<void> {
     for (let attempt = 0; ; attempt++) {
       try {
         await this.#parts.transfer(successors[attempt % successors.length] as NodeId);
@@ -119,18 +119,18 @@ export class MemberChange {
   ): Promise<void> {
     for (;;) {
       const request = { ...this.#requestOf(next, members), ...how };
-      const answer = await this.#parts.adminRequests.answer((token) => ({
+      const response = await this.#parts.adminRequests.submit((token) => ({
         kind: InputKind.changeConfig,
         token,
         request,
       }));
-      if (answer.refusal === null) {
+      if (response.refusal === null) {
         return;
       }
       const isWorthWaiting =
-        answer.refusal.reason === "behind" || answer.refusal.reason === "notReady";
+        response.refusal.reason === "behind" || response.refusal.reason === "notReady";
       if (!isWorthWaiting || this.#isOver) {
-        throw this.#parts.adminRequests.errorOf(answer.refusal);
+        throw this.#parts.adminRequests.errorOf(response.refusal);
       }
       await this.#untilLater();
     }
@@ -166,7 +166,7 @@ export class MemberChange {
   }
 
   /** Validates the whole target before the first step changes anything. */
-  #assertMakesSense(): void {
+  #validate(): void {
     const { configuration } = this.#parts.core;
     const target = this.#target;
     const request = this.#requestOf(this.#lists(), membersOf(target));

@@ -28,13 +28,13 @@ export class NewMembers {
     if (level === 0 || role !== Role.leader || problemsOf(configuration, wanted).length > 0) {
       return;
     }
-    const strangers = wanted.members.filter(
+    const newcomers = wanted.members.filter(
       ({ nodeId }) => asked.includes(nodeId) && !isMemberOf(configuration, nodeId),
     );
     const known = await Promise.all(
-      strangers.map((member) => this.#transport.levelOf?.(member) ?? Promise.resolve(null)),
+      newcomers.map((member) => this.#transport.levelOf?.(member) ?? Promise.resolve(null)),
     );
-    const nodeIds = strangers
+    const nodeIds = newcomers
       .filter((_, i) => (known[i] ?? level) < level)
       .map(({ nodeId }) => nodeId);
     if (nodeIds.length > 0) {

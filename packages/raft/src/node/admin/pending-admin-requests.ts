@@ -10,13 +10,13 @@ export interface PendingAdminRequestsDeps {
 }
 
 /** Returns the outcome, or null to keep waiting. */
-export type Look = () => { readonly error: RaftError | null } | null;
+export type Check = () => { readonly error: RaftError | null } | null;
 
 /** The successful outcome. */
 export const DONE = Object.freeze({ error: null });
 
 interface Wait {
-  readonly look: Look;
+  readonly check: Check;
   readonly resolve: () => void;
   readonly reject: (error: RaftError) => void;
 }
@@ -24,7 +24,7 @@ interface Wait {
 /** Admin requests that are waiting for the core's response or for a condition to become true. */
 export class PendingAdminRequests {
   readonly #deps: PendingAdminRequestsDeps;
-  readonly #answers = new Map<number, (answer: AdminResponse) => void>();
+  readonly #resolvers = new Map<number, (response: AdminResponse) => void>();
   /** Null when empty. */
   #waits: Wait[] | null = null;
   #nextToken = 1;
@@ -40,33 +40,33 @@ export class PendingAdminRequests {
 
   /** Submits the input to the core. Rejects if the core rejects it. */
   async ask(make: (token: number) => Input): Promise<AdminResponse> {
-    const answer = await this.answer(make);
-    if (answer.refusal !== null) {
-      throw this.errorOf(answer.refusal);
+    const response = await this.submit(make);
+    if (response.refusal !== null) {
+      throw this.errorOf(response.refusal);
     }
-    return answer;
+    return response;
   }
 
   /** Like `ask`, but resolves with the core's rejection instead of throwing it. */
-  answer(make: (token: number) => Input): Promise<AdminResponse> {
+  submit(make: (token: number) => Input): Promise<AdminResponse> {
     if (this.#stopped !== null) {
       return Promise.reject(this.#stopped);
     }
     const token = this.#nextToken++;
     return new Promise((resolve) => {
-      this.#answers.set(token, resolve);
+      this.#resolvers.set(token, resolve);
       this.#deps.onInput(make(token));
     });
   }
 
   /** Settles after the first turn in which `check` returns an outcome. */
-  until(look: Look): Promise<void> {
-    const outcome = this.#stopped === null ? look() : { error: this.#stopped };
+  until(check: Check): Promise<void> {
+    const outcome = this.#stopped === null ? check() : { error: this.#stopped };
     if (outcome !== null) {
       return outcome.error === null ? Promise.resolve() : Promise.reject(outcome.error);
     }
     return new Promise((resolve, reject) => {
-      (this.#waits ??= []).push({ look, resolve, reject });
+      (this.#waits ??= []).push({ check, resolve, reject });
       this.#deps.onWaiting();
     });
   }
@@ -74,7 +74,7 @@ export class PendingAdminRequests {
   /** Rechecks the waiting requests at the end of a turn. */
   onTurn(): void {
     for (const wait of this.#takeWaits()) {
-      const outcome = wait.look();
+      const outcome = wait.check();
       if (outcome === null) {
         (this.#waits ??= []).push(wait);
       } else if (outcome.error === null) {
@@ -85,10 +85,10 @@ export class PendingAdminRequests {
     }
   }
 
-  onAnswers(answers: readonly AdminResponse[]): void {
-    for (const answer of answers) {
-      this.#answers.get(answer.token)?.(answer);
-      this.#answers.delete(answer.token);
+  onResponses(responses: readonly AdminResponse[]): void {
+    for (const response of responses) {
+      this.#resolvers.get(response.token)?.(response);
+      this.#resolvers.delete(response.token);
     }
   }
 
@@ -97,10 +97,10 @@ export class PendingAdminRequests {
     for (const wait of this.#takeWaits()) {
       wait.reject(error);
     }
-    for (const [token, answer] of this.#answers) {
-      answer({ token, index: 0, refusal: { reason: "notLeader" } });
+    for (const [token, response] of this.#resolvers) {
+      response({ token, index: 0, refusal: { reason: "notLeader" } });
     }
-    this.#answers.clear();
+    this.#resolvers.clear();
   }
 
   errorOf(rejection: AdminRejection): RaftError {

@@ -14,7 +14,7 @@ const RETRY_MS = 10_000;
 /** A disk counts as full for this long after it recovers, so that fluctuating free space does not move leadership. */
 const FULL_LASTS_MS = 30_000;
 
-const LOOK_MS = 1000;
+const CHECK_MS = 1000;
 /**
  * A disk is slow if its writes take SLOW_FACTOR times as long as another member's, and at least
  * SLOW_WRITE_MS each, for SLOW_LASTS_MS.
@@ -58,10 +58,10 @@ export class DiskHandover {
   readonly #peers: DiskPeers;
   /** When the disk was last full or too far behind. */
   #fullMs = -Infinity;
-  #isUnderWay = false;
+  #isTransferring = false;
   #decision: DiskDecision = DiskDecision.takes;
   #nextTryMs = 0;
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
   #leadsSinceMs = -1;
   #slowSinceMs = -1;
   /** Bytes of committed entries that are not durable here. */
@@ -85,7 +85,7 @@ export class DiskHandover {
   }
 
   /** Adds this node's disk status to a heartbeat response. */
-  tell(reply: HeartbeatReply): HeartbeatReply {
+  withDiskStatus(reply: HeartbeatReply): HeartbeatReply {
     const { stateMachine, writes, nowMs } = this.#parts;
     const now = nowMs();
     if (writes.isFull) {
@@ -113,34 +113,34 @@ export class DiskHandover {
     const { core, writes, options } = this.#parts;
     if (core.role !== Role.leader) {
       this.#leadsSinceMs = -1;
-      this.#isUnderWay = false;
+      this.#isTransferring = false;
       return DiskDecision.takes;
     }
     // This includes a transfer requested by an administrator. Two targets would both campaign.
     if (core.transferTo !== 0) {
       return this.#decision;
     }
-    if (this.#isUnderWay) {
-      this.#isUnderWay = false;
+    if (this.#isTransferring) {
+      this.#isTransferring = false;
       this.#nextTryMs = nowMs + RETRY_MS;
     }
     this.unsyncedBytes = writes.byteLength - sealedBytes;
     if (writes.isFull) {
-      return this.#handOver("full", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.full;
+      return this.#transfer("full", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.full;
     }
     // Resume accepting writes at half the limit.
     const isTaking = this.#decision === DiskDecision.takes;
     if (this.unsyncedBytes > options.maxUnsyncedBytes / (isTaking ? 1 : 2)) {
-      return this.#handOver("behind", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.behind;
+      return this.#transfer("behind", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.behind;
     }
-    if (nowMs >= this.#nextLookMs) {
-      this.#nextLookMs = nowMs + LOOK_MS;
-      this.#lookAtPace(nowMs, wallMs);
+    if (nowMs >= this.#nextCheckMs) {
+      this.#nextCheckMs = nowMs + CHECK_MS;
+      this.#checkLatency(nowMs, wallMs);
     }
     return DiskDecision.takes;
   }
 
-  #lookAtPace(nowMs: number, wallMs: number): void {
+  #checkLatency(nowMs: number, wallMs: number): void {
     if (nowMs - this.#fullMs >= FULL_LASTS_MS) {
       this.#peers.forgetTries();
     }
@@ -157,12 +157,12 @@ export class DiskHandover {
     }
     const isLasting = isSlow && nowMs - this.#slowSinceMs >= SLOW_LASTS_MS;
     if (isLasting && nowMs - this.#leadsSinceMs >= SETTLED_MS && nowMs >= this.#nextTryMs) {
-      this.#handOver("slow", nowMs, wallMs);
+      this.#transfer("slow", nowMs, wallMs);
     }
   }
 
   /** Starts a transfer. Returns false if no voter is better or the last attempt was too recent. */
-  #handOver(reason: Reason, nowMs: number, wallMs: number): boolean {
+  #transfer(reason: Reason, nowMs: number, wallMs: number): boolean {
     const { core, groupId, logger } = this.#parts;
     if (reason !== "slow") {
       this.#fullMs = nowMs;
@@ -172,13 +172,13 @@ export class DiskHandover {
     }
     const to = this.#successor(reason, nowMs);
     if (to === 0) {
-      this.#nextTryMs = nowMs + LOOK_MS;
+      this.#nextTryMs = nowMs + CHECK_MS;
       return false;
     }
     logger.info({ groupId, reason, to }, "transferring leadership because the disk cannot keep up");
     core.step({ kind: InputKind.transfer, token: NO_TOKEN, to }, nowMs, wallMs);
-    this.#isUnderWay = core.transferTo !== 0;
-    return this.#isUnderWay;
+    this.#isTransferring = core.transferTo !== 0;
+    return this.#isTransferring;
   }
 
   #successor(reason: Reason, nowMs: number): NodeId {

@@ -6,7 +6,7 @@ const LASTS_MS = 10_000;
 
 /** Measures how long this node's writes take to become durable. */
 export class DiskLatency {
-  #underWay = 0;
+  #inFlight = 0;
   /** Start times of the oldest in-flight write, usually the only one, and of the later ones. */
   #oldestMs = 0;
   readonly #laterMs: number[] = [];
@@ -18,12 +18,12 @@ export class DiskLatency {
   #lastAtMs = -Infinity;
 
   /** The number of writes in flight. */
-  get underWay(): number {
-    return this.#underWay;
+  get inFlight(): number {
+    return this.#inFlight;
   }
 
   started(nowMs: number): void {
-    if (this.#underWay++ === 0) {
+    if (this.#inFlight++ === 0) {
       this.#oldestMs = nowMs;
     } else {
       this.#laterMs.push(nowMs);
@@ -33,7 +33,7 @@ export class DiskLatency {
   /** Records that the oldest write has completed. */
   ended(nowMs: number): void {
     const startedMs = this.#oldestMs;
-    if (--this.#underWay > 0) {
+    if (--this.#inFlight > 0) {
       this.#oldestMs = this.#laterMs.shift() as number;
     }
     if (nowMs - this.#windowMs >= WINDOW_MS) {
@@ -49,7 +49,7 @@ export class DiskLatency {
    * Returns the write latency in ms, at least the age of the oldest in-flight write. 0 if there were no recent writes.
    */
   writeMs(nowMs: number): number {
-    const oldestMs = this.#underWay > 0 ? this.#oldestMs : nowMs;
+    const oldestMs = this.#inFlight > 0 ? this.#oldestMs : nowMs;
     const isFresh = nowMs - this.#lastAtMs < LASTS_MS;
     const meanMs = this.#count === 0 ? this.#lastMs : this.#sumMs / this.#count;
     return Math.max(nowMs - oldestMs, isFresh ? Math.max(meanMs, MEASURED_MS) : 0);

@@ -29,12 +29,12 @@ export class DiskPeers {
   }
 
   note({ from, diskSpace, diskWriteMs }: HeartbeatReply, nowMs: number): void {
-    const said = diskSpace ?? DiskSpace.unknown;
-    if (said === DiskSpace.low || said === DiskSpace.fullAndLow) {
+    const reported = diskSpace ?? DiskSpace.unknown;
+    if (reported === DiskSpace.low || reported === DiskSpace.fullAndLow) {
       this.#lowMs = nowMs;
     }
     // A node that is low on space can still lead, because it has room for the writes that free space.
-    const space = said === DiskSpace.low ? DiskSpace.free : said;
+    const space = reported === DiskSpace.low ? DiskSpace.free : reported;
     this.#disks.set(from, { heardMs: nowMs, space, writeMs: diskWriteMs ?? 0 });
   }
 

@@ -220,12 +220,12 @@ export class ApplyStage<R> {
     if (cursor.sessionCount > 0) {
       this.#sessions?.settle(batch, results, this.#proposals);
     } else if (this.#proposals.count > 0) {
-      this.#answer(batch, cursor.denseFirstIndex, results);
+      this.#complete(batch, cursor.denseFirstIndex, results);
     }
     return true;
   }
 
-  #answer(batch: EntryBatch, denseFirstIndex: number, results: readonly R[]): void {
+  #complete(batch: EntryBatch, denseFirstIndex: number, results: readonly R[]): void {
     let index = denseFirstIndex;
     let at = 0;
     let recordIndex = batch.firstIndex;
@@ -239,7 +239,7 @@ export class ApplyStage<R> {
         at += storedBytes(recordLength(batch.bytes, at));
         index = recordIndex++;
       }
-      this.#proposals.answer(index, batch.term, result);
+      this.#proposals.complete(index, batch.term, result);
       index++;
     }
   }

@@ -53,7 +53,7 @@ export class EntryCursor {
   #isHeld = false;
   readonly #kindChecker: KindChecker | null;
   /** The last bizType checked, or -1 if none has been checked at this feature level. */
-  #judged = -1;
+  #checkedType = -1;
   readonly #clock: SessionGate["clock"] | null;
 
   constructor(gate: SessionGate | null = null, kindChecker: KindChecker | null = null) {
@@ -65,7 +65,7 @@ export class EntryCursor {
   /** Sets the current feature level. */
   startAt(level: number): void {
     this.level = level;
-    this.#judged = -1;
+    this.#checkedType = -1;
   }
 
   reset(batch: EntryBatch): void {
@@ -125,7 +125,7 @@ export class EntryCursor {
         this.start = here + RECORD_HEADER_BYTES;
         this.end = here + length;
         if (this.level > 0) {
-          this.#look();
+          this.#checkEntry();
         }
         return true;
       }
@@ -167,11 +167,11 @@ export class EntryCursor {
   }
 
   /** At feature level 1 and above, every entry advances the session clock and has its kind checked. */
-  #look(): void {
+  #checkEntry(): void {
     this.#clock?.passTo(this.timestampMs);
-    if (this.bizType !== this.#judged) {
+    if (this.bizType !== this.#checkedType) {
       this.#kindChecker?.onKind(this.bizType, this.level, this.index);
-      this.#judged = this.bizType;
+      this.#checkedType = this.bizType;
     }
   }
 
@@ -203,7 +203,7 @@ export class EntryCursor {
     this.start = start + SESSION_PREFIX_BYTES;
     this.end = here + length;
     if (this.level > 0) {
-      this.#look();
+      this.#checkEntry();
     }
     return true;
   }

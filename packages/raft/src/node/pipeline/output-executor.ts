@@ -92,7 +92,7 @@ export class OutputExecutor {
   /** Adds the fields that the core does not know. */
   #complete(message: Message): Message {
     if (message.kind === MessageKind.heartbeatReply) {
-      return this.#to.disk.tell(message);
+      return this.#to.disk.withDiskStatus(message);
     }
     return this.isAwaited && message.kind === MessageKind.appendReply
       ? { ...message, isCommitAwaited: true }

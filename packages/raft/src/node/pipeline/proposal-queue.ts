@@ -126,7 +126,7 @@ export class ProposalQueue<R> {
   }
 
   /** Completes the proposal that `take` returns, if any. */
-  answer(index: number, term: number, result: R): void {
+  complete(index: number, term: number, result: R): void {
     const proposal = this.take(index, term);
     if (proposal !== null) {
       this.waiters.succeed(proposal, result, index);

@@ -129,22 +129,22 @@ export class ProposalStage<R> {
   /** Implements `RaftGroup.inSession`. */
   inSession(
     call: SessionCallId,
-    handIn: () => void,
-    refused: Pick<Proposal<R>, "fail">,
-    isAnswered: () => boolean,
+    handler: () => void,
+    waiter: Pick<Proposal<R>, "fail">,
+    hasResponded: () => boolean,
   ): void {
     const { core, sessions, applies, groupId } = this.#parts;
     if (sessions === null) {
-      refused.fail(this.#noSessions());
+      waiter.fail(this.#noSessions());
       return;
     }
     if (core.role === Role.leader && sessions.isForgotten(call, applies.appliedIndex)) {
       const { session } = call;
-      refused.fail(new RaftError({ code: "DT_RAFT_SESSION_EXPIRED", groupId, session }));
+      waiter.fail(new RaftError({ code: "DT_RAFT_SESSION_EXPIRED", groupId, session }));
       return;
     }
     this.#hasCalls = true;
-    handleCall(new SessionCall(call, this, isAnswered), handIn);
+    handleCall(new SessionCall(call, this, hasResponded), handler);
   }
 
   /** Seals the pending writes into batches and proposes them to the core. */

@@ -110,11 +110,13 @@ export class ReadStage {
     }
     this.#compareClocks();
     const isHeld = clock.nowMs() < core.leaseUntilMs();
-    return isHeld || (this.quiescence?.isQuiescent === true && this.#hasSleptOn(this.quiescence));
+    return (
+      isHeld || (this.quiescence?.isQuiescent === true && this.#hasQuiescentLease(this.quiescence))
+    );
   }
 
   /** Whether node heartbeats have renewed the lease without the core knowing. */
-  #hasSleptOn(quiescence: GroupQuiescence): boolean {
+  #hasQuiescentLease(quiescence: GroupQuiescence): boolean {
     const { core, clock } = this.#parts;
     quiescence.catchUp();
     return clock.nowMs() < core.leaseUntilMs();

@@ -3,7 +3,7 @@ import type { RaftError } from "../../errors.ts";
 import type { Proposal, ReadWaiter } from "../state-machine.ts";
 
 /** The callback interface, allowing for async implementations. */
-interface Told<R> {
+interface Callbacks<R> {
   succeed(result: R, index: number): unknown;
 }
 
@@ -19,33 +19,33 @@ export class WaiterGuard {
   }
 
   succeed<R>(proposal: Proposal<R>, result: R, index: number): void {
-    const told: Told<R> = proposal;
+    const callbacks: Callbacks<R> = proposal;
     try {
-      this.#heed(told.succeed(result, index));
+      this.#catchAsync(callbacks.succeed(result, index));
     } catch (error) {
       this.#report(error);
     }
   }
 
   ready(waiter: ReadWaiter): void {
-    const told: { ready(): unknown } = waiter;
+    const callbacks: { ready(): unknown } = waiter;
     try {
-      this.#heed(told.ready());
+      this.#catchAsync(callbacks.ready());
     } catch (error) {
       this.#report(error);
     }
   }
 
   fail(waiter: Pick<Proposal<never>, "fail">, reason: RaftError): void {
-    const told: { fail(reason: RaftError): unknown } = waiter;
+    const callbacks: { fail(reason: RaftError): unknown } = waiter;
     try {
-      this.#heed(told.fail(reason));
+      this.#catchAsync(callbacks.fail(reason));
     } catch (error) {
       this.#report(error);
     }
   }
 
-  #heed(outcome: unknown): void {
+  #catchAsync(outcome: unknown): void {
     if (outcome instanceof Promise && this.#onError !== undefined) {
       outcome.catch(this.#onError);
     }

@@ -28,10 +28,10 @@ export class WriteStage {
   readonly #log: Pick<RaftLog, "write">;
   readonly #events: WriteStageEvents;
   /** Writes rejected for lack of space, oldest first. While there are any, new writes are held. */
-  #refused: Write[] = [];
+  #rejected: Write[] = [];
   /** Writes queued after the rejected ones. */
   #held: Write[] = [];
-  readonly #pace = new DiskLatency();
+  readonly #latency = new DiskLatency();
   readonly #clock: Pick<Clock, "nowMs">;
   #bytes = 0;
   /** Total bytes of all entries submitted. */
@@ -52,7 +52,7 @@ export class WriteStage {
 
   /** The current write latency in milliseconds; 0 if there were no recent writes. */
   writeMs(): number {
-    return this.#pace.writeMs(this.#clock.nowMs());
+    return this.#latency.writeMs(this.#clock.nowMs());
   }
 
   /** True from the first rejection for lack of space until a write succeeds again. */
@@ -67,29 +67,29 @@ export class WriteStage {
     const bytes = byteLength(write.batches);
     this.#bytes += bytes;
     this.totalBytes += bytes;
-    this.#give(write);
+    this.#send(write);
   }
 
-  #give(write: Write): void {
-    if (this.#isFull && this.#refused.length > 0) {
+  #send(write: Write): void {
+    if (this.#isFull && this.#rejected.length > 0) {
       this.#held.push(write);
       return;
     }
-    this.#pace.started(this.#clock.nowMs());
+    this.#latency.started(this.#clock.nowMs());
     const bytes = byteLength(write.batches);
     this.#log.write(write, (error) => this.#onDone(write, bytes, error));
   }
 
   /** Retries the rejected writes. Called periodically while `isFull`. */
   retry(): void {
-    if (this.#pace.underWay > 0 || this.#refused.length === 0) {
+    if (this.#latency.inFlight > 0 || this.#rejected.length === 0) {
       return;
     }
-    const writes = [...this.#refused, ...this.#held];
-    this.#refused = [];
+    const writes = [...this.#rejected, ...this.#held];
+    this.#rejected = [];
     this.#held = [];
     for (const write of writes) {
-      this.#give(write);
+      this.#send(write);
     }
   }
 
@@ -97,10 +97,10 @@ export class WriteStage {
     if (this.#failed) {
       return;
     }
-    this.#pace.ended(this.#clock.nowMs());
+    this.#latency.ended(this.#clock.nowMs());
     if (error === null) {
       this.#bytes -= bytes;
-      if (this.#isFull && this.#refused.length === 0) {
+      if (this.#isFull && this.#rejected.length === 0) {
         this.#isFull = false;
         this.#events.onSpaceReturned();
       }
@@ -112,7 +112,7 @@ export class WriteStage {
       this.#events.onFailed(error);
       return;
     }
-    this.#refused.push(write);
+    this.#rejected.push(write);
     if (!this.#isFull) {
       this.#isFull = true;
       this.#events.onNoSpace(error);

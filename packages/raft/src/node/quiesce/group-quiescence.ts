@@ -128,7 +128,7 @@ export class GroupQuiescence {
   /**
    * On the leader: stays quiescent without an unresponsive member. Returns false if the rest would not form a quorum.
    */
-  goOnWithout(id: NodeId): boolean {
+  continueWithout(id: NodeId): boolean {
     const { voters, nextVoters, witnesses = [] } = this.#quiescible.core.configuration;
     const peers = this.#peers.filter((peer) => peer !== id);
     const votes = voters.filter(

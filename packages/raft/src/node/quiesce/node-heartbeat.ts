@@ -22,7 +22,7 @@ export interface NodeHeartbeat {
   /** The sender's clock, or -1 if no response is requested. */
   readonly sentAtMs: number;
   /** In a response, the `sentAtMs` of the request. Otherwise -1. */
-  readonly answersMs: number;
+  readonly echoedMs: number;
   /** In a response, the sender's clock. */
   readonly clockMs: number;
   /**

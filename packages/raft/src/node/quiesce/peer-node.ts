@@ -40,7 +40,7 @@ export class PeerNode {
     return this.led.size + this.followed.size;
   }
 
-  get hasNews(): boolean {
+  get hasUpdates(): boolean {
     return this.hasMissed || this.#notices.length > 0;
   }
 
@@ -62,7 +62,7 @@ export class PeerNode {
     this.followed.delete(group);
   }
 
-  tell(notice: QuiescenceNotice): void {
+  enqueue(notice: QuiescenceNotice): void {
     this.#notices.push(notice);
   }
 
@@ -73,7 +73,7 @@ export class PeerNode {
   /** Builds the next node heartbeat, including all pending notices. */
   heartbeat(
     run: number,
-    times: Pick<NodeHeartbeat, "sentAtMs" | "answersMs" | "clockMs">,
+    times: Pick<NodeHeartbeat, "sentAtMs" | "echoedMs" | "clockMs">,
   ): NodeHeartbeat {
     const notices = this.#notices;
     const { hasMissed } = this;

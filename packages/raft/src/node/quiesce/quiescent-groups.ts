@@ -18,7 +18,7 @@ export interface QuiescenceParts {
 /**
  * Maintenance interval of a quiescent group. Clock drift over this period is too small to look like a machine suspend.
  */
-const LOOK_MS = 10_000;
+const MAINTENANCE_MS = 10_000;
 /** Interval between attempts to get a first node heartbeat from a node. */
 const GREETING_MS = 1000;
 
@@ -42,12 +42,12 @@ export class QuiescentGroups {
   #isFlushDue = false;
   #isClosed = false;
   /** Iterates round-robin over the quiescent groups. */
-  #looks: Iterator<GroupQuiescence> = this.#quiescent.values();
+  #maintenanceQueue: Iterator<GroupQuiescence> = this.#quiescent.values();
   readonly #onTimer = (): void => this.#tick();
   readonly #flush = (): void => {
     this.#isFlushDue = false;
     for (const node of this.#peerNodes) {
-      if (node.hasNews) {
+      if (node.hasUpdates) {
         this.#send(node, NO_TIMES);
       }
     }
@@ -94,7 +94,7 @@ export class QuiescentGroups {
       const node = this.#peerNode(id);
       node.add(group, notice !== null, nowMs);
       if (notice !== null) {
-        this.#tell(node, notice);
+        this.#notify(node, notice);
       }
     }
     for (const id of absent) {
@@ -109,7 +109,7 @@ export class QuiescentGroups {
     for (const id of nodes) {
       const node = this.#peerNode(id);
       node.remove(group);
-      this.#tell(node, awake(group));
+      this.#notify(node, awake(group));
     }
     for (const id of absent) {
       this.#peerNode(id).missing.delete(group);
@@ -144,12 +144,12 @@ export class QuiescentGroups {
       this.#onNotice(node, notice);
     }
     // Update these last, because the acknowledgement applies to the state after the notices.
-    node.ackedSentAtMs = Math.max(node.ackedSentAtMs, heartbeat.answersMs);
+    node.ackedSentAtMs = Math.max(node.ackedSentAtMs, heartbeat.echoedMs);
     node.coveredMs = Math.max(node.coveredMs, heartbeat.coveredMs);
     if (heartbeat.sentAtMs >= 0) {
       const clockMs = this.#parts.clock.nowMs();
-      this.#send(node, { sentAtMs: -1, answersMs: heartbeat.sentAtMs, clockMs });
-    } else if (node.hasNews) {
+      this.#send(node, { sentAtMs: -1, echoedMs: heartbeat.sentAtMs, clockMs });
+    } else if (node.hasUpdates) {
       this.#flushSoon();
     }
   }
@@ -168,7 +168,7 @@ export class QuiescentGroups {
     const isAble = this.#parts.isAble(id);
     if (isAble && node.run === 0 && nowMs - node.greetedMs >= GREETING_MS) {
       node.greetedMs = nowMs;
-      this.#send(node, { sentAtMs: nowMs, answersMs: -1, clockMs: 0 });
+      this.#send(node, { sentAtMs: nowMs, echoedMs: -1, clockMs: 0 });
     }
     return isAble && node.run !== 0;
   }
@@ -180,7 +180,7 @@ export class QuiescentGroups {
         group.wake();
       }
     } else if (group?.onNotice(node.id, notice, this.#parts.clock.nowMs()) !== true) {
-      this.#tell(node, awake(notice));
+      this.#notify(node, awake(notice));
     }
   }
 
@@ -200,10 +200,10 @@ export class QuiescentGroups {
         this.#lose(node);
       } else if (node.led.size + node.missing.size > 0) {
         node.clocks.cover(ledMs);
-        this.#send(node, { sentAtMs: nowMs, answersMs: -1, clockMs: 0 });
+        this.#send(node, { sentAtMs: nowMs, echoedMs: -1, clockMs: 0 });
       }
     }
-    this.#lookAtSome();
+    this.#maintainSome();
     this.#arm(nowMs);
   }
 
@@ -216,12 +216,12 @@ export class QuiescentGroups {
     return ledMs;
   }
 
-  #lookAtSome(): void {
-    let left = Math.ceil((this.#quiescent.size * this.#nodeHeartbeatMs) / LOOK_MS);
+  #maintainSome(): void {
+    let left = Math.ceil((this.#quiescent.size * this.#nodeHeartbeatMs) / MAINTENANCE_MS);
     for (; left > 0; left--) {
-      const next = this.#looks.next();
+      const next = this.#maintenanceQueue.next();
       if (next.done === true) {
-        this.#looks = this.#quiescent.values();
+        this.#maintenanceQueue = this.#quiescent.values();
         return;
       }
       next.value.onLook();
@@ -235,11 +235,11 @@ export class QuiescentGroups {
   #lose(node: PeerNode): void {
     wake(node.followed);
     for (const group of node.led) {
-      if (group.goOnWithout(node.id)) {
+      if (group.continueWithout(node.id)) {
         node.led.delete(group);
         node.missing.add(group);
         // Wake its replica in case the node is alive, because it will miss the group's further state changes.
-        this.#tell(node, awake(group));
+        this.#notify(node, awake(group));
       } else {
         group.wake();
       }
@@ -251,8 +251,8 @@ export class QuiescentGroups {
     wake(node.followed);
   }
 
-  #tell(node: PeerNode, notice: QuiescenceNotice): void {
-    node.tell(notice);
+  #notify(node: PeerNode, notice: QuiescenceNotice): void {
+    node.enqueue(notice);
     this.#flushSoon();
   }
 
@@ -264,7 +264,7 @@ export class QuiescentGroups {
     }
   }
 
-  #send(node: PeerNode, times: Pick<NodeHeartbeat, "sentAtMs" | "answersMs" | "clockMs">): void {
+  #send(node: PeerNode, times: Pick<NodeHeartbeat, "sentAtMs" | "echoedMs" | "clockMs">): void {
     this.#parts.send(node.id, node.heartbeat(this.#parts.run, times));
   }
 
@@ -298,4 +298,4 @@ function wake(groups: ReadonlySet<GroupQuiescence>): void {
   }
 }
 
-const NO_TIMES = { sentAtMs: -1, answersMs: -1, clockMs: 0 } as const;
+const NO_TIMES = { sentAtMs: -1, echoedMs: -1, clockMs: 0 } as const;

@@ -142,14 +142,14 @@ export class LogRepair<R> implements TransportReceiver {
       const ask = (peer: NodeId, request: EntryRequest): Promise<EntryResponse> =>
         this.#ask(peer, request);
       const pause = (): Promise<void> => this.#pause();
-      const { state, answers } = await findEnd({ log, voters, ask, pause }, this.#state);
+      const { state, results } = await findEnd({ log, voters, ask, pause }, this.#state);
       this.#state = state;
-      if (answers !== null && [...answers.values()].includes(FetchResult.unknown)) {
+      if (results !== null && [...results.values()].includes(FetchResult.unknown)) {
         await this.#pause();
-      } else if (answers !== null) {
+      } else if (results !== null) {
         const prevTerm = this.#state.hardState.term;
         const ends = { firstIndex, lastIndex: firstIndex, prevTerm, prevChain, chain: 0 };
-        throw this.#unrepairable({ ...ends, ...position, reason: "" }, answers);
+        throw this.#unrepairable({ ...ends, ...position, reason: "" }, results);
       }
     }
   }
@@ -215,8 +215,8 @@ export class LogRepair<R> implements TransportReceiver {
     if (closing?.aborted !== true) {
       const asked = transport.fetch?.(groupId, peer, { ...request, incarnation });
       // The peer is unreachable or has not started. The next round retries.
-      const answer = asked?.catch(() => nothing) ?? nothing;
-      const heard = await this.#unlessClosing(answer);
+      const response = asked?.catch(() => nothing) ?? nothing;
+      const heard = await this.#unlessClosing(response);
       if (heard !== null) {
         return heard;
       }

@@ -47,7 +47,7 @@ export interface EndSearch {
   /** The updated log state. */
   readonly state: LogState;
   /** The other members' results if the tail is still unknown, or null if the log is complete. */
-  readonly answers: ReadonlyMap<NodeId, FetchResult> | null;
+  readonly results: ReadonlyMap<NodeId, FetchResult> | null;
 }
 
 /**
@@ -57,37 +57,37 @@ export interface EndSearch {
  */
 export async function findEnd(parts: EndSearchParts, state: LogState): Promise<EndSearch> {
   const { log, voters } = parts;
-  const answers = new Map<NodeId, FetchResult>();
+  const results = new Map<NodeId, FetchResult>();
   let newest: OtherEnd = { peer: 0, term: 0, index: 0 };
   for (const peer of voters) {
     let end: OtherEnd = { peer, term: 0, index: 0 };
-    const result = await readBehind(parts, state, peer, Infinity, ({ term, lastIndex }) => {
+    const result = await readAfter(parts, state, peer, Infinity, ({ term, lastIndex }) => {
       end = { peer, term, index: lastIndex };
       return Promise.resolve();
     });
-    answers.set(peer, result);
+    results.set(peer, result);
     if (end.term > newest.term || (end.term === newest.term && end.index > newest.index)) {
       newest = end;
     }
   }
   if (
     voters.length === 0 ||
-    [...answers.values()].some((result) => result !== FetchResult.absent)
+    [...results.values()].some((result) => result !== FetchResult.absent)
   ) {
-    return { state, answers };
+    return { state, results };
   }
   let found = state;
   if (newest.peer !== 0) {
-    await readBehind(parts, state, newest.peer, newest.index, async (batch) => {
+    await readAfter(parts, state, newest.peer, newest.index, async (batch) => {
       found = await append(log, found, batch);
     });
     if (found.lastIndex < newest.index) {
       // The member's log is unreadable or was truncated in the meantime. Query all voters again.
-      return { state: found, answers: answers.set(newest.peer, FetchResult.unknown) };
+      return { state: found, results: results.set(newest.peer, FetchResult.unknown) };
     }
   }
   await log.confirmEnd?.();
-  return { state: found, answers: null };
+  return { state: found, results: null };
 }
 
 /**
@@ -95,7 +95,7 @@ export async function findEnd(parts: EndSearchParts, state: LogState): Promise<E
  * all were read. A group that takes writes always has more, so this stops at the member's last index as
  * of the first wait. Later entries cannot have been acknowledged before the loss.
  */
-async function readBehind(
+async function readAfter(
   { ask, pause }: EndSearchParts,
   { lastIndex, lastChain }: LogState,
   peer: NodeId,
@@ -108,23 +108,23 @@ async function readBehind(
   let tries = 0;
   for (let waits = 0; ;) {
     const wanted = { firstIndex, lastIndex: Number.MAX_SAFE_INTEGER, prevChain };
-    const answer = await ask(peer, { ...wanted, maxBytes: FETCH_BYTES });
-    const last = answer.batches.at(-1);
-    if (answer.result === FetchResult.unknown) {
-      const isThere = firstIndex > lastIndex + 1 || answer.endIndex !== undefined;
+    const response = await ask(peer, { ...wanted, maxBytes: FETCH_BYTES });
+    const last = response.batches.at(-1);
+    if (response.result === FetchResult.unknown) {
+      const isThere = firstIndex > lastIndex + 1 || response.endIndex !== undefined;
       if (!isThere || tries++ >= MAX_TRIES) {
-        return answer.result;
+        return response.result;
       }
-      endIndex = Math.min(endIndex, answer.endIndex ?? Infinity);
+      endIndex = Math.min(endIndex, response.endIndex ?? Infinity);
       await pause();
       continue;
     }
-    if (answer.result !== FetchResult.entries || last === undefined) {
-      return answer.result;
+    if (response.result !== FetchResult.entries || last === undefined) {
+      return response.result;
     }
     waits += tries > 0 ? 1 : 0;
     tries = 0;
-    for (const batch of answer.batches) {
+    for (const batch of response.batches) {
       await take(batch);
     }
     if (last.lastIndex >= endIndex || (endIndex === Infinity && waits >= MAX_WAITS)) {

@@ -24,7 +24,7 @@ const READ_BYTES = 4 << 20;
 /** Information from the last log entries that `LogState` does not have. */
 interface LogEnd {
   /** Timestamp of the last entry; 0 when there is none. */
-  readonly stampMs: number;
+  readonly timestampMs: number;
   readonly level: number;
 }
 
@@ -32,7 +32,7 @@ interface LogEnd {
  * Reads the last timestamp and the feature level of an open log. The level is the snapshot's, unless the log has
  * recorded a higher one. In that case a LEVEL entry follows the snapshot or was about to be written.
  */
-async function lookAtEnd(
+async function readLogEnd(
   log: RaftLog,
   { firstIndex, lastIndex }: LogState,
   snapshot: SnapshotMeta | null,
@@ -40,7 +40,7 @@ async function lookAtEnd(
 ): Promise<LogEnd> {
   const promised = log.level ?? snapshotLevel;
   let level = snapshotLevel;
-  let stampMs = snapshot?.timestampMs ?? 0;
+  let timestampMs = snapshot?.timestampMs ?? 0;
   let next = Math.max(firstIndex, (snapshot?.index ?? 0) + 1);
   if (promised <= snapshotLevel) {
     next = Math.max(next, lastIndex);
@@ -49,7 +49,7 @@ async function lookAtEnd(
     const batches = await log.read(next, lastIndex, READ_BYTES);
     for (const { bytes } of batches) {
       for (let at = 0; at < bytes.length; at += storedBytes(recordLength(bytes, at))) {
-        stampMs = recordTimestamp(bytes, at);
+        timestampMs = recordTimestamp(bytes, at);
         if (recordType(bytes, at) === EntryType.level) {
           level = readLevel(bytes, at + RECORD_HEADER_BYTES, at + recordLength(bytes, at)).level;
         }
@@ -57,7 +57,7 @@ async function lookAtEnd(
       }
     }
   }
-  return { stampMs, level };
+  return { timestampMs, level };
 }
 
 export interface OpenedState extends RecoveredState {
@@ -89,7 +89,7 @@ export async function openState<R>(
     const parts = { groupId, log, catalog, target, nodeId, start, logger };
     const recovered = await recoverState(parts, opened);
     const { state, snapshot, level } = recovered;
-    const end = await lookAtEnd(log, state, snapshot, level);
+    const end = await readLogEnd(log, state, snapshot, level);
     return { ...recovered, catalog, target, sessions, end };
   } catch (error) {
     await log.close();

@@ -49,8 +49,8 @@ export function renewEntries(
     payload.copy(out, end + RECORD_HEADER_BYTES);
     const { length } = payload;
     const crc = crc32(payload, 0, length);
-    const stampMs = recordTimestamp(bytes, at);
-    chain = sealRecord(out, end, length, crc, type, bizType, term, index, stampMs, chain);
+    const timestampMs = recordTimestamp(bytes, at);
+    chain = sealRecord(out, end, length, crc, type, bizType, term, index, timestampMs, chain);
     end += recordBytes(length);
     index++;
   }

@@ -12,8 +12,8 @@ import { Ticker, type Ticking } from "./ticker.ts";
 export const TICK: Input = Object.freeze({ kind: InputKind.tick });
 
 /** An active group runs maintenance at this interval, and after writing this many bytes. */
-const LOOK_MS = 500;
-export const LOOK_BYTES: number = 64 << 10;
+const MAINTENANCE_MS = 500;
+export const MAINTENANCE_BYTES: number = 64 << 10;
 
 /** Delivers ticks to a group while it is active. */
 export class GroupTicks<R> implements Quiescible, Ticking {
@@ -29,9 +29,9 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   readonly #memory: GroupMemory;
   /** Stops the group after a fatal error. */
   readonly #onError: (cause: unknown) => void;
-  #nextLookMs = 0;
+  #nextMaintenanceMs = 0;
   /** Total bytes written as of the last maintenance. */
-  #lookedBytes = 0;
+  #maintainedBytes = 0;
   /** The group is skipping ticks until its next deadline. */
   #isResting = false;
   /** `RaftCore.workCount` at the last tick. */
@@ -130,9 +130,9 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   #tick(nowMs: number, wallMs: number): number {
     const { onInput, signal, availability, writes } = this.#parts;
     const isTimed = this.#isTimed();
-    const hasWritten = writes.totalBytes - this.#lookedBytes >= LOOK_BYTES;
-    const isLookDue = isTimed || hasWritten || nowMs >= this.#nextLookMs;
-    const needsTurn = signal.isGiven || isTimed || (isLookDue && !this.isIdle());
+    const hasWritten = writes.totalBytes - this.#maintainedBytes >= MAINTENANCE_BYTES;
+    const isMaintenanceDue = isTimed || hasWritten || nowMs >= this.#nextMaintenanceMs;
+    const needsTurn = signal.isGiven || isTimed || (isMaintenanceDue && !this.isIdle());
     if (needsTurn) {
       onInput(TICK);
     } else {
@@ -141,12 +141,12 @@ export class GroupTicks<R> implements Quiescible, Ticking {
         signal.give();
       }
     }
-    if (isLookDue) {
+    if (isMaintenanceDue) {
       this.#live.onTick(nowMs);
       this.onLook();
       // The awaited event may have happened by the next tick.
-      this.#nextLookMs = isTimed ? 0 : nowMs + LOOK_MS;
-      this.#lookedBytes = writes.totalBytes;
+      this.#nextMaintenanceMs = isTimed ? 0 : nowMs + MAINTENANCE_MS;
+      this.#maintainedBytes = writes.totalBytes;
     }
     if (!signal.isGiven) {
       this.quiescence.onTick(nowMs);
@@ -168,14 +168,14 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     if (isIdleLeader && (this.#parts.signal.isGiven || !core.isAnswered)) {
       return 0;
     }
-    return Math.min(core.tickDueMs, nowMs + Math.min(options.heartbeatMs, LOOK_MS));
+    return Math.min(core.tickDueMs, nowMs + Math.min(options.heartbeatMs, MAINTENANCE_MS));
   }
 
   /** Whether anything is waiting for a deadline. Writes are not: they wait only for other members. */
   #isTimed(): boolean {
     const { adminRequests, disk, proposals, reads, snapshots, writes } = this.#parts;
-    const isHandingOver = proposals.isHeld || this.core.transferTo !== 0;
-    const isWaitedFor = adminRequests.isBusy || reads.queue.count > 0 || isHandingOver;
+    const isTransferring = proposals.isHeld || this.core.transferTo !== 0;
+    const isWaitedFor = adminRequests.isBusy || reads.queue.count > 0 || isTransferring;
     const isWorking = writes.isFull || !disk.isTaking || snapshots?.isBusy === true;
     return isWaitedFor || isWorking || !this.#live.isSettled || this.core.isStateMissing;
   }

@@ -8,19 +8,19 @@ export class SessionCall {
   readonly id: SessionCallId;
   /** The stage that received the call. Proposals to another group or node do not belong to it. */
   readonly stage: object;
-  readonly #isAnswered: () => boolean;
+  readonly #hasResponded: () => boolean;
   hasEntry = false;
   isApplied = false;
 
-  constructor(id: SessionCallId, stage: object, isAnswered: () => boolean) {
+  constructor(id: SessionCallId, stage: object, hasResponded: () => boolean) {
     this.id = id;
     this.stage = stage;
-    this.#isAnswered = isAnswered;
+    this.#hasResponded = hasResponded;
   }
 
   /** If true, further proposals from the handler are outside the session. */
   get isOver(): boolean {
-    return this.isApplied || this.#isAnswered();
+    return this.isApplied || this.#hasResponded();
   }
 }
 

@@ -99,14 +99,14 @@ export class SessionStage<R> {
       if (type === EntryType.normal) {
         // Consume the result even if no proposal is waiting for it.
         const result = results[next++] as R;
-        proposals.answer(index, term, result);
+        proposals.complete(index, term, result);
       } else if (type === EntryType.session) {
         const admitted = this.#admitted[session++] as Admitted;
         const isApplied = admitted.admission === Admission.apply;
         const result = isApplied ? (results[next++] as R) : undefined;
         const proposal = proposals.take(index, term);
         if (proposal !== null) {
-          this.#answer(admitted, result, index, proposal, proposals.waiters);
+          this.#complete(admitted, result, index, proposal, proposals.waiters);
         }
       }
       index++;
@@ -119,7 +119,7 @@ export class SessionStage<R> {
     this.#admitted = [];
   }
 
-  #answer(
+  #complete(
     { call, admission, kept }: Admitted,
     result: R | undefined,
     index: number,

@@ -10,7 +10,7 @@ const MAX_QUEUED = 64;
 const KEPT_TIMEOUTS = 20;
 
 export interface ReceiverEvents {
-  answer(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void;
+  respond(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void;
   /** Called before the first chunk of a snapshot is stored. */
   prepare(chunk: SnapshotChunk): Promise<void>;
   /** A complete snapshot, of at most this feature level, is in the store. */
@@ -107,7 +107,7 @@ export class SnapshotReceiver {
       } catch (error) {
         this.#drop();
         this.#events.failed(error);
-        this.#events.answer(chunk, SnapshotStatus.refused, 0);
+        this.#events.respond(chunk, SnapshotStatus.refused, 0);
       }
     }
     this.#isBusy = false;
@@ -119,14 +119,14 @@ export class SnapshotReceiver {
   async #take(chunk: SnapshotChunk): Promise<void> {
     const incoming = this.#incomingFor(chunk);
     if (incoming === null) {
-      this.#events.answer(chunk, SnapshotStatus.busy, 0);
+      this.#events.respond(chunk, SnapshotStatus.busy, 0);
       return;
     }
     incoming.lastMs = this.#nowMs;
     if (chunk.offset !== incoming.position || chunk.bytes.length === 0) {
       const isAhead = chunk.offset > incoming.position || chunk.bytes.length === 0;
       const status = isAhead ? SnapshotStatus.rewind : SnapshotStatus.taken;
-      this.#events.answer(chunk, status, incoming.position);
+      this.#events.respond(chunk, status, incoming.position);
       return;
     }
     if (incoming.writer === null) {
@@ -137,7 +137,7 @@ export class SnapshotReceiver {
     incoming.digest.add(chunk.bytes);
     incoming.position += chunk.bytes.length;
     if (incoming.position < chunk.byteLength) {
-      this.#events.answer(chunk, SnapshotStatus.taken, incoming.position);
+      this.#events.respond(chunk, SnapshotStatus.taken, incoming.position);
       return;
     }
     await this.#finish(chunk, incoming, incoming.writer);
@@ -146,7 +146,7 @@ export class SnapshotReceiver {
   async #finish(chunk: SnapshotChunk, incoming: Incoming, writer: SnapshotWriter): Promise<void> {
     if (!incoming.digest.isValid) {
       this.#drop();
-      this.#events.answer(chunk, SnapshotStatus.refused, 0);
+      this.#events.respond(chunk, SnapshotStatus.refused, 0);
       return;
     }
     const meta = await writer.finish();
@@ -154,7 +154,7 @@ export class SnapshotReceiver {
     this.#incoming = null;
     if (!this.#isClosed) {
       this.#events.received(meta, chunk.level ?? 0);
-      this.#events.answer(chunk, SnapshotStatus.installed, chunk.byteLength);
+      this.#events.respond(chunk, SnapshotStatus.installed, chunk.byteLength);
     }
   }
 

@@ -57,7 +57,7 @@ export class SnapshotStage {
       onInput: parts.onInput,
     });
     this.#receiver = new SnapshotReceiver(catalog.store, slots, options, {
-      answer: (chunk, status, offset) => this.#answer(chunk, status, offset),
+      respond: (chunk, status, offset) => this.#respond(chunk, status, offset),
       prepare: ({ level = 0 }) => this.#prepare(level),
       received: (meta, level) => this.#onReceived(meta, level),
       failed: (error) =>
@@ -141,7 +141,7 @@ export class SnapshotStage {
     this.#manager.close();
   }
 
-  #answer(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void {
+  #respond(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void {
     const { core, send } = this.#parts;
     if (!this.#isClosed) {
       send({

@@ -14,7 +14,7 @@ import { toGroupStatus } from "../wire/status-codec.ts";
 import { nodeIdOf } from "../../core/membership/membership.ts";
 
 const NOTHING: AdminReply = { index: 0, leaderId: 0, status: undefined };
-const NOBODY: MemberSet = { voters: [], observers: [] };
+const NO_MEMBERS: MemberSet = { voters: [], observers: [] };
 
 /** Adds the admin command to a group's command table. */
 export function addAdminCommands(table: CommandTable, group: RaftGroup<never>): void {
@@ -47,10 +47,10 @@ function begin(group: RaftGroup<never>, asked: AdminRequest): Promise<AdminReply
   if (change !== undefined) {
     const { force, mayReturn, timeoutMs } = change;
     const options = { force, mayReturn, ...(timeoutMs === 0 ? {} : { timeoutMs }) };
-    return group.changeMembers(change.target ?? NOBODY, options).then(() => NOTHING);
+    return group.changeMembers(change.target ?? NO_MEMBERS, options).then(() => NOTHING);
   }
   if (prepare !== undefined) {
-    const { voters, observers } = prepare.next ?? NOBODY;
+    const { voters, observers } = prepare.next ?? NO_MEMBERS;
     const step = group.changeConfiguration({
       action: "prepare",
       old: { voters: prepare.oldVoters, observers: prepare.oldObservers },

@@ -49,15 +49,15 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
     // The server has authorized only the outer command so far.
     const isAllowed = request.connection.allowsLater(inner, request.groupId);
     if (typeof isAllowed === "boolean") {
-      const handIn = (): void => request.handleBy(handler, body, bodyStart, end);
-      execute(group, request, inner, isAllowed, call, handIn);
+      const handle = (): void => request.handleBy(handler, body, bodyStart, end);
+      execute(group, request, inner, isAllowed, call, handle);
       return;
     }
     // The body is valid only until this handler returns.
     const copy = Buffer.from(body.subarray(bodyStart, end));
-    const handIn = (): void => request.handleBy(handler, copy, 0, copy.length);
+    const handle = (): void => request.handleBy(handler, copy, 0, copy.length);
     isAllowed.then(
-      (decision) => execute(group, request, inner, decision, call, handIn),
+      (decision) => execute(group, request, inner, decision, call, handle),
       (error: unknown) => request.reject(error),
     );
   });
@@ -69,11 +69,11 @@ function execute<R>(
   command: number,
   isAllowed: boolean,
   call: SessionCallId,
-  handIn: () => void,
+  handle: () => void,
 ): void {
   if (isAllowed) {
-    const refused = { fail: (error: RaftError) => failRequest(request, error) };
-    group.inSession(call, handIn, refused, () => request.isAnswered);
+    const waiter = { fail: (error: RaftError) => failRequest(request, error) };
+    group.inSession(call, handle, waiter, () => request.isAnswered);
   } else {
     request.fail(Status.denied, "DT_RPC_DENIED", `command ${command} is not allowed`);
   }

@@ -36,7 +36,7 @@ export class RejectionLog implements Logger {
   warn(facts: object, message: string): void {
     const error = "err" in facts ? facts.err : null;
     if (error instanceof RpcError && isRejected(error)) {
-      this.#refused(error);
+      this.#logRejection(error);
     } else {
       this.#logger.warn(facts, message);
     }
@@ -46,7 +46,7 @@ export class RejectionLog implements Logger {
     this.#logger.error(facts, message);
   }
 
-  #refused({ code, message: reason }: RpcError): void {
+  #logRejection({ code, message: reason }: RpcError): void {
     const nowMs = this.#nowMs();
     // The peer's port differs on every connection.
     const key = reason.replaceAll(/:\d+/g, "");

@@ -111,7 +111,7 @@ export class MemberLinks {
   }
 
   /** The members that are disconnected because either side rejected the other. */
-  refusals(): MemberRejection[] {
+  rejections(): MemberRejection[] {
     return this.#rejections.list();
   }
 
@@ -246,8 +246,8 @@ export class MemberLinks {
     const { nodeId } = link.member;
     const known = this.#addresses.of(nodeId);
     const announced = this.#announced.get(nodeId);
-    const isNews = announced !== undefined && !known.some((each) => isSameAddress(each, announced));
-    const addresses = isNews ? [...known, announced] : known;
+    const isNew = announced !== undefined && !known.some((each) => isSameAddress(each, announced));
+    const addresses = isNew ? [...known, announced] : known;
     const at = addresses.findIndex((knownAddress) => isSameAddress(knownAddress, link.member));
     const next = addresses[(at + 1) % addresses.length];
     if (next !== undefined && performance.now() - link.sinceMs >= TRY_MS) {

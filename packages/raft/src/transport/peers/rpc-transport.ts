@@ -165,8 +165,10 @@ export class RpcTransport implements RaftTransport {
         }
         const asked = decodeFetchRequest(body);
         const { incarnation = FIRST_INCARNATION } = receiver;
-        const answer = asked.incarnation === incarnation ? receiver.onFetch?.(asked) : undefined;
-        return encodeFetchResponse((await answer) ?? { result: FetchResult.unknown, batches: [] });
+        const response = asked.incarnation === incarnation ? receiver.onFetch?.(asked) : undefined;
+        return encodeFetchResponse(
+          (await response) ?? { result: FetchResult.unknown, batches: [] },
+        );
       }),
     );
   }
@@ -199,7 +201,7 @@ export class RpcTransport implements RaftTransport {
 
   /** The members that are disconnected because either side rejected the other. */
   refusals(): MemberRejection[] {
-    return this.#links.refusals();
+    return this.#links.rejections();
   }
 
   /** Returns a rejection if a connecting member does not support the required feature level, or null. */

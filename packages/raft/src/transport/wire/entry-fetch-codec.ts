@@ -48,15 +48,15 @@ export function decodeFetchRequest(body: Buffer): EntryRequest {
   };
 }
 
-export function encodeFetchResponse(answer: EntryResponse): Buffer {
-  const [first] = answer.batches;
-  const bytes = answer.batches.reduce((sum, batch) => sum + batch.bytes.length, 0);
+export function encodeFetchResponse(response: EntryResponse): Buffer {
+  const [first] = response.batches;
+  const bytes = response.batches.reduce((sum, batch) => sum + batch.bytes.length, 0);
   const writer = new ByteWriter(RESPONSE_HEADER_BYTES + bytes);
   writer.ensure(RESPONSE_HEADER_BYTES);
-  writer.u8(answer.result);
-  writer.u64(first?.firstIndex ?? answer.endIndex ?? 0);
+  writer.u8(response.result);
+  writer.u64(first?.firstIndex ?? response.endIndex ?? 0);
   writer.u32(first?.prevChain ?? 0);
-  for (const batch of answer.batches) {
+  for (const batch of response.batches) {
     writer.range(batch.bytes, 0, batch.bytes.length);
   }
   return writer.buf.subarray(0, writer.pos);

@@ -8,7 +8,7 @@ const BEAT: NodeHeartbeat = {
   number: 2 ** 53 - 1,
   hasMissed: true,
   sentAtMs: 1234.5678,
-  answersMs: -1,
+  echoedMs: -1,
   clockMs: 0,
   coveredMs: 0.25,
   notices: [

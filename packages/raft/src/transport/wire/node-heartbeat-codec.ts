@@ -22,7 +22,7 @@ export function encodeNodeHeartbeat(writer: ByteWriter, heartbeat: NodeHeartbeat
   writer.u8(heartbeat.hasMissed ? 1 : 0);
   for (const ms of [
     heartbeat.sentAtMs,
-    heartbeat.answersMs,
+    heartbeat.echoedMs,
     heartbeat.clockMs,
     heartbeat.coveredMs,
   ]) {
@@ -60,13 +60,13 @@ export function decodeNodeHeartbeat(buf: Buffer, start: number, end: number): No
   if (run === 0 || !times.every(Number.isFinite)) {
     return null;
   }
-  const [sentAtMs = -1, answersMs = -1, clockMs = 0, coveredMs = 0] = times;
+  const [sentAtMs = -1, echoedMs = -1, clockMs = 0, coveredMs = 0] = times;
   return {
     run,
     number: readUint64(buf, start + 4),
     hasMissed: buf.readUInt8(start + 12) === 1,
     sentAtMs,
-    answersMs,
+    echoedMs,
     clockMs,
     coveredMs,
     notices,
