@@ -167,7 +167,7 @@ test("refuses bad options, all at once", () => {
   const world = new World();
   const bad = { priority: 7, maxQueuedTasks: 0, speed: "high" } as object;
   expect(() => world.dispatcher.group("bad", bad)).toThrow(
-    "bad options: speed is not an option; priority must be 0, 1 or 2, got 7; " +
+    "invalid options: speed is not an option; priority must be 0, 1 or 2, got 7; " +
       "maxQueuedTasks must be an integer of at least 1, got 0",
   );
   const start = (): unknown => world.group.start("bad", () => sleepFor(1), { priority: 3 });

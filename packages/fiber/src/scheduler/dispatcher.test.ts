@@ -216,7 +216,7 @@ test("without a pool every borrowed buffer is a new one of 64 KiB", () => {
 test("refuses bad options, all at once", () => {
   const bad = { turnBudget: 0, colour: "red" } as unknown as { clock: Clock };
   expect(() => new Dispatcher(bad)).toThrow(
-    "bad options: colour is not an option; clock must be a Clock; " +
+    "invalid options: colour is not an option; clock must be a Clock; " +
       "turnBudget must be an integer in 1..1000000, got 0",
   );
 });

@@ -75,6 +75,8 @@ export interface GroupDeps {
   /** The ticker shared by the node's groups. Default: not shared. */
   readonly ticker?: Ticker;
   /** Lets the node's idle groups become quiescent and stop sending their own heartbeats. Default: they never do. */
+  readonly quiescentGroups?: QuiescentGroups;
+  /** The earlier name of `quiescentGroups`. */
   readonly sleeping?: QuiescentGroups;
   /** @deprecated Ignored. */
   readonly crowd?: unknown;

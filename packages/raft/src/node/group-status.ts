@@ -41,12 +41,16 @@ export interface GroupStatus {
    * On the leader of a group with a witness: how long it has run degraded, holding the only copy of
    * new entries. 0 if it is not degraded.
    */
+  readonly degradedMs: number;
+  /** The earlier name of `degradedMs`. */
   readonly aloneMs: number;
   /** How long this node has been without a known leader; 0 if it has one. */
   readonly leaderlessMs: number;
   /** Why the witness does not vote for this node while there is no leader. Empty if it does or was not asked. */
   readonly witnessFault: WitnessFault;
   /** Timestamp of the last entry by its leader's clock, in milliseconds since the epoch; 0 if unknown. */
+  readonly lastTimestampMs: number;
+  /** The earlier name of `lastTimestampMs`. */
   readonly lastStampMs: number;
   /** A voter has notified this node that it is no longer a member. */
   readonly isRemoved: boolean;
@@ -101,8 +105,10 @@ export function describeStatus(
     snapshot,
     configuration: core.configuration,
     progress: core.progress().map(({ id, matchIndex }) => ({ nodeId: id, matchIndex })),
+    degradedMs: core.aloneMs,
     aloneMs: core.aloneMs,
     ...leaderless,
+    lastTimestampMs: core.lastStampMs,
     lastStampMs: core.lastStampMs,
     isRemoved: core.isRemoved,
     level,

@@ -19,7 +19,7 @@ export class GroupShutdown {
   }
 
   /** Transfers leadership of the groups. Returns immediately if no other node is connected. Never rejects. */
-  async handOver(groups: readonly RaftGroup<never>[]): Promise<void> {
+  async transferLeadership(groups: readonly RaftGroup<never>[]): Promise<void> {
     const transfers = Promise.all(groups.map((group) => this.#transfer(group)));
     await Promise.race([transfers, this.#transport.whenDisconnected()]);
   }

@@ -291,7 +291,7 @@ export class RaftServer {
         onWaiterError: (error) => this.#waiterLog.failed(groupId, error),
         drawSecret: () => randomBytes(8).readBigUInt64BE(),
         snapshotSlots: this.#snapshotSlots,
-        sleeping: this.#quiescent,
+        quiescentGroups: this.#quiescent,
         memory: this.#memory,
         ticker: this.#ticker,
         closing: ending,
@@ -395,8 +395,13 @@ export class RaftServer {
    * within an election timeout. Call it before stopping the node to avoid an election. Returns
    * immediately if no other node is connected. Never rejects.
    */
-  async handOver(): Promise<void> {
-    await this.#groupEnding.handOver(this.groups());
+  async transferLeadership(): Promise<void> {
+    await this.#groupEnding.transferLeadership(this.groups());
+  }
+
+  /** The earlier name of `transferLeadership`. */
+  handOver(): Promise<void> {
+    return this.transferLeadership();
   }
 
   /**
@@ -446,7 +451,7 @@ export class RaftServer {
       this.#clock.nowMs() - this.#startedAtMs,
       groups,
       [...this.#hosted.values()].filter(({ group }) => group === null).map(idOf),
-      this.transport.refusals(),
+      this.transport.rejections(),
     );
   }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { RpcError, Status } from "@dt/rpc";
 import { describe, expect, test } from "vitest";
-import { MemoryLog, RaftClient, RaftServer } from "../../src/index.ts";
+import { MemoryLog, RaftClient, RaftServer, type Responder } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 import {
   clientOf,
@@ -63,6 +63,14 @@ describe("the error of a call", () => {
       mayHaveExecuted: false,
     });
   });
+});
+
+test.each(["onResponse", "onAnswer"])("%s receives the node that responded", async (name) => {
+  const { client } = await fixture();
+  const nodeIds: number[] = [];
+  const options = { [name]: ({ nodeId }: Responder) => void nodeIds.push(nodeId) };
+  await client.call(WRITE, 1, encodeNothing, null, decodeNumber, options);
+  expect(nodeIds).toEqual([1]);
 });
 
 test("a group that is still being opened is not one that does not exist", async () => {

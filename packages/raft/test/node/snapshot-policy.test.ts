@@ -123,7 +123,7 @@ describe("the policy", () => {
     await cluster.runUntil("an outcome", () => outcome !== "waits");
     expect(outcome).toMatchObject({
       code: "DT_RAFT_SNAPSHOT_FAILED",
-      cause: { message: expect.stringContaining("nothing") },
+      cause: { message: expect.stringContaining("no entry has been applied") },
     });
     await cluster.start(2);
     await cluster.leader();

@@ -119,7 +119,7 @@ class Pair extends GroupCluster {
   isPair(): boolean {
     const leader = this.nodes.find(({ group }) => leads(group))?.group?.status();
     const [other] = leader?.progress.filter(({ nodeId }) => nodeId !== WITNESS) ?? [];
-    return leader?.aloneMs === 0 && other?.matchIndex === leader.lastIndex;
+    return leader?.degradedMs === 0 && other?.matchIndex === leader.lastIndex;
   }
 
   /** Nobody can write, however long one waits. */
@@ -166,6 +166,9 @@ describe("two replicas and a witness", () => {
     await pair.stop(second);
     await pair.write();
     await pair.write();
+    const { degradedMs = 0, aloneMs } = pair.node(first).group?.status() ?? {};
+    assert.ok(degradedMs > 0);
+    assert.equal(aloneMs, degradedMs);
     await pair.start(second);
     // It catches up, and the witness is let go.
     await pair.run(10_000);
@@ -260,10 +263,11 @@ describe("two replicas and a witness", () => {
     await pair.stop(first);
     await pair.standsStill();
     assert.ok(second.group);
-    const { witnessFault, leaderlessMs, lastStampMs } = second.group.status();
+    const { witnessFault, leaderlessMs, lastTimestampMs, lastStampMs } = second.group.status();
     assert.equal(witnessFault, "behind");
     assert.ok(leaderlessMs > 10_000);
-    assert.ok(lastStampMs > 0);
+    assert.ok(lastTimestampMs > 0);
+    assert.equal(lastStampMs, lastTimestampMs);
     const { group } = second;
     let isOver = false;
     void group.takeOver().then(() => {

@@ -130,7 +130,7 @@ describe("a server refuses a group", () => {
     server.rpc.groups.register(7, new CommandTable());
     const log = new WatchedLog();
     const adding = server.addGroup({ groupId: 7, stateMachine: MACHINE, log });
-    await expect(adding).rejects.toThrow("registered already");
+    await expect(adding).rejects.toThrow("already registered");
     expect(log.isClosed).toBe(true);
   });
 

@@ -107,7 +107,7 @@ describe("a group", () => {
         addCommands(commands, group);
       },
     });
-    await expect(adding).rejects.toThrow("has a handler already");
+    await expect(adding).rejects.toThrow("already has a handler");
     await servers[0]?.addGroup({ ...served(), commands: addCommands });
     expect(await add(members, 1, 5)).toBe(5);
   });

@@ -162,7 +162,7 @@ describe("a group that is removed from a server", () => {
   test("new options are refused for one that is not there, or that does not fit into a frame", async () => {
     const { servers } = await startServers(1);
     const [server] = servers as [RaftServer];
-    await expect(server.updateGroup(7, {})).rejects.toThrow("groupId: 7 is no group");
+    await expect(server.updateGroup(7, {})).rejects.toThrow("does not host group 7");
     const adding = addTo([server], 7, FAST);
     const tooLarge = server.updateGroup(7, { maxEntryBytes: 1 << 30, maxPendingBytes: 1 << 30 });
     await expect(tooLarge).rejects.toThrow("maxEntryBytes");

@@ -252,7 +252,7 @@ export class CallRouter implements CallOwner {
     const { connection } = client;
     this.#watch.onStart();
     let parent: CallParent | null = null;
-    if (call.options?.onAnswer !== undefined && connection !== null) {
+    if ((call.options?.onResponse ?? call.options?.onAnswer) !== undefined && connection !== null) {
       const { clusterId, nodeId } = connection.peer;
       call.responder = { clusterId, nodeId, note: null };
       parent = ASKS_NOTE;

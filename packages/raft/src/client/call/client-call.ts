@@ -107,7 +107,8 @@ export class ClientCall implements CallCompletion {
     try {
       value = this.decode(body, start, end);
       if (this.responder !== null) {
-        this.options?.onAnswer?.(this.responder);
+        const { options } = this;
+        (options?.onResponse ?? options?.onAnswer)?.call(options, this.responder);
       }
     } catch (error) {
       this.#end();

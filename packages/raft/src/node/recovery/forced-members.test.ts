@@ -90,7 +90,7 @@ describe("forced members", () => {
 
   test.each([
     ["without the node whose log it is", wanted(1, [2]), /node 1 owns this log/],
-    ["with a stranger", wanted(1, [1, 9]), /node 9 does not vote/],
+    ["with a stranger", wanted(1, [1, 9]), /node 9 is not a voter/],
     ["with a voter twice", wanted(1, [1, 1]), /twice/],
     ["without anybody", wanted(1, []), /node 1/],
     [

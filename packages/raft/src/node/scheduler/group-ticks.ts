@@ -54,7 +54,8 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     this.#ticker = deps.ticker ?? new Ticker(deps.clock);
     this.#onError = onError;
     this.#memory = new GroupMemory(deps.memory ?? new NodeMemory());
-    this.quiescence = new GroupQuiescence({ groupId, incarnation }, this, deps.sleeping ?? null);
+    const quiescentGroups = deps.quiescentGroups ?? deps.sleeping ?? null;
+    this.quiescence = new GroupQuiescence({ groupId, incarnation }, this, quiescentGroups);
     parts.reads.quiescence = this.quiescence;
   }
 

@@ -38,7 +38,7 @@ test("B2 B3 a member is welcome with the store it came with first, and with no o
   assert.equal(rejectStore(registry(known), member(2, first)), null);
   const rejection = rejectStore(registry(known), member(2, [`store:${OTHER}`]));
   assert.equal(rejection?.code, "DT_RAFT_WRONG_STORE");
-  assert.match(rejection.message, /node 2 .*b{32}.*had a{32}/);
+  assert.match(rejection.message, /node 2 .*b{32} instead of a{32}/);
   assert.deepEqual([...known], [[2, FIRST]]);
 });
 

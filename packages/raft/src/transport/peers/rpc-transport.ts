@@ -200,8 +200,13 @@ export class RpcTransport implements RaftTransport {
   }
 
   /** The members that are disconnected because either side rejected the other. */
-  refusals(): MemberRejection[] {
+  rejections(): MemberRejection[] {
     return this.#links.rejections();
+  }
+
+  /** The earlier name of `rejections`. */
+  refusals(): MemberRejection[] {
+    return this.rejections();
   }
 
   /** Returns a rejection if a connecting member does not support the required feature level, or null. */
