@@ -3,19 +3,19 @@ import { retryUntil } from "./retry-until.ts";
 
 const FOREVER = { timeoutMs: Infinity, pauseMs: 0 };
 
-test("repeats until the result is final", async () => {
+test("retries until the result is final", async () => {
   let attempts = 0;
   expect(await retryUntil(() => ++attempts, { ...FOREVER, isDone: (n) => n === 3 })).toBe(3);
 });
 
-test("repeats after a retryable error and passes another one on", async () => {
+test("retries after a retryable error and rethrows any other", async () => {
   const errors = [new RangeError("early"), new RangeError("early"), new TypeError("final")];
   const attempt = () => Promise.reject(errors.shift());
   const isRetryable = (error: unknown) => error instanceof RangeError;
   await expect(retryUntil(attempt, { ...FOREVER, isRetryable })).rejects.toThrow("final");
 });
 
-test("settles as the last attempt did when the time is over", async () => {
+test("settles with the outcome of the last attempt at the timeout", async () => {
   const options = { timeoutMs: 0, isDone: () => false, isRetryable: () => true };
   expect(await retryUntil(() => "last", options)).toBe("last");
   await expect(retryUntil(() => Promise.reject(new Error("last")), options)).rejects.toThrow(

@@ -25,7 +25,7 @@ async function start(options: NodeOptions) {
   return node;
 }
 
-test("a node joins and replaces the first one, in the groups of a user's kind too", async () => {
+test("a node joins and replaces the first one, including in groups of a custom kind", async () => {
   const events: string[] = [];
   const kindOn =
     (nodeId: number): GroupKind =>

@@ -24,10 +24,10 @@ async function start(): Promise<ClusterWitnessStore> {
   return new ClusterWitnessStore(() => client);
 }
 
-test("of records that are asked for together, one that is refused holds up no other one", async () => {
+test("a rejected record does not block other records in the same batch", async () => {
   const store = await start();
   const place = { groupId: 7, incarnation: 1, witness: 9 };
-  // As soon as the group takes such writes, which the errors before that say by their code.
+  // Retry until the group supports these writes. Earlier attempts fail with a specific code.
   await whenSupported(TIMEOUT_MS, () => store.create(place));
   const wrong = store.swap({ ...place, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
   const read = store.read(place);

@@ -65,7 +65,7 @@ test("an undefined option is the default in create, and keeps its value in alter
   expect(entry.options).toEqual({ retentionMs: null, retentionBytes: 1 << 20 });
 });
 
-test("a partition that was removed takes no memory", async () => {
+test("releases the memory of a removed partition", async () => {
   const { node, raft } = await start();
   const groups = new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const { directory } = node;
@@ -86,7 +86,7 @@ test("a partition that was removed takes no memory", async () => {
   }, TIMEOUT_MS);
 });
 
-test("the client entry point loads neither the broker nor what it is built on", () => {
+test("the client entry point loads neither the broker nor its dependencies", () => {
   const loaded = new Set([new URL("../src/index.js", import.meta.url).href]);
   for (const url of loaded) {
     const code = url.startsWith("file:") ? readFileSync(new URL(url), "utf8") : "";

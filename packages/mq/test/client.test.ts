@@ -54,7 +54,7 @@ function textsOf(messages: readonly ReceivedMessage[]): string[] {
 }
 
 describe("a producer", () => {
-  it("stores each message once, in order by key, and says where", async () => {
+  it("stores each message once, in order per key, and returns its position", async () => {
     await start(1);
     const producer = open(mq.producer());
     const sent = Array.from({ length: 3000 }, (_, at) => ({
@@ -77,7 +77,7 @@ describe("a producer", () => {
     }
   });
 
-  it("makes no larger batches than the topic takes", async () => {
+  it("keeps batches within the topic's size limit", async () => {
     cluster = await startMqCluster(1, [7], { maxBatchBytes: 4096 });
     const producer = open(new MqClient(cluster.client, { groupId: 7 }).producer());
     for (const size of [100, 1000, 1001, 1002, 1003]) {
@@ -87,7 +87,7 @@ describe("a producer", () => {
     }
   });
 
-  it("does not wait for a partition without a leader once for each batch", async () => {
+  it("does not wait once per batch for a partition without a leader", async () => {
     await start(2, [7]);
     const timeoutMs = 500;
     const producer = open(mq.producer({ batchBytes: 1024, timeoutMs }));
@@ -102,7 +102,7 @@ describe("a producer", () => {
     expect(produces.length).toBeLessThan(50);
   });
 
-  it("sends many messages with one promise, and compressed where it is told", async () => {
+  it("sends many messages with one promise, with the configured compression", async () => {
     await start(1, [7]);
     // Older versions of Node have no zstd.
     const hasZstd = "zstdCompressSync" in process.getBuiltinModule("node:zlib");
@@ -119,7 +119,7 @@ describe("a producer", () => {
     expect(await open(mq.producer()).sendBatch("orders", [])).toEqual([]);
   });
 
-  it("compresses with a codec that the program brings, and says who lacks it", async () => {
+  it("compresses with a custom codec, and a client without that codec reports it", async () => {
     await start(1, [7]);
     const codec: BatchCodec = {
       id: 3,
@@ -137,7 +137,7 @@ describe("a producer", () => {
     expect(() => mq.producer({ compression: "own" })).toThrow("DT_MQ_OPTIONS");
   });
 
-  it("refuses messages that a program sends without ever waiting", async () => {
+  it("rejects messages when the application sends without backpressure", async () => {
     await start(1, [7]);
     const message = { value: "x" };
     const sending = open(mq.producer()).sendBatch(
@@ -158,7 +158,7 @@ describe("a producer", () => {
     return consumer.positions()[0]?.offset ?? 0;
   }
 
-  it("loses and doubles nothing while leaders come and go", async () => {
+  it("neither loses nor duplicates messages across leader changes", async () => {
     await start(3, [7]);
     const producer = open(mq.producer({ batchBytes: 1024 }));
     const count = 4000;
@@ -182,7 +182,7 @@ describe("a producer", () => {
     expect(textsOf(read)).toEqual(Array.from({ length: count }, (_, at) => String(at)));
   });
 
-  it("says what it cannot send, and goes on", async () => {
+  it("rejects invalid messages and sends the others", async () => {
     await start(1, [7]);
     const producer = open(mq.producer());
     const outcomes = await Promise.allSettled([
@@ -222,7 +222,7 @@ describe("a producer", () => {
     expect(textsOf(read)).toEqual(["a", "b", "c"]);
   });
 
-  it("says that a message may be stored, also where another one was refused before", async () => {
+  it("reports that a message may be stored, even if an earlier one was rejected", async () => {
     await start(1, [7, 8]);
     const cause = new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: MqCommand.produce });
     const channel: MqChannel = {
@@ -242,7 +242,7 @@ describe("a producer", () => {
     });
   });
 
-  it("sends on after a message that cannot be written, and after a first batch that is refused", async () => {
+  it("keeps sending after a message that cannot be encoded, and after its first batch is rejected", async () => {
     await start(1, [7]);
     const producer = open(mq.producer());
     const bad = producer.send("orders", { value: "a", headers: { bad: "\ud800" } });
@@ -256,7 +256,7 @@ describe("a producer", () => {
     expect(others.map(({ status }) => status)).toEqual(behind.map(() => "fulfilled"));
   });
 
-  it("has sent everything when it is flushed or closed, also what waited for room", async () => {
+  it("sends everything on flush or close, including messages that waited for buffer space", async () => {
     await start(1, [7]);
     const producer = mq.producer({ lingerMs: 600_000, maxBufferedBytes: 1024, batchBytes: 1024 });
     const offsets: number[] = [];
@@ -276,14 +276,14 @@ describe("a producer", () => {
   });
 });
 
-it("a flush ends although the program goes on sending more than there is room for", async () => {
+it("completes a flush while the application keeps the buffer full", async () => {
   await start(1, [7]);
   const producer = mq.producer({ maxBufferedBytes: 1024, batchBytes: 1024 });
   let isOver = false;
   let settled = 0;
   const refill = (): void => {
     settled++;
-    // Two for each that is done: there are always some that wait.
+    // Send two for each one that completes, so that some are always waiting.
     for (let at = 0; at < 2 && !isOver; at++) {
       void producer.send("orders", { value: "x".repeat(100) }).then(refill);
     }
@@ -296,7 +296,7 @@ it("a flush ends although the program goes on sending more than there is room fo
 });
 
 describe("a consumer", () => {
-  it("reads on where there is more than a node sends at once, however much it asks for", async () => {
+  it("reads more than fits in one response, however large fetchBytes is", async () => {
     await start(1, [7]);
     const producer = open(mq.producer());
     const value = Buffer.alloc(512 << 10, "x");
@@ -309,7 +309,7 @@ describe("a consumer", () => {
     expect(read.map(({ offset }) => offset)).toEqual(Array.from({ length: 40 }, (_, at) => at));
   });
 
-  it("finds a topic the next time that was not there the first time", async () => {
+  it("looks up a missing topic again on the next open", async () => {
     await start(1, [7]);
     const consumer = open(mq.consumer("missing", { from: "earliest", partitions: [3] }));
     await expect(consumer.open()).rejects.toMatchObject({ code: expect.stringMatching(/^DT_MQ_/) });
@@ -317,7 +317,7 @@ describe("a consumer", () => {
     await expect(again).rejects.toMatchObject({ code: expect.stringMatching(/^DT_MQ_/) });
   });
 
-  it("begins where it is told, pauses and goes elsewhere", async () => {
+  it("starts at the given position, pauses and seeks", async () => {
     await start(1, [7]);
     const producer = open(mq.producer());
     const nowMs = Date.now();
@@ -368,7 +368,7 @@ describe("a consumer", () => {
     });
   });
 
-  it("goes on where the loop before has ended, also in the middle of a batch", async () => {
+  it("resumes where the previous loop ended, even in the middle of a batch", async () => {
     await start(1, [7]);
     const values = Array.from({ length: 10 }, (_, at) => ({ value: String(at) }));
     await open(mq.producer()).sendBatch("orders", values);
@@ -386,7 +386,7 @@ describe("a consumer", () => {
     expect(textsOf(await take(consumer, 5))).toEqual(["5", "6", "7", "8", "9"]);
   });
 
-  it("goes elsewhere at once, in the middle of a loop and while it waits for messages", async () => {
+  it("seeks immediately, inside a loop and while waiting for messages", async () => {
     await start(1, [7]);
     const values = Array.from({ length: 10 }, (_, at) => ({ value: String(at) }));
     await open(mq.producer()).sendBatch("orders", values);
@@ -404,7 +404,7 @@ describe("a consumer", () => {
       } else if (message.offset === 9 && ++rounds === 3) {
         break;
       } else if (message.offset === 9) {
-        // It asks for what is to come.
+        // The consumer fetches at the end of the partition.
         const calls = call.mock.calls.length;
         await vi.waitFor(() => expect(call.mock.calls.length).toBeGreaterThan(calls));
         isAnswered = false;
@@ -417,7 +417,7 @@ describe("a consumer", () => {
     expect(overtaken).toBeGreaterThan(0);
   });
 
-  it("says that messages are gone or not there, and goes on after a seek", async () => {
+  it("reports an offset that is out of range, and continues after a seek", async () => {
     await start(1, [7]);
     await open(mq.producer()).sendBatch("orders", [{ value: "a" }, { value: "b" }]);
     const consumer = open(mq.consumer("orders", { from: { offset: 3 } }));

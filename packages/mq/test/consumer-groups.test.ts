@@ -6,7 +6,7 @@ import { startMqCluster } from "./mq-cluster.ts";
 const [FIRST, SECOND] = [7, 8];
 const COUNT = 10;
 
-it("says where consumer groups stand, and has them go on elsewhere", async () => {
+it("reports and resets the offsets of consumer groups", async () => {
   const cluster = await startMqCluster(1, [FIRST, SECOND]);
   onTestFinished(() => cluster.close());
   const { client } = cluster;
@@ -76,7 +76,7 @@ it("says where consumer groups stand, and has them go on elsewhere", async () =>
   await expect(groups.delete("billing")).rejects.toMatchObject({ code: "DT_MQ_GROUP_UNKNOWN" });
 });
 
-it("a member stays while nothing happens for longer than a call may take, and leaves once", async () => {
+it("a member stays in its group while idle for longer than the call timeout, and leaves once", async () => {
   const cluster = await startMqCluster(1, [FIRST]);
   onTestFinished(() => cluster.close());
   const impatient = new RaftClient({ endpoints: cluster.client.endpoints(), timeoutMs: 1000 });

@@ -138,7 +138,7 @@ describe("a group that starts at the latest message", () => {
   );
 });
 
-describe("a member that gives up a partition", () => {
+describe("a member that releases a partition", () => {
   const STYLES: Record<string, (member: GroupConsumer, handle: Handler) => Promise<void>> = {
     run: (member, handle) => member.run(handle),
     "concurrent run": (member, handle) => member.run(handle, { concurrency: 4 }),

@@ -10,7 +10,7 @@ const CHECKER = fileURLToPath(
   new URL("../../../../tools/dist/src/queue-histories/main.js", import.meta.url),
 );
 
-/** What the members of a consumer group were given and have read, as the checker takes it. */
+/** Records the assignments and reads of a consumer group's members, in the checker's format. */
 export class GroupHistory {
   readonly #lines: string[] = [];
 
@@ -18,7 +18,7 @@ export class GroupHistory {
     this.#lines.push(JSON.stringify(event));
   }
 
-  /** The same channel, for one member: its history says which partitions the group gives to it. */
+  /** Wraps the channel of one member, and records the partitions that the group assigns to it. */
   watch(channel: MqChannel, consumer: string): MqChannel {
     let known: Shares["held"] = [];
     return {
@@ -27,7 +27,7 @@ export class GroupHistory {
         if (command === MqCommand.join || command === MqCommand.heartbeat) {
           const { held, revoked } = answer as Shares;
           const { version = 0, released = [] } = asked as Partial<HeartbeatRequest>;
-          // Who was out, or silent for too long, begins anew everywhere.
+          // A member that was removed, or whose session expired, restarts all its partitions.
           const kept = version === 0 ? [] : known.filter((name) => !released.includes(name));
           for (const name of held.filter((each) => !kept.includes(each))) {
             const partition = String(readPartitionName(name).partition);
@@ -48,11 +48,11 @@ export class GroupHistory {
       const value = message.text();
       this.add({ event: "read", consumer, group, partition: String(partition), offset, value });
     });
-    // One that is cut off hears of it now and then, and goes on.
+    // A disconnected member reports an error periodically, and continues.
     await reading.catch(() => this.follow(member, consumer));
   }
 
-  /** What the checker says. */
+  /** Runs the checker and returns its output. */
   check(): string {
     const directory = mkdtempSync(join(tmpdir(), "dt-group-"));
     try {

@@ -37,7 +37,7 @@ async function send(from: number, count: number): Promise<void> {
   await producer.close();
 }
 
-/** Reads into `seen` until it is closed. */
+/** Reads into `seen` until the consumer is closed. */
 function follow(seen: string[], client: MqClient = mq, options = QUICK): GroupConsumer {
   const consumer = client.group("billing", "orders", options);
   consumers.push(consumer);
@@ -62,7 +62,7 @@ function allOf(count: number): string[] {
 }
 
 describe("a consumer group", () => {
-  it("shares the partitions among its members, and reads each message once", async () => {
+  it("divides the partitions among its members, and reads each message once", async () => {
     await start();
     await send(0, 500);
     const seen: string[] = [];
@@ -79,7 +79,7 @@ describe("a consumer group", () => {
     expect(seen.toSorted()).toEqual(allOf(1200));
   });
 
-  it("gives out nothing behind the message in hand when it is closed", async () => {
+  it("delivers nothing after the current message once it is closed", async () => {
     await start();
     await send(0, 500);
     const first = mq.group("billing", "orders", QUICK);
@@ -94,12 +94,12 @@ describe("a consumer group", () => {
     expect(seen).toHaveLength(10);
     const others: string[] = [];
     follow(others);
-    // The one in hand comes again.
+    // The current message is redelivered.
     await until(() => new Set([...seen, ...others]).size === 500);
     expect(others.length).toBeLessThanOrEqual(491);
   });
 
-  it("goes on where it was, and from the beginning when it is new", async () => {
+  it("resumes at its committed offsets, and starts at the beginning if it is new", async () => {
     await start();
     await send(0, 100);
     const first: string[] = [];
@@ -113,7 +113,7 @@ describe("a consumer group", () => {
     expect([...first, ...second].toSorted()).toEqual(allOf(150));
   });
 
-  it("gives the partitions of a member that is gone to the others, and refuses its late word", async () => {
+  it("reassigns the partitions of a failed member, and rejects its late commit", async () => {
     await start();
     const raft = new RaftClient({
       endpoints: cluster.servers.flatMap((server) => server.members),
@@ -137,7 +137,7 @@ describe("a consumer group", () => {
       () => null,
       (error: unknown) => error,
     );
-    // As when its process is killed: it says nothing any more.
+    // Simulate a killed process: the member sends nothing more.
     await raft.close();
     expect(await ended).toBeInstanceOf(Error);
     const seen: string[] = [];
@@ -158,11 +158,11 @@ describe("a consumer group", () => {
     await expect(late).rejects.toMatchObject({ remoteCode: "DT_MQ_MEMBER_UNKNOWN" });
   });
 
-  it("gives a member that comes back under its name its partitions at once", async () => {
+  it("immediately returns its partitions to a static member that rejoins", async () => {
     await start();
     const endpoints = cluster.servers.flatMap((server) => server.members);
     const raft = new RaftClient({ endpoints, timeoutMs: 1000 });
-    // Others would have to wait until it was silent for so long.
+    // Any other member would have to wait for this session timeout.
     const patient = { ...QUICK, sessionTimeoutMs: 3_600_000 };
     const lost: string[] = [];
     const gone = new MqClient(raft, { groupId: GROUPS[0] as number });
@@ -179,7 +179,7 @@ describe("a consumer group", () => {
     expect([...lost, ...seen].toSorted()).toEqual(allOf(20));
   });
 
-  it("ends the older one of two members with one name, and leaves the newer one alone", async () => {
+  it("fences the older of two members with the same instance id, and keeps the newer one", async () => {
     await start();
     await send(0, 10);
     const till = { ...QUICK, instanceId: "till" };
@@ -205,7 +205,7 @@ describe("a consumer group", () => {
     await older.close();
   });
 
-  it("leaves a member out that was replaced, also when its successor is replaced in turn", async () => {
+  it("keeps a replaced member fenced, even after its successor is replaced", async () => {
     await start();
     const isFenced = { code: "DT_MQ_MEMBER_FENCED" };
     const replaced: GroupConsumer[] = [];
@@ -230,7 +230,7 @@ describe("a consumer group", () => {
   });
 
   it.each([0, 1, 2, 3])(
-    "reads on where it was to let go of partition %i, and its successor has left before",
+    "keeps reading revoked partition %i if the new owner leaves before the handover",
     async (partition) => {
       await start();
       const producer = mq.producer();
@@ -259,7 +259,7 @@ describe("a consumer group", () => {
     },
   );
 
-  it("keeps the partitions of a member with a name that is closed, and where it was", async () => {
+  it("keeps the partitions and offsets of a static member that is closed", async () => {
     await start();
     const patient = { ...QUICK, sessionTimeoutMs: 3_600_000 };
     const other = follow([], mq, patient);
@@ -297,7 +297,7 @@ describe("a consumer group", () => {
     expect(second).toEqual(["after", "after"]);
   });
 
-  it("takes no late word of a member that was out and is back", async () => {
+  it("rejects late requests of a member that was removed and has rejoined", async () => {
     await start();
     const member = follow([]);
     await until(() => member.positions().length === 4);
@@ -310,7 +310,7 @@ describe("a consumer group", () => {
         { group: "billing", memberId, ...request },
         () => null,
       );
-    // As when it was silent for too long.
+    // Simulate an expired session.
     await say(MqCommand.leave, {});
     await until(() => member.memberId !== memberId && member.positions().length === 4);
     const positions = [["orders/0", { offset: 0, metadata: "" }]];
@@ -318,11 +318,11 @@ describe("a consumer group", () => {
     await expect(say(MqCommand.commit, { positions })).rejects.toMatchObject(unknown);
   });
 
-  it("says which partitions a commit was refused for", async () => {
+  it("reports the partitions for which a commit was rejected", async () => {
     await start();
     const other = follow([]);
     await until(() => other.positions().length === 4);
-    // Its commits come as those of somebody who has none of its partitions.
+    // Send its commits as a member that owns none of its partitions.
     const channel: MqChannel = {
       call: (command, groupId, encode, asked, decode, options) => {
         const { memberId } = other;
@@ -346,7 +346,7 @@ describe("a consumer group", () => {
     expect(partitions.find((each) => each.partition === partition)?.offset).toBeNull();
   });
 
-  it("is forgotten when nobody has used it for as long as its members have said", async () => {
+  it("is deleted after it has been unused for forgetAfterMs", async () => {
     await start();
     await send(0, 10);
     for (const forgetAfterMs of [60_000, 1]) {
@@ -364,7 +364,7 @@ describe("a consumer group", () => {
     }
   });
 
-  it("outlives its coordinator", async () => {
+  it("survives a coordinator change", async () => {
     await start(3);
     const seen: string[] = [];
     const one = follow(seen);
@@ -385,7 +385,7 @@ describe("a consumer group", () => {
     expect(seen.toSorted()).toEqual(allOf(300));
   });
 
-  it("deals with several messages at a time, those of a key in order", async () => {
+  it("handles messages concurrently, in order per key", async () => {
     await start();
     await send(0, 400);
     const consumer = mq.group("handlers", "orders", QUICK);
@@ -412,7 +412,7 @@ describe("a consumer group", () => {
     }
   });
 
-  it("reads all topics that fit a pattern, also those to come, and pauses some of them", async () => {
+  it("reads all topics that match a pattern, including new ones, and pauses some of them", async () => {
     await start();
     const topicOf = (name: string, groupId: number) => {
       return { name, groupIds: [groupId], maxBatchBytes: 1 << 20 };
@@ -446,7 +446,7 @@ describe("a consumer group", () => {
     await reading;
   });
 
-  it("goes on where a loop has ended, and where it is told in one", async () => {
+  it("resumes where a loop ended, and seeks inside a loop", async () => {
     await start();
     const one = mq.group("loops", "orders", QUICK);
     consumers.push(one);
@@ -480,7 +480,7 @@ describe("a consumer group", () => {
       }
       await one.seek({ offset: 9 }, { partition: 0 });
     }
-    // A message where a loop ends was not dealt with.
+    // The message at which a loop exits counts as unprocessed.
     expect(seen).toEqual(["0", "1", "2", "2", "3", "7 from 3", "3", "9"]);
     await one.close();
     const two = mq.group("loops", "orders", QUICK);
@@ -491,7 +491,7 @@ describe("a consumer group", () => {
     }
   });
 
-  it("a message whose handler fails comes again", async () => {
+  it("redelivers a message whose handler fails", async () => {
     await start();
     await send(0, 1);
     const one = mq.group("failing", "orders", QUICK);

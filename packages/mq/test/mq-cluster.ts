@@ -23,18 +23,20 @@ const QUICK = {
 export interface MqCluster {
   readonly client: RaftClient;
   readonly servers: readonly RaftServer[];
-  /** What the nodes say that there is. Default: the topic `orders` with all partitions. */
+  /** The topics that the nodes report. Default: the topic `orders` with all partitions. */
   topics: TopicInfo[];
-  /** Nodes whose disks are to take no more messages. */
+  /** Nodes whose disks are treated as full. */
   readonly fullNodes: Set<number>;
-  /** The group that keeps the consumer groups. */
+  /** The Raft group that stores the consumer groups. */
   readonly coordinator: number;
-  /** The node that leads a group; rejects when there is none in time. */
+  /** Resolves to the leader of a group. Rejects if none is elected in time. */
   leaderOf(groupId: number): Promise<RaftServer>;
   close(): Promise<void>;
 }
 
-/** Nodes in this process on loopback that run the partitions `groupIds`, each with a log in memory, and a client of them all. */
+/**
+ * Starts in-process nodes on loopback that host the partitions `groupIds` with in-memory logs, and a client for them.
+ */
 export async function startMqCluster(
   nodeCount: number,
   groupIds: readonly number[],

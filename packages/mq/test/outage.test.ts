@@ -18,7 +18,7 @@ const READERS: Record<string, (options: Options) => Reader> = {
 
 let cluster: MqCluster;
 let mq: MqClient;
-/** Its requests fail as they do when the channel's timeout expires, but at once. */
+/** A client whose requests fail immediately with the error of a channel timeout. */
 let cutOff: MqClient;
 let isDown: (command: number, groupId: number) => boolean;
 const errors: unknown[] = [];
@@ -71,7 +71,7 @@ for (const [name, open] of Object.entries(READERS)) {
     expect(seen).toEqual(["first", "second"]);
   });
 
-  it(`a ${name} ends during an outage when it is closed, or when onError throws`, async () => {
+  it(`a ${name} stops during an outage when it is closed, or when onError throws`, async () => {
     isDown = () => true;
     const reader = open({ onError });
     const running = reader.run(() => {});

@@ -80,7 +80,7 @@ function offsetsOf(batches: Buffer): number[] {
 }
 
 describe("a partition", () => {
-  it("gives back the bytes of a producer, with their place in the log", async () => {
+  it("returns the producer's bytes with their offsets", async () => {
     cluster = await startMqCluster(1, [GROUP_ID]);
     const first = batchOf(values("a", "b", "c"));
     expect(await produce(first)).toBe(0);
@@ -92,7 +92,7 @@ describe("a partition", () => {
     const bytes = all.parts[0]?.bytes as Buffer;
     expect(offsetsOf(bytes)).toEqual([0, 3, 4]);
     expect(bytes.subarray(16, first.length)).toEqual(first.subarray(16));
-    // From the batch on that holds the message.
+    // The response starts at the batch that contains the message.
     for (const [offset, offsets] of [
       [2, [0, 3, 4]],
       [3, [3, 4]],
@@ -106,7 +106,7 @@ describe("a partition", () => {
     expect(offsetsOf(parts[0]?.bytes as Buffer)).toEqual([0]);
   });
 
-  it("answers a reader that waits as soon as there is a message, of any partition that it wants", async () => {
+  it("responds to a waiting fetch as soon as any of its partitions has a message", async () => {
     cluster = await startMqCluster(1, [GROUP_ID, 8]);
     const waiting = fetch(
       [
@@ -131,14 +131,14 @@ describe("a partition", () => {
     expect(elsewhere.parts[1]?.outcome).toBe(PartOutcome.elsewhere);
   });
 
-  it("forgets readers that wait no more, whose calls would use up a connection", async () => {
+  it("drops cancelled fetches, so that they do not exhaust a connection", async () => {
     cluster = await startMqCluster(1, [GROUP_ID]);
     const place = [{ groupId: GROUP_ID, offset: 0 }];
     for (let round = 0; round < 2; round++) {
       const gone = new AbortController();
       const calls = Array.from({ length: 20_000 }, () => fetch(place, 60_000, 1, gone.signal));
       const waiting = Promise.allSettled(calls);
-      // Answered behind the others, which wait by now.
+      // Once this fetch completes, the earlier ones are waiting on the server.
       await fetch(place, 1);
       gone.abort();
       const reasons = (await waiting).map((each) => each.status);
@@ -147,7 +147,7 @@ describe("a partition", () => {
     expect((await fetch(place)).parts).toMatchObject([{ outcome: PartOutcome.ok }]);
   });
 
-  it("stores a batch of a producer once and in order, whoever leads", async () => {
+  it("stores a producer's batches once and in order, across leader changes", async () => {
     cluster = await startMqCluster(3, [GROUP_ID]);
     const stamp = (sequence: number, epoch = 0): ProducerSequence => ({ id: 77, epoch, sequence });
     const first = batchOf(values("a", "b"), stamp(0));
@@ -175,7 +175,7 @@ describe("a partition", () => {
     expect(offsetsOf(parts[0]?.bytes as Buffer)).toEqual([0, 2, 3, 4]);
   });
 
-  it("refuses messages while there is no space for them, and everything else goes on", async () => {
+  it("rejects messages while the disk is full, and serves all other requests", async () => {
     cluster = await startMqCluster(1, [GROUP_ID]);
     const first = batchOf(values("a"), { id: 77, epoch: 0, sequence: 0 });
     const second = batchOf(values("b"), { id: 77, epoch: 0, sequence: 1 });
@@ -183,14 +183,14 @@ describe("a partition", () => {
     cluster.fullNodes.add(1);
     expect(await codeOf(produce(second))).toBe("DT_MQ_NO_SPACE");
     expect(await codeOf(produce(batchOf(values("c"))))).toBe("DT_MQ_NO_SPACE");
-    // Its answer was lost: it is stored.
+    // A retry of a stored batch succeeds.
     expect(await produce(first)).toBe(0);
     expect(await trim(1)).toBe(1);
     cluster.fullNodes.clear();
     expect(await produce(second)).toBe(1);
   });
 
-  it("refuses messages while one of its followers has no space for them", async () => {
+  it("rejects messages while a follower's disk is full", async () => {
     cluster = await startMqCluster(3, [GROUP_ID]);
     await produce(batchOf(values("a")));
     const { nodeId } = await cluster.leaderOf(GROUP_ID);
@@ -202,7 +202,7 @@ describe("a partition", () => {
     await expect.poll(codeOfNext).toEqual(expect.any(Number));
   });
 
-  it("finds messages by time, and begins where it is told", async () => {
+  it("finds messages by time, and respects the start offset", async () => {
     cluster = await startMqCluster(1, [GROUP_ID]);
     const at = (ms: number): RecordInput => ({ value: "x", timestampMs: NOW_MS + ms });
     await produce(batchOf([at(0), at(10), at(20)]));
@@ -228,7 +228,7 @@ describe("a partition", () => {
     expect(offsetsOf(parts[0]?.bytes as Buffer)).toEqual([6]);
   });
 
-  it("goes on with a reader whose place the log has no more", async () => {
+  it("serves a reader whose log position has been compacted", async () => {
     cluster = await startMqCluster(1, [GROUP_ID], {}, { snapshotEveryEntries: 10 });
     await produce(batchOf(values("first")));
     await fetch([{ groupId: GROUP_ID, offset: 0 }]);
@@ -250,7 +250,7 @@ describe("a partition", () => {
     expect(offsetsOf(part?.bytes ?? Buffer.alloc(0))).toEqual([1]);
   });
 
-  it("refuses what it cannot store, each with its code", async () => {
+  it("rejects invalid batches, each with its own code", async () => {
     cluster = await startMqCluster(1, [GROUP_ID], { maxBatchBytes: 2000 });
     const ahead = batchOf([{ value: "x", timestampMs: Date.now() + 2 * 3_600_000 }]);
     expect(await codeOf(produce(ahead))).toBe("DT_MQ_TIMESTAMP_AHEAD");

@@ -7,11 +7,11 @@ import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUP_ID = 7;
 const TRANSFERS = 10;
-/** Messages between two transfers. */
+/** Messages between two leadership transfers. */
 const STEP = 100;
 
-/** A batch is admitted by those before it, which may be lost when the term ends. */
-it("appends a batch only in the term in which its sequence was checked, while the leadership moves", async () => {
+/** A batch is admitted based on the preceding batches, which may be lost when the term ends. */
+it("appends a batch only in the term in which its sequence was checked, across leader changes", async () => {
   const cluster = await startMqCluster(3, [GROUP_ID]);
   onTestFinished(() => cluster.close());
   const admitted = new Map<number, Set<number | undefined>>();
@@ -43,7 +43,7 @@ it("appends a batch only in the term in which its sequence was checked, while th
     for (const wanted = sent + STEP; sent < wanted;) {
       await new Promise(setImmediate);
     }
-    // It fails when the leadership moves by itself meanwhile.
+    // The transfer fails if the leader changes meanwhile.
     await (await leadingGroup(cluster)).transferLeadership().catch(() => {});
   }
   isOver = true;
@@ -71,7 +71,7 @@ function groupOf(server: RaftServer): RaftGroup<unknown> {
   return server.groups().find(({ groupId }) => groupId === GROUP_ID) as RaftGroup<unknown>;
 }
 
-/** All batches that were acknowledged. */
+/** All acknowledged batches. */
 async function entriesOf(group: RaftGroup<unknown>): Promise<GroupEntry[]> {
   await new Promise<void>((ready, fail) => group.read({ ready, fail }));
   const found: GroupEntry[] = [];

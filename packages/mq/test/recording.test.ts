@@ -16,10 +16,10 @@ import { startMqCluster } from "./mq-cluster.ts";
 
 const LENGTH = 300;
 const CALLS = 40;
-/** So that the recording takes several messages. */
+/** Large enough for the recording to span several messages. */
 const BODY_BYTES = 20_000;
 
-it("keeps the traffic of an rpc server in a topic, from where it is played again", async () => {
+it("records the traffic of an RPC server in a topic, and replays it", async () => {
   const cluster = await startMqCluster(1, [7, 8]);
   onTestFinished(() => cluster.close());
   const mq = new MqClient(cluster.client, { groupId: 7 });
@@ -65,7 +65,7 @@ it("keeps the traffic of an rpc server in a topic, from where it is played again
   });
 });
 
-/** A client of a server that answers with the length of what it gets. */
+/** Returns a client of a server that responds with the length of the request body. */
 async function listen(server: Server): Promise<RpcClient> {
   server.commands.on(LENGTH, (request, _body, start, end) => {
     request.replyBytes(Buffer.from(String(end - start)));

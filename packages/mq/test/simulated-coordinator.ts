@@ -29,7 +29,7 @@ import { addTopicCommands } from "../src/server/topic-commands.ts";
 export const TOPICS_GROUP = 1;
 const COORDINATOR_GROUP = 99;
 const FIRST_PARTITION_GROUP = 10;
-/** Messages that come together. */
+/** The maximum number of messages in one fetch response. */
 const RUN = 20;
 export const PARTITIONS = 7;
 const RETRY_MS = 50;
@@ -39,7 +39,7 @@ interface Node {
   readonly table: CommandTable;
 }
 
-/** Entries that were proposed and are not committed. */
+/** An entry that is proposed but not committed. */
 interface Pending {
   readonly node: number;
   readonly bizType: number;
@@ -48,14 +48,14 @@ interface Pending {
 }
 
 /**
- * The group that keeps the consumer groups, on nodes of which one leads at a time, and a topic. Time is that of the test; what
- * takes time takes as much as `random` says.
+ * Simulates a topic and the coordinator group, on nodes of which one leads at a time. Uses the
+ * test's fake clock, with delays drawn from `random`.
  */
 export class SimulatedCoordinator {
   readonly #random: SimRandom;
   readonly #nodes: Node[];
   readonly #topics = new CommandTable();
-  /** How many messages each partition has. */
+  /** The number of messages in each partition. */
   readonly #ends: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #pending: Pending[] = [];
   #term = 0;
@@ -91,7 +91,7 @@ export class SimulatedCoordinator {
     this.lead();
   }
 
-  /** Another node leads; what was under way is in the log or not. */
+  /** Changes the leader. Pending entries are either committed or lost. */
   lead(): void {
     const left = this.#pending;
     this.#pending = [];
@@ -108,7 +108,7 @@ export class SimulatedCoordinator {
     this.#nodes[this.#leader]?.parts.onLeading(this.#term);
   }
 
-  /** Stores a message, whose value is `valueOf` its place, and returns its offset. */
+  /** Stores a message whose value is `valueOf` its position, and returns its offset. */
   send(partition: number): number {
     const offset = this.#ends[partition] as number;
     this.#ends[partition] = offset + 1;
@@ -121,7 +121,7 @@ export class SimulatedCoordinator {
     table?.find(command)?.(request, body, 0, body.length);
   }
 
-  /** Milliseconds that something takes. */
+  /** A random delay in milliseconds. */
   delayMs(): number {
     return this.#random.int(0, 9) === 0 ? this.#random.int(20, 400) : this.#random.int(1, 10);
   }
@@ -172,7 +172,7 @@ export class SimulatedCoordinator {
     };
   }
 
-  /** In the order of the log: with all that were proposed before. */
+  /** Commits `last` and all entries proposed before it, in log order. */
   #commit(last: Pending): void {
     const count = this.#pending.indexOf(last) + 1;
     for (const pending of this.#pending.splice(0, count)) {
@@ -196,10 +196,10 @@ export function valueOf(partition: number, offset: number): string {
   return `${partition}-${offset}`;
 }
 
-/** How one client reaches the cluster, and repeats its calls as RaftClient does. */
+/** One client's connection to the cluster. Retries calls as RaftClient does. */
 export class SimulatedChannel implements MqChannel {
   readonly #cluster: SimulatedCoordinator;
-  /** Of attempts that are under way. */
+  /** Callbacks that fail the attempts in flight. */
   readonly #lose = new Set<() => void>();
   #isCut = false;
 
@@ -207,12 +207,12 @@ export class SimulatedChannel implements MqChannel {
     this.#cluster = cluster;
   }
 
-  /** Nothing comes through, in either direction. */
+  /** Drops all traffic in both directions. */
   cut(): void {
     this.#isCut = true;
   }
 
-  /** The client notices that its connection is gone, and makes another one. */
+  /** The client detects the lost connection and reconnects. */
   heal(): void {
     this.#isCut = false;
     this.#lose.forEach((lose) => lose());

@@ -16,7 +16,7 @@ it("has the same consumer groups on every replica, through crashes and snapshots
   expect(restores).toBeGreaterThan(0);
 });
 
-/** Any change of any group, whether it makes sense or not. */
+/** A random change of a random group, valid or not. */
 function command(random: SimRandom): SimulatedCommand {
   const group = `g${random.int(0, 2)}`;
   const memberId = `m${random.int(0, 4)}`;

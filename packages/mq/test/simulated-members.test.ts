@@ -12,15 +12,15 @@ import {
 
 const SESSION_MS = 3000;
 const STEP_MS = 100;
-/** One that was cut off needs so long to hear what it has lost. */
+/** The time that a reconnected member needs to learn which partitions it has lost. */
 const TOLD_MS = 2000;
-/** A member that is gone has its whole time from a new leader, and the others hear of it then. */
+/** A new leader grants a failed member a full session timeout. The others are notified after that. */
 const SHARED_MS = 2 * SESSION_MS + TOLD_MS;
 
 interface Member {
   readonly consumer: GroupConsumer;
   readonly channel: SimulatedChannel;
-  /** When it was cut off last, or healed. */
+  /** When the member was last disconnected or reconnected. */
   cutMs: number;
   isCut: boolean;
 }
@@ -54,7 +54,7 @@ class Simulation {
     this.cluster = new SimulatedCoordinator(this.random);
   }
 
-  /** Something happens to the group, or to the node that keeps it. */
+  /** Applies a random event to the group or its coordinator. */
   disturb(): void {
     const member = this.members[this.random.int(0, Math.max(0, this.members.length - 1))];
     const what = this.random.int(0, 9);
@@ -70,10 +70,10 @@ class Simulation {
       member.cutMs = performance.now();
     } else if (what === 5) {
       this.#remove(member);
-      // One that is cut off cannot say that it leaves.
+      // A disconnected member cannot send its leave request.
       member.consumer.close().catch(() => {});
     } else if (what === 6) {
-      // Its process is killed.
+      // Simulate a killed process.
       this.#remove(member);
       member.channel.cut();
     } else if (what <= 8) {
@@ -91,7 +91,7 @@ class Simulation {
     this.members.push({ consumer, channel, cutMs: -Infinity, isCut: false });
   }
 
-  /** One message more in one of the partitions. */
+  /** Adds a message to a random partition. */
   send(): void {
     const partition = this.random.int(0, PARTITIONS - 1);
     const offset = this.cluster.send(partition);
@@ -108,7 +108,7 @@ class Simulation {
     }
   }
 
-  /** Who reads each partition, of the members that hear the cluster. */
+  /** The readers of each partition, among the connected members. */
   readers(): Map<number, string[]> {
     const nowMs = performance.now();
     const sound = this.members.filter(({ isCut, cutMs }) => !isCut && nowMs - cutMs > TOLD_MS);
@@ -122,7 +122,7 @@ class Simulation {
     return readers;
   }
 
-  /** Nobody shares a partition meanwhile. */
+  /** Advances time, and checks that no partition has two readers. */
   async pass(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       if (this.random.int(0, 4) === 0) {
@@ -140,7 +140,7 @@ class Simulation {
 }
 
 it.each(Array.from({ length: Number(process.env["DT_SEEDS"] ?? 10) }, (_, at) => at + 1))(
-  "each partition has one reader, none is without one for longer than the timeouts say, and all messages are read in order, seed %i",
+  "each partition has one reader, is reassigned within the timeouts, and is read in order (seed %i)",
   async (seed) => {
     const simulation = new Simulation(seed);
     for (let round = 0; round < 10; round++) {

@@ -6,7 +6,7 @@ import { encodePartition } from "../src/partition/partition-snapshot.ts";
 import { encodeWorkChange } from "../src/partition/work-change.ts";
 import { PartitionState } from "../src/partition/partition-state.ts";
 
-it("is the same on every replica, through crashes and snapshots", async () => {
+it("a partition has the same state on every replica, through crashes and snapshots", async () => {
   let restores = 0;
   for (let seed = 1; seed <= 2; seed++) {
     const writer = new BatchWriter(1 << 16);

@@ -11,7 +11,7 @@ import {
 } from "../src/index.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
-/** What queues have got wrong: each of these has cost somebody messages, or a night. */
+/** Known pitfalls of message queues that lose messages or cause outages. */
 
 const GROUPS = [7, 8];
 const [FIRST, SECOND] = GROUPS as [number, number];
@@ -59,14 +59,14 @@ function numbers(count: number): string[] {
 }
 
 describe("offsets", () => {
-  it("have no gap where the log has entries without messages, before and behind a snapshot", async () => {
+  it("have no gaps at log entries without messages, before and after a snapshot", async () => {
     await start(3, { snapshotEveryEntries: 10 });
     const producer = open(mq.producer());
     const count = 60;
     for (const [at, value] of numbers(count).entries()) {
       expect(await producer.send("orders", { value, partition: 0 })).toMatchObject({ offset: at });
       if (at % 20 === 10) {
-        // Each leader begins with an entry of its own. The transfer fails when there is a new one already.
+        // Each new leader appends an empty entry. The transfer fails if the leader has already changed.
         await (await leading(FIRST)).transferLeadership().catch(() => {});
       }
     }
@@ -86,7 +86,7 @@ describe("offsets", () => {
     }
   });
 
-  it("are not given twice to messages that are under way together", async () => {
+  it("are unique among concurrent messages", async () => {
     await start(3);
     const producer = open(mq.producer({ idempotent: false, batchBytes: 1024 }));
     const values = numbers(500).map((text) => text.padEnd(50));
@@ -103,8 +103,8 @@ describe("offsets", () => {
   });
 });
 
-describe("a reader at the end", () => {
-  it("waits while the leadership moves, and gets what comes, in order", async () => {
+describe("a reader at the end of a partition", () => {
+  it("waits through leader changes, and receives new messages in order", async () => {
     await start(3);
     const consumer = open(mq.consumer("orders", { from: "earliest", partitions: [0] }));
     const count = 600;
@@ -119,7 +119,7 @@ describe("a reader at the end", () => {
     expect((await reading).map((message) => message.text())).toEqual(numbers(count));
   });
 
-  it("does not ask again and again while nothing comes", async () => {
+  it("does not busy-poll while the partition is idle", async () => {
     await start(1);
     const calls = vi.spyOn(cluster.client, "call");
     const consumer = open(mq.consumer("orders", { partitions: [0] }));
@@ -129,7 +129,7 @@ describe("a reader at the end", () => {
     for (const value of numbers(500)) {
       await producer.send("orders", { value, partition: 1 });
     }
-    // One that waits, and few more on a machine that is slow.
+    // One long poll, and a few more on a slow machine.
     const fetches = calls.mock.calls.filter(([command]) => command === MqCommand.fetch);
     expect(fetches.length).toBeLessThan(50);
     await producer.send("orders", { value: "at last", partition: 0 });
@@ -137,7 +137,7 @@ describe("a reader at the end", () => {
   });
 });
 
-it("a group that was away holds up nothing, and goes on with the first message that is left", async () => {
+it("an inactive group does not block retention, and resumes at the first retained message", async () => {
   await start(1);
   const producer = open(mq.producer());
   const send = async (from: number, to: number): Promise<void> => {
@@ -153,7 +153,7 @@ it("a group that was away holds up nothing, and goes on with the first message t
     for await (const message of member) {
       texts.push(message.text());
       if (texts.length > count) {
-        // The last one was not dealt with.
+        // The last message counts as unprocessed.
         break;
       }
     }
@@ -168,7 +168,7 @@ it("a group that was away holds up nothing, and goes on with the first message t
   expect(await read(49)).toEqual(numbers(99).slice(50));
 });
 
-it("one client's mistakes cost no other client anything, also on the same connection", async () => {
+it("one client's invalid requests do not affect other clients, even on the same connection", async () => {
   await start(1);
   const producer = open(mq.producer({ batchBytes: 1024 }));
   const consumer = open(mq.consumer("orders", { from: "earliest", partitions: [0] }));

@@ -8,7 +8,7 @@ import { WorkPlan } from "../src/server/work/work-plan.ts";
 
 const LEASE_MS = 100;
 
-/** What a queue promises, with a line for each message. */
+/** The reference model's state of one message. */
 interface ModelMessage {
   tries: number;
   dueMs: number;
@@ -21,7 +21,7 @@ const step = fc.oneof(
     weight: 5,
     arbitrary: fc.record({
       kind: fc.constant("settle" as const),
-      /** Of all messages that were ever given out. */
+      /** Selects one of the messages that were ever delivered. */
       pick: fc.nat(1000),
       pauseMs: fc.option(fc.nat(300)),
     }),
@@ -29,11 +29,11 @@ const step = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("pass" as const), ms: fc.nat(150) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("send" as const), count: fc.nat(6) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("trim" as const), count: fc.nat(2) }) },
-  /** Another leader, with the state of a snapshot. */
+  /** A new leader that starts from a snapshot. */
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("lead" as const) }) },
 );
 
-it("gives out what is due and not done, once at a time, whatever workers and leaders do", () => {
+it("delivers due, unfinished jobs to one worker at a time, whatever workers and leaders do", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
       let state = new PartitionState();
@@ -116,7 +116,7 @@ it("gives out what is due and not done, once at a time, whatever workers and lea
           }
         }
       }
-      // In the end everything that is not done comes again.
+      // Eventually every unfinished job is redelivered.
       nowMs += 10_000;
       const plan = planOf();
       const left = new Set<number>();

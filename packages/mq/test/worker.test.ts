@@ -24,7 +24,7 @@ vi.setConfig({ testTimeout: 120_000 });
 
 const GROUPS = [7, 8];
 const DEAD = 9;
-/** As workers ask: when a leader goes with the answer, the next one is asked. */
+/** The call options of a worker: if the leader fails before it responds, the call is retried on the next one. */
 const AGAIN = { idempotent: true } as const;
 
 let cluster: MqCluster;
@@ -88,7 +88,7 @@ function settle(...jobs: SettledJob[]): Promise<readonly number[]> {
   );
 }
 
-/** As a worker that has nothing to do. */
+/** Long-polls like an idle worker. */
 function wait(waitMs: number, signal?: AbortSignal): Promise<null> {
   const [groupId = 0] = GROUPS;
   const asked = { queue: "mail", waitMs };
@@ -97,12 +97,12 @@ function wait(waitMs: number, signal?: AbortSignal): Promise<null> {
 }
 
 describe("a work queue", () => {
-  it("answers a worker in time, though the clock of the node is set back", async () => {
+  it("responds to a worker in time even if the node's clock is set back", async () => {
     await start();
     vi.useFakeTimers({ toFake: ["Date"] });
     try {
       const waiting = wait(500);
-      // Answered behind the other one, which waits by now.
+      // Once this call completes, the earlier one is waiting on the server.
       await wait(1);
       vi.setSystemTime(Date.now() - 3_600_000);
       expect(await waiting).toBeNull();
@@ -111,14 +111,14 @@ describe("a work queue", () => {
     }
   });
 
-  it("forgets workers that wait no more, whose calls would use up a connection", async () => {
+  it("drops cancelled waits, so that they do not exhaust a connection", async () => {
     await start();
     for (let round = 0; round < 4; round++) {
       const gone = new AbortController();
       const waiting = Promise.allSettled(
         Array.from({ length: 10_000 }, () => wait(60_000, gone.signal)),
       );
-      // Answered behind the others, which wait by now.
+      // Once this call completes, the earlier ones are waiting on the server.
       await wait(1);
       gone.abort();
       await waiting;
@@ -126,7 +126,7 @@ describe("a work queue", () => {
     await wait(1);
   });
 
-  it("gives each message to one of its workers, also of compressed batches", async () => {
+  it("delivers each message to one worker, including messages of compressed batches", async () => {
     await start();
     await send(0, 1000);
     await send(1000, 1000, "gzip");
@@ -143,7 +143,7 @@ describe("a work queue", () => {
     expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
   });
 
-  it("gives a message again that has failed, and then to the dead letters", async () => {
+  it("retries a failed message, and then moves it to the dead-letter topic", async () => {
     await start();
     await send(0, 3);
     const tries: string[] = [];
@@ -204,7 +204,7 @@ describe("a work queue", () => {
     ]);
   });
 
-  it("leaves a message in the queue that makes onError throw, and ends when the others are done", async () => {
+  it("keeps a message queued if onError throws, and stops once the other handlers finish", async () => {
     await start();
     await send(0, 3);
     const fault = new Error("no disk");
@@ -226,7 +226,7 @@ describe("a work queue", () => {
     expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 1 }]);
   });
 
-  it("says why it gives out nothing while too many messages are not done", async () => {
+  it("reports why it delivers nothing while too many jobs are unfinished", async () => {
     await start();
     await using producer = mq.producer();
     const value = "x";
@@ -249,7 +249,7 @@ describe("a work queue", () => {
     expect([offsets, errors.length]).toEqual([[100_000], 1]);
   });
 
-  it("has a dead letter once, also when its worker dies before it can say so", async () => {
+  it("delivers a dead letter once, even if its worker dies before acknowledging the job", async () => {
     await start();
     const [orders, ...dead] = [...GROUPS, DEAD];
     const maxBatchBytes = 1 << 20;
@@ -266,7 +266,7 @@ describe("a work queue", () => {
     let die: (reason: Error) => void = () => {};
     const death = new Promise<never>((_, reject) => (die = reject));
     let isDying = false;
-    // Nothing is heard of it from when it would say that messages are done.
+    // The worker goes silent at its first acknowledgement.
     const channel: MqChannel = {
       call: (command, ...rest) => {
         isDying ||= command === MqCommand.settle;
@@ -308,7 +308,7 @@ describe("a work queue", () => {
     expect(buried.toSorted()).toEqual(values);
   });
 
-  it("gives the messages of a worker that is gone to the others, and refuses its late word", async () => {
+  it("redelivers the messages of a failed worker, and rejects its late acknowledgement", async () => {
     await start();
     await using producer = mq.producer();
     await producer.sendBatch("orders", [
@@ -328,12 +328,12 @@ describe("a work queue", () => {
     expect(again).toEqual([{ offset: 1, tries: 2 }]);
     expect(await settle({ offset: 1, tries: 1, pauseMs: null })).toEqual([1]);
     expect(await settle({ offset: 1, tries: 2, pauseMs: null })).toEqual([]);
-    // It may have missed the answer.
+    // The worker may have missed the response.
     expect(await settle({ offset: 1, tries: 2, pauseMs: null })).toEqual([]);
     expect(await take(10, 50)).toEqual([]);
   });
 
-  it("leaves a message to a worker that takes its time, as long as it is heard", async () => {
+  it("extends the lease of a slow worker while it stays connected", async () => {
     await start();
     await send(0, 1);
     let kept = 0;
@@ -369,7 +369,7 @@ describe("a work queue", () => {
     expect(lost).toMatchObject({ aborted: true });
   });
 
-  it("loses nothing with a worker nor with a leader, and gives nothing again that is done", async () => {
+  it("loses no job when a worker or leader fails, and redelivers no finished job", async () => {
     await start(3);
     const done: string[] = [];
     const held: string[] = [];
@@ -392,7 +392,7 @@ describe("a work queue", () => {
       .catch(() => {});
     await send(0, 300);
     await until(() => held.length === 20);
-    // As when its process is killed: it says nothing any more.
+    // Simulate a killed process: the worker sends nothing more.
     await raft.close();
     void work({ leaseMs: 3000 }).run((message) => void done.push(message.text()), {
       concurrency: 10,
@@ -407,7 +407,7 @@ describe("a work queue", () => {
     expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
   });
 
-  it("gives no message again whose end was acknowledged, whoever leads", async () => {
+  it("never redelivers an acknowledged job, across leader changes", async () => {
     await start(3);
     await using producer = mq.producer();
     const values = Array.from({ length: 100 }, (_, at) => ({ value: String(at), partition: 0 }));
@@ -418,7 +418,7 @@ describe("a work queue", () => {
       while (acknowledged.size < values.length) {
         const jobs = await take(7, 1000);
         givenAgain.push(...jobs.map(({ offset }) => offset).filter((at) => acknowledged.has(at)));
-        // Some are forgotten, as by workers that die.
+        // Some jobs are abandoned, as if their workers had died.
         const ended = jobs.filter(({ offset, tries }) => (offset + tries) % 4 !== 0);
         const lost = await settle(...ended.map((job) => ({ ...job, pauseMs: null })));
         ended.forEach(({ offset }) => lost.includes(offset) || acknowledged.add(offset));
@@ -437,7 +437,7 @@ describe("a work queue", () => {
     expect(givenAgain).toEqual([]);
   });
 
-  it("gives out delayed messages in time, those of its tags alone, and each id once", async () => {
+  it("delivers delayed messages when due, filters by tag, and deduplicates by id", async () => {
     await start(3);
     await using producer = mq.producer({ compression: "gzip" });
     const startMs = Date.now();
@@ -455,7 +455,7 @@ describe("a work queue", () => {
     });
     const open = async (): Promise<unknown> => (await mq.queues("orders"))[0]?.open;
     await vi.waitFor(async () => expect([seen.length, await open()]).toEqual([1, 1]), 60_000);
-    // The partition keeps the delay, and the ids.
+    // The delay and the ids survive a leader change.
     await (await cluster.leaderOf(7)).close();
     await producer.send("orders", asJob({ ...at, value: "again" }, { tag: "eu", id: "1" }));
     await producer.send("orders", asJob({ ...at, value: "last" }, { tag: "asia", id: "2" }));
@@ -470,7 +470,7 @@ describe("a work queue", () => {
     expect(() => asJob({ value: "" }, { delayMs: -1 })).toThrow(/delayMs/u);
   });
 
-  it("gives out an id once that was sent twice without a key", async () => {
+  it("deduplicates an id that was sent twice without a key", async () => {
     await start();
     await using producer = mq.producer();
     const ids = ["a", "b", "c", "d", "e", "f"];
@@ -494,7 +494,7 @@ describe("a work queue", () => {
     await running;
   });
 
-  it("refuses what makes no sense", async () => {
+  it("rejects invalid options and requests", async () => {
     await start();
     expect(() => mq.worker("", [], { leaseMs: 0 })).toThrow(/queue: .*topics: .*leaseMs: /u);
     const missing = work({ deadLetterTopic: "none" }).run(() => {});

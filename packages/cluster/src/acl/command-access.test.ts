@@ -15,20 +15,20 @@ function whoMay(command: number, by: typeof trusted | null = trusted): string[] 
 
 const DIRECTORY = { changes: [72, 74, 76, 77, 79, 85, 87], reads: [73, 75, 78, 84, 86] };
 
-it("keeps backups, reports and reading the directory for members and administrators", () => {
+it("restricts backups, reports and metadata reads to members and administrators", () => {
   for (const command of [BACKUP_COMMANDS.save, REPORT_COMMANDS.report, ...DIRECTORY.reads]) {
     expect([command, whoMay(command)]).toEqual([command, ["scram:admin", "scram:node"]]);
   }
 });
 
-it("lets only administrators change the directory and drain nodes, and all that log in where none are named", () => {
+it("restricts metadata changes and drains to administrators, or to authenticated users if there are none", () => {
   for (const command of [REPORT_COMMANDS.drain, ...DIRECTORY.changes]) {
     expect([command, whoMay(command)]).toEqual([command, ["scram:admin"]]);
     expect(whoMay(command, null)).toHaveLength(3);
   }
 });
 
-it("lets everybody ask for the status, for sessions, for where a group is and for rights", () => {
+it("allows anyone to request status, sessions, group locations and permissions", () => {
   for (const command of [30, 32, 66, 67, 69, 80, 81, 82, 256]) {
     expect(whoMay(command)).toHaveLength(4);
   }

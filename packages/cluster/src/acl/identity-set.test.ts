@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { identitySet } from "./identity-set.ts";
 
-it("knows users and certificates by the names that they log in with", () => {
+it("matches users and certificates by their normalized login names", () => {
   const set = identitySet(["scram:\uff41lice", "mtls:Doe\\, John", "mtls:a\\0Ab", "token:\uff43i"]);
   expect(set.has("scram:alice")).toBe(true);
   expect(set.has("mtls:Doe, John")).toBe(true);

@@ -18,20 +18,20 @@ it.each([
   ["app/db/h", true, true],
   ["app/d", true, false],
   ["", true, false],
-])("who may read app/db may read %j, as a prefix %s: %s", (key, isPrefix, isAllowed) => {
+])("read permission on app/db covers %j (as a prefix: %s): %s", (key, isPrefix, isAllowed) => {
   const principal = new Principal([grant("app/db", "read")]);
   expect(principal.find("read", 1, key, isPrefix) !== null).toBe(isAllowed);
   expect(principal.find("write", 1, key, isPrefix)).toBeNull();
   expect(principal.find("read", 2, key, isPrefix)).toBeNull();
 });
 
-it("divides the names of topics by dots", () => {
+it("splits topic names at dots", () => {
   const principal = new Principal([grant("orders", "write", TOPIC_SPACE)]);
   expect(principal.find("read", TOPIC_SPACE, "orders.eu", false)).not.toBeNull();
   expect(principal.find("read", TOPIC_SPACE, "orders-eu", false)).toBeNull();
 });
 
-it("allows what one of the grants allows, and nothing else", () => {
+it("allows exactly what at least one grant allows", () => {
   const path = fc
     .array(fc.constantFrom("a", "b", "ab"), { maxLength: 3 })
     .map((all) => all.join("/"));

@@ -11,7 +11,7 @@ const REPORT = {
   underReplicated: [],
 };
 
-test("a group whose nodes are all silent names them, and one that has not begun yet does not", () => {
+test("reports the unreachable nodes of a group, but not of a group that has not started yet", () => {
   const entry = { kind: "tree", options: {}, state: "wanted", incarnation: 1 } as const;
   const groups = [
     { groupId: 7, entry: { ...entry, members: [2, 3], witness: 9 }, revision: 1 },

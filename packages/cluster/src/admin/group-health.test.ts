@@ -7,13 +7,13 @@ function pair(leaderId: number, running: readonly NodeFacts[]): GroupFacts {
   return { groupId: 7, voters: [1, 2], hasWitness: true, recordSpare: 1, leaderId, running };
 }
 
-test("a pair may lose one node, and none while one of them is alone", () => {
+test("a two-replica group tolerates one failure, and none while degraded", () => {
   const both = pair(1, [
     { nodeId: 1, ...WELL },
     { nodeId: 2, ...WELL },
   ]);
   expect(healthOf(both)).toMatchObject({ spare: 1, term: 3, advice: "" });
-  // Whoever fails takes the majority of the cluster's own group away, which has the third vote.
+  // Any failure costs the config group its quorum, and the config group stores the witness.
   expect(healthOf({ ...both, recordSpare: 0 })).toMatchObject({ spare: 0 });
   const alone = { nodeId: 1, ...WELL, aloneMs: 200_000 };
   const { spare, advice } = healthOf(pair(1, [alone]));
@@ -34,7 +34,7 @@ test.each([
     "absent",
     "dt cluster renew-witnesses creates a new one. Start node 1. If it is permanently lost",
   ],
-])("a pair that stands still says why: %s", (witnessFault, text) => {
+])("an unavailable two-replica group reports the reason: %s", (witnessFault, text) => {
   const left = { nodeId: 2, ...WELL, leaderlessMs: 90_000, witnessFault };
   const { spare, advice, leaderlessMs } = healthOf(pair(0, [left]));
   expect([spare, leaderlessMs]).toEqual([-1, 90_000]);
@@ -42,7 +42,7 @@ test.each([
   expect(advice).toContain(text);
 });
 
-test("a group with three replicas names the nodes that it needs, and an election needs nobody", () => {
+test("a three-replica group names the nodes that it needs, and gives no advice during an election", () => {
   const three = { groupId: 7, voters: [1, 2, 3], hasWitness: false, recordSpare: 1, leaderId: 0 };
   const left = { nodeId: 2, ...WELL, leaderlessMs: 5000 };
   const still = healthOf({ ...three, running: [left] });

@@ -16,7 +16,7 @@ function directoryWith(entries: Readonly<Record<number, object>>): KvStateMachin
 
 const ENTRY = { kind: "tree", founders: [7, 8, 9], members: [7, 8, 9], incarnation: 5 };
 
-it("spreads the groups of other nodes evenly, and lets only those without data begin anew", () => {
+it("spreads restored groups evenly, and bootstraps only those without data", () => {
   const directory = directoryWith({
     2: { ...ENTRY, state: "wanted" },
     3: { ...ENTRY, state: "wanted", members: [7], founders: [7] },
@@ -32,7 +32,7 @@ it("spreads the groups of other nodes evenly, and lets only those without data b
   expect(placed.get(5)).not.toHaveProperty("witness");
   expect(JSON.parse(String(restoredValue(placed, "groups/3")))).toMatchObject({ members: [4] });
   expect(restoredValue(placed, "groups/4")).toBeNull();
-  // What a witness knew when the backup was made would have nodes of the old cluster elect the wrong one.
+  // A witness record from the backup could make nodes of the old cluster elect the wrong leader.
   expect(restoredValue(placed, "witnesses/2/1/4294967295")).toHaveLength(0);
 });
 

@@ -8,7 +8,7 @@ const run = promisify(execFile);
 /** Loaded with `require`, which reads one file at a time: `import` of Node 22 exceeds the limit. */
 const MODULE = fileURLToPath(new URL("free-files.js", import.meta.url));
 
-/** Opens files as long as another group might start, and then all that are left. */
+/** Opens files while another group could still start, and then opens all remaining ones. */
 const SCRIPT = `
   const { openSync } = require("node:fs");
   const { requireFreeFiles } = require(${JSON.stringify(MODULE)});
@@ -34,13 +34,13 @@ const SCRIPT = `
 `;
 
 test.skipIf(process.platform === "win32")(
-  "groups leave more files free than a server keeps from connections",
+  "groups leave more file descriptors free than the server reserves from connections",
   async () => {
     const limited = `ulimit -n 120 && exec "$0" --eval "$1"`;
     const { stdout } = await run("sh", ["-c", limited, process.execPath, SCRIPT]);
     const [code, left] = stdout.trim().split("\n");
     expect(code).toBe("DT_LOG_NO_SPACE");
-    // A quarter of so small a limit is kept.
+    // With a limit this small, a quarter is reserved.
     expect(Number(left)).toBeGreaterThan(30);
   },
 );

@@ -38,7 +38,7 @@ async function start() {
   };
 }
 
-test("a group starts after it was refused for its options, and after its disk has failed", async () => {
+test("a group starts after its options were rejected, and after a disk failure", async () => {
   const { disk, hosted } = await start();
   const open = (options: GroupEntry["options"]) =>
     hosted.open(2, entryWith(options), START, EVENTS);
@@ -49,7 +49,7 @@ test("a group starts after it was refused for its options, and after its disk ha
   expect((await open({})).stopped).toBeNull();
 });
 
-test("a group that was refused can be removed", async () => {
+test("a group that was rejected can be removed", async () => {
   const { data, hosted } = await start();
   await hosted.open(2, entryWith({}), START, EVENTS);
   await hosted.stop(2);

@@ -36,20 +36,20 @@ const broken: SeenEntry = {
 };
 const unknown = record({ entry: null, revision: 0 });
 
-describe("data of a group", () => {
-  it("is removed because an entry says that this life or a later one was removed", () => {
+describe("a group's data", () => {
+  it("is removed if the metadata marks this incarnation or a later one as removed", () => {
     const remove = { kind: "remove", code: "" };
     expect(stepOf(record(), seen({ state: "removed" }, 11))).toEqual(remove);
     expect(stepOf(record(), seen({ state: "removed", incarnation: 9 }, 11))).toEqual(remove);
     expect(stepOf(record(), seen({ incarnation: 9, previous: 5 }, 11))).toEqual(remove);
     expect(stepOf(record({ phase: "left" }), seen({ state: "removed" }, 11))).toEqual(remove);
     expect(stepOf(unknown, seen({ state: "removed" }))).toEqual(remove);
-    // A removal that was begun is ended, whatever the directory looks like after a restart.
+    // A removal in progress is completed, whatever the metadata contains after a restart.
     expect(stepOf(record({ phase: "removing" }), null)).toEqual(remove);
     expect(stepOf(record({ phase: "removing" }), seen())).toEqual(remove);
   });
 
-  it("stays for every other reason, and goes on", () => {
+  it("is kept in every other case, and the group keeps running", () => {
     const goesOn = { kind: "run", code: "DT_SERVER_GROUP_OTHER" };
     expect(stepOf(record(), null)).toEqual(goesOn);
     expect(stepOf(record(), seen({ state: "removed", incarnation: 4 }, 11))).toEqual(goesOn);
@@ -57,18 +57,18 @@ describe("data of a group", () => {
     expect(stepOf(record(), seen({ incarnation: 9 }, 11))).toEqual(goesOn);
     expect(stepOf(record(), seen({ kind: "counter" }, 11))).toEqual(goesOn);
     expect(stepOf(record(), broken)).toEqual({ kind: "run", code: "DT_SERVER_GROUP_INVALID" });
-    // A replica that has just started may see the directory as it was.
+    // A replica that has just started may see stale metadata.
     expect(stepOf(record(), seen({ state: "removed" }, 9))).toEqual({ kind: "run", code: "" });
   });
 
-  it("of a life that is not known rests", () => {
+  it("stays idle if its incarnation is unknown", () => {
     expect(stepOf(unknown, null)).toEqual({ kind: "rest", code: "DT_SERVER_GROUP_OTHER" });
     expect(stepOf(unknown, seen())).toEqual({ kind: "rest", code: "DT_SERVER_GROUP_OTHER" });
   });
 });
 
 describe("a node", () => {
-  it("joins, runs and leaves the groups that name it", () => {
+  it("joins, runs and leaves groups according to their member lists", () => {
     const others = { members: [2, 3] };
     expect(stepOf(null, seen())).toEqual({ kind: "join", code: "" });
     expect(stepOf(null, seen(others))).toEqual({ kind: "none", code: "" });
@@ -82,7 +82,7 @@ describe("a node", () => {
 });
 
 describe("members", () => {
-  it("change one at a time, and the group never gets smaller than it was and will be", () => {
+  it("change one at a time, and the group never shrinks below its initial and final sizes", () => {
     const way: (readonly number[])[] = [];
     for (
       let at: readonly number[] | null = [1, 2, 3];
@@ -99,12 +99,12 @@ describe("members", () => {
     expect(nextMembers([1, 2, 3], [3, 1], 1)).toEqual([1, 3]);
     expect(nextMembers([1], [1, 2, 3], 1)).toEqual([1, 2]);
     expect(nextMembers([2, 1], [1, 2], 1)).toBeNull();
-    // Node 1 may be alone: it stays until another one has what it has.
+    // Node 1 may have the only copy, so it stays until another node has caught up.
     expect(nextMembers([1, 2], [3, 4], 1)).toEqual([1, 3]);
     expect(nextMembers([1, 3], [3, 4], 1)).toEqual([3, 4]);
   });
 
-  it("never go back to a witness that the group has left", () => {
+  it("never return to a retired witness", () => {
     expect(nextWitness({ witnesses: [99] }, 98)).toBe(98);
     expect(nextWitness({ witnesses: [98] }, 99)).toBe(98);
     expect(nextWitness({}, 99)).toBe(99);

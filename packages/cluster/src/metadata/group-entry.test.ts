@@ -13,14 +13,14 @@ function problemsOf(groupId: number, value: unknown): string {
   }
 }
 
-describe("an entry of a group", () => {
-  it("keeps the fields that this version does not know", () => {
+describe("a group entry", () => {
+  it("preserves fields that this version does not know", () => {
     const later = { ...ENTRY, options: {}, zone: { name: "east" } };
     const text = encodeGroupEntry(2, checkGroupEntry(2, later));
     expect(decodeGroupEntry(2, Buffer.from(text))).toEqual(later);
   });
 
-  it("is refused with everything that is wrong with it", () => {
+  it("is rejected with a list of all its problems", () => {
     expect(problemsOf(2, ENTRY)).toBe("");
     for (const id of [0, 1, 2 ** 32, 1.5, Number.NaN]) {
       expect(problemsOf(id, ENTRY)).toContain("the id must be within 2..4294967295");
@@ -39,7 +39,7 @@ describe("an entry of a group", () => {
     expect(decodeGroupEntry(2, Buffer.from("{"))).toBeInstanceOf(ServerError);
   });
 
-  it("stands under the id of a group other than that of the directory", () => {
+  it("is stored under the id of a group other than the config group", () => {
     expect(["groups/2", "groups/4294967295"].map(groupIdOf)).toEqual([2, 4_294_967_295]);
     const none = ["groups/1", "groups/02", "groups/4294967296", "groups/a", "groups", "topics/2"];
     expect(none.map(groupIdOf)).toEqual(none.map(() => null));

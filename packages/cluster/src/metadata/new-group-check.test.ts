@@ -32,7 +32,7 @@ function removed(members: readonly number[]): ListedGroup {
   return { groupId: 2, entry: { ...was, state: "removed", incarnation: 1 }, revision: 10 };
 }
 
-it("lets a group begin whose members answer and know its kind", () => {
+it("accepts a group whose members respond and support its kind", () => {
   expect(problemsOf(WANTED, null, [response(1), response(2, [3]), silent(3)])).toEqual([]);
   expect(
     problemsOf({ ...WANTED, kind: "counter", members: [1, 2, 9] }, null, [response(1), silent(2)]),
@@ -46,7 +46,7 @@ it("lets a group begin whose members answer and know its kind", () => {
   ]);
 });
 
-it("gives an id again only when those that may have the earlier group cannot lead it", () => {
+it("reuses an id only if the nodes that may have the earlier group cannot elect a leader", () => {
   const others = [response(1), response(2)];
   const three = removed([1, 2, 3]);
   const late = [silent(3), response(3, [], 9), response(3, [2])];
@@ -58,11 +58,11 @@ it("gives an id again only when those that may have the earlier group cannot lea
     expect(problemsOf(WANTED, removed([1, 3]), [...others, third])).toEqual(mayHave);
     expect(problemsOf(WANTED, three, [...others, third, silent(4)])).toHaveLength(2);
   }
-  // After a restore the directory may not know of it.
+  // After a restore, the metadata may not list the earlier group.
   expect(problemsOf(WANTED, null, [...others, response(3, [2])])).toEqual(mayHave);
 });
 
-it("waits for nodes that delete the earlier group, and not for those that do not answer", () => {
+it("waits for nodes that are deleting the earlier group, but not for unreachable nodes", () => {
   const three = removed([1, 2, 3]);
   expect(isEnding(2, three, [response(1), response(2), response(3)])).toBe(false);
   expect(isEnding(2, three, [response(1), response(2), silent(3)])).toBe(false);

@@ -13,7 +13,7 @@ function wanted(entries: readonly Stored[], topics: Record<string, number> = {})
   return [...wantedReplicas(groups, new Map(Object.entries(topics))).values()];
 }
 
-test("a stored count is used as it is", () => {
+test("uses a stored count unchanged", () => {
   const entries = [
     { kind: "flat", members: [1], replicas: 1 },
     { kind: "tree", members: [1], replicas: 5 },
@@ -21,7 +21,7 @@ test("a stored count is used as it is", () => {
   expect(wanted(entries)).toEqual([1, 5]);
 });
 
-test("groups that an earlier version created on a single node want the default", () => {
+test("groups that an earlier version created on a single node get the default count", () => {
   const entries = [
     { kind: "flat", members: [1] },
     { kind: "consumers", members: [1] },
@@ -43,7 +43,7 @@ test("a topic of an earlier version keeps a count that was chosen in a larger cl
   expect(wanted(entries, { single: 1, pair: 2, "node-was-down": 3 })).toEqual([3, 1, 2, 3]);
 });
 
-test("a group of an earlier version that lost members wants them back", () => {
+test("a group of an earlier version that lost members keeps its initial count", () => {
   const entries = [
     { kind: "tree", members: [1, 2], founders: [1, 2, 3] },
     { kind: "tree", members: [1], founders: [1, 2], witness: 9 },

@@ -2,7 +2,7 @@ import { pino } from "pino";
 import { expect, it } from "vitest";
 import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 
-it("says how far a long recovery is, every two seconds, and nothing of a short one", () => {
+it("logs the progress of a long recovery every two seconds, and nothing for a short one", () => {
   const lines: string[] = [];
   let nowMs = 0;
   const log = logRecovery(
@@ -23,7 +23,7 @@ it("says how far a long recovery is, every two seconds, and nothing of a short o
   expect(said[0]).toMatchObject({ groupId: 7, segments: 10, msg: "recovering the log" });
 });
 
-it("warns of damaged groups and unreadable files, and is silent after a clean recovery", () => {
+it("warns of corrupt groups and unreadable files, and logs nothing after a clean recovery", () => {
   const lines: unknown[] = [];
   const logger = pino({}, { write: (line: string) => void lines.push(JSON.parse(line)) });
   const damage = { damagedGroups: [4], brokenFiles: ["/data/journal-0.1.broken"] };

@@ -37,7 +37,7 @@ function idsOf(step: ReturnType<typeof next>): unknown {
   return step?.kind === "members" ? [ids(step.target.voters), ids(step.target.observers)] : step;
 }
 
-it("gives the place of a node to another one, and lets it go when no group has it any more", () => {
+it("replaces a node, and removes it once it is in no group", () => {
   const groups = [group(1, [1, 2, 3]), group(7, [1, 2, 3]), group(8, [1, 3])];
   const before = { nodes: [node(1), node(2), node(3)], groups };
   expect(idsOf(next(before, four))).toEqual([[1, 3, 4], [2]]);
@@ -53,7 +53,7 @@ it("gives the place of a node to another one, and lets it go when no group has i
   expect(next({ nodes: [node(1), node(3), node(4)], groups: moved }, four)).toBeNull();
 });
 
-it("makes a voter of a successor that only follows, and goes on for a node that is gone already", () => {
+it("promotes a successor that is an observer, and resumes for a node that is already removed", () => {
   const nodes = [node(1), node(2), node(3), node(4, { role: "observer" })];
   expect(idsOf(next({ nodes, groups: [group(1, [1, 2, 3])] }, four))).toEqual([[1, 3, 4], []]);
   const without = { nodes: [node(1), node(3)], groups: [group(1, [1, 3]), group(7, [1, 2, 3])] };
@@ -62,7 +62,7 @@ it("makes a voter of a successor that only follows, and goes on for a node that 
   expect(next(without, null)).toEqual({ kind: "groups", moves });
 });
 
-it("spreads the groups of a node without a successor, and leaves none without members", () => {
+it("spreads the groups of a node without a successor, and never removes a group's last member", () => {
   const nodes = [node(1), node(3), node(4), node(5), node(2, { role: "observer" })];
   const groups = [
     group(1, [1, 3, 4, 5]),
@@ -79,7 +79,7 @@ it("spreads the groups of a node without a successor, and leaves none without me
   expect(() => next(alone, null)).toThrow("group 7: node 2 is the last member");
 });
 
-it("replaces the node that leaves, not one that does not answer at the time", () => {
+it("replaces the departing node, not one that is temporarily unreachable", () => {
   const silent = node(1, { reason: "DT_RPC_CONNECT" });
   const nodes = [silent, node(3), node(4), node(5), node(2, { role: "observer" })];
   const groups = [group(1, [1, 3, 4, 5]), group(7, [1, 2, 3])];
@@ -87,19 +87,19 @@ it("replaces the node that leaves, not one that does not answer at the time", ()
   expect(next({ nodes, groups }, null)).toEqual({ kind: "groups", moves });
 });
 
-it("says which groups a step leaves worse off", () => {
+it("reports the groups whose fault tolerance a step reduces", () => {
   const nodes = [node(1), node(2), node(3), node(4, { reason: "DT_RPC_CONNECT" })];
   const pair = { ...group(6, [1, 2]), hasWitness: true };
   const groups = [group(1, [1, 2, 3]), pair, group(7, [2]), group(8, [2, 3, 4]), group(9, [1, 3])];
   const clusterStatus = { nodes, groups };
   expect(riskOfAbsence(clusterStatus, 2)).toEqual({ stopped: [7, 8], fragile: [1, 6] });
-  // Node 1 takes 7 and 8; the cluster itself has nobody to take the place.
-  // Then one failure takes it away, and with it the third vote of 6.
+  // Node 1 takes over groups 7 and 8, but the config group has no replacement. One more failure
+  // would then cost it its quorum, and group 6 its witness.
   expect(riskOfDeparture(clusterStatus, 2, null)).toEqual({ stopped: [], fragile: [1, 6] });
   expect(riskOfDeparture(clusterStatus, 2, 5)).toEqual({ stopped: [], fragile: [] });
 });
 
-it("counts the third vote of a pair only while the cluster's own group can give it", () => {
+it("counts the witness of a two-replica group only while the config group is available", () => {
   const nodes = [1, 2, 3, 4, 5].map((id) => node(id));
   const pairOf = (groupId: number, members: readonly number[]) => ({
     ...group(groupId, members),
@@ -111,7 +111,7 @@ it("counts the third vote of a pair only while the cluster's own group can give 
   expect(riskOfAbsence({ nodes: without3, groups }, 2)).toEqual({ stopped: [1, 6], fragile: [7] });
 });
 
-it("says that a pair stands still without the node that has the only copy", () => {
+it("reports that a degraded group is unavailable without the node that has the only copy", () => {
   const nodes = [node(1), node(2), node(3)];
   const pair = { ...group(6, [1, 2]), hasWitness: true, leaderId: 1 };
   const groups = [group(1, [1, 2, 3]), { ...pair, outlook: { ...pair.outlook, aloneMs: 5 } }];

@@ -4,7 +4,7 @@ import { placeEvenly, placeTogether, type PlacedGroup } from "./placement.ts";
 
 const NO_LOADS: ReadonlyMap<number, number> = new Map();
 
-/** Follows the plan to its end; every step on the way. */
+/** Applies the plan until it is complete, and records every step. */
 function settle(
   start: readonly PlacedGroup[],
   nodes: readonly number[],
@@ -33,7 +33,7 @@ function spread(values: readonly number[], nodes: readonly number[]): number {
 
 const empty = (groupId: number): PlacedGroup => ({ groupId, members: [], leaderId: 0, size: 3 });
 
-it("gives a new group the nodes that carry least, and a leader among them", () => {
+it("places a new group on the least loaded nodes, and picks a leader among them", () => {
   const groups = [{ groupId: 2, members: [1, 2, 3], leaderId: 1, size: 3 }, empty(3)];
   expect(placeEvenly(groups, [1, 2, 3, 4, 5], NO_LOADS)).toEqual({
     groupId: 3,
@@ -44,7 +44,7 @@ it("gives a new group the nodes that carry least, and a leader among them", () =
   expect(placeEvenly([empty(2)], [], NO_LOADS)).toBeNull();
 });
 
-it("spreads members and leaders evenly, one at a time, and comes to an end", () => {
+it("spreads members and leaders evenly, one move at a time, and terminates", () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 3, max: 9 }),
@@ -65,7 +65,7 @@ it("spreads members and leaders evenly, one at a time, and comes to an end", () 
           ),
         ).toBeLessThanOrEqual(1);
         expect(groups.every(({ members }) => new Set(members).size === 3)).toBe(true);
-        // Who can lead depends on who has the group: a step is not always there for the last one.
+        // Only a member can lead a group, so a perfect balance of leaders is not always reachable.
         expect(
           spread(
             groups.map(({ leaderId }) => leaderId),
@@ -78,7 +78,7 @@ it("spreads members and leaders evenly, one at a time, and comes to an end", () 
   );
 });
 
-it("counts what groups cost, and moves them off nodes that are gone", () => {
+it("weighs groups by load, and moves them off removed nodes", () => {
   const both = [2, 3].map((groupId) => ({ groupId, members: [1], leaderId: 1, size: 1 }));
   const three = [...both, { groupId: 4, members: [1], leaderId: 1, size: 1 }];
   const { groups } = settle(three, [1, 2], new Map([[2, 10]]));
@@ -89,12 +89,12 @@ it("counts what groups cost, and moves them off nodes that are gone", () => {
   expect(left.groups).toEqual([{ groupId: 2, members: [1, 2, 3], leaderId: 1, size: 3 }]);
 });
 
-it("spreads the partitions of a topic, also when one node has nothing else yet", () => {
+it("spreads the partitions of a topic, even if one node is empty", () => {
   const there = [2, 3, 4, 5].map((groupId) => {
     const members = [1 + (groupId % 2)];
     return { groupId, members, leaderId: members[0] as number, size: 1 };
   });
   expect(placeTogether(3, 1, [], there, [1, 2, 3])).toEqual([[3], [1], [2]]);
-  // Those that it has already count.
+  // The topic's existing partitions count.
   expect(placeTogether(2, 1, [2], there, [1, 2, 3])).toEqual([[3], [2]]);
 });

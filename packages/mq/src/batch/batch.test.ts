@@ -9,7 +9,7 @@ import { readHeaders, RecordCursor } from "./record-cursor.ts";
 
 const NOW_MS = 1_700_000_000_000;
 
-/** Written by hand from the table of the specification, https://kafka.apache.org/documentation/#recordbatch. */
+/** Derived from the table in the specification, https://kafka.apache.org/documentation/#recordbatch. */
 const GOLDEN = Buffer.from(
   [
     "0000000000000000", // base offset
@@ -46,7 +46,7 @@ function batchOf(records: readonly RecordInput[], codec: string | null = null): 
   return Buffer.from(writer.seal({ id: 0x1234, epoch: 7, sequence: 9 }, found));
 }
 
-/** What a reader finds: the ranges as text. */
+/** Decodes the records, with their byte ranges as strings. */
 function textsOf(records: Buffer): object[] {
   const cursor = new RecordCursor();
   const text = (start: number, end: number): string | null =>
@@ -67,7 +67,7 @@ function textsOf(records: Buffer): object[] {
   return found;
 }
 
-/** `change` gets a good batch, whose checksum is made right afterwards. */
+/** Applies `change` to a valid batch, recomputes its checksum and returns the rejection code. */
 function refusalOf(change: (batch: Buffer) => void, records = RECORDS): string | null {
   const batch = batchOf(records);
   change(batch);
@@ -76,12 +76,12 @@ function refusalOf(change: (batch: Buffer) => void, records = RECORDS): string |
 }
 
 describe("a batch", () => {
-  it("has the bytes of the specification", () => {
+  it("is encoded as the specification describes", () => {
     expect(batchOf(RECORDS).toString("hex")).toBe(GOLDEN.toString("hex"));
     expect(checkBatch(GOLDEN, 0, GOLDEN.length)).toBeNull();
   });
 
-  it("gives back what was put in", () => {
+  it("round-trips its records", () => {
     const long = "ü".repeat(9000);
     const records = [
       { key: long, value: null, timestampMs: NOW_MS + 1e9 },
@@ -107,7 +107,7 @@ describe("a batch", () => {
     ]);
   });
 
-  it("can be filled again after text that is none was refused", () => {
+  it("accepts more records after an ill-formed string was rejected", () => {
     const writer = new BatchWriter(64);
     writer.add({ value: "a" }, NOW_MS);
     expect(() => writer.add({ value: "\ud800" }, NOW_MS)).toThrow("DT_CODEC_UTF8");
@@ -122,7 +122,7 @@ describe("a batch", () => {
   // Older versions of Node have no zstd.
   it.each(
     "zstdCompressSync" in process.getBuiltinModule("node:zlib") ? ["gzip", "zstd"] : ["gzip"],
-  )("is compressed by %s as other clients do it, where that helps", (name) => {
+  )("is compressed with %s compatibly with other clients, if that makes it smaller", (name) => {
     const records = Array.from({ length: 100 }, () => ({ value: "again and again" }));
     const batch = batchOf(records, name);
     const plain = batchOf(records);
@@ -137,8 +137,8 @@ describe("a batch", () => {
   });
 });
 
-describe("a batch is refused", () => {
-  it("but not for what stands in its fields of a producer without an id", () => {
+describe("batch validation", () => {
+  it("ignores the producer fields if there is no producer id", () => {
     const { baseSequence, producerEpoch, producerId } = BatchField;
     const zeros = (batch: Buffer): void => {
       batch.fill(255, producerId, producerEpoch);
@@ -147,7 +147,7 @@ describe("a batch is refused", () => {
     expect(refusalOf(zeros)).toBeNull();
   });
 
-  it("with the code for what is wrong", () => {
+  it("returns the code of each defect", () => {
     const { attributes, baseTimestamp, lastOffsetDelta, length, magic, maxTimestamp } = BatchField;
     const { baseSequence, producerId, recordCount } = BatchField;
     expect(refusalOf(() => {})).toBeNull();
@@ -176,7 +176,7 @@ describe("a batch is refused", () => {
     expect(checkBatch(Buffer.alloc(0), 0, 0)).toBe("DT_MQ_BATCH_MALFORMED");
   });
 
-  it("wherever a bit of it has changed", () => {
+  it("detects every flipped bit", () => {
     for (let bit = PLACE_BITS; bit < GOLDEN.length * 8; bit++) {
       const batch = Buffer.from(GOLDEN);
       batch[bit >> 3] = (batch[bit >> 3] as number) ^ (1 << (bit & 7));
@@ -184,14 +184,14 @@ describe("a batch is refused", () => {
     }
   });
 
-  it("or read as something else when its records are damaged, and never hangs or reads beyond it", () => {
+  it("rejects or reinterprets corrupt records, and never hangs or reads out of bounds", () => {
     for (let at = BATCH_HEADER_BYTES; at < GOLDEN.length; at++) {
       for (const byte of [0, 1, 2, 3, 127, 128, 254, 255]) {
         const rejection = refusalOf((batch) => batch.writeUInt8(byte, at));
         expect([null, "DT_MQ_BATCH_MALFORMED", "DT_MQ_BATCH_COUNT"]).toContain(rejection);
       }
     }
-    // A count of headers that no batch could hold.
+    // A header count that no batch could hold.
     const many = Buffer.from("1600000001" + "01" + "feffffff0f", "hex");
     const cursor = new RecordCursor();
     cursor.reset(many, 0, many.length);

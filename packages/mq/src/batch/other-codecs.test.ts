@@ -6,7 +6,7 @@ const TEXT =
   "abcabcabcabcabc and a long text that says abcabc, then zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz, again a long text that says nothing new";
 const MAX_BYTES = 1000;
 
-/** As other programs have written the text. */
+/** The text as other implementations compressed it. */
 const SNAPPY = Buffer.from(
   "iwEIYWJjLgMAaCBhbmQgYSBsb25nIHRleHQgdGhhdCBzYXlzIAknHCwgdGhlbiB6pgEAGCwgYWdhaW5aVgAobm90aGluZyBuZXc=",
   "base64",
@@ -26,15 +26,15 @@ describe.each([
   ["Snappy", readSnappy, SNAPPY],
   ["LZ4", readLz4, LZ4],
 ])("%s", (_name, read, bytes) => {
-  test("is read", () => {
+  test("is decompressed", () => {
     expect(read(bytes, MAX_BYTES).toString()).toBe(TEXT);
   });
 
-  test("is refused when it becomes too large", () => {
+  test("is rejected if the output exceeds the limit", () => {
     expect(() => read(bytes, TEXT.length - 1)).toThrow(RangeError);
   });
 
-  test("that is damaged is refused, or gives another text", () => {
+  test("is rejected or yields different output if it is corrupt", () => {
     for (let at = 0; at < bytes.length; at++) {
       for (const bits of [1, 0x80, 0xff]) {
         const damaged = Buffer.from(bytes);
@@ -50,7 +50,7 @@ describe.each([
   });
 });
 
-test("Snappy in blocks, as clients of Java write it, is read", () => {
+test("decompresses the Snappy block framing of Java clients", () => {
   const head = Buffer.concat([Buffer.from("\x82SNAPPY\0", "latin1"), Buffer.alloc(8)]);
   const blocks = Buffer.concat([head, withLength(SNAPPY), withLength(SNAPPY)]);
   expect(readSnappy(blocks, MAX_BYTES).toString()).toBe(TEXT + TEXT);

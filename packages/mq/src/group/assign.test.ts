@@ -7,7 +7,7 @@ function counts(members: Members, shares: ReadonlyMap<string, string>): number[]
   return [...members.keys()].map((id) => [...shares.values()].filter((each) => each === id).length);
 }
 
-test("members that want the same get the same, and a change moves no more than it has to", () => {
+test("balances members with the same subscription, and moves as few partitions as possible", () => {
   const topics = new Map([
     ["a", 7],
     ["b", 5],
@@ -30,7 +30,7 @@ test("members that want the same get the same, and a change moves no more than i
   expect(kept.every(([name, id]) => after.get(name) === id)).toBe(true);
 });
 
-test("nobody gets a topic that it did not ask for, and a topic that nobody wants has no reader", () => {
+test("assigns a topic only to its subscribers, and leaves a topic without subscribers unassigned", () => {
   const topics = new Map([
     ["a", 4],
     ["b", 4],

@@ -9,11 +9,11 @@ import {
 
 const SESSION_MS = 10_000;
 const REBALANCE_MS = 30_000;
-/** More than a new group waits for others. */
+/** Longer than a new group waits for more members. */
 const GATHERED_MS = 500;
 
 let nowMs = 0;
-/** What waits for the log. */
+/** Callbacks of writes that are not committed yet. */
 let stored: (() => void)[] = [];
 let group: ClassicGroup;
 let joined: Map<string, JoinResponse>;
@@ -55,7 +55,7 @@ function heartbeat(memberId: string): ClassicError {
   return group.heartbeat(memberId, joined.get(memberId)?.generation ?? 0);
 }
 
-/** Members that share the partitions out. */
+/** Joins the members and completes the assignment. */
 function settle(...names: readonly string[]): void {
   names.forEach((name) => join(name));
   nowMs += GATHERED_MS;
@@ -70,7 +70,7 @@ function settle(...names: readonly string[]): void {
 }
 
 describe("a group", () => {
-  test("has one leader, who says what each member gets", () => {
+  test("has one leader, which assigns the partitions", () => {
     settle("a", "b");
     expect(joined.get("a")).toMatchObject({ leaderId: "a", generation: 1 });
     expect(joined.get("a")?.members.map(([id]) => id)).toEqual(["a", "b"]);
@@ -78,7 +78,7 @@ describe("a group", () => {
     expect(synced.get("b")).toMatchObject({ error: ClassicError.none, assignment: "for b" });
   });
 
-  test("answers everybody who waits when its node leads no more, and who is put out while waiting", () => {
+  test("responds to waiting members when its node loses leadership or they are removed", () => {
     settle("a", "b");
     join("a");
     join("c");
@@ -92,7 +92,7 @@ describe("a group", () => {
     nowMs += GATHERED_MS;
     group.tick();
     sync("b");
-    // It cannot say that it lives while it waits for the leader, which does.
+    // A member cannot send heartbeats while it waits for the leader, which keeps sending them.
     for (let i = 0; i < 3; i++) {
       nowMs += SESSION_MS - 1;
       expect(heartbeat("a")).toBe(ClassicError.none);
@@ -104,7 +104,7 @@ describe("a group", () => {
     expect(synced.get("b")?.error).toBe(ClassicError.rebalancing);
   });
 
-  test("has everybody join again for a new member, who is answered then", () => {
+  test("rebalances for a new member, and responds to it once all members have rejoined", () => {
     settle("a", "b");
     join("c");
     expect(joined.has("c")).toBe(false);
@@ -116,7 +116,7 @@ describe("a group", () => {
     expect(heartbeat("a")).toBe(ClassicError.none);
   });
 
-  test("goes on without a member that does not join again in time", () => {
+  test("removes a member that does not rejoin in time", () => {
     settle("a", "b");
     join("c");
     join("a");
@@ -130,7 +130,7 @@ describe("a group", () => {
     expect(heartbeat("b")).toBe(ClassicError.unknownMember);
   });
 
-  test("goes on without a silent member", () => {
+  test("removes a member whose session expires", () => {
     settle("a", "b");
     nowMs += SESSION_MS - 1;
     heartbeat("a");
@@ -140,7 +140,7 @@ describe("a group", () => {
     expect(heartbeat("a")).toBe(ClassicError.rebalancing);
   });
 
-  test("lets an instance that comes back take the place of the one before", () => {
+  test("replaces a static member with a new one that has the same instance id", () => {
     join("old", { instanceId: "one" });
     nowMs += GATHERED_MS;
     group.tick();
@@ -159,7 +159,7 @@ describe("a group", () => {
     expect(joined.get("nobody")?.error).toBe(ClassicError.unknownMember);
   });
 
-  test("answers the last member that leaves when the log knows of it", () => {
+  test("responds to the last member's leave request after it is committed", () => {
     settle("a");
     let answer: ClassicError | null = null;
     group.leave("a", "", (error) => (answer = error));

@@ -6,11 +6,11 @@ import { ConsumerGroup } from "./consumer-group.ts";
 const TOPICS = ["a", "b", "c"] as const;
 const STEPS = 300;
 
-/** Members that hear of their partitions late, as over a network: each reads what it was told last. */
+/** Members that receive their assignments late, as over a network. Each reads its last known assignment. */
 class Members {
   readonly group = new ConsumerGroup();
   readonly reads = new Map<string, Set<PartitionName>>();
-  /** What each was told to give back, and has not yet. */
+  /** The revoked partitions that each member has not released yet. */
   readonly revoked = new Map<string, readonly PartitionName[]>();
   readonly #random: SimRandom;
   #counts = new Map<string, number>(TOPICS.map((topic) => [topic, 2]));
@@ -27,7 +27,7 @@ class Members {
     if (id === undefined || (drawn === 0 && ids.length < 6)) {
       this.#join();
     } else if (drawn === 1) {
-      // It reads no more: it said so, or was silent for so long that it knows.
+      // The member has stopped reading: it left, or it knows that its session has expired.
       this.reads.delete(id);
       this.revoked.delete(id);
       this.group.leave(id);
@@ -55,7 +55,7 @@ class Members {
     this.group.release(id, revoked);
   }
 
-  /** Partitions of topics that somebody wants. */
+  /** The partitions of all subscribed topics. */
   wanted(): PartitionName[] {
     const topics = new Set([...this.group.members.values()].flatMap((member) => member.topics));
     return [...topics].flatMap((topic) =>
@@ -72,7 +72,7 @@ class Members {
   }
 }
 
-it("never has two members read one partition, and leaves none without a reader", () => {
+it("never lets two members read one partition, and leaves no partition unassigned", () => {
   let moved = 0;
   for (let seed = 1; seed <= 100; seed++) {
     const members = new Members(seed);
@@ -82,7 +82,7 @@ it("never has two members read one partition, and leaves none without a reader",
       expect(new Set(read).size, `seed ${seed}, step ${step}`).toBe(read.length);
       moved += members.revoked.size;
     }
-    // Everybody hears what there is, gives back what others are to have, and hears again.
+    // Every member receives its assignment, releases its revoked partitions, and receives its assignment again.
     const ids = [...members.reads.keys()];
     ids.forEach((id) => members.hear(id));
     ids.forEach((id) => members.giveBack(id));

@@ -3,7 +3,7 @@ import { oneEntry } from "../partition/one-entry.test.kit.ts";
 import { CoordinatorState } from "./coordinator-state.ts";
 import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
 
-it("has members of one kind in a group: each kind shares out all partitions", () => {
+it("does not mix native and Kafka members in a group, because each kind assigns all partitions", () => {
   const state = new CoordinatorState();
   const apply = (change: GroupChange): string | undefined => {
     const results: GroupOutcome[] = [];
@@ -30,7 +30,7 @@ it("has members of one kind in a group: each kind shares out all partitions", ()
   expect(apply(join)).toBe("");
 });
 
-it("forgets a group that is old by the stamps of the log, whatever the clock of a leader shows", () => {
+it("expires an unused group by log timestamps, regardless of the leader's clock", () => {
   const state = new CoordinatorState();
   const apply = (change: GroupChange, stampMs: number): boolean => {
     state.applyBatch(oneEntry(GROUP_CHANGE, Buffer.from(JSON.stringify(change)), stampMs), []);
@@ -42,7 +42,7 @@ it("forgets a group that is old by the stamps of the log, whatever the clock of 
   expect(apply(known, 1000)).toBe(true);
   expect(apply({ ...forget, usedMs: 1000 }, 1499)).toBe(true);
   expect(apply(known, 1500)).toBe(true);
-  // Somebody has used it since.
+  // The group has been used since.
   expect(apply({ ...forget, usedMs: 1000 }, 9000)).toBe(true);
   expect(apply({ ...forget, usedMs: 1500 }, 2000)).toBe(false);
 });

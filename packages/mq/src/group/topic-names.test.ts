@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { isNamed } from "./topic-names.ts";
 
-test("names stand for themselves, and with stars for all topics that fit", () => {
+test("matches names exactly, and asterisks as wildcards", () => {
   const topics = ["orders", "orders.eu", "orders.us.old", "a", "aa", "aba", "abab", "x.y"];
   const found = (...names: string[]): string[] => topics.filter((topic) => isNamed(topic, names));
   expect(found("orders")).toEqual(["orders"]);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { OffsetIndex } from "./offset-index.ts";
 
-/** One message a batch of `batchBytes`, and a millisecond between them. */
+/** Indexes batches of `batchBytes` with one message each, one millisecond apart. */
 function marksOf(batchCount: number, batchBytes: number): OffsetIndex {
   const marks = new OffsetIndex();
   for (let offset = 0; offset < batchCount; offset++) {
@@ -13,7 +13,7 @@ function marksOf(batchCount: number, batchBytes: number): OffsetIndex {
   return marks;
 }
 
-it("finds a mark close to every offset and time, however much there is", () => {
+it("finds an index entry close to every offset and time, at any partition size", () => {
   for (const [batchCount, batchBytes] of [
     [1, 100],
     [5000, 1000],
@@ -31,7 +31,7 @@ it("finds a mark close to every offset and time, however much there is", () => {
   }
 });
 
-it("keeps what is needed to find the first message that is left", () => {
+it("keeps the index entry for the first retained message", () => {
   const marks = marksOf(1000, 10_000);
   marks.trim(500);
   const [first] = marks.all;

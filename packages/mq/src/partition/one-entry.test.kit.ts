@@ -1,6 +1,6 @@
 import type { EntryCursor } from "@dt/raft";
 
-/** An entry as a state machine gets it, by itself. */
+/** A batch of one entry, as a state machine receives it. */
 export function oneEntry(
   bizType: number,
   payload: Buffer,

@@ -8,14 +8,14 @@ import { PartitionHost } from "./partition-host.ts";
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
-/** Starts a partition that ends at once. */
+/** Starts a partition that is already stopped. */
 function begin(host: PartitionHost, groupId: number): WeakRef<object> {
   const parts = host.parts();
   parts.commands(new CommandTable(), { groupId, stopped: new Error("deleted") } as PartitionGroup);
   return new WeakRef(parts.stateMachine);
 }
 
-it("keeps nothing of partitions whose topics were deleted", async () => {
+it("releases the partitions of deleted topics", async () => {
   const host = new PartitionHost();
   const deleted = [1, 2, 3].map((groupId) => begin(host, groupId));
   begin(host, 4);

@@ -13,7 +13,7 @@ const MIB = 1 << 20;
 
 afterEach(() => void vi.useRealTimers());
 
-/** One message of a mebibyte each second, the last one at 99 s. */
+/** One 1 MiB message per second, the last one at 99 s. */
 function filled(): PartitionState {
   const state = new PartitionState();
   for (let offset = 0; offset < 100; offset++) {
@@ -24,7 +24,7 @@ function filled(): PartitionState {
   return Object.assign(state, { bytes: 100 * MIB, nextOffset: 100, stampMs: 99_000 });
 }
 
-it("lets the oldest messages go by time and by bytes, whichever is more", () => {
+it("deletes the oldest messages by age or by size, whichever deletes more", () => {
   const begins = (options: object, nowMs = 99_000): number =>
     retainedOffset(filled(), resolvePartitionOptions({ retentionMs: null, ...options }), nowMs);
   expect(begins({})).toBe(0);
@@ -35,7 +35,7 @@ it("lets the oldest messages go by time and by bytes, whichever is more", () => 
   expect(begins({ retentionMs: 10_000 }, 109_001)).toBe(100);
 });
 
-it("does not keep a message for the time that its producer gives it", () => {
+it("does not extend retention for a producer's future timestamp", () => {
   const HOUR_MS = 3_600_000;
   const state = new PartitionState();
   const writer = new BatchWriter(64);
@@ -54,14 +54,14 @@ it("does not keep a message for the time that its producer gives it", () => {
   expect(retainedOffset(state, options, 5001)).toBe(4);
 });
 
-it("never goes back", () => {
+it("never lowers the start offset", () => {
   const state = filled();
   state.startOffset = 95;
   const options = resolvePartitionOptions({ retentionMs: 50_000 });
   expect(retainedOffset(state, options, 99_000)).toBe(95);
 });
 
-it("goes by the stamps of the log, whatever the clock of the leader shows", () => {
+it("uses log timestamps, regardless of the leader's clock", () => {
   const begins = (clockMs: number, logMs: number): number => {
     vi.useFakeTimers({ now: clockMs });
     const state = filled();
@@ -92,7 +92,7 @@ it("goes by the stamps of the log, whatever the clock of the leader shows", () =
   expect(begins(100_000, 110_000)).toBe(59);
   expect(begins(100_000 + YEAR_MS, 110_000)).toBe(59);
   expect(begins(100_000 + YEAR_MS, 99_000)).toBe(48);
-  // All clocks were ahead when the messages came.
+  // All clocks were ahead when the messages arrived.
   expect(begins(1000, 110_000)).toBe(59);
   expect(begins(1000, 200_000)).toBe(100);
 });

@@ -13,7 +13,7 @@ const WRITE: Write = {
 
 afterEach(() => void vi.unstubAllGlobals());
 
-test("all logs report in one microtask, and an owner that throws holds up nobody", () => {
+test("all logs report in one microtask, and a callback that throws does not block the others", () => {
   const tasks: (() => void)[] = [];
   vi.stubGlobal("queueMicrotask", (task: () => void) => tasks.push(task));
   const told: string[] = [];

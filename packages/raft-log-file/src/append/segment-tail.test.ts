@@ -12,7 +12,7 @@ async function overwriteFreeMemory(): Promise<void> {
   }
 }
 
-test("a flush stays as it is while the journal needs it, though its chunk is in the file", async () => {
+test("staged bytes stay intact while the journal needs them, even after their chunk is written", async () => {
   const file = await new FaultyDisk().open("/segment", "create");
   const tail = new SegmentTail(file, () => expect.unreachable());
   const staged = tail.stage(0, 100)!.fill(7);

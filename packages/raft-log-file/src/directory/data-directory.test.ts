@@ -6,7 +6,7 @@ import type { DirectoryLog } from "./directory-log.ts";
 
 const OPTIONS = { path: "/srv/data", clusterId: "orders", nodeId: 3 };
 
-/** Dependencies that note which directories are locked, and which ever were. */
+/** Dependencies that record which directories are locked, and which ever were. */
 function depsOn(disk: FaultyDisk): DataDirectoryDeps & { locked: string[]; everLocked: string[] } {
   const locked: string[] = [];
   const everLocked: string[] = [];
@@ -44,7 +44,7 @@ async function snapshot(disk: FaultyDisk): Promise<Map<string, Buffer | null>> {
 }
 
 describe("a new data directory", () => {
-  test("gets an identity that stays, and a store id of its own", async () => {
+  test("gets a persistent identity and a unique store id", async () => {
     const disk = newDisk();
     const first = await DataDirectory.open(OPTIONS, depsOn(disk));
     const { identity } = first;
@@ -57,7 +57,7 @@ describe("a new data directory", () => {
     expect(other.identity.storeId).not.toEqual(identity.storeId);
   });
 
-  test("is there whole or not at all after a crash at any moment of its making", async () => {
+  test("is created atomically, whenever a crash happens", async () => {
     for (let moment = 0; moment < 20; moment++) {
       const disk = newDisk();
       let number = 0;
@@ -70,7 +70,7 @@ describe("a new data directory", () => {
     }
   });
 
-  test("has a durable name although that of an earlier attempt to make it was not", async () => {
+  test("has a durable directory entry even if an earlier attempt failed to sync it", async () => {
     const disk = newDisk();
     disk.fault = ({ kind, path }) =>
       kind === "syncDirectory" && path === "/srv" ? { error: "EIO" } : null;
@@ -82,7 +82,7 @@ describe("a new data directory", () => {
     expect(again.identity).toEqual({ ...identity, starts: 2 });
   });
 
-  test("is made in one that is there, although that above it may not be read", async () => {
+  test("is created in an existing directory whose parent is unreadable", async () => {
     const disk = newDisk();
     await disk.makeDirectory("/srv");
     await disk.makeDirectory("/srv/data");
@@ -93,7 +93,7 @@ describe("a new data directory", () => {
     await directory.close();
   });
 
-  test("keeps names of clusters in any script", async () => {
+  test("stores cluster names in any script", async () => {
     const disk = newDisk();
     const options = { ...OPTIONS, clusterId: "заказы-注文-🛒".repeat(5) };
     await (await DataDirectory.open(options, depsOn(disk))).close();
@@ -103,7 +103,7 @@ describe("a new data directory", () => {
 });
 
 describe("the identity of a data directory", () => {
-  test("counts the starts, with the ids of the latest, before the directory is handed out", async () => {
+  test("counts starts and stores the latest start ids before open resolves", async () => {
     let disk = newDisk();
     const ids: string[] = [];
     for (let number = 1; number <= 20; number++) {
@@ -116,7 +116,7 @@ describe("the identity of a data directory", () => {
     expect(new Set(ids).size).toBe(20);
   });
 
-  test("is opened without space for the number of the start, which is then told to nobody", async () => {
+  test("opens without space for the start number, and does not advertise that start", async () => {
     const disk = newDisk();
     await (await DataDirectory.open(OPTIONS, depsOn(disk))).close();
     disk.fault = ({ kind, path }) =>
@@ -129,7 +129,7 @@ describe("the identity of a data directory", () => {
     expect(peers.ownStart).toMatchObject({ number: 2 });
   });
 
-  test("keeps a level, from which on programs that know none refuse it, and never a lower one", async () => {
+  test("stores a feature level that older versions reject, and never lowers it", async () => {
     const disk = newDisk();
     const version = (): number => disk.contentOf("/srv/data/identity").readUInt32BE(8);
     const first = await DataDirectory.open(OPTIONS, depsOn(disk));
@@ -140,7 +140,7 @@ describe("the identity of a data directory", () => {
     expect([again.identity.level, version()]).toEqual([3, 2]);
   });
 
-  test("keeps the history that it was made with, and is refused for another", async () => {
+  test("keeps its initial history id, and rejects a different one", async () => {
     const disk = newDisk();
     const historyId = Buffer.alloc(16, 7);
     await (await DataDirectory.open({ ...OPTIONS, historyId }, depsOn(disk))).close();
@@ -155,7 +155,7 @@ describe("the identity of a data directory", () => {
     });
   });
 
-  test("takes over a history that it meets, unless one of its groups has been in a term", async () => {
+  test("adopts a peer's history id, unless one of its groups has had a term", async () => {
     const history = "ab".repeat(16);
     for (const hasPast of [false, true]) {
       const disk = newDisk();
@@ -176,11 +176,11 @@ describe("the identity of a data directory", () => {
   });
 });
 
-describe("a data directory that is not this node's", () => {
+describe("a foreign data directory", () => {
   test.each([
     ["another node's", { nodeId: 4 }],
     ["another cluster's", { clusterId: "users" }],
-  ])("%s is refused before anything is touched", async (_, change) => {
+  ])("%s is rejected before anything is modified", async (_, change) => {
     const disk = newDisk();
     await (await DataDirectory.open(OPTIONS, depsOn(disk))).close();
     const before = await snapshot(disk);
@@ -193,7 +193,7 @@ describe("a data directory that is not this node's", () => {
     expect(deps.everLocked).toEqual([]);
   });
 
-  test("D21 of a newer format is refused before anything is touched", async () => {
+  test("D21 is rejected before anything is modified if its format is newer", async () => {
     const disk = newDisk();
     await (await DataDirectory.open(OPTIONS, depsOn(disk))).close();
     const { crc32 } = await import("@dt/codec");
@@ -209,7 +209,7 @@ describe("a data directory that is not this node's", () => {
     expect(await snapshot(disk)).toEqual(before);
   });
 
-  test("with a damaged identity is refused", async () => {
+  test("is rejected if its identity is corrupt", async () => {
     const disk = newDisk();
     await (await DataDirectory.open(OPTIONS, depsOn(disk))).close();
     for (const offset of [0, 15, 20, 40, 511]) {
@@ -228,7 +228,7 @@ describe("a data directory that is not this node's", () => {
     });
   });
 
-  test("options that cannot be are refused together", async () => {
+  test("reports all invalid options together", async () => {
     const options = { path: "", clusterId: "x".repeat(256), nodeId: 0 };
     await expect(DataDirectory.open(options, depsOn(newDisk()))).rejects.toMatchObject({
       code: "DT_LOG_OPTIONS",
@@ -240,7 +240,7 @@ describe("a data directory that is not this node's", () => {
 });
 
 describe("the logs of a data directory", () => {
-  test("are one per group at a time, and closed with it", async () => {
+  test("are open at most once per group, and close with the directory", async () => {
     const disk = newDisk();
     const deps = depsOn(disk);
     const directory = await DataDirectory.open(OPTIONS, deps);
@@ -260,7 +260,7 @@ describe("the logs of a data directory", () => {
     expect(() => directory.log(6)).toThrow(/DT_LOG_CLOSED/);
   });
 
-  test("remember what they heard of commits, except those that may lose committed entries", async () => {
+  test("remember the leader's commit index, unless their durability can lose committed entries", async () => {
     const heard = { index: 9, term: 2 };
     const found: unknown[] = [];
     const disk = newDisk();
@@ -275,20 +275,17 @@ describe("the logs of a data directory", () => {
   });
 });
 
-test.each([Number.NaN, -1, 0, 1.5, 2 ** 32])(
-  "a group with the number %s is refused",
-  async (id) => {
-    const disk = newDisk();
-    const data = await DataDirectory.open(OPTIONS, depsOn(disk));
-    const before = disk.paths();
-    expect(() => data.log(id)).toThrow("DT_LOG_OPTIONS");
-    expect(() => data.snapshots(id)).toThrow("DT_LOG_OPTIONS");
-    await data.close();
-    expect(disk.paths()).toEqual(before);
-  },
-);
+test.each([Number.NaN, -1, 0, 1.5, 2 ** 32])("rejects the group id %s", async (id) => {
+  const disk = newDisk();
+  const data = await DataDirectory.open(OPTIONS, depsOn(disk));
+  const before = disk.paths();
+  expect(() => data.log(id)).toThrow("DT_LOG_OPTIONS");
+  expect(() => data.snapshots(id)).toThrow("DT_LOG_OPTIONS");
+  await data.close();
+  expect(disk.paths()).toEqual(before);
+});
 
-test("a group's snapshots are not handed out again before they are closed", async () => {
+test("a group's snapshot store cannot be reopened until it is closed", async () => {
   const data = await DataDirectory.open(OPTIONS, depsOn(newDisk()));
   const snapshots = data.snapshots(7);
   await snapshots.open();

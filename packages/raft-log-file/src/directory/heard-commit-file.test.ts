@@ -15,7 +15,7 @@ async function directoryOn(disk: FaultyDisk): Promise<string> {
   return "/group";
 }
 
-test("what was heard is written once a second at most, and when the log is closed", async () => {
+test("writes the commit index at most once a second, and when the log closes", async () => {
   const disk = new FaultyDisk();
   const path = await directoryOn(disk);
   const file = await openOn(disk, path, IDENTITY);
@@ -33,7 +33,7 @@ test("what was heard is written once a second at most, and when the log is close
   expect(again.latest).toEqual({ index: 2991, term: 2, entryTerm: 1 });
 });
 
-test("a file that is torn, or of another group, says nothing", async () => {
+test("ignores a file that is torn or belongs to another group", async () => {
   const disk = new FaultyDisk();
   const path = await directoryOn(disk);
   const file = await openOn(disk, path, IDENTITY);
@@ -45,7 +45,7 @@ test("a file that is torn, or of another group, says nothing", async () => {
   expect((await openOn(disk, path, IDENTITY)).latest).toEqual(NOTHING);
 });
 
-test("a disk that is full or broken keeps nobody from writing to the log", async () => {
+test("a full or failing disk does not block log writes", async () => {
   const disk = new FaultyDisk();
   const file = await openOn(disk, await directoryOn(disk), IDENTITY);
   disk.fault = ({ kind }) => (kind === "write" ? { error: "ENOSPC" } : null);
@@ -54,7 +54,7 @@ test("a disk that is full or broken keeps nobody from writing to the log", async
   expect(file.latest).toEqual({ index: 9, term: 1 });
 });
 
-test("of many groups a hundred write in a second, each in its turn", async () => {
+test("limits writes to 100 groups per second, in rotation", async () => {
   const disk = new FaultyDisk();
   const files = new HeardCommitFiles(disk);
   const all: HeardCommitFile[] = [];

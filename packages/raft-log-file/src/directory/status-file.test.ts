@@ -39,8 +39,8 @@ async function reopen(disk: FaultyDisk): Promise<Status> {
   return file.status;
 }
 
-describe("a change of the status", () => {
-  test("D19 that a power cut meets at any step and byte leaves the old status or the new one", async () => {
+describe("a status change", () => {
+  test("D19 leaves the old or the new status after a power failure at any step and byte", async () => {
     const old = statusOf(5);
     const next = statusOf(6);
     const seen = new Set<number>();
@@ -62,7 +62,7 @@ describe("a change of the status", () => {
     expect(seen).toEqual(new Set([5, 6]));
   });
 
-  test("D19 that is acknowledged survives, and so it does when either slot is damaged later", async () => {
+  test("D19 survives once acknowledged, even if either slot is corrupted later", async () => {
     for (const term of [6, 7]) {
       const { disk, file } = await newFile();
       for (let earlier = 1; earlier <= term; earlier++) {
@@ -80,7 +80,7 @@ describe("a change of the status", () => {
     }
   });
 
-  test("is reported after the sync of both slots, and those that come together share an open file", async () => {
+  test("is reported after both slots are synced, and concurrent changes share an open file", async () => {
     const { disk, file } = await newFile();
     const from = disk.operations.length;
     await Promise.all([write(file, statusOf(2)), write(file, statusOf(3))]);

@@ -17,7 +17,7 @@ it("hashes as Kafka's clients do", () => {
   }
 });
 
-it("takes text for its UTF-8 form, however long it is", () => {
+it("hashes a string of any length as UTF-8", () => {
   for (const key of ["", "ü", "漢字", "x".repeat(5000), "漢".repeat(2000)]) {
     expect(partitionOf(key, 1009)).toBe(partitionOf(Buffer.from(key), 1009));
   }

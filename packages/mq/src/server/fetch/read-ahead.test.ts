@@ -26,7 +26,7 @@ function begin(offset: number, maxBytes = MIB): void {
   );
 }
 
-it("gives a piece once, to who asks for as much", async () => {
+it("returns a prefetched piece once, to a request with the same offset and size", async () => {
   begin(7);
   expect(ahead.take(8, MIB)).toBeNull();
   expect(ahead.take(7, 2 * MIB)).toBeNull();
@@ -36,7 +36,7 @@ it("gives a piece once, to who asks for as much", async () => {
   expect(released).toEqual([]);
 });
 
-it("releases what nobody comes for, and what is too much", async () => {
+it("releases pieces that expire or exceed the limit", async () => {
   begin(1);
   await vi.advanceTimersByTimeAsync(900);
   [2, 3, 4, 5].forEach((offset) => begin(offset));
@@ -47,14 +47,14 @@ it("releases what nobody comes for, and what is too much", async () => {
   expect(ahead.take(5, MIB)).toBeNull();
 });
 
-it("does not read ahead for very large requests, and leaves an error to who reads again", async () => {
+it("does not read ahead for very large requests, and leaves errors to the next read", async () => {
   begin(1, 64 * MIB);
   expect(ahead.take(1, 64 * MIB)).toBeNull();
   ahead.begin(2, MIB, () => Promise.reject(new Error("gone")));
   expect(await ahead.take(2, MIB)).toBeNull();
 });
 
-it("reads ahead for so many partitions only that memory lasts, and again when they have got it", async () => {
+it("limits read-ahead memory across partitions, and resumes once pieces are consumed", async () => {
   const partitions = Array.from({ length: 100 }, () => new ReadAhead<Piece>());
   const readAll = (): void =>
     partitions.forEach((each, offset) =>
