@@ -92,7 +92,7 @@ describe("import and export", () => {
     ["yaml", "a: [1\nb: }", /line 2, column \d+/u],
     ["yaml", "a: !secret x\n", /Unresolved tag/u],
     ["yaml", "? {a: 1}\n: 2\n", /line 1: a map or a list cannot be a key/u],
-    ["yaml", "a: 1\nb: 2\na: 3\n", /line 3: the key a is given twice/u],
+    ["yaml", "a: 1\nb: 2\na: 3\n", /line 3: duplicate key a/u],
     ["yaml", "a: &a [*a]\n", /circular alias/u],
     ["yaml", "a: *nothing\n", /line 1: the alias \*nothing is not defined/u],
     ["yaml", "? !!binary gA==\n: 2\n", /line 1: binary data cannot be a key/u],

@@ -97,7 +97,7 @@ describe("log verify", () => {
     const { code, stdout, stderr } = await run("log", "verify", "other/node-1", NODES[1] ?? "");
     expect([code, stdout]).toEqual([CliExit.failed, ""]);
     expect(stderr).toContain("DT_LOG_IDENTITY");
-    expect(stderr).toMatch(/says cluster .*, this is cluster /u);
+    expect(stderr).toMatch(/belongs to cluster .*, but expected cluster /u);
   });
 
   it("refuses what is no data directory", async () => {

@@ -314,7 +314,7 @@ extra: 1
 
   it("is refused when the file cannot be read", () => {
     expect(() => loadConfig({ file: "/nowhere/server.yaml" })).toThrow(
-      "DT_SERVER_CONFIG: /nowhere/server.yaml cannot be used:\n  cannot be read: ENOENT",
+      "DT_SERVER_CONFIG: /nowhere/server.yaml is invalid:\n  cannot be read: ENOENT",
     );
   });
 });

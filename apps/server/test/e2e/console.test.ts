@@ -333,7 +333,7 @@ test("of two who publish at once the second one is told what the first one has d
   await releases.publish(await releases.state(), { author: "bob" });
   await page.getByRole("button", { name: "Publish" }).click();
   await page.getByRole("alert").getByText("DT_KV_RELEASE_CONFLICT").waitFor();
-  await page.getByRole("alert").getByText('"bob" has published release 1').waitFor();
+  await page.getByRole("alert").getByText('"bob" published release 1').waitFor();
   await page.getByText("All instances get release 1.").waitFor();
   await page.unroute("**/v1/watch/**");
 });
