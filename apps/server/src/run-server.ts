@@ -8,7 +8,7 @@ import { loadConfig } from "./config/load-config.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { applyLinkCuts } from "./local-cluster/apply-link-cuts.ts";
 import { parseServerCommand, USAGE } from "./process/arguments.ts";
-import { isLaunched, leaveLauncher, tellLauncher } from "./process/launcher.ts";
+import { isLaunched, leaveLauncher, notifyLauncher } from "./process/launcher.ts";
 import { createRootLogger } from "./process/log-output.ts";
 import { ReloadSignal } from "./process/reload-signal.ts";
 import { StopRequest, type StopCause } from "./process/stop-request.ts";
@@ -136,7 +136,7 @@ async function serveUntilStopped(
   const { dataDir, members } = config;
   const listen = formatAddress({ host: config.listen.host, port: server.port });
   logger.info({ listen, dataDir, members: members.length }, "serving");
-  tellLauncher({ type: "serving", port: server.port });
+  notifyLauncher({ type: "serving", port: server.port });
   reload.serve(server);
   if (given.nodeId === 0 && config.members.length === 0) {
     const security = new Security(config.security);

@@ -98,7 +98,7 @@ export async function startServer(
         client.reload();
         http?.reload();
         endpoints.reload();
-        watch.look(Date.now());
+        watch.check(Date.now());
       },
       close(): Promise<void> {
         watch.close();

@@ -39,16 +39,12 @@ const RIGHT = new Argument("<right>", "permission; each includes the previous on
 export function registerPermissionCommands(auth: Command, context: CliContext): void {
   adminCommand(auth, "enable")
     .description("enforce permissions: users may do only what their roles allow")
-    .action((options: AdminCommandOptions) =>
-      change(context, options, (rights) => rights.turn(true)),
-    );
+    .action((options: AdminCommandOptions) => change(context, options, (acl) => acl.turn(true)));
   adminCommand(auth, "disable")
     .description(
       "stop enforcing permissions: every authenticated user may read and write everything",
     )
-    .action((options: AdminCommandOptions) =>
-      change(context, options, (rights) => rights.turn(false)),
-    );
+    .action((options: AdminCommandOptions) => change(context, options, (acl) => acl.turn(false)));
   adminCommand(auth, "user")
     .description("add or remove a user's roles; without a user, list all users")
     .argument("[user]", "kind:name, such as scram:alice, token:ci or mtls:node-1")
@@ -73,16 +69,14 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .addArgument(RIGHT)
     .addArgument(PREFIX)
     .action((role: string, right: Right, prefix: string, options: SpaceOptions) =>
-      change(context, options, (rights) =>
-        rights.grant(role, right, trimKey(prefix), spaceOf(options)),
-      ),
+      change(context, options, (acl) => acl.grant(role, right, trimKey(prefix), spaceOf(options))),
     );
   spaceCommand(auth, "revoke")
     .description("revoke a role's permission on a prefix")
     .addArgument(ROLE)
     .addArgument(PREFIX)
     .action((role: string, prefix: string, options: SpaceOptions) =>
-      change(context, options, (rights) => rights.revoke(role, trimKey(prefix), spaceOf(options))),
+      change(context, options, (acl) => acl.revoke(role, trimKey(prefix), spaceOf(options))),
     );
   groupCommand(auth, "quota")
     .description("set a quota on a prefix; without limits, list all quotas")
@@ -131,7 +125,7 @@ async function userCommand(
   if (user === undefined || add.length + remove.length === 0) {
     await show(context, options, (permissions) => printUsers(context, output, permissions, user));
   } else {
-    await change(context, options, (rights) => rights.assign(user, add, remove));
+    await change(context, options, (acl) => acl.assign(user, add, remove));
   }
 }
 
@@ -143,14 +137,14 @@ async function quotaCommand(
   const { keys: maxKeys, bytes: maxBytes, group: groupId, output, remove } = options;
   if (remove || maxKeys !== undefined || maxBytes !== undefined) {
     const key = trimKey(prefix);
-    await change(context, options, async (rights) => {
+    await change(context, options, async (acl) => {
       if (remove) {
-        return rights.limit(key, { groupId });
+        return acl.limit(key, { groupId });
       }
-      const { quotas } = await rights.show();
+      const { quotas } = await acl.show();
       const before = quotas.find((quota) => quota.prefix === key && quota.groupId === groupId);
       // A limit that is not given keeps its value.
-      return rights.limit(key, {
+      return acl.limit(key, {
         maxKeys: maxKeys ?? before?.maxKeys,
         maxBytes: maxBytes ?? before?.maxBytes,
         groupId,
@@ -158,7 +152,7 @@ async function quotaCommand(
     });
     return;
   }
-  const { quotas } = await look(context, options);
+  const { quotas } = await readRules(context, options);
   const rows = quotas.map((quota) => [
     quota.prefix || "/",
     quota.maxKeys || "any",
@@ -180,19 +174,19 @@ async function canI(
   options: SpaceOptions & { readonly as?: string },
 ): Promise<void> {
   const { as: user, output } = options;
-  const answer = await withClient(
+  const response = await withClient(
     context,
     options,
     (client) =>
       new ClusterAcl(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
     { isRead: true, failsOnRejection: true },
   );
-  const { isAllowed, reason } = answer;
+  const { isAllowed, reason } = response;
   await print(
     context.terminal.stdout,
     output === "json"
-      ? formatJson(answer)
-      : `${isAllowed ? "yes" : "no"}: ${answer.user}: ${reason}\n`,
+      ? formatJson(response)
+      : `${isAllowed ? "yes" : "no"}: ${response.user}: ${reason}\n`,
   );
   if (!isAllowed) {
     context.exitCode = CliExit.failed;
@@ -202,7 +196,7 @@ async function canI(
 async function change(
   context: CliContext,
   options: AdminCommandOptions,
-  run: (rights: ClusterAcl) => Promise<number>,
+  run: (acl: ClusterAcl) => Promise<number>,
 ): Promise<void> {
   const revision = await withClient(context, options, (client) => run(new ClusterAcl(client)), {
     failsOnRejection: true,
@@ -214,7 +208,7 @@ async function change(
   );
 }
 
-function look(context: CliContext, options: AdminCommandOptions): Promise<AclRules> {
+function readRules(context: CliContext, options: AdminCommandOptions): Promise<AclRules> {
   return withClient(context, options, (client) => new ClusterAcl(client).show(), {
     isRead: true,
     failsOnRejection: true,
@@ -226,7 +220,7 @@ async function show(
   options: AdminCommandOptions,
   printPermissions: (permissions: AclRules) => Promise<void>,
 ): Promise<void> {
-  const permissions = await look(context, options);
+  const permissions = await readRules(context, options);
   await printPermissions(permissions);
   if (!permissions.isOn) {
     await print(

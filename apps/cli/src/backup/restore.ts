@@ -143,7 +143,7 @@ async function* renewParts(
 ): AsyncGenerator<NewPart> {
   for (const part of parts) {
     yield part.isSnapshot()
-      ? { meta: log.place(part.head.meta), content: renewSnapshot(part.content(), renew) }
+      ? { meta: log.renewMeta(part.head.meta), content: renewSnapshot(part.content(), renew) }
       : { batches: log.add(await joined(part.content())) };
   }
 }

@@ -50,7 +50,7 @@ export class RenewedLog {
   }
 
   /** Returns the metadata of a snapshot in the rewritten log. */
-  place(meta: SnapshotMeta): Omit<SnapshotMeta, "byteLength"> {
+  renewMeta(meta: SnapshotMeta): Omit<SnapshotMeta, "byteLength"> {
     const { index, term, timestampMs } = meta;
     this.#saved.meet(meta);
     if (this.#membershipIndex === 0) {

@@ -55,7 +55,7 @@ export async function scanBackup(
   { stderr }: Terminal,
 ): Promise<BackupScan> {
   if (first.head.groupId !== CONFIG_GROUP_ID) {
-    throw broken(file, `the file contains group ${first.head.groupId}, not the config group`);
+    throw invalidFile(file, `the file contains group ${first.head.groupId}, not the config group`);
   }
   const hash = createHash("sha256");
   const parts = [first, ...others.flatMap((group) => group.parts)];
@@ -67,7 +67,7 @@ export async function scanBackup(
     const saved = { newest: first, parts: [first] };
     const { tree, ...rest } = await scanGroup(saved, { kind: "tree", topic: null }, read);
     if (tree === null) {
-      throw broken(file, "the file contains no tree");
+      throw invalidFile(file, "the file contains no tree");
     }
     const entries = groupsIn(tree.directory);
     const groups: ScannedGroup[] = [];
@@ -78,7 +78,7 @@ export async function scanBackup(
     const omissions = findOmissions(entries, rest.saved, groups);
     return { first: { ...rest, tree }, others: groups, digest: hash.digest(), omissions };
   } catch (error) {
-    throw error instanceof CliError ? error : broken(file, String(error), error);
+    throw error instanceof CliError ? error : invalidFile(file, String(error), error);
   } finally {
     progress.stop();
   }
@@ -157,12 +157,12 @@ export async function readPartition(
 /** Resolves with the snapshot's feature level. The callback must read the state to its end. */
 export async function scanSnapshot(
   content: AsyncGenerator<Buffer>,
-  look: (chunks: AsyncIterable<Buffer>, level: number) => Promise<void>,
+  inspect: (chunks: AsyncIterable<Buffer>, level: number) => Promise<void>,
 ): Promise<number> {
   let level = 0;
   const renewed = renewSnapshot(content, async function* (chunks, itsLevel) {
     level = itsLevel;
-    await look(chunks, level);
+    await inspect(chunks, level);
     yield* []; // Read only.
   });
   await drain(renewed);
@@ -187,6 +187,6 @@ async function drain(chunks: AsyncIterable<Buffer>): Promise<void> {
   }
 }
 
-function broken(file: string, reason: string, cause?: unknown): CliError {
+function invalidFile(file: string, reason: string, cause?: unknown): CliError {
   return new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
 }

@@ -49,7 +49,7 @@ export async function firstToSend(
         return await ask({ ...rpc, connectTimeoutMs, address: { host, port } }, wanted, time);
       } catch (error) {
         // An error response is more informative than another node being down.
-        failure = failure === null || isAnswer(error) ? error : failure;
+        failure = failure === null || isResponse(error) ? error : failure;
       }
     }
     if (time.leftMs() <= PAUSE_MS || !isTransient(failure)) {
@@ -138,7 +138,7 @@ async function* inTime<T>(messages: AsyncIterator<T>, time: TimeLimit): AsyncGen
   }
 }
 
-function isAnswer(error: unknown): boolean {
+function isResponse(error: unknown): boolean {
   return !(error instanceof RpcError) || error.remoteCode !== null;
 }
 

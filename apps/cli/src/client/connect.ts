@@ -100,7 +100,7 @@ export async function withClient<T>(
       context.advice = found === null ? null : (found.advice ?? adviceOn(found.error));
       return result;
     }
-    const refused = rejection.then(async (found): Promise<T> => {
+    const rejected = rejection.then(async (found): Promise<T> => {
       if (found === null) {
         return work;
       }
@@ -108,7 +108,7 @@ export async function withClient<T>(
       const view = await probe.view(VIEW_TIMEOUT_MS);
       throw new CallFailure(found.error, view, endpoints.from, true);
     });
-    return await Promise.race([work, refused]);
+    return await Promise.race([work, rejected]);
   } catch (error) {
     if (isCallError(error)) {
       const viewMs = Math.min(VIEW_TIMEOUT_MS, Math.max(MIN_VIEW_MS, time.leftMs()));

@@ -42,16 +42,16 @@ async function setReplicas(
       const admin = new ClusterAdmin(raft, adminOptions(context, options));
       const topics = new TopicAdmin(raft, adminOptions(context, options));
       const ids = topic === undefined ? (group ?? []) : (await topics.get(topic)).entry.groups;
-      const look = async () =>
+      const readRows = async () =>
         (await admin.look()).groups.filter(({ groupId }) => ids.includes(groupId));
-      const fragile = (await look())
+      const fragile = (await readRows())
         .filter(({ kind, replicas }) => count === 1 && replicas > 1 && kind !== "config")
         .map(({ groupId }) => groupId);
       await warn(context, "after this change", { stopped: [], fragile }, options.yes);
       await (topic === undefined
         ? admin.setReplicas(ids, count)
         : topics.alter(topic, { replicas: count }));
-      return look();
+      return readRows();
     },
     { failsOnRejection: true },
   );

@@ -52,18 +52,18 @@ export async function publishRelease(
   );
   const changes = diffValues(running, documents ?? seen.values);
   const isJson = options.output === "json";
-  const say = (text: string, release: number | null): Promise<void> => {
+  const report = (text: string, release: number | null): Promise<void> => {
     const json = { release, changes: changes.map(changeJson) };
     return print(terminal.stdout, isJson ? formatJson(json) : text);
   };
   // Show the changes before asking for confirmation.
   await print(isJson ? terminal.stderr : terminal.stdout, describeValues(changes));
   if (changes.length === 0) {
-    await say(`nothing to publish: ${describeLast(seen)}\n`, null);
+    await report(`nothing to publish: ${describeLast(seen)}\n`, null);
     return;
   }
   if (options.dryRun) {
-    await say("nothing was published\n", null);
+    await report("nothing was published\n", null);
     return;
   }
   const whom = only === undefined ? "all instances" : describeTarget(only);
@@ -74,7 +74,7 @@ export async function publishRelease(
   const { release } = await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
     publish(new Releases(tree, namespace)),
   );
-  await say(`published release ${release} for ${whom}\n`, release);
+  await report(`published release ${release} for ${whom}\n`, release);
 }
 
 /**

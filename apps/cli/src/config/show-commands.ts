@@ -6,11 +6,11 @@ import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { describeAssignment } from "./release-text.ts";
 
-interface LookOptions extends ConnectOptions {
+interface ShowOptions extends ConnectOptions {
   readonly output: OutputFormat;
 }
 
-interface HistoryOptions extends LookOptions {
+interface HistoryOptions extends ShowOptions {
   readonly limit: number;
 }
 
@@ -53,7 +53,7 @@ function changeRow(change: ReleaseChange | KvError): string[] {
 export async function showWho(
   context: CliContext,
   namespace: string,
-  options: LookOptions,
+  options: ShowOptions,
 ): Promise<void> {
   const instances = await withTreeToRead(
     context,

@@ -31,7 +31,7 @@ export class ControlPort {
 
   static async open(
     directory: string,
-    answer: (words: readonly string[]) => Promise<ControlResponse>,
+    respond: (words: readonly string[]) => Promise<ControlResponse>,
   ): Promise<ControlPort> {
     const token = randomBytes(16).toString("hex");
     const server = createServer((socket) => {
@@ -39,7 +39,7 @@ export class ControlPort {
       createInterface({ input: socket }).once("line", (line) => {
         const [given, ...words] = line.split(" ");
         if (given === token) {
-          void answer(words).then((done) => socket.end(`${done.exitCode}\n${done.text}`));
+          void respond(words).then((done) => socket.end(`${done.exitCode}\n${done.text}`));
         } else {
           socket.destroy();
         }
@@ -74,11 +74,11 @@ export async function sendCommand(
     const [port, token] = readFileSync(join(directory, NAME), "utf8").trim().split(" ");
     const socket: Socket = connect(Number(port), HOST);
     socket.write(`${token} ${words.join(" ")}\n`);
-    const [, exitCode, told = ""] = /^(\d+)\n(.*)$/su.exec(await text(socket)) ?? [];
+    const [, exitCode, output = ""] = /^(\d+)\n(.*)$/su.exec(await text(socket)) ?? [];
     if (exitCode === undefined) {
       throw new Error("the connection closed without a response");
     }
-    return { exitCode: Number(exitCode), text: told };
+    return { exitCode: Number(exitCode), text: output };
   } catch (cause) {
     throw new CliError({ code: "DT_CLI_NO_DEV", directory }, { cause });
   }

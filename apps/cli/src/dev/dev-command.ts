@@ -32,12 +32,12 @@ export function registerDevCommand(program: Command, context: CliContext): void 
       port,
     )
     .action((words: readonly string[], options: DevOptions) =>
-      words.length === 0 ? runDev(context, options) : tellDev(context, words, options),
+      words.length === 0 ? runDev(context, options) : sendToDev(context, words, options),
     );
 }
 
 /** Sends a command to the `dt dev` that runs in another terminal. */
-async function tellDev(
+async function sendToDev(
   context: CliContext,
   words: readonly string[],
   { data }: DevOptions,

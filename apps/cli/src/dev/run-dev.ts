@@ -53,10 +53,10 @@ export async function runDev({ terminal }: CliContext, options: DevOptions): Pro
       ...nodesAndPorts(directory, options),
     });
     commands = new DevCommands(cluster);
-    const answer = respondWith(commands);
-    control = await ControlPort.open(directory, answer);
+    const respond = respondWith(commands);
+    control = await ControlPort.open(directory, respond);
     await print(terminal.stdout, describeCluster(terminal, cluster, options));
-    stopInput = obeyInput(terminal, answer);
+    stopInput = readCommands(terminal, respond);
     await Promise.race([stop.requested, allEnded.promise]);
     if (!stop.signal.aborted) {
       throw new CliError({ code: "DT_CLI_CLUSTER_ENDED" });
@@ -95,9 +95,9 @@ function respondWith(
  * Runs typed commands until the returned function is called. Does nothing in a background process,
  * which would be stopped by reading from its terminal.
  */
-function obeyInput(
+function readCommands(
   { stdin, stdout, stderr }: Terminal,
-  answer: (words: readonly string[]) => Promise<ControlResponse>,
+  respond: (words: readonly string[]) => Promise<ControlResponse>,
 ): () => void {
   if (stdin.isTTY === true && !isInForeground()) {
     return () => {};
@@ -106,7 +106,7 @@ function obeyInput(
   lines.on("line", (line) => {
     const words = line.split(" ").filter((word) => word !== "");
     if (words.length > 0) {
-      void answer(words).then(({ exitCode, text }) =>
+      void respond(words).then(({ exitCode, text }) =>
         (exitCode === CliExit.ok ? stdout : stderr).write(text),
       );
     }

@@ -36,19 +36,19 @@ export async function repairDirectory(
   }
   const { cwd, stdout, stderr } = context.terminal;
   const directory = findDataDirectory(cwd, name);
-  const look = (repair: typeof planRepair): Promise<RepairReport> =>
+  const runRepair = (repair: typeof planRepair): Promise<RepairReport> =>
     withSegmentBar(stderr, "segments", (fileSystem, onProgress) =>
       repair(directory, fileSystem, onProgress),
     );
-  let report = await look(options.yes ? repairLogs : planRepair);
+  let report = await runRepair(options.yes ? repairLogs : planRepair);
   const loss = options.keepWhole ? lossOf(report.groups) : "";
   const isCut = loss !== "" && options.confirm === loss;
   const dropped = new DroppedFiles(directory);
   if (isCut) {
     // It removes the index hints that would hide the damage from the next open.
-    await look(repairLogs);
+    await runRepair(repairLogs);
     await keepWhole(directory, report.groups, dropped);
-    report = await look(planRepair);
+    report = await runRepair(planRepair);
   }
   const isUntouched = !options.yes && (report.hasJournal || report.groups.some(needsWork));
   const isDamaged = report.groups.some(

@@ -81,7 +81,7 @@ class Search {
     try {
       for (let range = this.#nextRange(); range !== null; range = this.#nextRange()) {
         worker.send(range);
-        const report = await answerOf(worker);
+        const report = await nextReport(worker);
         this.totals.add(report);
         this.#progress.advance(report.done);
       }
@@ -107,9 +107,9 @@ class Search {
 }
 
 /** Resolves with the worker's next report. Rejects if the worker exits first. */
-async function answerOf(worker: ChildProcess): Promise<RangeReport> {
-  const answered = new AbortController();
-  const { signal } = answered;
+async function nextReport(worker: ChildProcess): Promise<RangeReport> {
+  const settled = new AbortController();
+  const { signal } = settled;
   const death = once(worker, "exit", { signal }).then(([code, reason]: unknown[]) => {
     throw new Error(`a search worker exited unexpectedly with ${String(code ?? reason)}`);
   });
@@ -120,6 +120,6 @@ async function answerOf(worker: ChildProcess): Promise<RangeReport> {
     return report;
   } finally {
     death.catch(() => undefined);
-    answered.abort();
+    settled.abort();
   }
 }

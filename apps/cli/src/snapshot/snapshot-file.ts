@@ -142,7 +142,7 @@ export class SavedPart<H extends SavedHead | SavedEntries = SavedHead | SavedEnt
     }
     const end = await readAt(this.#handle, this.#contentAt + byteLength, 4);
     if (end.length !== 4 || end.readUInt32BE(0) !== crc) {
-      throw broken(this.#path, "content checksum mismatch");
+      throw invalidFile(this.#path, "content checksum mismatch");
     }
   }
 }
@@ -155,11 +155,11 @@ async function readPart(handle: FileHandle, path: string, at: number): Promise<S
   const isSnapshot = magic.equals(MAGIC);
   const headBytes = start.length === HEAD_AT ? start.readUInt32BE(8) : MAX_HEAD_BYTES + 1;
   if ((!isSnapshot && (at === 0 || !magic.equals(ENTRIES_MAGIC))) || headBytes > MAX_HEAD_BYTES) {
-    throw broken(path, at === 0 ? "not a snapshot or backup file" : "the file is incomplete");
+    throw invalidFile(path, at === 0 ? "not a snapshot or backup file" : "the file is incomplete");
   }
   const bytes = await readAt(handle, at + HEAD_AT, headBytes);
   if (bytes.length !== headBytes || crc32(bytes, 0, headBytes) !== start.readUInt32BE(12)) {
-    throw broken(path, "header checksum mismatch");
+    throw invalidFile(path, "header checksum mismatch");
   }
   const head = isSnapshot ? toHead(bytes) : (JSON.parse(bytes.toString()) as SavedEntries);
   return new SavedPart(handle, path, head, at + HEAD_AT + headBytes);
@@ -216,7 +216,7 @@ export class SnapshotFile {
         at = end.equals(endOf(1 + others.length)) ? at + endBytes : -1;
       }
       if (size !== at) {
-        throw broken(path, "the file is incomplete");
+        throw invalidFile(path, "the file is incomplete");
       }
       return new SnapshotFile(handle, first, groupsOf(path, others));
     } catch (error) {
@@ -243,7 +243,7 @@ function groupsOf(path: string, all: readonly SavedPart[]): SavedGroup[] {
   return Array.from(byGroup.values(), (parts) => {
     const newest = parts.at(-1);
     if (newest?.isSnapshot() !== true) {
-      throw broken(path, "a snapshot is missing");
+      throw invalidFile(path, "a snapshot is missing");
     }
     return { newest, parts };
   });
@@ -255,7 +255,7 @@ async function readAt(handle: FileHandle, position: number, bytes: number): Prom
   return into.subarray(0, bytesRead);
 }
 
-function broken(file: string, reason: string): CliError {
+function invalidFile(file: string, reason: string): CliError {
   return new CliError({ code: "DT_CLI_FILE", file, reason });
 }
 

@@ -14,10 +14,10 @@ export function NamespacePage({ name }: { readonly name: string }) {
   const [error, setError] = useState<ApiError | null>(null);
   /** Counts requests, so that only the latest one is shown, whatever the order of the responses. */
   const turn = useRef(0);
-  const take = useCallback(async (answer: Promise<Namespace>): Promise<boolean> => {
+  const take = useCallback(async (response: Promise<Namespace>): Promise<boolean> => {
     const own = ++turn.current;
     try {
-      const found = await answer;
+      const found = await response;
       if (own === turn.current) {
         setShown(found);
         setError(null);

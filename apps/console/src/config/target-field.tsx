@@ -17,14 +17,14 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
       return;
     }
     let isOver = false;
-    const look = async (): Promise<void> => {
+    const preview = async (): Promise<void> => {
       // Partial input may not be a valid rule yet.
       const found = await findHits(namespace, target).catch(() => null);
       if (!isOver) {
         setHits(found);
       }
     };
-    const timer = window.setTimeout(() => void look(), PAUSE_MS);
+    const timer = window.setTimeout(() => void preview(), PAUSE_MS);
     return () => {
       isOver = true;
       window.clearTimeout(timer);

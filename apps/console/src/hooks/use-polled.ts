@@ -24,7 +24,7 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
     let timer = 0;
     /** An idle page does not poll before this time. */
     let restMs = 0;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       isAsking = true;
       window.clearTimeout(timer);
       const startMs = performance.now();
@@ -48,14 +48,14 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
         return;
       }
       if (isUserActive() || performance.now() >= restMs) {
-        void look();
+        void poll();
       } else {
         timer = window.setTimeout(wait, pauseMs);
       }
     };
     const turn = (): void => {
       if (!document.hidden && !isAsking) {
-        void look();
+        void poll();
       }
     };
     document.addEventListener("visibilitychange", turn);

@@ -8,8 +8,8 @@ import { useTask } from "../hooks/use-task.ts";
 export function Balance() {
   const [plan, setPlan] = useState<readonly Move[] | null>(null);
   const { error, isBusy, run } = useTask();
-  const look = (): void => run(async () => setPlan(await balance(true)));
-  const carryOut = (): void =>
+  const showPlan = (): void => run(async () => setPlan(await balance(true)));
+  const applyPlan = (): void =>
     run(async () => {
       await balance(false);
       setPlan(null);
@@ -18,7 +18,7 @@ export function Balance() {
     <section>
       <h2>Balance</h2>
       <p>Spreads groups and their leaders evenly over the nodes, one group at a time.</p>
-      <button type="button" disabled={isBusy} onClick={look}>
+      <button type="button" disabled={isBusy} onClick={showPlan}>
         Show plan
       </button>
       {plan === null ? null : plan.length === 0 ? (
@@ -33,7 +33,7 @@ export function Balance() {
               </li>
             ))}
           </ul>
-          <button type="button" disabled={isBusy} onClick={carryOut}>
+          <button type="button" disabled={isBusy} onClick={applyPlan}>
             Apply plan
           </button>
         </>

@@ -32,8 +32,8 @@ export async function sendBack(
   count: number,
 ): Promise<number> {
   const body = JSON.stringify({ action: "sendBack", partition, offset, count });
-  const answer = await ask<{ readonly sent: number }>(pathOf(topic), { method: "POST", body });
-  return answer.sent;
+  const response = await ask<{ readonly sent: number }>(pathOf(topic), { method: "POST", body });
+  return response.sent;
 }
 
 function pathOf(topic: string): string {

@@ -4,7 +4,7 @@ import { Discovery } from "./discovery.ts";
 it("begins a cluster only when each of the others had no data and knows of this node", () => {
   const discovery = new Discovery([2, 3]);
   expect(discovery.missing).toEqual([2, 3]);
-  discovery.onAnswer(2);
+  discovery.onResponse(2);
   discovery.onCaller(3);
   expect(discovery.missing).toEqual([3]);
   // It has begun meanwhile: so it had heard of this node.
@@ -14,7 +14,7 @@ it("begins a cluster only when each of the others had no data and knows of this 
 
 it("knows a cluster that was there before by a node that never was without data", () => {
   const discovery = new Discovery([2, 3]);
-  discovery.onAnswer(2);
+  discovery.onResponse(2);
   expect(discovery.onServing(3)).toBe(false);
   expect(discovery.missing).toEqual([3]);
 });

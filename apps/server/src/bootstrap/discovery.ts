@@ -17,7 +17,7 @@ const UNKNOWN_COMMAND = "DT_RPC_UNKNOWN_COMMAND";
 const PAUSE_MS = 500;
 const CALL_MS = 1000;
 /** Interval of the log line about missing members. */
-const TELL_MS = 30_000;
+const LOG_INTERVAL_MS = 30_000;
 
 /** What an initial member without data has learned about the others since its process started. */
 export class Discovery {
@@ -25,7 +25,7 @@ export class Discovery {
   /** Members that were seen without data. */
   readonly #met = new Set<number>();
   /** Members that know about this node, or no longer need to. */
-  readonly #told = new Set<number>();
+  readonly #notified = new Set<number>();
 
   constructor(others: readonly number[]) {
     this.#others = others;
@@ -37,20 +37,20 @@ export class Discovery {
   }
 
   /** The member responded, so it has no data and knows about this node. */
-  onAnswer(nodeId: number): void {
+  onResponse(nodeId: number): void {
     this.#met.add(nodeId);
-    this.#told.add(nodeId);
+    this.#notified.add(nodeId);
   }
 
   /** The member is already serving. Returns false if the cluster existed before this node, which must then join it. */
   onServing(nodeId: number): boolean {
-    this.#told.add(nodeId);
+    this.#notified.add(nodeId);
     return this.#met.has(nodeId);
   }
 
   /** Members that must still exchange a message with this node before it may bootstrap the cluster. */
   get missing(): readonly number[] {
-    return this.#others.filter((id) => !this.#met.has(id) || !this.#told.has(id));
+    return this.#others.filter((id) => !this.#met.has(id) || !this.#notified.has(id));
   }
 }
 
@@ -93,7 +93,7 @@ export async function isBootstrapping(
     if (nodeId !== 0) {
       await server.listen(listen);
     }
-    for (let toldMs = -Infinity; ;) {
+    for (let loggedMs = -Infinity; ;) {
       signal.throwIfAborted();
       const isThere = await Promise.all(
         others.map((member, at) =>
@@ -107,8 +107,8 @@ export async function isBootstrapping(
       if (nodeId !== 0 && missing.length === 0) {
         return true;
       }
-      if (performance.now() - toldMs >= TELL_MS) {
-        toldMs = performance.now();
+      if (performance.now() - loggedMs >= LOG_INTERVAL_MS) {
+        loggedMs = performance.now();
         const names = missing.map(formatAddress);
         logger.info(
           { missing: names },
@@ -133,9 +133,9 @@ async function meet(
   try {
     await client.connect({ timeoutMs: CALL_MS });
     const text = `${clusterId} ${nodeId}`;
-    const answer = await client.request(DISCOVER_COMMAND, text, { timeoutMs: CALL_MS });
-    if (String(answer) === clusterId) {
-      discovery.onAnswer(member.nodeId);
+    const response = await client.request(DISCOVER_COMMAND, text, { timeoutMs: CALL_MS });
+    if (String(response) === clusterId) {
+      discovery.onResponse(member.nodeId);
     }
     return false;
   } catch (error) {

@@ -25,8 +25,8 @@ export async function allocateNodeId(
     const { members = [], removed = [] } = configuration ?? {};
     const records = new NodeRecords(raft);
     const given = await records.all();
-    const isHere = (place: { readonly host: string; readonly port: number }): boolean =>
-      place.host === host && place.port === port;
+    const isHere = (address: { readonly host: string; readonly port: number }): boolean =>
+      address.host === host && address.port === port;
     const known = members.map(({ nodeId }) => nodeId);
     const nodeId = Math.max(0, ...known, ...removed, ...given.keys()) + 1;
     const replaces = [

@@ -108,7 +108,7 @@ function resolveGroup(
     return resolveGroupOptions(options);
   } catch (error) {
     if (error instanceof RaftError && error.fault.code === "DT_RAFT_OPTIONS") {
-      place(error.fault.problems, "raft", problems);
+      addProblems(error.fault.problems, "raft", problems);
       return null;
     }
     throw error;
@@ -150,7 +150,7 @@ function resolveStorage(
     return resolveFileLogOptions(options);
   } catch (error) {
     if (error instanceof LogError && error.fault.code === "DT_LOG_OPTIONS") {
-      place(error.fault.problems, "storage", problems);
+      addProblems(error.fault.problems, "storage", problems);
       return null;
     }
     throw error;
@@ -165,7 +165,7 @@ function resolveRpc(limits: RawConfig["limits"], problems: ConfigProblem[]): Rpc
     return options;
   } catch (error) {
     if (error instanceof RpcError && error.fault.code === "DT_RPC_OPTIONS") {
-      place(error.fault.problems, "limits", problems);
+      addProblems(error.fault.problems, "limits", problems);
       return null;
     }
     throw error;
@@ -173,7 +173,7 @@ function resolveRpc(limits: RawConfig["limits"], problems: ConfigProblem[]): Rpc
 }
 
 /** A package's problems start with the option name. This adds the option's section. */
-function place(found: readonly string[], section: string, problems: ConfigProblem[]): void {
+function addProblems(found: readonly string[], section: string, problems: ConfigProblem[]): void {
   for (const text of found) {
     const colon = text.indexOf(": ");
     const name = text.slice(0, colon);

@@ -5,10 +5,10 @@ import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
 
 /** The cluster metadata key that names the group of the etcd store. */
-const PLACE = "etcd/store";
+const METADATA_KEY = "etcd/store";
 const ENTRY = z.object({ group: z.int().min(2) });
 const BEGIN_MS = 10_000;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 /** Finds the group of the etcd store, and creates it on first use. */
 export class EtcdGroup {
@@ -23,7 +23,7 @@ export class EtcdGroup {
 
   /** Rejects while the cluster is unavailable. */
   async find(): Promise<number> {
-    this.#found ??= this.#look();
+    this.#found ??= this.#findOrCreate();
     try {
       this.groupId = await this.#found;
       return this.groupId;
@@ -33,10 +33,10 @@ export class EtcdGroup {
     }
   }
 
-  async #look(): Promise<number> {
+  async #findOrCreate(): Promise<number> {
     const raft = this.#client();
     const directory = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
-    const node = await directory.get(PLACE);
+    const node = await directory.get(METADATA_KEY);
     if (node?.kind === "value") {
       return ENTRY.parse(JSON.parse(node.value.toString())).group;
     }
@@ -49,13 +49,13 @@ export class EtcdGroup {
       await cluster.groups.remove(group);
       throw error;
     }
-    const stored = await directory.cas(PLACE, { revision: 0 }, JSON.stringify({ group }));
+    const stored = await directory.cas(METADATA_KEY, { revision: 0 }, JSON.stringify({ group }));
     if (stored.isSwapped) {
       return group;
     }
     // Another node was faster.
     await cluster.groups.remove(group);
-    return this.#look();
+    return this.#findOrCreate();
   }
 
   /** Waits for a leader. With members of an earlier version, the group rejects transactions until its feature level has risen. */
@@ -63,7 +63,7 @@ export class EtcdGroup {
     const store = new KvClient(raft, { groupId, flat: true });
     await retryUntil(() => store.txn({}), {
       timeoutMs: BEGIN_MS,
-      pauseMs: LOOK_MS,
+      pauseMs: POLL_MS,
       isRetryable: (error) => error instanceof KvError && error.code === "DT_KV_UNKNOWN_COMMAND",
     });
   }

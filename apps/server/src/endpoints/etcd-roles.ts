@@ -19,7 +19,7 @@ export class ClusterRoles implements EtcdRoles {
   }
 
   async users(): Promise<readonly EtcdUser[]> {
-    const { users } = await this.#rights.show();
+    const { users } = await this.#acl.show();
     return this.#access.userNames.map((name) => ({
       name,
       roles: users.find((user) => user.name === `${KIND}${name}`)?.roles ?? [],
@@ -28,7 +28,7 @@ export class ClusterRoles implements EtcdRoles {
 
   async all(): Promise<readonly EtcdRole[]> {
     const groupId = await this.#groupId();
-    const { roles } = await this.#rights.show();
+    const { roles } = await this.#acl.show();
     return roles.map(({ name, grants }) => ({
       name,
       grants: grants
@@ -38,31 +38,31 @@ export class ClusterRoles implements EtcdRoles {
   }
 
   async add(name: string): Promise<void> {
-    await this.#rights.addRole(name).catch(refuse);
+    await this.#acl.addRole(name).catch(toEtcdError);
   }
 
   async remove(name: string): Promise<void> {
-    await this.#rights.removeRole(name).catch(refuse);
+    await this.#acl.removeRole(name).catch(toEtcdError);
   }
 
   async grant(role: string, right: "read" | "write", prefix: string): Promise<void> {
-    await this.#rights.grant(role, right, prefix, await this.#groupId()).catch(refuse);
+    await this.#acl.grant(role, right, prefix, await this.#groupId()).catch(toEtcdError);
   }
 
   async revoke(role: string, prefix: string): Promise<void> {
-    await this.#rights.revoke(role, prefix, await this.#groupId()).catch(refuse);
+    await this.#acl.revoke(role, prefix, await this.#groupId()).catch(toEtcdError);
   }
 
   async assign(user: string, added: readonly string[], removed: readonly string[]): Promise<void> {
-    await this.#rights.assign(`${KIND}${user}`, added, removed).catch(refuse);
+    await this.#acl.assign(`${KIND}${user}`, added, removed).catch(toEtcdError);
   }
 
-  get #rights(): ClusterAcl {
+  get #acl(): ClusterAcl {
     return new ClusterAcl(this.#client());
   }
 }
 
-function refuse(error: unknown): never {
+function toEtcdError(error: unknown): never {
   if (error instanceof ServerError && error.code === "DT_SERVER_RIGHTS_INVALID") {
     throw new EtcdError(GrpcStatus.invalid, `etcdserver: ${error.message}`, { cause: error });
   }

@@ -6,7 +6,7 @@ import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity, ScramSecret } from "@dt/rpc";
 
 /** The cluster metadata key that holds the token signing key. */
-const PLACE = "etcd/tokens";
+const METADATA_KEY = "etcd/tokens";
 const KEY_BYTES = 32;
 /** Token lifetime. Clients log in again when a token expires. */
 const GOOD_FOR_MS = 3_600_000;
@@ -66,12 +66,12 @@ export class LoginTokens {
   /** Creates the key on the first login. */
   async #readKey(): Promise<Buffer> {
     const directory = new KvClient(this.#client(), { groupId: CONFIG_GROUP_ID, tree: "directory" });
-    const node = await directory.get(PLACE);
+    const node = await directory.get(METADATA_KEY);
     if (node?.kind === "value") {
       return node.value;
     }
     const key = randomBytes(KEY_BYTES);
-    const { isSwapped } = await directory.cas(PLACE, { revision: 0 }, key);
+    const { isSwapped } = await directory.cas(METADATA_KEY, { revision: 0 }, key);
     // Another node was faster.
     return isSwapped ? key : this.#readKey();
   }

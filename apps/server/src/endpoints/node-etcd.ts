@@ -65,7 +65,7 @@ export class NodeEtcd implements EtcdHost {
     const groupId = await this.#group.find();
     if (this.term() === 0) {
       // Every response includes the term.
-      await this.#status.look(groupId);
+      await this.#status.read(groupId);
     }
     // When its credentials change, the node replaces its client and closes the old one.
     const raft = this.#node.client();
@@ -78,7 +78,7 @@ export class NodeEtcd implements EtcdHost {
 
   async status(): Promise<EtcdStatus> {
     try {
-      return await this.#status.look(await this.#group.find());
+      return await this.#status.read(await this.#group.find());
     } catch {
       // The store's group cannot be located.
       return { leaderId: 0, term: 0, index: 0 };

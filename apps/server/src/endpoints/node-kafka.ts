@@ -18,7 +18,7 @@ import { oneForEachAddress } from "./shared-addresses.ts";
 
 /** How long to wait for a topic change to reach this node. */
 const KNOWN_MS = 5000;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 /** Serves Kafka clients on this node, and forwards requests that belong to other nodes. */
 export class NodeKafka implements KafkaHost {
@@ -123,6 +123,6 @@ export class NodeKafka implements KafkaHost {
   }
 
   async #until(isKnown: () => boolean | Promise<boolean>): Promise<void> {
-    await retryUntil(isKnown, { timeoutMs: KNOWN_MS, pauseMs: LOOK_MS, isDone: Boolean });
+    await retryUntil(isKnown, { timeoutMs: KNOWN_MS, pauseMs: POLL_MS, isDone: Boolean });
   }
 }

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { formatAddress, type HostPort } from "@dt/cluster";
 
-interface Place extends HostPort {
+interface NodeAddress extends HostPort {
   readonly nodeId: number;
 }
 
@@ -9,27 +9,27 @@ interface Place extends HostPort {
  * Keeps one node for each address, and prefers `nodeId`. Clients treat two nodes with the same
  * address as one, and wait forever for the other one's partitions.
  */
-export function oneForEachAddress<T extends Place>(places: readonly T[], nodeId: number): T[] {
-  const isOwn = (place: T): boolean => place.nodeId === nodeId;
-  const ownFirst = [...places.filter(isOwn), ...places.filter((place) => !isOwn(place))];
+export function oneForEachAddress<T extends NodeAddress>(nodes: readonly T[], nodeId: number): T[] {
+  const isOwn = (node: T): boolean => node.nodeId === nodeId;
+  const ownFirst = [...nodes.filter(isOwn), ...nodes.filter((node) => !isOwn(node))];
   const named = new Map<string, T>();
-  for (const place of ownFirst) {
-    const address = formatAddress(place);
+  for (const node of ownFirst) {
+    const address = formatAddress(node);
     if (!named.has(address)) {
-      named.set(address, place);
+      named.set(address, node);
     }
   }
-  return places.filter((place) => named.get(formatAddress(place)) === place);
+  return nodes.filter((node) => named.get(formatAddress(node)) === node);
 }
 
 /** Whether the endpoint of `nodeId` is on loopback although the cluster has nodes on other machines. */
 export function isOutOfReach(
   endpoint: HostPort,
   nodeId: number,
-  members: readonly Place[],
+  members: readonly NodeAddress[],
 ): boolean {
   const own = members.find((member) => member.nodeId === nodeId);
-  const isElsewhere = ({ host }: Place): boolean => host !== own?.host && !isLoopback(host);
+  const isElsewhere = ({ host }: NodeAddress): boolean => host !== own?.host && !isLoopback(host);
   return isLoopback(endpoint.host) && members.some(isElsewhere);
 }
 

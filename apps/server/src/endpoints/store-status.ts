@@ -14,7 +14,7 @@ export class StoreStatus {
   readonly #client: () => RaftClient;
   #asked: Promise<EtcdStatus> | null = null;
   #askedMs = 0;
-  #heard: EtcdStatus = NO_LEADER;
+  #lastKnown: EtcdStatus = NO_LEADER;
 
   constructor(raft: RaftServer, client: () => RaftClient) {
     this.#raft = raft;
@@ -22,13 +22,13 @@ export class StoreStatus {
   }
 
   /** Never rejects. Without a reachable leader, returns the last known term and index. */
-  async look(groupId: number): Promise<EtcdStatus> {
+  async read(groupId: number): Promise<EtcdStatus> {
     return this.#own(groupId) ?? this.#ask(groupId);
   }
 
   /** Returns the last known term, or 0. */
   termOf(groupId: number): number {
-    return (this.#own(groupId) ?? this.#heard).term;
+    return (this.#own(groupId) ?? this.#lastKnown).term;
   }
 
   #own(groupId: number): EtcdStatus | null {
@@ -56,10 +56,10 @@ export class StoreStatus {
         term,
         appliedIndex: index,
       } = await admin.status({ timeoutMs: RESPONSE_MS });
-      this.#heard = { leaderId, term, index };
+      this.#lastKnown = { leaderId, term, index };
     } catch {
-      this.#heard = { ...this.#heard, leaderId: 0 };
+      this.#lastKnown = { ...this.#lastKnown, leaderId: 0 };
     }
-    return this.#heard;
+    return this.#lastKnown;
   }
 }

@@ -47,10 +47,10 @@ const GATEWAY_TIMEOUT = 504;
 /** Converts an error to a response. An unexpected error is logged, and its details are not sent to the client. */
 export function failureOf(error: unknown, isRead: boolean, logger: Logger): JsonResponse {
   if (error instanceof HttpError) {
-    return error.answer();
+    return error.toResponse();
   }
   if (error instanceof ServerError && error.fault.code === "DT_SERVER_NOT_READY") {
-    return new HttpError("DT_HTTP_STARTING", error.fault.reason).answer();
+    return new HttpError("DT_HTTP_STARTING", error.fault.reason).toResponse();
   }
   if (error instanceof KvError || error instanceof RaftError || error instanceof RpcError) {
     const { code, message } = nameOf(error);

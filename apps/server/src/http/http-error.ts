@@ -44,7 +44,7 @@ export class HttpError extends Error {
     this.facts = facts;
   }
 
-  answer(): JsonResponse {
+  toResponse(): JsonResponse {
     const { code, message, facts, headers } = this;
     const body = { code, message, mayHaveExecuted: false, ...facts };
     return jsonResponse(HTTP_REJECTIONS[code], body, headers);

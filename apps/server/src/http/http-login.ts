@@ -47,11 +47,11 @@ export class HttpLogin {
     }
     const text = Buffer.from(value, "base64").toString("utf8");
     const { user = "", password = "" } = BASIC.exec(text)?.groups ?? {};
-    return known(await logins.byPassword(socket, user, password).catch(refuse));
+    return known(await logins.byPassword(socket, user, password).catch(toHttpError));
   }
 }
 
-function refuse(error: unknown): never {
+function toHttpError(error: unknown): never {
   if (error instanceof LoginRejection) {
     const code = error.isBusy ? "DT_HTTP_BUSY" : "DT_HTTP_LOGIN_LIMIT";
     const seconds = String(Math.ceil(error.waitMs / 1000));

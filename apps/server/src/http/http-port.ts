@@ -36,7 +36,7 @@ function rejectUnreadable(error: Error & { readonly code?: string }, socket: Dup
     "DT_HTTP_REQUEST",
     "not a valid HTTP/1.1 request",
   ];
-  const { status, body, contentType } = new HttpError(code, message).answer();
+  const { status, body, contentType } = new HttpError(code, message).toResponse();
   socket.end(
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n` +
       `Content-Type: ${contentType}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
@@ -83,7 +83,7 @@ export class HttpPort {
     this.#parts = parts;
     this.#routes = new Routes(parts.routes);
     const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
-      void this.#answer(request, response);
+      void this.#respond(request, response);
     this.#tlsServer =
       tls === null ? null : createTlsServer({ ...LIMITS, ...tlsOptions(tls) }, onRequest);
     this.#server = this.#tlsServer ?? createServer(LIMITS, onRequest);
@@ -145,7 +145,7 @@ export class HttpPort {
     };
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const gone = new AbortController();
     const end = this.#begin(request.socket);
     response.once("close", () => {
@@ -154,12 +154,12 @@ export class HttpPort {
     });
     // A cluster operation may take minutes, during which the connection is silent.
     request.socket.setTimeout(0);
-    const answer = await this.#find(request, gone.signal);
+    const result = await this.#find(request, gone.signal);
     if (response.destroyed) {
       return; // The client has disconnected.
     }
     request.socket.setTimeout(IDLE_MS);
-    const { status, body, contentType = "text/plain; charset=utf-8", headers } = answer;
+    const { status, body, contentType = "text/plain; charset=utf-8", headers } = result;
     const shared = {
       "Content-Type": contentType,
       "Cache-Control": "no-store",

@@ -16,7 +16,7 @@ import { OffsetHistory } from "./console/queue/offset-history.ts";
 import type { Login } from "./console/session-login.ts";
 import { describeChecks, readiness, type Check } from "./health.ts";
 import { HttpError } from "./http-error.ts";
-import { lookAt, partitionsOf } from "./node-view.ts";
+import { nodeViewHandler, partitionsOf } from "./node-view.ts";
 import type { HttpResponse } from "./response.ts";
 import type { Query, Route } from "./route.ts";
 
@@ -86,7 +86,7 @@ export class Monitor {
         })),
       ],
     });
-    const look = lookAt(sources, this.#offsets);
+    const look = nodeViewHandler(sources, this.#offsets);
     const handlers = { metrics, load, look, partitions: partitionsOf(raft) };
     addService(raft.rpc.commands, MonitorDefinition, handlers, { commands: MONITOR_COMMANDS });
   }

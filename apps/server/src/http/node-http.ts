@@ -85,10 +85,10 @@ export class NodeHttp {
   }
 
   /** Starts serving the tree, once the ACL is loaded. */
-  open(rights: FreshAcl, underReplicated: MetricSources["underReplicated"]): void {
+  open(acl: FreshAcl, underReplicated: MetricSources["underReplicated"]): void {
     this.#underReplicated = underReplicated;
-    this.#tree?.open(rights);
-    this.#admission.open(rights);
+    this.#tree?.open(acl);
+    this.#admission.open(acl);
   }
 
   /** Applies the reloaded files of `security`. */

@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { lookAt } from "./node-view.ts";
+import { nodeViewHandler } from "./node-view.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -10,7 +10,7 @@ test("a node tells its version, its disk, and which certificate ends soon", asyn
     { path: "tls.certFile", file: "node.pem", subject: "CN=a", fromMs: 0, toMs: soonMs } as const,
     { path: "tls.caFile", file: "ca.pem", subject: "CN=ca", fromMs: 0, toMs: lateMs } as const,
   ];
-  const look = lookAt(
+  const look = nodeViewHandler(
     {
       raft: { group: () => null, groups: () => [] },
       directory: { path: tmpdir() },

@@ -23,7 +23,7 @@ interface Sources extends Pick<MetricSources, "validities" | "check"> {
 }
 
 /** Returns the handler that reports this node's local state. */
-export function lookAt(
+export function nodeViewHandler(
   { raft, directory, validities, check }: Sources,
   history: OffsetHistory | null,
 ): (request: LookRequest) => Promise<NodeView> {

@@ -86,7 +86,7 @@ export class ClusterNode implements HostPort {
     this.#process = started;
     this.#isPaused = false;
     if (this.#cutPorts.length > 0) {
-      this.#tellCuts(started);
+      this.#sendCuts(started);
     }
     void started.exited.then((exit) => this.#onExit(this, exit));
     await started.listening;
@@ -115,11 +115,11 @@ export class ClusterNode implements HostPort {
   cutFrom(ports: readonly number[]): void {
     this.#cutPorts = ports;
     if (this.isRunning && this.#process !== null) {
-      this.#tellCuts(this.#process);
+      this.#sendCuts(this.#process);
     }
   }
 
-  #tellCuts(process: NodeProcess): void {
+  #sendCuts(process: NodeProcess): void {
     const cut: CutMessage = { type: "cut", ports: this.#cutPorts };
     process.send(cut);
   }

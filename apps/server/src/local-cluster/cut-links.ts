@@ -25,7 +25,7 @@ export class CutLinks {
   }
 
   /** Sends each node the ports to which it must hold back traffic. */
-  tell(nodes: readonly ClusterNode[]): void {
+  notify(nodes: readonly ClusterNode[]): void {
     for (const node of nodes) {
       const others = nodes.filter(({ nodeId }) => this.#links.has(nameOf(node.nodeId, nodeId)));
       node.cutFrom(others.map(({ port }) => port));

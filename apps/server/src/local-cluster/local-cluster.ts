@@ -22,7 +22,7 @@ export class Cluster {
   readonly clusterId: string;
   readonly directory: string;
   readonly #nodes: ClusterNode[];
-  readonly #makeNode: (place: NodeAddress) => Promise<ClusterNode>;
+  readonly #makeNode: (address: NodeAddress) => Promise<ClusterNode>;
   readonly #readyTimeoutMs: number;
   readonly #connect: ConnectOptions;
   readonly #cuts = new CutLinks();
@@ -36,8 +36,8 @@ export class Cluster {
     nodes: readonly ClusterNode[],
     readyTimeoutMs: number,
     connect: ConnectOptions | undefined,
-    makeNode: (place: NodeAddress) => Promise<ClusterNode>,
-    remembered: ClusterDescription = { clusterId, nodes: nodes.map(placeOf) },
+    makeNode: (address: NodeAddress) => Promise<ClusterNode>,
+    remembered: ClusterDescription = { clusterId, nodes: nodes.map(addressOf) },
   ) {
     this.#remembered = remembered;
     this.clusterId = clusterId;
@@ -86,9 +86,9 @@ export class Cluster {
     });
     const node = await this.#startAfter(highestId);
     const { nodes } = this.#remembered;
-    this.#remember([...nodes, { ...placeOf(node), joins: true }], node.nodeId);
+    this.#remember([...nodes, { ...addressOf(node), joins: true }], node.nodeId);
     await this.#administrate(async (admin) => {
-      await admin.addNode(placeOf(node));
+      await admin.addNode(addressOf(node));
       await admin.widen();
     });
     return node;
@@ -119,13 +119,13 @@ export class Cluster {
    */
   cut(one: number, other: number): void {
     this.#cuts.add(this.node(one), this.node(other));
-    this.#cuts.tell(this.#nodes);
+    this.#cuts.notify(this.#nodes);
   }
 
   /** Restores one link, all links of one node, or, without arguments, all links. The held traffic is delivered. */
   heal(one?: number, other?: number): void {
     this.#cuts.end(one, other);
-    this.#cuts.tell(this.#nodes);
+    this.#cuts.notify(this.#nodes);
   }
 
   /** The pairs of nodes that are cut off from each other. */
@@ -200,7 +200,7 @@ export class Cluster {
   }
 }
 
-function placeOf({ nodeId, host, port }: Omit<NodeAddress, "httpPort">): NodeAddress {
+function addressOf({ nodeId, host, port }: Omit<NodeAddress, "httpPort">): NodeAddress {
   return { nodeId, host, port };
 }
 

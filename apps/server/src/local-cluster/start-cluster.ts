@@ -120,26 +120,26 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
       return { ...known, host: HOST, port };
     }),
   };
-  const makeNode = (place: NodeAddress): ClusterNode =>
+  const makeNode = (address: NodeAddress): ClusterNode =>
     new ClusterNode({
-      ...place,
-      directory: join(directory, `node-${place.nodeId}`),
+      ...address,
+      directory: join(directory, `node-${address.nodeId}`),
       nodeFlags: options.nodeFlags ?? [],
       program: options.program,
       onExit: options.onExit ?? ignoreExit,
     });
   const taken = new Set(ports);
-  const withHttp = async (place: NodeAddress): Promise<NodeAddress> => {
+  const withHttp = async (address: NodeAddress): Promise<NodeAddress> => {
     if (options.http !== true) {
-      return place;
+      return address;
     }
-    const httpPort = await findFreePort(HOST, place.port + HTTP_DISTANCE, taken);
+    const httpPort = await findFreePort(HOST, address.port + HTTP_DISTANCE, taken);
     taken.add(httpPort);
-    return { ...place, httpPort };
+    return { ...address, httpPort };
   };
   const nodes: ClusterNode[] = [];
-  for (const place of description.nodes) {
-    nodes.push(makeNode(await withHttp(place)));
+  for (const address of description.nodes) {
+    nodes.push(makeNode(await withHttp(address)));
   }
   const settings = options.settings ?? {};
   mkdirSync(directory, { recursive: true });
@@ -148,8 +148,8 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
   }
   writeClusterFile(directory, description);
   const { readyTimeoutMs = READY_TIMEOUT_MS, connect } = options;
-  const makeJoining = async (place: NodeAddress): Promise<ClusterNode> => {
-    const node = makeNode(await withHttp(place));
+  const makeJoining = async (address: NodeAddress): Promise<ClusterNode> => {
+    const node = makeNode(await withHttp(address));
     writeNodeConfig(node, joinSections(node, clusterId), settings);
     return node;
   };
@@ -212,11 +212,11 @@ async function choosePorts(
 /** Nodes that were added later learn the members from the cluster. */
 function nodeSections(node: ClusterNode, { clusterId, nodes }: ClusterDescription): object {
   const { nodeId } = node;
-  const founders = nodes.filter(({ joins = false }) => !joins);
-  if (!founders.some((each) => each.nodeId === nodeId)) {
+  const initialMembers = nodes.filter(({ joins = false }) => !joins);
+  if (!initialMembers.some((each) => each.nodeId === nodeId)) {
     return joinSections(node, clusterId);
   }
-  const members = founders.map(({ nodeId: id, host, port }) => ({ id, host, port }));
+  const members = initialMembers.map(({ nodeId: id, host, port }) => ({ id, host, port }));
   return { cluster: { id: clusterId, members }, node: { id: nodeId } };
 }
 

@@ -12,14 +12,14 @@ export class LoopDelay {
   #dueMs = performance.now() + INTERVAL_MS;
 
   constructor() {
-    this.#timer = setInterval(() => this.#look(performance.now()), INTERVAL_MS).unref();
+    this.#timer = setInterval(() => this.#sample(performance.now()), INTERVAL_MS).unref();
   }
 
   close(): void {
     clearInterval(this.#timer);
   }
 
-  #look(nowMs: number): void {
+  #sample(nowMs: number): void {
     this.delays.record(Math.max(0, nowMs - this.#dueMs) / 1000);
     this.#dueMs = nowMs + INTERVAL_MS;
   }

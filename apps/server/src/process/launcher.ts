@@ -25,7 +25,7 @@ export function isLaunched(): boolean {
   return process.env[LAUNCHED_VARIABLE] === "1" && process.connected;
 }
 
-export function tellLauncher(message: ServingMessage): void {
+export function notifyLauncher(message: ServingMessage): void {
   if (isLaunched()) {
     // Ignore errors: a launcher that has exited is detected by the disconnect.
     process.send?.(message, undefined, undefined, () => undefined);

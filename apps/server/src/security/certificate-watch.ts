@@ -15,11 +15,11 @@ export class CertificateWatch {
   constructor(validities: () => readonly CertificateValidity[], logger: Logger) {
     this.#validities = validities;
     this.#logger = logger;
-    this.#timer = setInterval(() => this.look(Date.now()), HOUR_MS).unref();
-    this.look(Date.now());
+    this.#timer = setInterval(() => this.check(Date.now()), HOUR_MS).unref();
+    this.check(Date.now());
   }
 
-  look(nowMs: number): void {
+  check(nowMs: number): void {
     for (const validity of endingSoon(this.#validities(), nowMs)) {
       const { file, subject, toMs } = validity;
       const isValid = invalidity(validity, nowMs) === null;

@@ -26,7 +26,7 @@ interface Switch {
 export class Security {
   readonly #config: SecurityConfig;
   readonly #named: Trusted;
-  #rights: Switch = { isOn: false };
+  #acl: Switch = { isOn: false };
   #denials: DenialLog | null = null;
   #contents: Contents;
   #tokenMechanism: ServerMechanism;
@@ -47,8 +47,8 @@ export class Security {
   }
 
   /** Starts using the ACL's state and logging denied commands. */
-  useAcl(rights: Switch, denials: DenialLog): void {
-    this.#rights = rights;
+  useAcl(acl: Switch, denials: DenialLog): void {
+    this.#acl = acl;
     this.#denials = denials;
   }
 
@@ -63,7 +63,7 @@ export class Security {
   /** Whether the identity is an administrator, either by name or because the configuration lists none. */
   isAdmin({ kind, name }: AuthIdentity): boolean {
     const { auth } = this.#config;
-    const isOpen = auth?.admins === null && !this.#rights.isOn;
+    const isOpen = auth?.admins === null && !this.#acl.isOn;
     return (
       auth === null || (isOpen && kind !== "anonymous") || this.#named.admins.has(`${kind}:${name}`)
     );
@@ -150,7 +150,7 @@ export class Security {
 
   /** While permissions are enforced, a configuration without `admins` has no administrators. */
   readonly #authorize: Authorize = (identity, command, groupId) => {
-    const isOpen = this.#config.auth?.admins === null && !this.#rights.isOn;
+    const isOpen = this.#config.auth?.admins === null && !this.#acl.isOn;
     const isAllowed = mayUse(identity, command, isOpen ? null : this.#named);
     if (!isAllowed) {
       const user = `${identity.kind}:${identity.name}`;

@@ -32,23 +32,23 @@ export async function rollBack(
     isLong: true,
     isRead: true,
   });
-  const say = (text: string, writes: number, last: number | null): Promise<void> => {
+  const report = (text: string, writes: number, last: number | null): Promise<void> => {
     const json = { writes, revision: last, changes: changes.map(changeJson) };
     return print(terminal.stdout, options.output === "json" ? formatJson(json) : text);
   };
   if (changes.length === 0) {
-    await say("nothing to roll back\n", 0, null);
+    await report("nothing to roll back\n", 0, null);
     return;
   }
   if (options.dryRun) {
-    await say(`${describeChanges(changes)}nothing was stored\n`, 0, null);
+    await report(`${describeChanges(changes)}nothing was stored\n`, 0, null);
     return;
   }
   await confirm(terminal, changes, revision, options.yes);
   const steps = planRollback(changes);
   const last = await withTree(context, options, (tree) => execute(tree, steps), { isLong: true });
   const writes = steps.length === 1 ? "one write" : `${steps.length} writes`;
-  await say(
+  await report(
     `rolled back ${changes.length} keys to revision ${revision}: ${writes}, revision ${last}\n`,
     steps.length,
     last,

@@ -43,7 +43,7 @@ export async function storeNodes(
       }
       inFlight++;
       try {
-        const found = await repeat(job.run, stop);
+        const found = await retry(job.run, stop);
         refused.push(...found);
         stored += job.count - found.length;
         progress.advance(job.count);
@@ -63,7 +63,7 @@ export async function storeNodes(
     throw interrupted(stored, nodes.length, mayBeMore);
   }
   if (failures.length > 0) {
-    throw stored === 0 ? failure : brokenOff(stored, nodes.length, failure);
+    throw stored === 0 ? failure : partialImport(stored, nodes.length, failure);
   }
   return refused;
 }
@@ -92,7 +92,7 @@ function isOutcomeUnknown(error: unknown): boolean {
   return isCallError(error) && error.mayHaveExecuted;
 }
 
-function brokenOff(stored: number, total: number, cause: unknown): CliError {
+function partialImport(stored: number, total: number, cause: unknown): CliError {
   const mayBeMore = isOutcomeUnknown(cause);
   const reason = messageOf(cause);
   return new CliError(
@@ -173,7 +173,7 @@ async function makeDirectory(tree: KvClient, key: string): Promise<RejectedKey[]
  * Retries a call whose outcome is unknown, which is safe because the writes are idempotent. If a retry
  * fails, the outcome of the first attempt is still unknown, so that error is thrown.
  */
-export async function repeat<T>(run: () => Promise<T>, stop?: AbortSignal): Promise<T> {
+export async function retry<T>(run: () => Promise<T>, stop?: AbortSignal): Promise<T> {
   let unknown: RaftError | null = null;
   for (let attempt = 1; ; attempt++) {
     try {

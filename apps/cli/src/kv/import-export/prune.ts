@@ -2,7 +2,7 @@ import { KvError, type KvClient } from "@dt/kv";
 import type { Progress } from "../../progress.ts";
 import type { Terminal } from "../../terminal.ts";
 import type { ImportPlan } from "./import-plan.ts";
-import { interrupted, repeat, untilStopped } from "./import.ts";
+import { interrupted, retry, untilStopped } from "./import.ts";
 import { requireConfirmation } from "../../prompt.ts";
 
 /** Up to this many keys are removed without confirmation. */
@@ -48,7 +48,7 @@ export async function removeKeys(
           if (stop.aborted) {
             return;
           }
-          await repeat(() => remove(store, key), stop);
+          await retry(() => remove(store, key), stop);
           progress.advance(1);
         }
       };

@@ -6,31 +6,31 @@ import type { Login } from "./session-login.ts";
 /** An authenticated caller and the ACL that applies to it. */
 export interface Admitted {
   readonly caller: Caller;
-  readonly rights: FreshAcl;
+  readonly acl: FreshAcl;
 }
 
 /** Authenticates requests for the configuration tree. */
 export class Admission {
   readonly #login: Login;
   /** Null until the node has loaded the ACL. */
-  #rights: FreshAcl | null = null;
+  #acl: FreshAcl | null = null;
 
   constructor(login: Login) {
     this.#login = login;
   }
 
-  open(rights: FreshAcl): void {
-    this.#rights = rights;
+  open(acl: FreshAcl): void {
+    this.#acl = acl;
   }
 
   async admit(request: IncomingMessage): Promise<Admitted> {
     const identity = await this.#login.identify(request);
-    const rights = this.#rights;
-    if (rights === null) {
+    const acl = this.#acl;
+    if (acl === null) {
       throw new HttpError("DT_HTTP_STARTING", "the node is starting", { "Retry-After": "1" });
     }
-    await rights.renew();
+    await acl.renew();
     const { remoteAddress, remotePort } = request.socket;
-    return { caller: { identity, address: `${remoteAddress}:${remotePort}` }, rights };
+    return { caller: { identity, address: `${remoteAddress}:${remotePort}` }, acl };
   }
 }

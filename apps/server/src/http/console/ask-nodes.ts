@@ -7,7 +7,7 @@ import { MonitorDefinition } from "../../gen/monitor.ts";
 export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;
 
 /** Timeout of one query to a node. */
-export const LOOK_MS = 3000;
+export const QUERY_TIMEOUT_MS = 3000;
 
 type Monitor = ServiceClient<typeof MonitorDefinition>;
 
@@ -20,8 +20,11 @@ export function askEach<T>(
   return Promise.all(
     nodes.map(async ({ host, port }) => {
       try {
-        const channel = await client.raft.connectTo({ host, port }, AbortSignal.timeout(LOOK_MS));
-        const options = { groupId: 0, commands: MONITOR_COMMANDS, timeoutMs: LOOK_MS };
+        const channel = await client.raft.connectTo(
+          { host, port },
+          AbortSignal.timeout(QUERY_TIMEOUT_MS),
+        );
+        const options = { groupId: 0, commands: MONITOR_COMMANDS, timeoutMs: QUERY_TIMEOUT_MS };
         return await question(createClient(MonitorDefinition, channel, options));
       } catch {
         // The cluster status reports which nodes are unreachable, and why.

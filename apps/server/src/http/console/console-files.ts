@@ -32,22 +32,22 @@ export function findConsole(): string {
 /** Serves the files of `@dt/console`, which are read once. */
 export function consoleFiles(): Route {
   const page = findConsole();
-  const answers = new Map<string, HttpResponse>();
+  const responses = new Map<string, HttpResponse>();
   for (const name of FILES) {
     const body = readFileSync(join(dirname(page), name));
     const contentType = TYPES[extname(name)] ?? "";
-    answers.set(name, { status: 200, body, contentType, headers: HEADERS });
+    responses.set(name, { status: 200, body, contentType, headers: HEADERS });
   }
   return {
     GET: ({ request, rest }) => {
       if (rest === "" && !(request.url ?? "").split("?")[0]?.endsWith("/")) {
         return toConsole();
       }
-      const answer = answers.get(rest === "" ? "index.html" : rest);
-      if (answer === undefined) {
+      const response = responses.get(rest === "" ? "index.html" : rest);
+      if (response === undefined) {
         throw new HttpError("DT_HTTP_PATH", "the console has no such file");
       }
-      return answer;
+      return response;
     },
   };
 }

@@ -38,10 +38,10 @@ export class OpenWatches {
   }
 
   /** Closes the watches whose callers have lost the read permission. */
-  review(rights: FreshAcl): void {
+  review(acl: FreshAcl): void {
     for (const served of this.#watches) {
       const { caller, key, isPrefix, watch } = served;
-      if (!rights.allows(caller, "read", key, isPrefix)) {
+      if (!acl.allows(caller, "read", key, isPrefix)) {
         this.#watches.delete(served);
         const reason = "the permission to watch this key was revoked";
         served.refusal = new KvError({ code: "DT_KV_DENIED", reason, key });

@@ -10,12 +10,12 @@ export async function withHeader(
   { signal }: Query,
   run: (own: OwnOptions) => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
-  const heard: KvHeader[] = [];
-  const answer = await run({ signal, onHeader: (header) => heard.push(header) });
-  const last = heard.at(-1);
+  const headers: KvHeader[] = [];
+  const response = await run({ signal, onHeader: (header) => headers.push(header) });
+  const last = headers.at(-1);
   return last === undefined
-    ? answer
-    : { ...answer, headers: { ...headerFields(last), ...answer.headers } };
+    ? response
+    : { ...response, headers: { ...headerFields(last), ...response.headers } };
 }
 
 function headerFields({ clusterId, memberId, revision, term }: KvHeader): Record<string, string> {

@@ -62,7 +62,7 @@ const MAX_TXN_BYTES = 4 << 20;
 /** An authenticated caller and the ACL that applies to it. */
 interface Admitted {
   readonly caller: Caller;
-  readonly rights: FreshAcl;
+  readonly acl: FreshAcl;
 }
 
 /** An authorized request for one key. */
@@ -81,7 +81,7 @@ export class TreeRoutes {
   readonly #logger: Logger;
   readonly #watches: OpenWatches;
   /** Null until the node has loaded the ACL. */
-  #rights: FreshAcl | null = null;
+  #acl: FreshAcl | null = null;
   #requests = 0;
 
   /** Watches may use only a share of `connections`. */
@@ -117,17 +117,17 @@ export class TreeRoutes {
   }
 
   /** Starts serving requests. */
-  open(rights: FreshAcl): void {
-    this.#rights = rights;
-    rights.guard.onChange.add(() => this.#watches.review(rights));
+  open(acl: FreshAcl): void {
+    this.#acl = acl;
+    acl.guard.onChange.add(() => this.#watches.review(acl));
   }
 
-  async #watch({ tree, key, parameters, query, caller, rights }: TreeCall): Promise<HttpResponse> {
+  async #watch({ tree, key, parameters, query, caller, acl }: TreeCall): Promise<HttpResponse> {
     const { request, signal } = query;
     const { options, fallback } = watchOptions(parameters, request.headers["last-event-id"]);
     const isPrefix = options.prefix === true;
     if (isPrefix) {
-      rights.check(caller, "read", key, true);
+      acl.check(caller, "read", key, true);
     }
     this.#watches.take(signal);
     const watch = await tree.watch(key, { ...options, signal }).catch((error: unknown) => {
@@ -167,23 +167,23 @@ export class TreeRoutes {
     return this.#admit((query) => withHeader(query, (own) => run(this.#client.tree, query, own)));
   }
 
-  async #revoke(query: Query, { caller, rights }: Admitted): Promise<HttpResponse> {
-    await rights.renew();
+  async #revoke(query: Query, { caller, acl }: Admitted): Promise<HttpResponse> {
+    await acl.renew();
     return withHeader(query, (own) =>
-      revokeLease(this.#client.tree, query, own, (key) => rights.check(caller, "write", key)),
+      revokeLease(this.#client.tree, query, own, (key) => acl.check(caller, "write", key)),
     );
   }
 
-  async #txn(query: Query, { caller, rights }: Admitted): Promise<HttpResponse> {
+  async #txn(query: Query, { caller, acl }: Admitted): Promise<HttpResponse> {
     const { request, parameters } = query;
     new Parameters(parameters).finish();
     const txn = parseTxn(await readBody(request, MAX_TXN_BYTES, txnTooLarge));
     if (typeof txn === "string") {
       throw new HttpError("DT_HTTP_REQUEST", txn);
     }
-    await rights.renew();
+    await acl.renew();
     for (const { right, key, isPrefix } of permissionsFor(txn)) {
-      rights.check(caller, right, key, isPrefix);
+      acl.check(caller, right, key, isPrefix);
     }
     return withHeader(query, async (own) =>
       jsonResponse(200, txnJson(txn, await this.#client.tree.txn(txn, own))),
@@ -192,15 +192,15 @@ export class TreeRoutes {
 
   /** Wraps a handler for the key in the path with a permission check. */
   #call(right: KvRight, run: (call: TreeCall) => Promise<HttpResponse>): Handle {
-    return this.#admit(async (query, { caller, rights }) => {
+    return this.#admit(async (query, { caller, acl }) => {
       const key = keyOf(query.rest);
       const parameters = new Parameters(query.parameters);
       // A stale read may use a stale ACL.
       const isStale = new Parameters(query.parameters).flag("stale");
-      await (isStale ? rights.catchUp(caller) : rights.renew());
-      rights.check(caller, right, key);
+      await (isStale ? acl.catchUp(caller) : acl.renew());
+      acl.check(caller, right, key);
       const { tree } = this.#client;
-      return withHeader(query, (own) => run({ tree, own, key, parameters, query, caller, rights }));
+      return withHeader(query, (own) => run({ tree, own, key, parameters, query, caller, acl }));
     });
   }
 
@@ -209,8 +209,8 @@ export class TreeRoutes {
       const { socket } = query.request;
       const identity = await this.#login.identify(query.request);
       const caller = { identity, address: `${socket.remoteAddress}:${socket.remotePort}` };
-      const rights = this.#rights;
-      if (rights === null) {
+      const acl = this.#acl;
+      if (acl === null) {
         throw new HttpError("DT_HTTP_STARTING", "the node is starting", { "Retry-After": "1" });
       }
       if (this.#requests >= MAX_REQUESTS) {
@@ -218,7 +218,7 @@ export class TreeRoutes {
       }
       this.#requests++;
       try {
-        return await run(query, { caller, rights });
+        return await run(query, { caller, acl });
       } finally {
         this.#requests--;
       }

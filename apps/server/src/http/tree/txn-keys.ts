@@ -18,11 +18,11 @@ export function* permissionsFor({
     yield target("read", each);
   }
   for (const operation of [...success, ...failure]) {
-    yield* rightsForOperation(operation);
+    yield* permissionsForOperation(operation);
   }
 }
 
-function* rightsForOperation(operation: TxnOperation): Generator<RequiredPermission> {
+function* permissionsForOperation(operation: TxnOperation): Generator<RequiredPermission> {
   switch (operation.op) {
     case "txn":
       yield* permissionsFor(operation);

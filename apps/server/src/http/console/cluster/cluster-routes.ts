@@ -17,7 +17,7 @@ import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
-import { askEach, LOOK_MS } from "../ask-nodes.ts";
+import { askEach, QUERY_TIMEOUT_MS } from "../ask-nodes.ts";
 import type { LoadCopies } from "../load/load-copies.ts";
 import { currentSlot } from "../load/load-history.ts";
 import { mergeLoad } from "../load/merge-load.ts";
@@ -95,7 +95,7 @@ export function clusterRoutes(
 }
 
 async function showOverview(names: Names, client: NodeClient): Promise<HttpResponse> {
-  const { nodes, groups } = await look(client);
+  const { nodes, groups } = await readCluster(client);
   return jsonResponse(200, overviewOf(names, nodes, groups));
 }
 
@@ -107,7 +107,7 @@ async function showCluster(
   const given = new Parameters(parameters);
   const wanted = { find: given.text("find") ?? "", limit: given.integer("limit") ?? SHOWN_GROUPS };
   given.finish();
-  const { clusterStatus, nodes, groups } = await look(client);
+  const { clusterStatus, nodes, groups } = await readCluster(client);
   const managed = nodes.map((node) => ({
     ...node,
     absence: view(riskOfAbsence(clusterStatus, node.nodeId)),
@@ -124,24 +124,24 @@ function view({ fragile, stopped }: Risk): ShownRisk {
   return { fragile: nameSome(fragile), stopped: nameSome(stopped) };
 }
 
-interface Look {
+interface ClusterView {
   readonly clusterStatus: ClusterStatus;
   readonly nodes: readonly NodeRow[];
   readonly groups: readonly GroupRow[];
 }
 
-async function look({ raft }: NodeClient): Promise<Look> {
+async function readCluster({ raft }: NodeClient): Promise<ClusterView> {
   const clusterStatus = await adminOf(raft).lookAnyway();
   const spares = sparesOf(clusterStatus);
-  const heard = clusterStatus.nodes.filter(({ reason }) => reason === "");
-  const views = await askEach({ raft }, heard, (monitor) =>
+  const reachable = clusterStatus.nodes.filter(({ reason }) => reason === "");
+  const views = await askEach({ raft }, reachable, (monitor) =>
     monitor.look({ topic: "", partitionGroups: [] }),
   );
   return {
     clusterStatus,
     nodes: clusterStatus.nodes.map((node) => ({
       ...node,
-      own: views[heard.indexOf(node)] ?? null,
+      own: views[reachable.indexOf(node)] ?? null,
     })),
     groups: clusterStatus.groups.map((group) => ({
       ...group,
@@ -159,7 +159,7 @@ function isLeaderless({ groupId, leaderId }: Pick<GroupRow, "groupId" | "leaderI
 const admins = new WeakMap<RaftClient, ClusterAdmin>();
 
 function adminOf(raft: RaftClient): ClusterAdmin {
-  const admin = admins.get(raft) ?? new ClusterAdmin(raft, { timeoutMs: 2 * LOOK_MS });
+  const admin = admins.get(raft) ?? new ClusterAdmin(raft, { timeoutMs: 2 * QUERY_TIMEOUT_MS });
   admins.set(raft, admin);
   return admin;
 }
@@ -183,8 +183,8 @@ async function showLoad(
     monitor.load({ afterSlot, copies: false }),
   );
   const slots = nodes.flatMap(({ nodeId }, at) => {
-    const said = replies[at]?.slots ?? [];
-    return copies?.complete(nodeId, said, afterSlot) ?? said;
+    const reported = replies[at]?.slots ?? [];
+    return copies?.complete(nodeId, reported, afterSlot) ?? reported;
   });
   return jsonResponse(200, mergeLoad(slots, currentSlot()));
 }

@@ -94,9 +94,9 @@ export class ConfigRoutes {
 
   async #show(query: Query): Promise<HttpResponse> {
     const namespace = keyOf(query.rest);
-    const { caller, rights } = await this.#admission.admit(query.request);
+    const { caller, acl } = await this.#admission.admit(query.request);
     const key = namespace === "" ? ROOT : `${ROOT}/${namespace}`;
-    rights.check(caller, "read", key);
+    acl.check(caller, "read", key);
     const given = new Parameters(query.parameters);
     const only = given.text("only");
     const [from, to] = [given.integer("from"), given.integer("to")];
@@ -139,20 +139,20 @@ export class ConfigRoutes {
 
   async #act(query: Query): Promise<HttpResponse> {
     const namespace = keyOf(query.rest);
-    const { caller, rights } = await this.#admission.admit(query.request);
+    const { caller, acl } = await this.#admission.admit(query.request);
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
     const action = parseBody(
       CONFIG_ACTION,
       await readBody(query.request, MAX_BODY_BYTES, tooLarge),
     );
     const isEdit = action.action === "edit" || action.action === "discard";
-    rights.check(caller, "write", `${ROOT}/${namespace}${isEdit ? "/draft" : ""}`);
+    acl.check(caller, "write", `${ROOT}/${namespace}${isEdit ? "/draft" : ""}`);
     const author = caller.identity.name === "" ? "console" : caller.identity.name;
-    await this.#carryOut(new Releases(this.#client.tree, namespace), action, author);
+    await this.#apply(new Releases(this.#client.tree, namespace), action, author);
     return this.#view(namespace);
   }
 
-  async #carryOut(releases: Releases, action: ConfigAction, author: string): Promise<void> {
+  async #apply(releases: Releases, action: ConfigAction, author: string): Promise<void> {
     if (action.action === "edit") {
       await releases.edit(action.edits, author);
       return;
@@ -172,7 +172,7 @@ export class ConfigRoutes {
       const assignment =
         only === undefined || current === null
           ? { release, rules: [] }
-          : { release: current.release, rules: withTrial(current.rules, { ...only, release }) };
+          : { release: current.release, rules: withCanary(current.rules, { ...only, release }) };
       await releases.assign(seen, assignment, { author, comment });
     }
   }
@@ -192,6 +192,6 @@ export class ConfigRoutes {
 }
 
 /** A canary release has at most one rule. */
-function withTrial(rules: readonly GrayRule[], next: GrayRule): GrayRule[] {
+function withCanary(rules: readonly GrayRule[], next: GrayRule): GrayRule[] {
   return [next, ...rules.filter(({ release }) => release !== next.release)];
 }

@@ -17,8 +17,8 @@ async function showKey(
   admission: Admission,
 ): Promise<HttpResponse> {
   const key = keyOf(rest);
-  const { caller, rights } = await admission.admit(request);
-  rights.check(caller, "read", key);
+  const { caller, acl } = await admission.admit(request);
+  acl.check(caller, "read", key);
   const id = (await tree.get(key))?.lease;
   const [views, leases] = await Promise.all([
     askEach({ raft }, known.members, (monitor) =>

@@ -6,7 +6,7 @@ import { askEach } from "../ask-nodes.ts";
 import { currentSlot, KEPT_SLOTS } from "./load-history.ts";
 
 /** Poll often, because a node's load just before a failure is the most interesting. */
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 /** A node may report its last slots late. */
 const SEEN_AGAIN = 2;
 
@@ -19,13 +19,13 @@ export class LoadCopies {
   readonly #slots = new Map<number, readonly LoadSlot[]>();
   /** The slot at which the next poll starts. 0 before the first poll, which also fetches the peers' copies. */
   #seen = 0;
-  #isLooking = false;
+  #isPolling = false;
 
   constructor(nodeId: number, client: NodeClient, raft: RaftServer) {
     this.#nodeId = nodeId;
     this.#client = client;
     this.#raft = raft;
-    this.#timer = setInterval(() => void this.#look(), LOOK_MS);
+    this.#timer = setInterval(() => void this.#poll(), POLL_MS);
     this.#timer.unref();
   }
 
@@ -35,10 +35,10 @@ export class LoadCopies {
   }
 
   /** Fills the gaps in a node's own report from the copies. */
-  complete(nodeId: number, said: readonly LoadSlot[], afterSlot: number): LoadSlot[] {
-    const known = new Set(said.map(({ slot }) => slot));
+  complete(nodeId: number, reported: readonly LoadSlot[], afterSlot: number): LoadSlot[] {
+    const known = new Set(reported.map(({ slot }) => slot));
     const copies = this.#slots.get(nodeId) ?? [];
-    return [...copies.filter(({ slot }) => slot > afterSlot && !known.has(slot)), ...said];
+    return [...copies.filter(({ slot }) => slot > afterSlot && !known.has(slot)), ...reported];
   }
 
   close(): void {
@@ -46,14 +46,14 @@ export class LoadCopies {
   }
 
   /** Never rejects. */
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const group = this.#raft.group(CONFIG_GROUP_ID);
     const members = group?.configuration.members ?? [];
     const others = members.filter(({ nodeId }) => nodeId !== this.#nodeId);
-    if (this.#isLooking || others.length === 0) {
+    if (this.#isPolling || others.length === 0) {
       return;
     }
-    this.#isLooking = true;
+    this.#isPolling = true;
     const now = currentSlot();
     const question = { afterSlot: this.#seen, copies: this.#seen === 0 };
     const replies = await askEach(this.#client, others, (monitor) => monitor.load(question));
@@ -62,7 +62,7 @@ export class LoadCopies {
       byNode.forEach((slots, of) => this.#add(of, slots));
     }
     this.#seen = replies.some((reply) => reply !== null) ? now - SEEN_AGAIN : this.#seen;
-    this.#isLooking = false;
+    this.#isPolling = false;
   }
 
   /** New slots replace the stored ones from the same slot on, which also handles a clock that was set back. */

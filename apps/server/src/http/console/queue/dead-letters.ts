@@ -11,11 +11,11 @@ const ADDED = new Set([
   "dead-letter-reason",
   "message-id",
 ]);
-const PLACE = /^(?<topic>.+)\/\d+\/\d+$/u;
+const POSITION = /^(?<topic>.+)\/\d+\/\d+$/u;
 
 /** Returns the source topic of a dead letter, or null for other messages. */
 export function originOf({ headers }: Pick<ReceivedMessage, "headers">): string | null {
-  return PLACE.exec(headers[FROM]?.toString() ?? "")?.groups?.["topic"] ?? null;
+  return POSITION.exec(headers[FROM]?.toString() ?? "")?.groups?.["topic"] ?? null;
 }
 
 /**

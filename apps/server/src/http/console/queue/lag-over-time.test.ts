@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { lagOverTime } from "./lag-over-time.ts";
-import { LOOK_SECONDS } from "./offset-history.ts";
+import { SAMPLE_SECONDS } from "./offset-history.ts";
 
 it("adds up the partitions, by the newest that any replica has seen", () => {
   const end = { consumerGroup: "", topic: "" };
@@ -14,7 +14,7 @@ it("adds up the partitions, by the newest that any replica has seen", () => {
     { ...mail, partition: 1, looks: [12], offsets: [2] },
   ];
   expect(lagOverTime(series, [7, 8], 10, 14)).toEqual({
-    times: [10, 11, 12, 13].map((look) => look * LOOK_SECONDS),
+    times: [10, 11, 12, 13].map((look) => look * SAMPLE_SECONDS),
     consumers: [{ group: "mail", lags: [null, 20, 73, 3] }],
   });
   expect(lagOverTime([], [7], 10, 12).consumers).toEqual([]);

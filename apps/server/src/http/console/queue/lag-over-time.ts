@@ -1,6 +1,6 @@
 import type { LagHistory } from "@dt/console/answers";
 import type { OffsetSeries } from "../../../gen/monitor.ts";
-import { LOOK_SECONDS } from "./offset-history.ts";
+import { SAMPLE_SECONDS } from "./offset-history.ts";
 
 /**
  * Computes each consumer group's lag on a topic from the nodes' offset series. `groupIds` are the topic's partitions.
@@ -37,7 +37,7 @@ export function lagOverTime(
     ({ consumerGroup }) => consumerGroup,
   );
   return {
-    times: looks.map((look) => look * LOOK_SECONDS),
+    times: looks.map((sample) => sample * SAMPLE_SECONDS),
     consumers: Array.from(consumers, ([group, own]) => {
       const positions = Map.groupBy(own, ({ partition }) => partition);
       const lags = Array.from(positions, ([partition, same]) => {
@@ -52,8 +52,8 @@ export function lagOverTime(
 /** Returns the last known offset at each sample time, or null before the first one. */
 function valuesAt({ looks, offsets }: OffsetSeries, wanted: readonly number[]): (number | null)[] {
   let next = 0;
-  return wanted.map((look) => {
-    while (next < looks.length && (looks[next] ?? 0) <= look) {
+  return wanted.map((sample) => {
+    while (next < looks.length && (looks[next] ?? 0) <= sample) {
       next++;
     }
     return offsets[next - 1] ?? null;

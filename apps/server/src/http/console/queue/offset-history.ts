@@ -3,8 +3,8 @@ import type { RaftServer } from "@dt/raft";
 import type { OffsetSeries } from "../../../gen/monitor.ts";
 
 /** The sampling interval, and the number of samples in an hour. */
-export const LOOK_SECONDS = 15;
-const KEPT_LOOKS = 240;
+export const SAMPLE_SECONDS = 15;
+const KEPT_SAMPLES = 240;
 
 type Groups = ReturnType<RaftServer["groups"]>;
 
@@ -17,7 +17,7 @@ export class OffsetHistory {
 
   constructor(groups: () => Groups) {
     this.#groups = groups;
-    this.#timer = setInterval(() => this.look(currentLook()), LOOK_SECONDS * 1000);
+    this.#timer = setInterval(() => this.sample(currentSample()), SAMPLE_SECONDS * 1000);
     this.#timer.unref();
   }
 
@@ -32,7 +32,7 @@ export class OffsetHistory {
     );
   }
 
-  look(now: number): void {
+  sample(now: number): void {
     const before = this.#series;
     // Drop the series of replicas that this node no longer hosts.
     this.#series = new Map();
@@ -74,13 +74,13 @@ function add({ looks, offsets }: OffsetSeries, now: number, offset: number): voi
     offsets.push(offset);
   }
   // Keep the last sample before the hour as the starting value.
-  while ((looks[1] ?? now) < now - KEPT_LOOKS) {
+  while ((looks[1] ?? now) < now - KEPT_SAMPLES) {
     looks.shift();
     offsets.shift();
   }
 }
 
-/** In units of LOOK_SECONDS since the epoch, so that samples align across nodes. */
-export function currentLook(): number {
-  return Math.floor(Date.now() / 1000 / LOOK_SECONDS);
+/** In units of SAMPLE_SECONDS since the epoch, so that samples align across nodes. */
+export function currentSample(): number {
+  return Math.floor(Date.now() / 1000 / SAMPLE_SECONDS);
 }

@@ -26,7 +26,7 @@ import { askPartitions } from "./ask-partitions.ts";
 import { furthestBehind, listConsumers } from "./consumers.ts";
 import { originOf, sendBack } from "./dead-letters.ts";
 import { lagOverTime } from "./lag-over-time.ts";
-import { currentLook, LOOK_SECONDS } from "./offset-history.ts";
+import { currentSample, SAMPLE_SECONDS } from "./offset-history.ts";
 import { readMessages, type Start } from "./read-messages.ts";
 
 /** Messages on one page, and characters shown of a long message. */
@@ -165,9 +165,9 @@ async function showLag(
   const views = await askEach({ raft }, known.members, (monitor) =>
     monitor.look({ topic, partitionGroups: [...groupIds] }),
   );
-  const now = currentLook();
+  const now = currentSample();
   const series = views.flatMap((view) => view?.offsets ?? []);
-  return lagOverTime(series, groupIds, now - SHOWN_SECONDS / LOOK_SECONDS, now);
+  return lagOverTime(series, groupIds, now - SHOWN_SECONDS / SAMPLE_SECONDS, now);
 }
 
 const ACTION = z.strictObject({
