@@ -198,9 +198,9 @@ it("runs a command for each message, and again when it fails", async () => {
     "bad 2 jobs/0/1",
     "good 1 jobs/0/0",
   ]);
-  expect(process.stderr).toContain("sh has ended with 1 at jobs/0/1");
+  expect(process.stderr).toContain("sh exited with 1 at jobs/0/1");
   expect((await dt(["queue", "delete", "jobs", "q"])).stdout).toBe("deleted q\n");
-  expect((await dt(["queue", "delete", "jobs", "q"])).stdout).toBe("there was no q\n");
+  expect((await dt(["queue", "delete", "jobs", "q"])).stdout).toBe("no such queue: q\n");
 });
 
 it("leaves the messages in the queue when it cannot deal with any", async () => {
@@ -249,7 +249,7 @@ it("goes on when a command cannot be started for a moment, or loses a connection
   const [stdout, stderr] = await output;
   expect(stdout.trim().split("\n").toSorted()).toEqual(words.toSorted());
   expect(stderr).toContain("spawn sh EMFILE");
-  expect(stderr).toContain("sh has ended with SIGPIPE at odd/0/");
+  expect(stderr).toContain("sh exited with SIGPIPE at odd/0/");
 });
 
 it("records what its other commands do before it ends because nobody reads its output", async () => {

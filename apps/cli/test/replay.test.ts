@@ -110,7 +110,7 @@ describe("dt rpc replay", () => {
     const named = await run("--topic", "calls", "--recording", "monday");
     expect(JSON.parse(named.stdout)).toMatchObject({ requests: 3, equal: 3, unreadBytes: 0 });
     const missing = await run("--topic", "calls", "--recording", "friday");
-    expect(missing.stderr).toContain("DT_CLI_FILE: topic calls: it has no recording friday");
+    expect(missing.stderr).toContain("DT_CLI_FILE: topic calls: recording friday not found");
     expect((await run("--topic", "calls", FILE)).stderr).toContain("DT_CLI_USAGE");
     expect((await run()).stderr).toContain("DT_CLI_USAGE");
   }, 120_000);

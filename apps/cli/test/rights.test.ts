@@ -61,7 +61,7 @@ it("gives a user rights to keys, shows them, and takes them", async () => {
   expect(await run("alice", "kv put app/db/host 1")).toMatch(/^revision \d+\n$/u);
   expect(await run("alice", "kv get app/web")).toMatch(/^1 dt: DT_KV_DENIED: /u);
   expect(await run("alice", "auth can-i write app/db/host")).toBe(
-    "yes: scram:alice: the role dev may write app/db\n",
+    "yes: scram:alice: role dev grants write on app/db\n",
   );
   expect(await run("alice", "auth can-i read app")).toBe(
     "no: scram:alice: no role of this user grants the permission\n",

@@ -51,7 +51,7 @@ it("is not ready without a leader, and runs all the same", async () => {
   const { httpPort = 0 } = node ?? {};
   const { status, body } = await ask(httpPort, VERBOSE);
   expect(status).toBe(503);
-  expect(body).toContain("[+]group ok\n[-]leader failed: not known\n");
+  expect(body).toContain("[+]group ok\n[-]leader failed: no known leader\n");
   expect((await ask(httpPort, "/livez")).status).toBe(200);
 });
 

@@ -397,7 +397,7 @@ describe("only administrators", () => {
     expect(await rights.canI({ right: "write", key: "app/db/x", user: "scram:alice" })).toEqual({
       isAllowed: true,
       user: "scram:alice",
-      reason: "the role dev may write app/db",
+      reason: "role dev grants write on app/db",
     });
     expect(await rights.canI({ right: "admin", key: "app/db", user: "scram:alice" })).toMatchObject(
       { isAllowed: false },
