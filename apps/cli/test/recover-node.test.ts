@@ -12,16 +12,8 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import {
-  ClusterAdmin,
-  COORDINATOR_KIND,
-  formatAddress,
-  GroupDirectory,
-  startCluster,
-  type GroupRow,
-  type NewGroup,
-  TopicAdmin,
-} from "@dt/server";
+import { ClusterAdmin, formatAddress, GroupDirectory, startCluster, type GroupRow, type NewGroup, TopicAdmin } from "@dt/server";
+import { COORDINATOR_KIND } from "@dt/cluster/internal";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";

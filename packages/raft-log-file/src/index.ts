@@ -25,8 +25,6 @@ export {
 } from "./snapshot/snapshot-options.ts";
 
 // For operator tools.
-/** @internal */
-export { openReadOnly, type ReadOnlyView } from "./inspect/read-only-view.ts";
 export { inspectLog, type InspectedRecord } from "./inspect/inspect-log.ts";
 export { verifyLogs } from "./inspect/verify-logs.ts";
 export type {
@@ -36,7 +34,6 @@ export type {
   VerifiedCopy,
 } from "./inspect/verify-logs.ts";
 export type { OnSegment, SegmentProgress } from "./inspect/segment-progress.ts";
-export { restoreStatus } from "./inspect/restore-status.ts";
 export { planRepair, repairLogs } from "./inspect/repair-logs.ts";
 export type { LogRepair, RepairReport } from "./inspect/repair-logs.ts";
 export {

@@ -61,8 +61,6 @@ export type { ForcedMembers, ForcedPlan } from "./node/recovery/forced-members.t
 export { renewEntries } from "./node/recovery/renew-entries.ts";
 /** @internal */
 export { renewSnapshot, type RenewState } from "./node/recovery/renew-snapshot.ts";
-/** @internal */
-export { replayLog, type StoredReplica } from "./node/recovery/replay-log.ts";
 
 export { MemoryLog } from "./log/memory-log.ts";
 export { MemorySnapshotStore } from "./log/memory-snapshot-store.ts";

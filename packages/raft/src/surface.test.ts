@@ -63,7 +63,6 @@ describe("the public API", () => {
       "recordType",
       "renewEntries",
       "renewSnapshot",
-      "replayLog",
       "resolveGroupOptions",
       "scanRecords",
       "sealRecord",

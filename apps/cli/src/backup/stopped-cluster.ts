@@ -1,6 +1,7 @@
 import type { KvStateMachine } from "@dt/kv";
 import { decodeConfigPayload, type SnapshotMeta } from "@dt/raft";
-import { LogError, openReadOnly, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
+import { LogError, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
+import { openReadOnly } from "@dt/raft-log-file/internal";
 import { groupsIn, CONFIG_GROUP_ID, type GroupEntry } from "@dt/server";
 import { CliError, usageError, messageOf } from "../cli-error.ts";
 import {

@@ -1,8 +1,10 @@
 import { KvStateMachine } from "@dt/kv";
 import { CoordinatorState, PartitionState } from "@dt/mq";
-import { replayLog, type LogState, type SnapshotMeta, type StateMachine } from "@dt/raft";
+import { type LogState, type SnapshotMeta, type StateMachine } from "@dt/raft";
+import { replayLog } from "@dt/raft/internal";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
-import { backupParts, PARTITION_KIND } from "@dt/server";
+import { PARTITION_KIND } from "@dt/server";
+import { backupParts } from "@dt/cluster/internal";
 import { partsOf, type SentPart } from "./source-node.ts";
 
 /** The position of a log entry. */

@@ -1,11 +1,6 @@
 import type { RaftClient } from "@dt/raft";
-import {
-  askNodes,
-  describeDifference,
-  describeUnderReplication,
-  type HostPort,
-  type NodeReport,
-} from "@dt/server";
+import { askNodes, describeDifference, type HostPort, type NodeReport } from "@dt/server";
+import { describeUnderReplication } from "@dt/cluster/internal";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";

@@ -1,20 +1,10 @@
 import { join } from "node:path";
 import { KvStateMachine, surveyTree, valuesIn } from "@dt/kv";
 import { EntryType } from "@dt/raft";
-import {
-  inspectLog,
-  inspectSnapshots,
-  readStoredSnapshot,
-  type ReadOnlyView,
-} from "@dt/raft-log-file";
-import {
-  groupEntriesIn,
-  type GroupEntry,
-  isMetadataEntry,
-  CONFIG_GROUP_ID,
-  type TopicEntry,
-  TOPICS,
-} from "@dt/server";
+import { inspectLog, inspectSnapshots, readStoredSnapshot } from "@dt/raft-log-file";
+import { type ReadOnlyView } from "@dt/raft-log-file/internal";
+import { type GroupEntry, CONFIG_GROUP_ID, type TopicEntry } from "@dt/server";
+import { groupEntriesIn, isMetadataEntry, TOPICS } from "@dt/cluster/internal";
 import { scanSnapshot } from "../backup/scan.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 

@@ -1,16 +1,8 @@
 import { basename, dirname } from "node:path";
-import {
-  isSnapshotDamaged,
-  RaftError,
-  replayLog,
-  type ConfigEntry,
-  type EntryBatch,
-  type LogState,
-  type SnapshotMeta,
-  type StateMachine,
-  type Write,
-} from "@dt/raft";
-import type { DataDirectory, FileLog, FileSnapshotStore, ReadOnlyView } from "@dt/raft-log-file";
+import { isSnapshotDamaged, RaftError, type ConfigEntry, type EntryBatch, type LogState, type SnapshotMeta, type StateMachine, type Write } from "@dt/raft";
+import { replayLog } from "@dt/raft/internal";
+import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
+import type { ReadOnlyView } from "@dt/raft-log-file/internal";
 import { type GroupEntry, PARTITION_KIND } from "@dt/server";
 import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";
 

@@ -1,6 +1,8 @@
 import { forceMembers } from "@dt/raft";
-import { type DataDirectory, nodeFileSystem, repairLogs, restoreStatus } from "@dt/raft-log-file";
-import { forgetWitnesses, GroupRecords, CONFIG_GROUP_ID, putGroupEntry } from "@dt/server";
+import { type DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
+import { restoreStatus } from "@dt/raft-log-file/internal";
+import { forgetWitnesses, CONFIG_GROUP_ID } from "@dt/server";
+import { GroupRecords, putGroupEntry } from "@dt/cluster/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";

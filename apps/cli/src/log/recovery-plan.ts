@@ -7,14 +7,10 @@ import {
   type LogState,
   type Member,
 } from "@dt/raft";
-import { LogError, openReadOnly, type ReadOnlyView, restoreStatus } from "@dt/raft-log-file";
-import {
-  GroupRecords,
-  CONFIG_GROUP_ID,
-  recoveredEntry,
-  restartedEntry,
-  type GroupEntry,
-} from "@dt/server";
+import { LogError } from "@dt/raft-log-file";
+import { openReadOnly, type ReadOnlyView, restoreStatus } from "@dt/raft-log-file/internal";
+import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/server";
+import { GroupRecords, recoveredEntry, restartedEntry } from "@dt/cluster/internal";
 import { type ClusterMetadata, readMetadata } from "./cluster-metadata.ts";
 import { type OffsetPlan, planOffsets } from "./consumer-offsets.ts";
 import type { GroupAction, GroupPlan } from "./group-plan.ts";

@@ -12,7 +12,7 @@ import { print } from "../terminal.ts";
 import { findDataDirectory, openDataDirectory } from "./data-directory.ts";
 import { DroppedFiles } from "./dropped-files.ts";
 import { withSegmentBar } from "./segment-bar.ts";
-import { GroupRecords } from "@dt/server";
+import { GroupRecords } from "@dt/cluster/internal";
 import { OfflineReplica } from "./offline-replica.ts";
 import { usageError } from "../cli-error.ts";
 

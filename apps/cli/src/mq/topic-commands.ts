@@ -4,7 +4,8 @@ import {
   type PartitionOptions,
   type PartitionSummary,
 } from "@dt/mq";
-import { describeUnderReplication, TopicAdmin, type ListedTopic } from "@dt/server";
+import { TopicAdmin, type ListedTopic } from "@dt/server";
+import { describeUnderReplication } from "@dt/cluster/internal";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminOptions } from "../cluster/admin.ts";
