@@ -319,6 +319,9 @@ importers:
       '@dt/bench':
         specifier: workspace:^
         version: link:../bench
+      '@dt/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
       '@dt/codec':
         specifier: workspace:^
         version: link:../../packages/codec

@@ -58,7 +58,9 @@ test("every link resolves to a file and a heading", () => {
 });
 
 test("each test that the failure page cites has the cited title", () => {
-  const tests = linksOf("docs/internals/failures.md").filter(({ file }) => file.endsWith(".test.ts"));
+  const tests = linksOf("docs/internals/failures.md").filter(({ file }) =>
+    file.endsWith(".test.ts"),
+  );
   expect(tests.length).toBeGreaterThan(30);
   const wrong = tests.filter(
     ({ text, file }) => text !== basename(file) && !readFileSync(file, "utf8").includes(text),

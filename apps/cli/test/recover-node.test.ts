@@ -12,7 +12,15 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { ClusterAdmin, formatAddress, GroupDirectory, startCluster, type GroupRow, type NewGroup, TopicAdmin } from "@dt/server";
+import {
+  ClusterAdmin,
+  formatAddress,
+  GroupDirectory,
+  startCluster,
+  type GroupRow,
+  type NewGroup,
+  TopicAdmin,
+} from "@dt/server";
 import { COORDINATOR_KIND } from "@dt/cluster/internal";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";

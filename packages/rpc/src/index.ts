@@ -175,3 +175,4 @@ export { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "./handshake/handshake-frame.ts";
 export type { Rejection as Refusal } from "./handshake/peer.ts";
 export type { ResponseCode as AnswerCode } from "./wire/response-code.ts";
 export type { ReplayedResponse as ReplayedAnswer } from "./recording/replay.ts";
+export { memoryBudget, type MemoryBudget, type MemoryUse } from "./memory-budget.ts";

@@ -45,6 +45,7 @@ test("the package exports these values and no others", () => {
     "listenForAbort",
     "logging",
     "makeScramSecret",
+    "memoryBudget",
     "methodCommand",
     "openFilesLimit",
     "parseScramSecret",

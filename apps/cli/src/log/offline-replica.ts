@@ -1,5 +1,14 @@
 import { basename, dirname } from "node:path";
-import { isSnapshotDamaged, RaftError, type ConfigEntry, type EntryBatch, type LogState, type SnapshotMeta, type StateMachine, type Write } from "@dt/raft";
+import {
+  isSnapshotDamaged,
+  RaftError,
+  type ConfigEntry,
+  type EntryBatch,
+  type LogState,
+  type SnapshotMeta,
+  type StateMachine,
+  type Write,
+} from "@dt/raft";
 import { replayLog } from "@dt/raft/internal";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
 import type { ReadOnlyView } from "@dt/raft-log-file/internal";

@@ -212,6 +212,8 @@ describe("PbParser", () => {
     const parser = new PbParser();
     parser.start(1, new EventLog());
     expect(() => parser.start(1, new EventLog())).toThrow("has not ended");
-    expect(() => new PbParser().start(-1, new EventLog())).toThrow("must be a non-negative integer");
+    expect(() => new PbParser().start(-1, new EventLog())).toThrow(
+      "must be a non-negative integer",
+    );
   });
 });
