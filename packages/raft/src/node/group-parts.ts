@@ -128,7 +128,7 @@ export function makeGroupParts<R>(
         disk.cause = error;
         signal.give();
       },
-      onSpaceReturned: () => logger.info({ groupId }, "disk space is available again"),
+      onSpaceReturned: () => logger.info({ groupId }, "log writes resumed after a full disk"),
       onFailed: onLogFailed,
     },
     clock,
