@@ -72,6 +72,6 @@ test("a member without its data is refused where the program names no stores, an
   await until(() => [one, two].every(isSettled) && three.warnings.length > 1);
   expect(three.group.status().commitIndex).toBe(0);
   // Each once, however often it tried.
-  expect(three.warnings).toEqual(["no connection: refused", "no connection: refused"]);
-  expect(one.warnings).toEqual(["a peer was refused"]);
+  expect(three.warnings).toEqual(["member connection rejected", "member connection rejected"]);
+  expect(one.warnings).toEqual(["peer rejected"]);
 });
