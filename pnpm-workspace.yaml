@@ -3,7 +3,7 @@ packages:
   - apps/*
   - tools
 
-# Checked against the pinned Node, not against the one that runs the install.
+# Checked against the pinned Node, not against the Node that runs the install.
 nodeVersion: 26.10.0
 engineStrict: true
 # The version of pnpm is fixed by packageManager and by the lockfile; do not look it up again.

@@ -27,16 +27,16 @@ export default defineConfig({
   test: {
     exclude: ["**/node_modules/**", ...(nightly ? [] : ["**/*.memory.test.js"])],
     pool: "forks",
-    // Most of them wait for processes, disks and elections: one worker for each core, not one less.
+    // Tests mostly wait for processes, disks and elections, so use one worker per core.
     maxWorkers: "100%",
     sequence: { sequencer: SlowFirst },
-    // Against a test that hangs, and nothing else: a busy machine may be ten times slower.
+    // These timeouts only catch hung tests. A busy machine may be ten times slower.
     testTimeout: 120_000,
     hookTimeout: 120_000,
     reporters: ["default", "./scripts/tally-reporter.mjs"],
-    // Tests run from the build: what is tested is what is published.
+    // Tests run against the build output, which is the code that is published.
     projects: [
-      // Tests beside the code start nothing and leave nothing: a process for each would take longer than they do.
+      // Unit tests have no side effects and take less time than starting a process, so they share workers.
       {
         extends: true,
         test: {

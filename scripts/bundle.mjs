@@ -1,5 +1,5 @@
-// Bundles each program with all that it imports, unless its bundle is current: Node takes a second to load a
-// thousand modules. `programFile` of @dt/server starts programs from there.
+// Bundles each program with its imports, unless the bundle is up to date. Node takes a second to load a
+// thousand separate modules. `programFile` of @dt/server starts programs from the bundle.
 // Usage: node bundle.mjs WORKSPACE...
 import { rmSync, writeFileSync } from "node:fs";
 import { basename, join, relative, resolve, sep } from "node:path";
@@ -24,8 +24,8 @@ async function bundle(workspace) {
   const build = await rolldown({
     input: { [program]: input },
     platform: "node",
-    plugins: [keepHome(directory), checkResolvable(directory)],
-    // Libraries do what they do; their authors read these.
+    plugins: [keepModuleUrl(directory), checkResolvable(directory)],
+    // Suppress warnings about third-party code.
     logLevel: "silent",
   });
   const { output } = await build.write({ dir: directory, format: "esm" });
@@ -34,10 +34,10 @@ async function bundle(workspace) {
   writeFileSync(join(directory, "sources.json"), JSON.stringify(sources(directory, modules)));
 }
 
-/** Modules look for files beside their own: there, not beside the bundle. */
-function keepHome(directory) {
+/** Keeps `import.meta.url` pointing at the original module, because modules load files relative to it. */
+function keepModuleUrl(directory) {
   return {
-    name: "keep-home",
+    name: "keep-module-url",
     transform(code, id) {
       if (id.startsWith("\0") || !code.includes("import.meta.url")) {
         return null;
@@ -48,21 +48,26 @@ function keepHome(directory) {
   };
 }
 
-/** `import.meta.resolve` starts at the bundle, so the bundle's package must depend on what any bundled module resolves. */
+/**
+ * `import.meta.resolve` resolves from the bundle, so the bundle's package must depend on every
+ * package resolved that way.
+ */
 function checkResolvable(directory) {
   return {
     name: "check-resolvable",
     async transform(code, id) {
       for (const [, name] of code.matchAll(/import\.meta\.resolve\("([^"]+)"\)/g)) {
         if ((await this.resolve(name, join(directory, "index.js"))) === null) {
-          this.error(`${id} resolves ${name}, which ${directory} cannot: add the dependency there`);
+          this.error(
+            `${id} resolves ${name}, which is not resolvable from ${directory}; add it to that package's dependencies`,
+          );
         }
       }
     },
   };
 }
 
-/** Files that change with what is in the bundle: the compiler's record of each package, and that of the last install. */
+/** Files whose change invalidates the bundle: each package's build info, the install marker and this script. */
 function sources(directory, modules) {
   const records = products
     .map((workspace) => join(root, workspace, "dist"))

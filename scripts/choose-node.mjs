@@ -6,12 +6,12 @@ const advice = "or run this with Node 24.11 or later";
 const libraries = "Debian, Ubuntu: apt-get install libatomic1; Fedora: dnf install libatomic";
 
 /**
- * Puts the Node that the tools run on first on PATH: the pinned one or, where that cannot run, `current`, the one that
- * runs this. Returns null, or what the user has to do.
+ * Links a Node binary into node_modules/.bin for the tools: the pinned version or, if that cannot
+ * run, `current`. Returns null on success, or instructions for the user.
  */
 export function chooseNode(nodeModules, current = process) {
   const link = join(nodeModules, ".bin", "node");
-  // npm has that folder first on PATH, too: a Node there that cannot run would hide every other one.
+  // npm also puts this directory first on PATH, so a broken link would shadow every working Node.
   rmSync(link, { force: true });
   const pinned = findPinned(nodeModules);
   const problem = pinned === null ? "no Node is pinned for this system" : whyItFails(pinned);
@@ -22,7 +22,7 @@ export function chooseNode(nodeModules, current = process) {
   return null;
 }
 
-/** Of the packages that hold a Node, the one for this system is installed. */
+/** Only the Node package for this platform is installed. */
 function findPinned(nodeModules) {
   const name = readdirSync(nodeModules).find((each) =>
     /^node-(?:bin-)?(?:linux|darwin)-/.test(each),
@@ -38,7 +38,7 @@ function whyItFails(pinned) {
   }
   return /libatomic/.test(stderr ?? "")
     ? `the pinned Node needs libatomic.so.1: install it (${libraries})`
-    : "the pinned Node does not run on this system, whose C library is another one";
+    : "the pinned Node does not run with this system's C library";
 }
 
 function isNewEnough(version) {

@@ -1,5 +1,5 @@
-// The `prepack` and `postpack` scripts of the root. In a checkout, they build it and switch the build to relative imports
-// while it is packed. Anywhere else, `prepare` makes the build.
+// The root's `prepack` and `postpack` scripts. In a checkout, they build the project and switch the
+// build to relative imports during packing. Elsewhere, `prepare` builds it.
 import { execFileSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

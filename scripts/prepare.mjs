@@ -1,19 +1,20 @@
-// The `prepare` script of the root, for those who install this repository from git with npm or pnpm: builds it in a
-// scratch copy, as `npm start` does, and puts the built packages where the root's manifest exports them.
+// The root's `prepare` script, for installs from git with npm or pnpm. It builds a temporary copy, as
+// `npm start` does, and copies the output to the paths that the root manifest exports.
 import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { join, sep } from "node:path";
 import { useRelativeImports } from "./relative-imports.mjs";
 import { products, root } from "./workspaces.mjs";
 
-// Set by `npm start` and its siblings, and left by them. `npx dt` here runs this script, too, perhaps while they build.
+// Detect a checkout by the variable and marker file of boot.mjs. `npx dt` also runs this script,
+// possibly during a build.
 const { DT_BOOT, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isCheckout =
   DT_BOOT !== undefined ||
   existsSync(join(root, "node_modules", ".boot-stamp")) ||
   (command === "exec" && project !== undefined && realpathSync(project) === realpathSync(root));
 if (!isCheckout && !existsSync(join(root, "packages", "rpc", "dist"))) {
-  // Not in TMPDIR, which pnpm sets to a directory below node_modules: the compiler takes no sources from there.
+  // Avoid TMPDIR: pnpm sets it to a directory under node_modules, where the compiler ignores sources.
   const scratch = mkdtempSync(join(root, "..", "dt-prepare-"));
   try {
     build(scratch);
@@ -40,6 +41,6 @@ function build(scratch) {
     stdio: "inherit",
   });
   if (status !== 0) {
-    throw new Error(`the build of dt ended with ${status}`);
+    throw new Error(`the build of dt exited with status ${status}`);
   }
 }

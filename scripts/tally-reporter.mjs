@@ -1,12 +1,10 @@
 import { writeFileSync } from "node:fs";
 
 /**
- * Vitest reporter that ends a run with one plain line, `N passed, N failed`. Before it, it says why tests were skipped, such as a
- * program that is not installed.
+ * Vitest reporter that prints the reasons for skipped tests, such as a missing program, and then `N passed, N failed`.
  *
- * A test file that fails without a failed test (an import error, a broken hook) counts as one failure, and
- * so does every error outside of a test. When DT_TALLY_FILE is set the line goes to that file, because the
- * caller wants to print it itself, after everything else.
+ * A test file that fails without a failed test (an import error, a failing hook) counts as one failure, as does each
+ * error outside a test. If DT_TALLY_FILE is set, the totals go to that file so that the caller can print them last.
  */
 export default class TallyReporter {
   #passed = 0;

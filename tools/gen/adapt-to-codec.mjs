@@ -5,14 +5,13 @@ const embedded = /^( +message\.(\w+) = \w+\.decode\(reader, reader\.uint32\(\))\
 const floating = /if \((message\.\w+) !== 0\) \{(\n +writer\.uint32\(\d+\)\.(?:double|float)\()/g;
 
 /**
- * Puts generated message code on the reader and writer of @dt/codec.
+ * Rewrites generated message code to use the reader and writer of @dt/codec.
  *
- * ts-proto cannot be told which runtime to import. The runtime it assumes costs several times as much per
- * message, allocates an empty array for every bytes field of every decoded message, and turns 64-bit
- * integers into strings and back; the reader of @dt/codec returns numbers.
+ * ts-proto has no option to select a runtime. Its default runtime is several times slower per message, allocates an
+ * empty array for every bytes field that it decodes, and converts 64-bit integers through strings.
  *
- * Two things are as protobuf demands and ts-proto does not have them: an embedded message that comes twice is
- * merged, and -0 is no default.
+ * This also fixes two deviations of ts-proto from the protobuf specification: a repeated occurrence
+ * of an embedded message is merged, and -0 is not treated as the default value.
  */
 export function adaptToCodec(source, path) {
   let text = source
@@ -33,7 +32,7 @@ export function adaptToCodec(source, path) {
   }
   if (text.includes("@bufbuild/protobuf")) {
     throw new Error(
-      `${path}: an import of @bufbuild/protobuf is left; teach adapt-to-codec about it`,
+      `${path}: an import of @bufbuild/protobuf remains; add a rule for it to adapt-to-codec.mjs`,
     );
   }
   return text;

@@ -21,15 +21,15 @@ const pluginOptions = [
   "outputServices=generic-definitions",
 ];
 
-/** What the generated code was made from, beside it: the same again would only make the compiler build again. */
-const stampFile = join(outDir, ".stamp");
-const stamp = hashOf(["proto", fileURLToPath(new URL(".", import.meta.url))]);
-if (!existsSync(stampFile) || readFileSync(stampFile, "utf8") !== stamp) {
+/** Holds a hash of the inputs. Regenerating unchanged code would trigger a needless recompile. */
+const hashFile = join(outDir, ".stamp");
+const inputHash = hashOf(["proto", fileURLToPath(new URL(".", import.meta.url))]);
+if (!existsSync(hashFile) || readFileSync(hashFile, "utf8") !== inputHash) {
   rmSync(outDir, { recursive: true, force: true });
   if (existsSync("proto")) {
     generate();
     adaptAll();
-    writeFileSync(stampFile, stamp);
+    writeFileSync(hashFile, inputHash);
   }
 }
 

@@ -34,7 +34,7 @@ test("the checkout's dt serves the console, etcd and Kafka", async () => {
   await expectServerWithAllPorts(join(root, "apps/cli/bin/dt.mjs"));
 });
 
-test("npm pack in a built checkout makes a working package and restores the build", async () => {
+test("npm pack in a built checkout creates a working package and restores the build", async () => {
   const scratch = mkdtempSync(join(tmpdir(), "dt-checkout-"));
   onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
   const checkout = join(scratch, "checkout");

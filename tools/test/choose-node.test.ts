@@ -36,13 +36,13 @@ function installed(body: string): { directory: string; pinned: string; link: str
   return { directory, pinned, link: join(directory, ".bin", "node") };
 }
 
-test("the tools run on the pinned Node where it runs", () => {
+test("uses the pinned Node if it runs", () => {
   const { directory, pinned, link } = installed("exit 0");
   expect(chooseNode(directory, OLD)).toBeNull();
   expect(readlinkSync(link)).toBe(pinned);
 });
 
-test("where the pinned Node lacks a library, they run on one that is new enough", () => {
+test("falls back to a recent current Node if the pinned Node lacks a library", () => {
   const { directory, link } = installed(NO_LIBRARY);
   expect(chooseNode(directory, NEW)).toBeNull();
   expect(readlinkSync(link)).toBe(NEW.execPath);
@@ -51,9 +51,12 @@ test("where the pinned Node lacks a library, they run on one that is new enough"
 test.each([
   ["a library", NO_LIBRARY, /apt-get install libatomic1.*or run this with Node 24.11.*20\.20\.2/u],
   ["its C library", "exit 127", /C library.*or run this with Node 24.11/u],
-])("without %s and with an old Node, the user is told what to do", (_, body, told) => {
-  const { directory, link } = installed(body);
-  expect(chooseNode(directory, OLD)).toMatch(told);
-  // It would be found first by npm, which could not even tell this any more.
-  expect(existsSync(link)).toBe(false);
-});
+])(
+  "returns instructions if the pinned Node lacks %s and the current Node is too old",
+  (_, body, message) => {
+    const { directory, link } = installed(body);
+    expect(chooseNode(directory, OLD)).toMatch(message);
+    // npm would run the broken link, and could then not even print the instructions.
+    expect(existsSync(link)).toBe(false);
+  },
+);

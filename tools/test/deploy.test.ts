@@ -9,7 +9,7 @@ import { parseAllDocuments } from "yaml";
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const UNIT = readFileSync(join(ROOT, "deploy/dt.service"), "utf8");
 const MANIFESTS = readFileSync(join(ROOT, "deploy/kubernetes.yaml"), "utf8");
-/** Where the unit looks for the program. */
+/** The executable path in the unit file. */
 const PROGRAM = "/usr/local/bin/dt";
 
 const hasSystemd = spawnSync("systemd-analyze", ["--version"]).status === 0;
@@ -20,7 +20,7 @@ function scratch(): string {
   return directory;
 }
 
-/** What systemd says of a unit; it only warns of names and values that it does not know. */
+/** Returns the output of `systemd-analyze verify`, which only warns about unknown names and values. */
 function complaintsAbout(unit: string): string {
   const file = join(scratch(), "dt.service");
   writeFileSync(file, unit.replaceAll(PROGRAM, process.execPath));
@@ -29,7 +29,7 @@ function complaintsAbout(unit: string): string {
   return status === 0 ? stderr : `${status}: ${stderr}`;
 }
 
-test.runIf(hasSystemd)("systemd takes the unit as it is", () => {
+test.runIf(hasSystemd)("systemd accepts the unit without warnings", () => {
   expect(UNIT).toContain(`ExecStart=${PROGRAM} server `);
   expect(complaintsAbout(UNIT)).toBe("");
   expect(complaintsAbout(UNIT.replace("ProtectClock", "ProtectClok"))).toContain("ProtectClok");
@@ -40,7 +40,7 @@ interface Manifest {
   readonly kind: string;
 }
 
-/** The compiler compares the manifests with the types of Kubernetes: it knows every name, also the missing ones. */
+/** Type-checks the manifests against the Kubernetes types, which detects unknown and missing fields. */
 function mistakesIn(manifests: string): string {
   const directory = scratch();
   const lines = parseAllDocuments(manifests).map((document, at) => {
@@ -66,7 +66,7 @@ function mistakesIn(manifests: string): string {
   return spawnSync(compiler, ["--project", project], { encoding: "utf8" }).stdout;
 }
 
-test("the manifests have the schema of Kubernetes", () => {
+test("the manifests match the Kubernetes schema", () => {
   expect(mistakesIn(MANIFESTS)).toBe("");
   const wrong = MANIFESTS.replace("type: RuntimeDefault", "typ: RuntimeDefault");
   const mistakes = mistakesIn(wrong.replace("replicas: 3", 'replicas: "3"'));

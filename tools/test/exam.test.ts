@@ -4,12 +4,12 @@ import { HISTORICAL_BUGS } from "../src/exam/historical-bugs.ts";
 import { PatchedCopy } from "../src/exam/patched-copy.ts";
 
 /**
- * Seeds tried from the recorded one on: a change of core or simulator gives every seed another
- * run, and the bug has to be found all the same.
+ * Number of seeds to try, starting at the recorded one. A change to the core or the simulator
+ * changes every seed's run, and the bug must still be found.
  */
 const TRIES = 150;
 
-describe("V1 mistakes of other implementations, planted in the built code, are found by seeds", () => {
+describe("V1 the simulator finds other implementations' bugs when they are injected into the build", () => {
   test.each(HISTORICAL_BUGS.map((bug) => [bug.id, bug.what, bug] as const))(
     "V1 %s: %s",
     async (_id, _what, bug) => {
@@ -23,12 +23,12 @@ describe("V1 mistakes of other implementations, planted in the built code, are f
   );
 });
 
-test("V1 a copy without a change finds nothing", async () => {
+test("V1 finds no violation in an unpatched copy", async () => {
   const none = { ...HISTORICAL_BUGS[0]!, patches: [] };
   expect(await searchFor(none, "guided", 1, 5)).toBeNull();
 });
 
-test("V1 a change that does not fit the code any more is an error", () => {
+test("V1 rejects a patch that no longer matches the code", () => {
   const patch = { file: "core/replication/commit.js", find: "no such line", replace: "" };
   expect(() => new PatchedCopy([patch])).toThrow("but found 0: no such line");
 });

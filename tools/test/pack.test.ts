@@ -25,7 +25,7 @@ const root = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGES = readdirSync(join(root, "packages"));
 const APPS = readdirSync(join(root, "apps"));
 
-/** What a user gets: each package packed as it would be published, unpacked outside of the workspace. */
+/** Holds each package, packed as for publishing and unpacked outside the workspace. */
 let scratch = "";
 
 interface Manifest {
@@ -67,8 +67,8 @@ function unpacked(name: string): string {
 }
 
 /**
- * An empty project with only these packages, and what they depend on from elsewhere. `direct` are those that the project
- * itself can import: pnpm gives it no others.
+ * Creates an empty project with these packages and their third-party dependencies. As with pnpm,
+ * the project itself can import only the packages in `direct`.
  */
 function project(
   title: string,
@@ -137,7 +137,7 @@ function readmeExample(name: string): string {
 }
 
 describe("packed packages", () => {
-  test("carry code, types, README and licence, and no tests or sources", () => {
+  test("contain code, types, README and license, but no tests or sources", () => {
     for (const name of PACKAGES) {
       const files = readdirSync(unpacked(name), {
         recursive: true,
@@ -160,7 +160,7 @@ describe("packed packages", () => {
     }
   });
 
-  test("each can be imported, and their dt serves the console, etcd and Kafka", async () => {
+  test("can be imported, and their dt serves the console, etcd and Kafka", async () => {
     const directory = project("server-user", [...PACKAGES, ...APPS]);
     const imports = [...PACKAGES, "mq/broker", "server"].map((name) => `import "@dt/${name}";`);
     writeFileSync(join(directory, "layers.js"), imports.join("\n"));
@@ -170,7 +170,7 @@ describe("packed packages", () => {
     await expectServerWithAllPorts(join(unpacked("cli"), "bin", "dt.mjs"));
   });
 
-  test("the example of @dt/rpc runs and has its types where @dt/rpc alone can be imported", () => {
+  test("the @dt/rpc example runs and type-checks with @dt/rpc as the only direct dependency", () => {
     const directory = project("rpc-user", ["codec", "rpc"], ["rpc"]);
     writeFileSync(join(directory, "example.ts"), readmeExample("rpc"));
     assert.equal(run(directory, "example.ts"), "hello world\n");
@@ -198,7 +198,7 @@ describe("packed packages", () => {
     });
   }, 60_000);
 
-  test("every example of @dt/rpc runs with @dt/rpc and @dt/codec alone", () => {
+  test("every @dt/rpc example runs with only @dt/rpc and @dt/codec", () => {
     const directory = project("rpc-examples", ["codec", "rpc"]);
     cpSync(join(root, "packages/rpc/examples"), join(directory, "examples"), { recursive: true });
     for (const example of [
@@ -213,7 +213,7 @@ describe("packed packages", () => {
     }
   });
 
-  test("a durable counter runs with @dt/raft and @dt/raft-log-file, and finds its data again", async () => {
+  test("a durable counter on @dt/raft and @dt/raft-log-file keeps its data across runs", async () => {
     const directory = project("raft-user", ["codec", "fiber", "rpc", "raft", "raft-log-file"]);
     const example = join(root, "packages/raft-log-file/examples/durable-counter.ts");
     copyFileSync(example, join(directory, "counter.ts"));

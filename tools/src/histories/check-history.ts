@@ -4,13 +4,13 @@ import { hasLinearOrder } from "./search-order.ts";
 
 export interface Violation {
   readonly key: string;
-  /** The shortest part of the key's history, up to some instant, that has no order. */
+  /** The shortest prefix of the key's history that is not linearizable. */
   readonly prefix: readonly Operation[];
-  /** The operation whose end makes it so. */
+  /** The operation whose completion causes the violation. */
   readonly last: Operation;
 }
 
-/** Checks every key for itself; null when all of them have an order. */
+/** Checks each key independently. Returns null if every key's history is linearizable. */
 export function checkHistory(operations: readonly Operation[]): Violation | null {
   for (const [key, ofKey] of Map.groupBy(operations, (operation) => operation.key)) {
     if (!isLinearizable(ofKey)) {
@@ -24,7 +24,7 @@ function isLinearizable(operations: readonly Operation[]): boolean {
   return decideDistinct(operations) ?? hasLinearOrder(operations);
 }
 
-/** Every history that begins with one that has no order has none either, so halving finds the first. */
+/** Uses binary search, because every extension of a non-linearizable history is also non-linearizable. */
 function shortestViolation(key: string, operations: readonly Operation[]): Violation {
   const ends = operations
     .filter(({ outcome }) => outcome === "ok")
@@ -43,7 +43,7 @@ function shortestViolation(key: string, operations: readonly Operation[]): Viola
   return { key, prefix: until(operations, last.end), last };
 }
 
-/** What had been seen at an instant: what ended later is open. */
+/** Returns the history as of `instant`. Operations that complete later have an unknown outcome. */
 function until(operations: readonly Operation[], instant: number): Operation[] {
   return operations
     .filter(({ start }) => start <= instant)

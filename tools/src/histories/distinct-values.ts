@@ -2,8 +2,8 @@ import { checkLinearizable, type RegisterOperation } from "@dt/raft/testing";
 import type { Operation } from "./operation.ts";
 
 /**
- * Whether the operations on one key have an order, decided without a search; null where that takes
- * one. Possible for puts and gets alone when no value is put twice: each get then names its put.
+ * Decides linearizability for one key without a search, or returns null if a search is needed. This works for
+ * histories of puts with distinct values and gets, where each get identifies the put that it read.
  */
 export function decideDistinct(operations: readonly Operation[]): boolean | null {
   const ids = new Map<string, number>();

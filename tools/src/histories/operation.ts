@@ -1,16 +1,17 @@
-/** What a client asked of one key. */
+/** A client's request for one key. */
 type Request =
   | { readonly op: "get" }
   | { readonly op: "put"; readonly value: string }
   | { readonly op: "delete" }
-  /** Stores `value` if the key holds `expected`; null stands for a key that does not exist. */
+  /** Stores `value` if the key holds `expected`. Null means that the key does not exist. */
   | { readonly op: "cas"; readonly expected: string | null; readonly value: string };
 
 /**
- * One call of one client, from its start to its end, in any unit of time that all share.
+ * One client call. All operations of a history use the same clock and time unit.
  *
- * `ok`: it was executed in between. `failed`: it was not executed and never will be. `unknown`: it
- * may have been executed at any time after `start`, or may be later, or never.
+ * - `ok`: executed between `start` and `end`.
+ * - `failed`: never executed.
+ * - `unknown`: may be executed at any time after `start`, or never.
  */
 export type Operation = Request & {
   readonly client: number | string;
@@ -19,8 +20,8 @@ export type Operation = Request & {
   /** Ignored when the outcome is unknown. */
   readonly end: number;
   readonly outcome: "ok" | "failed" | "unknown";
-  /** Of a get that is ok: what it found, null for nothing. */
+  /** The result of a successful get. Null if the key did not exist. */
   readonly found?: string | null;
-  /** Of a cas that is ok: whether it stored. */
+  /** Whether a successful cas stored its value. */
   readonly swapped?: boolean;
 };

@@ -2,10 +2,10 @@ import type { Operation } from "./operation.ts";
 
 const OUTCOMES: readonly unknown[] = ["ok", "failed", "unknown"];
 
-/** A line that is no operation. */
+/** A line of a history file is invalid. */
 export class HistoryError extends Error {
   override readonly name = "HistoryError";
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
 
   constructor(line: number, problem: string, options?: ErrorOptions) {
@@ -14,7 +14,7 @@ export class HistoryError extends Error {
   }
 }
 
-/** Operations as JSON, one a line; empty lines are skipped. Throws a `HistoryError`. */
+/** Parses one JSON operation per line and skips empty lines. Throws a `HistoryError` for an invalid line. */
 export function parseHistory(text: string): Operation[] {
   const operations: Operation[] = [];
   for (const [i, line] of text.split("\n").entries()) {
@@ -30,10 +30,10 @@ function parseLine(text: string, line: number): Operation {
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    throw new HistoryError(line, "no JSON", { cause });
+    throw new HistoryError(line, "invalid JSON", { cause });
   }
   if (typeof value !== "object" || value === null) {
-    throw new HistoryError(line, "no object");
+    throw new HistoryError(line, "not an object");
   }
   const problem = problemOf(value as Record<string, unknown>);
   if (problem !== null) {
@@ -45,34 +45,34 @@ function parseLine(text: string, line: number): Operation {
 function problemOf(fields: Record<string, unknown>): string | null {
   const { op, key, client, start, end, outcome, value, expected, found, swapped } = fields;
   if (typeof key !== "string") {
-    return "key is no string";
+    return "key must be a string";
   }
   if (typeof client !== "string" && typeof client !== "number") {
-    return "client is neither a number nor a string";
+    return "client must be a number or a string";
   }
   if (!OUTCOMES.includes(outcome)) {
-    return "outcome is not ok, failed or unknown";
+    return "outcome must be ok, failed or unknown";
   }
   if (typeof start !== "number" || (outcome !== "unknown" && typeof end !== "number")) {
-    return "start or end is no number";
+    return "start and end must be numbers";
   }
   if (outcome !== "unknown" && (end as number) < start) {
-    return "ends before it starts";
+    return "the operation ends before it starts";
   }
   switch (op) {
     case "get":
-      return outcome === "ok" && !isValue(found) ? "found is neither a string nor null" : null;
+      return outcome === "ok" && !isValue(found) ? "found must be a string or null" : null;
     case "put":
-      return typeof value === "string" ? null : "value is no string";
+      return typeof value === "string" ? null : "value must be a string";
     case "delete":
       return null;
     case "cas":
       if (typeof value !== "string" || !isValue(expected)) {
-        return "value or expected is no string";
+        return "value must be a string, and expected a string or null";
       }
-      return outcome === "ok" && typeof swapped !== "boolean" ? "swapped is no boolean" : null;
+      return outcome === "ok" && typeof swapped !== "boolean" ? "swapped must be a boolean" : null;
     default:
-      return "op is not get, put, delete or cas";
+      return "op must be get, put, delete or cas";
   }
 }
 

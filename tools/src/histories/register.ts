@@ -1,12 +1,12 @@
 import type { Operation } from "./operation.ts";
 
-/** What a key holds; null for nothing. */
+/** The value of a key, or null if it does not exist. */
 export type RegisterState = string | null;
 
-/** No state may follow. */
+/** The operation is impossible in the given state. */
 export const ILLEGAL: unique symbol = Symbol("illegal");
 
-/** The state after `operation` on a key that holds `state`, or `ILLEGAL` when it saw something else. */
+/** Returns the state after `operation`, or `ILLEGAL` if its result contradicts `state`. */
 export function applyTo(
   state: RegisterState,
   operation: Operation,

@@ -6,7 +6,7 @@ interface Moment {
   readonly id: number;
   readonly operation: Operation;
   readonly isStart: boolean;
-  /** Of a start: the end, null when nobody saw it. */
+  /** For a start, the matching end. Null if the outcome is unknown. */
   end: Moment | null;
   previous: Moment | null;
   next: Moment | null;
@@ -19,10 +19,9 @@ interface Choice {
 }
 
 /**
- * Whether the operations on one key have an order that respects real time and in which each saw
- * what those before it left (Wing and Gong, "Testing and verifying concurrent objects", 1993, with
- * the memory of Lowe, "Testing for linearizability", 2017: a set of ordered operations that led to
- * a state is not tried twice). What ends and what starts at one instant counts as simultaneous.
+ * Checks whether the operations on one key are linearizable. Uses the search of Wing and Gong ("Testing and verifying
+ * concurrent objects", 1993) with the memoization of Lowe ("Testing for linearizability", 2017): each pair of ordered
+ * set and state is tried once. Operations that end and start at the same instant are concurrent.
  */
 export function hasLinearOrder(operations: readonly Operation[]): boolean {
   return new OrderSearch(operations).run();
@@ -31,16 +30,16 @@ export function hasLinearOrder(operations: readonly Operation[]): boolean {
 class OrderSearch {
   readonly #head: Moment;
   readonly #choices: Choice[] = [];
-  /** By id. */
+  /** Indexed by id. Ids are assigned in order of start time. */
   readonly #operations: readonly Operation[];
   readonly #tried = new Set<string>();
-  /** By id: 1 = ordered, in the order of the starts. */
+  /** By id: 1 if the operation has been ordered. */
   readonly #isOrdered: Uint8Array;
-  /** By id: 1 = nobody saw its end. */
+  /** By id: 1 if the outcome is unknown. */
   readonly #isOpen: Uint8Array;
   readonly #openIds: number[] = [];
   readonly #values = new Map<RegisterState, number>();
-  /** All ids below are ordered, or of operations without an end. */
+  /** Every lower id is ordered or has an unknown outcome. */
   #low = 0;
   #high = -1;
   #endsLeft = 0;
@@ -78,7 +77,7 @@ class OrderSearch {
       if (at.isStart) {
         at = this.#take(at) ? this.#head.next : at.next;
       } else {
-        // Somebody saw this one end, so it cannot come later: an earlier choice was wrong.
+        // This operation has completed and cannot be ordered later, so backtrack.
         const wrong = this.#choices.pop();
         if (wrong === undefined) {
           return false;
@@ -90,7 +89,7 @@ class OrderSearch {
     return true;
   }
 
-  /** Makes the operation the next one of the order; false when that is illegal or was tried. */
+  /** Appends the operation to the order. Returns false if that is illegal or has already been tried. */
   #take(start: Moment): boolean {
     const next = applyTo(this.#state, start.operation);
     if (next === ILLEGAL || this.#isNeedless(start, next)) {
@@ -117,9 +116,9 @@ class OrderSearch {
   }
 
   /**
-   * An order stays one without its open writes that nobody saw before the next write. So an open
-   * write is tried only where it changes something and somebody looks next; of equal ones the
-   * first. Without this each of them would double the work.
+   * Prunes writes with an unknown outcome, each of which would otherwise double the work. An order stays
+   * valid without such a write if it is overwritten unobserved. The search therefore tries one only if it
+   * changes the state and is observed next, and tries only the first of identical writes.
    */
   #isNeedless(start: Moment, next: RegisterState): boolean {
     const { op } = start.operation;
@@ -136,7 +135,7 @@ class OrderSearch {
     );
   }
 
-  /** Whether an open operation that is not ordered yet would do the same. */
+  /** Whether the operation `id` is still unordered and has the same effect as `operation`. */
   #isTwin(id: number, { operation }: Moment): boolean {
     const other = this.#operations[id];
     return (
@@ -174,7 +173,7 @@ class OrderSearch {
     }
   }
 
-  /** Equal for equal sets of ordered operations and equal states. */
+  /** The memoization key: the set of ordered operations and the state. */
   #key(): string {
     const ids: number[] = [];
     for (const id of this.#openIds) {
@@ -200,7 +199,7 @@ class OrderSearch {
   }
 }
 
-/** What did not happen, and what nobody knows the answer of and changed nothing, says nothing. */
+/** Failed operations and reads with an unknown outcome do not constrain the order. */
 function isRelevant({ op, outcome }: Operation): boolean {
   return outcome === "ok" || (outcome === "unknown" && op !== "get");
 }

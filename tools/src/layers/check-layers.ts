@@ -13,7 +13,7 @@ export interface LayerReport {
   readonly violations: readonly Violation[];
 }
 
-/** Checks the whole repository under `root`. Generated sources count, built ones do not. */
+/** Checks the repository under `root`, including generated sources and excluding build output. */
 export function checkLayers(root: string, table: ImportTable = IMPORT_TABLE): LayerReport {
   const workspaces = readWorkspaces(root);
   const violations = checkManifests(workspaces, table);

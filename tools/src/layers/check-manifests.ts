@@ -36,7 +36,7 @@ function checkDependencies(workspace: Workspace, table: ImportTable): Violation[
         rule: "dependency",
         message:
           `${SCOPE}${workspace.name} may not depend on ${SCOPE}${value}; remove it, ` +
-          `or move what is needed to a package below (allowed: ${list(rule.imports)})`,
+          `or move the shared code to a lower layer (allowed: ${list(rule.imports)})`,
       });
     }
   }
@@ -88,7 +88,7 @@ function checkReferences(workspace: Workspace, dirs: ReadonlyMap<string, string>
   return violations;
 }
 
-/** Whether `from` imports `to` by the table, directly or through others. Programs count as importing all. */
+/** Whether the table lets `from` import `to`, directly or transitively. Apps and tools may import every package. */
 export function reaches(from: string, to: string, table: ImportTable): boolean {
   const rule = table[from];
   if (rule === undefined) {

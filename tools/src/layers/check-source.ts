@@ -37,7 +37,7 @@ export function checkSource(
         line,
         "purity",
         `${construct} in ${workspace.name}/src/${area}, which must be a pure function of its input; ` +
-          "return what is to be done, or take the value as an argument",
+          "return the effect as output, or pass the value as an argument",
       );
     }
   }
@@ -74,8 +74,8 @@ function checkRelative(context: SourceContext, { specifier, line }: ImportSite):
     report(
       line,
       "area-import",
-      `src/${area} may not import src/${targetArea}; turn the dependency around, ` +
-        `or move what is needed (allowed: ${[area, ...rule.areas].join(", ")})`,
+      `src/${area} may not import src/${targetArea}; invert the dependency, ` +
+        `or move the shared code (allowed: ${[area, ...rule.areas].join(", ")})`,
     );
   }
 }
@@ -88,7 +88,7 @@ function checkModule(context: SourceContext, { specifier, line }: ImportSite): v
       line,
       "area-import",
       `src/${area} may not import "${specifier}" (allowed: ${rule.modules.join(", ") || "none"}); ` +
-        "take what is needed as an argument",
+        "pass the dependency as an argument",
     );
     return;
   }
@@ -100,7 +100,7 @@ function checkModule(context: SourceContext, { specifier, line }: ImportSite): v
     report(
       line,
       "deep-import",
-      `"${specifier}" reaches into ${SCOPE}${name}; import ${SCOPE}${name} and export there what is missing`,
+      `"${specifier}" bypasses the entry point; import ${SCOPE}${name} and add the missing export`,
     );
   }
   if (workspace.kind === "package" && name !== workspace.name) {
@@ -128,7 +128,7 @@ function checkLayer(context: SourceContext, name: string, line: number): void {
     report(
       line,
       "import",
-      `${SCOPE}${workspace.name} may not import ${SCOPE}${name}; move what is needed to a package below ` +
+      `${SCOPE}${workspace.name} may not import ${SCOPE}${name}; move the shared code to a lower layer ` +
         `(allowed: ${packageRule.imports.join(", ") || "none"})`,
     );
     return;

@@ -1,6 +1,6 @@
-/** What one folder (or one file) directly under a package's `src` may import. Absent means: anything. */
+/** The allowed imports of an area: a folder or file directly under `src`. An absent list allows everything. */
 export interface AreaRule {
-  /** Areas of the same package, by folder name or by file name without `.ts`. The own area is implied. */
+  /** Other areas of the same package, by folder name or by file name without `.ts`. */
   readonly areas?: readonly string[];
   /** Modules from outside the package: @dt packages, `node:` modules, third parties. */
   readonly modules?: readonly string[];
@@ -9,7 +9,7 @@ export interface AreaRule {
 export interface PackageRule {
   /** Packages of this repository that the package may depend on, by folder name. */
   readonly imports: readonly string[];
-  /** Of these, the ones that only some areas may import. */
+  /** The packages in `imports` that only the listed areas may import. */
   readonly importsOnlyFrom?: Readonly<Record<string, readonly string[]>>;
   readonly areas?: Readonly<Record<string, AreaRule>>;
   /** Areas that are pure functions of their input: no async, no generators, no randomness. */

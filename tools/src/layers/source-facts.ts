@@ -2,11 +2,11 @@ import { Visitor, parseSync } from "oxc-parser";
 
 export interface ImportSite {
   readonly specifier: string;
-  /** Counted from 1. */
+  /** 1-based. */
   readonly line: number;
 }
 
-/** A construct whose outcome depends on more than its input, or that runs later. */
+/** A nondeterministic or asynchronous construct. */
 interface ImpureSite {
   readonly construct: string;
   readonly line: number;
@@ -25,7 +25,7 @@ interface FunctionNode {
   readonly generator: boolean;
 }
 
-/** Reads what the layer rules need to know about one TypeScript source. */
+/** Extracts the imports and impure constructs from one TypeScript file. */
 export function readSourceFacts(file: string, text: string): SourceFacts {
   const { program, errors } = parseSync(file, text);
   const lineAt = lineFinder(text);
@@ -75,7 +75,7 @@ export function readSourceFacts(file: string, text: string): SourceFacts {
     VariableDeclarator: (node) => {
       // `const { random } = Math` would hide the call from the check above.
       if (node.init !== null && identifierName(node.init) === "Math") {
-        addImpure("Math taken apart or renamed", node.start);
+        addImpure("Math destructured or aliased", node.start);
       }
     },
   }).visit(program);
@@ -102,7 +102,7 @@ function literalText(node: object): string | null {
   return null;
 }
 
-/** Maps offsets to line numbers; the offsets of one file come in no particular order. */
+/** Returns a function that maps offsets, in any order, to line numbers. */
 function lineFinder(text: string): (offset: number) => number {
   const lineStarts = [0];
   for (let at = text.indexOf("\n"); at !== -1; at = text.indexOf("\n", at + 1)) {

@@ -14,10 +14,10 @@ export type Rule =
 export interface Violation {
   /** Path from the root of the repository, with forward slashes. */
   readonly file: string;
-  /** Counted from 1. */
+  /** 1-based. */
   readonly line: number;
   readonly rule: Rule;
-  /** What is wrong and what to do about it. */
+  /** The problem and how to fix it. */
   readonly message: string;
 }
 

@@ -3,10 +3,10 @@ import { join, posix } from "node:path";
 
 export const SCOPE = "@dt/";
 
-/** A value of a manifest and the line it stands on, for messages. */
+/** A manifest value with its line number, for messages. */
 interface Located {
   readonly value: string;
-  /** Counted from 1. */
+  /** 1-based. */
   readonly line: number;
 }
 
@@ -22,7 +22,7 @@ export interface Workspace {
   readonly devDependencies: readonly Located[];
   /** Folders that tsconfig.json refers to, as paths from the root. */
   readonly references: readonly Located[];
-  /** TypeScript sources, as paths from `dir`; generated ones included, built ones not. */
+  /** TypeScript sources relative to `dir`, including generated sources and excluding build output. */
   readonly sources: readonly string[];
 }
 

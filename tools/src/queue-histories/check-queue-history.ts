@@ -1,91 +1,88 @@
 import type { GiveEvent, MoveEvent, QueueEvent, ReadEvent, SendEvent } from "./queue-event.ts";
 
-/**
- * Says what is wrong with what producers and consumers of a queue have seen; empty when all is well. Every partition has to be
- * read to its end by somebody.
- */
+/** Returns the violations in a history of producers and consumers. The history must read every partition to its end. */
 export function checkQueueHistory(events: readonly QueueEvent[]): string[] {
   const sends = events.filter((each) => each.event === "send");
   const reads = events.filter((each) => each.event === "read");
   return [
-    ...checkPlaces(sends, reads),
+    ...checkPositions(sends, reads),
     ...checkOutcomes(sends, reads),
     ...checkOrder(sends, reads),
     ...checkSteps(events.filter((each) => each.event !== "send")),
   ];
 }
 
-function placeOf({ partition, offset }: { partition?: string; offset?: number }): string {
+function positionOf({ partition, offset }: { partition?: string; offset?: number }): string {
   return `${partition}/${offset}`;
 }
 
-/** No place has two messages, no message two places: whoever names them. */
-function checkPlaces(sends: readonly SendEvent[], reads: readonly ReadEvent[]): string[] {
+/** Checks that sends and reads agree on one message per position and one position per message. */
+function checkPositions(sends: readonly SendEvent[], reads: readonly ReadEvent[]): string[] {
   const problems = new Set<string>();
-  const byPlace = new Map<string, string>();
+  const byPosition = new Map<string, string>();
   const byValue = new Map<string, string>();
   for (const each of [...sends.filter(({ outcome }) => outcome === "ok"), ...reads]) {
-    const place = placeOf(each);
-    const other = byPlace.get(place) ?? each.value;
-    const before = byValue.get(each.value) ?? place;
+    const position = positionOf(each);
+    const other = byPosition.get(position) ?? each.value;
+    const before = byValue.get(each.value) ?? position;
     if (other !== each.value) {
-      problems.add(`${place} holds both ${other} and ${each.value}`);
+      problems.add(`${position} holds both ${other} and ${each.value}`);
     }
-    if (before !== place) {
-      problems.add(`${each.value} is at ${before} and at ${place}`);
+    if (before !== position) {
+      problems.add(`${each.value} is at ${before} and at ${position}`);
     }
-    byPlace.set(place, each.value);
-    byValue.set(each.value, place);
+    byPosition.set(position, each.value);
+    byValue.set(each.value, position);
   }
   return [...problems];
 }
 
-/** What was acknowledged was read; what was refused, or never sent, was not. */
+/** Checks that every acknowledged message was read, and that no rejected or unsent message was. */
 function checkOutcomes(sends: readonly SendEvent[], reads: readonly ReadEvent[]): string[] {
   const read = new Set(reads.map(({ value }) => value));
   const outcomes = new Map(sends.map(({ value, outcome }) => [value, outcome]));
   const lost = sends.filter(({ outcome, value }) => outcome === "ok" && !read.has(value));
   return [
-    ...lost.map((each) => `${each.value} was acknowledged at ${placeOf(each)}, and nobody got it`),
+    ...lost.map((each) => `${each.value} was acknowledged at ${positionOf(each)} but never read`),
     ...[...read]
       .filter((value) => (outcomes.get(value) ?? "failed") === "failed")
       .map(
         (value) =>
-          `${value} was read, and ${outcomes.has(value) ? "its send failed" : "never sent"}`,
+          `${value} was read but ${outcomes.has(value) ? "its send failed" : "never sent"}`,
       ),
   ];
 }
 
-/** Messages of one producer with one key stand in the order of the calls. */
+/** Checks that messages with the same producer and key are stored in send order. */
 function checkOrder(sends: readonly SendEvent[], reads: readonly ReadEvent[]): string[] {
   const problems: string[] = [];
-  const places = new Map(reads.map((each) => [each.value, each]));
+  const positions = new Map(reads.map((each) => [each.value, each]));
   const last = new Map<string, ReadEvent>();
   for (const { producer, key, value } of sends) {
-    const place = places.get(value);
-    if (place !== undefined) {
-      const of = JSON.stringify([producer, key, place.partition]);
+    const position = positions.get(value);
+    if (position !== undefined) {
+      const of = JSON.stringify([producer, key, position.partition]);
       const before = last.get(of);
-      if (before !== undefined && before.offset > place.offset) {
+      if (before !== undefined && before.offset > position.offset) {
         problems.push(
-          `${value} was sent after ${before.value}, and stands before it in ${place.partition}`,
+          `${value} was sent after ${before.value} but precedes it in ${position.partition}`,
         );
       }
-      last.set(of, place);
+      last.set(of, position);
     }
   }
   return problems;
 }
 
 /**
- * A consumer gets one message after the other, until it is moved or is given the partition anew. A member of a group begins only where
- * it was given the partition, and passes over nothing that nobody there has got.
+ * Checks that a consumer reads consecutive offsets until it seeks or is assigned the partition again. A group
+ * member may read only assigned partitions and may not skip messages that the group has not read.
  */
 function checkSteps(steps: readonly (ReadEvent | MoveEvent | GiveEvent)[]): string[] {
   const problems: string[] = [];
-  /** By consumer. */
+  /** The expected next offset, by consumer and partition. */
   const next = new Map<string, number | "anywhere" | "given">();
-  /** By group: where it goes on when nothing comes again. */
+  /** The highest position reached, by group and partition. */
   const ends = new Map<string, number>();
   for (const each of steps) {
     const { consumer, partition } = each;
@@ -103,11 +100,11 @@ function checkSteps(steps: readonly (ReadEvent | MoveEvent | GiveEvent)[]): stri
       continue;
     }
     const expected = next.get(of) ?? (group === undefined ? "anywhere" : "nothing");
-    const got = `${consumer} got offset ${each.offset} of ${partition}`;
+    const got = `${consumer} read offset ${each.offset} of ${partition}`;
     if (expected === "nothing") {
-      problems.push(`${got}, which ${group} has not given to it`);
+      problems.push(`${got}, which ${group} has not assigned to it`);
     } else if (expected === "given" && each.offset > (end ?? each.offset)) {
-      problems.push(`${got}, and nobody of ${group} ${end}`);
+      problems.push(`${got}, but group ${group} skipped offset ${end}`);
     } else if (typeof expected === "number" && expected !== each.offset) {
       problems.push(`${got} when ${expected} was next`);
     }

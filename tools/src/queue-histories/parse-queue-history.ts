@@ -3,7 +3,7 @@ import type { QueueEvent } from "./queue-event.ts";
 
 const OUTCOMES: readonly unknown[] = ["ok", "failed", "unknown"];
 
-/** Events as JSON, one a line; empty lines are skipped. Throws a `HistoryError`. */
+/** Parses one JSON event per line and skips empty lines. Throws a `HistoryError` for an invalid line. */
 export function parseQueueHistory(text: string): QueueEvent[] {
   return text
     .split("\n")
@@ -15,10 +15,10 @@ function parseLine(text: string, line: number): QueueEvent {
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    throw new HistoryError(line, "no JSON", { cause });
+    throw new HistoryError(line, "invalid JSON", { cause });
   }
   if (typeof value !== "object" || value === null) {
-    throw new HistoryError(line, "no object");
+    throw new HistoryError(line, "not an object");
   }
   const problem = problemOf(value as Record<string, unknown>);
   if (problem !== null) {
@@ -29,33 +29,35 @@ function parseLine(text: string, line: number): QueueEvent {
 
 function problemOf(fields: Record<string, unknown>): string | null {
   const { event, producer, consumer, partition, offset, value, key, outcome, group } = fields;
-  const isPlaced = typeof partition === "string" && Number.isSafeInteger(offset);
+  const hasPosition = typeof partition === "string" && Number.isSafeInteger(offset);
   switch (event) {
     case "send":
       if (typeof producer !== "string" || typeof value !== "string") {
-        return "producer or value is no string";
+        return "producer and value must be strings";
       }
       if (typeof key !== "string" && key !== null) {
-        return "key is neither a string nor null";
+        return "key must be a string or null";
       }
       if (!OUTCOMES.includes(outcome)) {
-        return "outcome is not ok, failed or unknown";
+        return "outcome must be ok, failed or unknown";
       }
-      return outcome === "ok" && !isPlaced ? "an acknowledged message has no place" : null;
+      return outcome === "ok" && !hasPosition
+        ? "an acknowledged send needs a partition and an offset"
+        : null;
     case "read":
       if (typeof consumer !== "string" || typeof value !== "string") {
-        return "consumer or value is no string";
+        return "consumer and value must be strings";
       }
       if (group !== undefined && typeof group !== "string") {
-        return "group is no string";
+        return "group must be a string";
       }
-      return isPlaced ? null : "a message has no place";
+      return hasPosition ? null : "a read needs a partition and an offset";
     case "move":
     case "give":
       return typeof consumer === "string" && typeof partition === "string"
         ? null
-        : "consumer or partition is no string";
+        : "consumer and partition must be strings";
     default:
-      return "event is not send, read, move or give";
+      return "event must be send, read, move or give";
   }
 }

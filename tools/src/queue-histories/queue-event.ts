@@ -1,40 +1,40 @@
-/** A message that a producer has sent. Those of one producer stand in the order of its calls. */
+/** A producer sent a message. Each producer's events are listed in call order. */
 export interface SendEvent {
   readonly event: "send";
   readonly producer: string;
-  /** No other message has it. */
+  /** Unique within the history. */
   readonly value: string;
-  /** Messages with the same one are to stay in order; null for none. */
+  /** Messages with the same key must stay in order. Null if the message has no key. */
   readonly key: string | null;
-  /** `ok`: acknowledged. `failed`: certainly not stored. `unknown`: it may be there, now or later. */
+  /** `ok`: acknowledged. `failed`: not stored. `unknown`: may be stored, now or later. */
   readonly outcome: "ok" | "failed" | "unknown";
-  /** Where it is; of those that are ok. */
+  /** The message's position, if the outcome is `ok`. */
   readonly partition?: string;
   readonly offset?: number;
 }
 
-/** A message that a consumer got. Those of one consumer stand in the order in which it got them. */
+/** A consumer received a message. Each consumer's events are listed in delivery order. */
 export interface ReadEvent {
   readonly event: "read";
   readonly consumer: string;
   readonly partition: string;
   readonly offset: number;
   readonly value: string;
-  /** That the consumer is a member of. */
+  /** The consumer's group, if any. */
   readonly group?: string;
 }
 
-/** A consumer has chosen another place: what it reads next may be anywhere. */
+/** A consumer called seek, so its next read may be at any offset. */
 export interface MoveEvent {
   readonly event: "move";
   readonly consumer: string;
   readonly partition: string;
-  /** Of a member of a group, and where to: the others may go on there. */
+  /** For a group member, the group and the target offset. Other members may resume from that offset. */
   readonly group?: string;
   readonly offset?: number;
 }
 
-/** A group has given a partition to a member: that may begin before where others were, and skips nothing. */
+/** A group assigned a partition to a member. The member may reread messages but must not skip any. */
 export interface GiveEvent {
   readonly event: "give";
   readonly consumer: string;

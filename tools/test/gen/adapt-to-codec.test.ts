@@ -23,13 +23,13 @@ describe("adaptToCodec", () => {
     );
   });
 
-  it("takes numbers as they are", () => {
+  it("does not convert numbers through strings", () => {
     expect(adaptToCodec("const n = globalThis.Number(int64.toString());\n", "a.ts")).toBe(
       "const n = globalThis.Number(int64);\n",
     );
   });
 
-  it("merges an embedded message that comes again", () => {
+  it("merges repeated occurrences of an embedded message", () => {
     const source = `${wire}BinaryReader; BinaryWriter;
   decode(input: BinaryReader | Uint8Array, length?: number): Leaf {
       const message = createBaseLeaf();
@@ -42,14 +42,14 @@ describe("adaptToCodec", () => {
 `);
   });
 
-  it("sends -0", () => {
+  it("encodes -0", () => {
     const source = "if (message.a !== 0) {\n  writer.uint32(9).double(message.a);\n}\n";
     expect(adaptToCodec(source, "a.ts")).toContain("if (!globalThis.Object.is(message.a, 0)) {");
     const integer = "if (message.a !== 0) {\n  writer.uint32(8).uint64(message.a);\n}\n";
     expect(adaptToCodec(integer, "a.ts")).toBe(integer);
   });
 
-  it("refuses to leave another import of the original runtime", () => {
+  it("rejects any other import of the original runtime", () => {
     const source = 'import { Message } from "@bufbuild/protobuf";\n';
     expect(() => adaptToCodec(source, "a.ts")).toThrow("a.ts: an import of @bufbuild/protobuf");
   });

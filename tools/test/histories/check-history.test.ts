@@ -40,7 +40,7 @@ function failed(operation: Operation): Operation {
   return { ...operation, outcome: "failed" };
 }
 
-describe("good histories", () => {
+describe("linearizable histories", () => {
   test.each<[string, Operation[]]>([
     ["nothing", []],
     ["a key that does not exist", [get(null, 1, 2), put("a", 3, 4), get("a", 5, 6)]],
@@ -54,7 +54,7 @@ describe("good histories", () => {
       [put("a", 1, 2), unknown(put("b", 3, 4)), get("a", 5, 6)],
     ],
     ["a failed write", [failed(put("a", 1, 2)), get(null, 3, 4)]],
-    ["an unanswered read", [put("a", 1, 2), unknown(get("z", 3, 4)), get("a", 5, 6)]],
+    ["a read without a response", [put("a", 1, 2), unknown(get("z", 3, 4)), get("a", 5, 6)]],
     ["a delete", [put("a", 1, 2), del(3, 4), get(null, 5, 6)]],
     ["an unknown delete", [put("a", 1, 2), unknown(del(3, 4)), get("a", 5, 6), get(null, 7, 8)]],
     ["a lock taken once", [cas(null, "a", true, 1), cas(null, "b", false, 3), get("a", 5, 6)]],
@@ -66,22 +66,22 @@ describe("good histories", () => {
       "equal values written twice",
       [put("a", 1, 2), put("b", 3, 4), put("a", 5, 6), get("a", 7, 8)],
     ],
-    ["keys for themselves", [put("a", 1, 2, "x"), get(null, 3, 4, "y"), get("a", 5, 6, "x")]],
+    ["independent keys", [put("a", 1, 2, "x"), get(null, 3, 4, "y"), get("a", 5, 6, "x")]],
     ["ends and starts at one instant", [put("a", 1, 2), get(null, 2, 3)]],
   ])("%s", (_, history) => {
     expect(checkHistory(history)).toBeNull();
   });
 });
 
-describe("bad histories, and the operation that shows it", () => {
+describe("non-linearizable histories and the violating operation", () => {
   test.each<[string, Operation[], number]>([
     ["a stale read", [put("a", 1, 2), put("b", 3, 4), get("a", 5, 6), get("b", 7, 8)], 2],
     ["a lost write", [put("a", 1, 2), get(null, 3, 4)], 1],
-    ["a read of what nobody wrote", [put("a", 1, 2), get("z", 3, 4)], 1],
+    ["a read of a value that was never written", [put("a", 1, 2), get("z", 3, 4)], 1],
     ["a read before its write", [get("a", 1, 2), put("a", 3, 4)], 0],
     ["a failed write that is seen", [failed(put("a", 1, 2)), get("a", 3, 4)], 1],
     ["a lock taken twice", [cas(null, "a", true, 1), cas(null, "b", true, 3)], 1],
-    ["a lock refused that was free", [cas(null, "a", false, 1)], 0],
+    ["a rejected attempt on a free lock", [cas(null, "a", false, 1)], 0],
     [
       "a deleted value that comes back",
       [put("a", 1, 2), del(3, 4), get(null, 5, 6), get("a", 7, 8)],
@@ -104,7 +104,7 @@ describe("bad histories, and the operation that shows it", () => {
   });
 });
 
-/** A history that happened: each operation took effect at an instant of its own between start and end. */
+/** Generates a valid history: each operation takes effect at a distinct instant between its start and end. */
 function generated(seed: readonly number[], unknownEvery: number): Operation[] {
   let state: RegisterState = null;
   return seed.map((draw, i): Operation => {
@@ -135,7 +135,7 @@ function generated(seed: readonly number[], unknownEvery: number): Operation[] {
 
 const draws = fc.array(fc.nat(1_000_000), { minLength: 1, maxLength: 300 });
 
-test("what happened is linearizable, also with many unknown outcomes", () => {
+test("accepts generated histories, even with many unknown outcomes", () => {
   fc.assert(
     fc.property(draws, fc.integer({ min: 2, max: 20 }), (seed, unknownEvery) => {
       expect(checkHistory(generated(seed, unknownEvery))).toBeNull();
@@ -144,7 +144,7 @@ test("what happened is linearizable, also with many unknown outcomes", () => {
   );
 });
 
-test("a changed answer is found, at the answer or after it", () => {
+test("detects an altered read result", () => {
   let changed = 0;
   fc.assert(
     fc.property(draws, fc.nat(), (seed, pick) => {
@@ -164,7 +164,7 @@ test("a changed answer is found, at the answer or after it", () => {
   expect(changed).toBeGreaterThan(40);
 });
 
-test("agrees with a search of all orders", () => {
+test("agrees with a brute-force search", () => {
   let bad = 0;
   const operation = fc.record({
     kind: fc.constantFrom("get", "put", "delete", "cas"),
@@ -220,7 +220,7 @@ function hasOrder(left: readonly Operation[], state: RegisterState): boolean {
   });
 }
 
-test("histories of simulated groups are good, and bad with one stale read", async () => {
+test("accepts histories of simulated groups and rejects them with one stale read", async () => {
   for (const seed of [1, 2, 3]) {
     const groups = new SimGroups(seed);
     await groups.play();
@@ -236,29 +236,29 @@ test("histories of simulated groups are good, and bad with one stale read", asyn
     expect(checkHistory(history)).toBeNull();
     const last = history.findLast(({ op, outcome }) => op === "get" && outcome === "ok");
     const stale = history.map((o) => (o === last ? { ...o, found: null } : o)) as Operation[];
-    // A write that overlaps the read may end later, and shows it as well.
+    // The violation may also be attributed to an overlapping write that ends later.
     expect(checkHistory(stale)?.last.key).toBe(last?.key);
   }
 });
 
-describe("a history as text", () => {
-  test("is read line by line", () => {
+describe("history files", () => {
+  test("parses one operation per line", () => {
     const lines = [put("a", 1, 2), get("a", 3, 4)].map((operation) => JSON.stringify(operation));
     expect(checkHistory(parseHistory(`${lines.join("\n")}\n\n`))).toBeNull();
   });
 
   test.each([
-    ["nonsense", "no JSON"],
-    ["3", "no object"],
+    ["nonsense", "invalid JSON"],
+    ["3", "not an object"],
     ['{"op":"get"}', "key"],
     ['{"op":"get","key":"k","client":1,"outcome":"ok","start":1,"end":2}', "found"],
     [
       '{"op":"get","key":"k","client":1,"outcome":"ok","start":3,"end":2,"found":null}',
       "ends before",
     ],
-    ['{"op":"fly","key":"k","client":1,"outcome":"ok","start":1,"end":2}', "op is not"],
+    ['{"op":"fly","key":"k","client":1,"outcome":"ok","start":1,"end":2}', "op must be"],
     ['{"op":"put","key":"k","client":1,"outcome":"maybe","start":1,"end":2}', "outcome"],
-  ])("refuses %s", (line, problem) => {
+  ])("rejects %s", (line, problem) => {
     const attempt = (): unknown => parseHistory(`\n${line}`);
     expect(attempt).toThrow(HistoryError);
     expect(attempt).toThrow(`line 2: `);
@@ -266,7 +266,7 @@ describe("a history as text", () => {
   });
 });
 
-test("the program says yes or no, and shows the operations", () => {
+test("the command prints the result and the violating operations", () => {
   const directory = mkdtempSync(join(tmpdir(), "dt-history-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const check = (history: Operation[]): { status: number | null; stdout: string } => {

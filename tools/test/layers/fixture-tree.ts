@@ -48,7 +48,9 @@ export function violationsOf(files: Record<string, string>, table?: ImportTable)
   return checkLayers(root, table).violations.map(formatViolation);
 }
 
-/** The same, with every package of the table present, so that only the given files can be at fault. */
+/**
+ * Like `violationsOf`, but adds valid manifests for the other packages, so only the given files can cause violations.
+ */
 export function violationsInRepository(files: Record<string, string>): string[] {
   return violationsOf({
     ...packageFiles("packages/codec"),

@@ -2,14 +2,14 @@ import { describe, expect, it } from "vitest";
 import { packageFiles, violationsInRepository } from "./fixture-tree.ts";
 
 describe("imports between packages", () => {
-  it("refuses one that the table does not allow, with file, line and remedy", () => {
+  it("rejects an import that the table does not allow, with file, line and fix", () => {
     expect(
       violationsInRepository({
         "packages/fiber/src/clock.ts": '// one\nimport { x } from "@dt/codec";\nexport { x };\n',
       }),
     ).toEqual([
       "packages/fiber/src/clock.ts:2: import: @dt/fiber may not import @dt/codec; " +
-        "move what is needed to a package below (allowed: none)",
+        "move the shared code to a lower layer (allowed: none)",
     ]);
   });
 
@@ -23,7 +23,7 @@ describe("imports between packages", () => {
     ["a type import inside a type", 'export type X = import("@dt/kv").X;'],
     ["import equals", 'import kv = require("@dt/kv"); export { kv };'],
     ["a subpath", 'export { X } from "@dt/kv/testing";'],
-  ])("sees %s", (_, text) => {
+  ])("detects %s", (_, text) => {
     expect(violationsInRepository({ "packages/codec/src/index.ts": text })).toEqual([
       expect.stringContaining("packages/codec/src/index.ts:1: import: "),
     ]);
@@ -39,7 +39,7 @@ describe("imports between packages", () => {
     expect(violationsInRepository({ "packages/codec/src/index.ts": text })).toEqual([]);
   });
 
-  it("reads built and declared files as nothing", () => {
+  it("ignores build output and declaration files", () => {
     expect(
       violationsInRepository({
         "packages/codec/dist/src/index.js": 'export * from "@dt/kv";',
@@ -74,7 +74,7 @@ describe("imports between packages", () => {
   });
 
   it.each(["packages/raft/src/core/step.test.ts", "packages/raft/test/restart.ts"])(
-    "refuses a cycle through %s",
+    "rejects a cycle through %s",
     (file) => {
       expect(
         violationsInRepository({ [file]: '\nimport { open } from "@dt/raft-log-file"; open();' }),
@@ -85,7 +85,7 @@ describe("imports between packages", () => {
     },
   );
 
-  it("refuses an app in a package's test", () => {
+  it("rejects an import of an app in a package's test", () => {
     expect(
       violationsInRepository({ "packages/kv/test/e2e.test.ts": 'import "@dt/server";' }),
     ).toEqual([expect.stringContaining("test-cycle")]);
@@ -110,9 +110,9 @@ describe("imports between packages", () => {
   });
 });
 
-describe("reaching around the entry points", () => {
-  it.each(["@dt/codec/dist/src/index.js", "@dt/codec/src/frame.ts"])("refuses %s", (specifier) => {
-    const violation = [expect.stringMatching(/:1: deep-import: .*export there what is missing$/)];
+describe("imports that bypass entry points", () => {
+  it.each(["@dt/codec/dist/src/index.js", "@dt/codec/src/frame.ts"])("rejects %s", (specifier) => {
+    const violation = [expect.stringMatching(/:1: deep-import: .*add the missing export$/)];
     const text = `export * from "${specifier}";`;
     expect(violationsInRepository({ "packages/rpc/src/a.ts": text })).toEqual(violation);
     expect(violationsInRepository({ "packages/rpc/test/a.test.ts": text })).toEqual(violation);
@@ -121,7 +121,7 @@ describe("reaching around the entry points", () => {
     ).toEqual(violation);
   });
 
-  it("refuses a relative import that leaves the package, in tests and apps too", () => {
+  it("rejects a relative import that leaves the package, also in tests and apps", () => {
     const violation = [
       expect.stringMatching(/:1: package-escape: .*import the package by its name/),
     ];

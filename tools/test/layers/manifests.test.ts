@@ -10,18 +10,18 @@ describe("manifests", () => {
     expect(violationsOf(packageFiles("packages/kv"))).toEqual([]);
   });
 
-  it("refuses a dependency that the table does not allow", () => {
+  it("rejects a dependency that the table does not allow", () => {
     const [violation, ...rest] = violationsInRepository(
       packageFiles("packages/rpc", { dependencies: ["codec", "fiber"] }),
     );
     expect(rest).toEqual([]);
     expect(violation).toBe(
       "packages/rpc/package.json:5: dependency: @dt/rpc may not depend on @dt/fiber; remove it, " +
-        "or move what is needed to a package below (allowed: codec)",
+        "or move the shared code to a lower layer (allowed: codec)",
     );
   });
 
-  it("refuses a peer dependency that the table does not allow", () => {
+  it("rejects a peer dependency that the table does not allow", () => {
     expect(
       violationsInRepository(packageFiles("packages/codec", { peerDependencies: ["fiber"] })),
     ).toEqual([expect.stringContaining("packages/codec/package.json:6: dependency: ")]);
@@ -35,27 +35,27 @@ describe("manifests", () => {
     ).toEqual([]);
   });
 
-  it("refuses a development dependency that closes a cycle, also through other packages", () => {
+  it("rejects a development dependency that closes a direct or transitive cycle", () => {
     expect(
       violationsInRepository(packageFiles("packages/codec", { devDependencies: ["kv"] })),
     ).toEqual([expect.stringMatching(/^packages\/codec\/package\.json:5: test-cycle: .*move/)]);
   });
 
-  it("refuses a package that the table does not list", () => {
+  it("rejects a package that the table does not list", () => {
     expect(violationsOf(packageFiles("packages/other"))).toEqual([
       "packages/other/package.json:1: unlisted-package: @dt/other is not in the import table; " +
         "add it to tools/src/layers/import-table.ts",
     ]);
   });
 
-  it("wants a reference for every dependency", () => {
+  it("requires a reference for every dependency", () => {
     expect(violationsInRepository({ "packages/rpc/tsconfig.json": references([]) })).toEqual([
       "packages/rpc/package.json:4: reference: depends on packages/codec, " +
         "but packages/rpc/tsconfig.json has no reference to it; add one",
     ]);
   });
 
-  it("wants a dependency for every reference", () => {
+  it("requires a dependency for every reference", () => {
     expect(
       violationsInRepository({ "packages/fiber/tsconfig.json": references(["../codec"]) }),
     ).toEqual([

@@ -49,14 +49,14 @@ describe("areas of raft", () => {
     ]);
   });
 
-  it("says what is allowed", () => {
+  it("lists the allowed areas in the message", () => {
     expect(importFrom("core", "../node/node.ts")).toEqual([
       "packages/raft/src/core/file.ts:1: area-import: src/core may not import src/node; " +
-        "turn the dependency around, or move what is needed (allowed: core, entry)",
+        "invert the dependency, or move the shared code (allowed: core, entry)",
     ]);
   });
 
-  it("leaves tests beside the sources free", () => {
+  it("exempts unit tests", () => {
     expect(
       violationsInRepository({
         "packages/raft/src/core/step.test.ts":
@@ -78,11 +78,11 @@ describe("purity of the core", () => {
     ['Math["random"]();', "Math.random"],
     ["const f = Math.random;", "Math.random"],
     ["Math?.random();", "Math.random"],
-    ["const { random } = Math;", "Math taken apart or renamed"],
-    ["const m = Math;", "Math taken apart or renamed"],
+    ["const { random } = Math;", "Math destructured or aliased"],
+    ["const m = Math;", "Math destructured or aliased"],
     ["await x;", "await"],
     ["for await (const a of b) {}", "for await"],
-  ])("refuses %s", (text, construct) => {
+  ])("rejects %s", (text, construct) => {
     const violations = violationsInRepository({
       "packages/raft/src/core/step.ts": `export {};\n${text}\n`,
     });
@@ -93,7 +93,7 @@ describe("purity of the core", () => {
     );
   });
 
-  it("allows the rest of Math, and names that only look alike", () => {
+  it("allows other Math functions and similar names", () => {
     const text = [
       "export const a = Math.max(1, 2);",
       'export const b = "async function* Math.random()"; // async Math.random',
@@ -103,7 +103,7 @@ describe("purity of the core", () => {
     expect(violationsInRepository({ "packages/raft/src/core/step.ts": text })).toEqual([]);
   });
 
-  it("holds for the core only", () => {
+  it("applies only to the core", () => {
     const text = "export async function* f() { yield Math.random(); }";
     expect(violationsInRepository({ "packages/raft/src/node/node.ts": text })).toEqual([]);
     expect(violationsInRepository({ "packages/kv/src/core/a.ts": text })).toEqual([]);

@@ -22,8 +22,8 @@ const read = (value: string, offset: number, consumer = "c"): QueueEvent => ({
 });
 const moved: QueueEvent = { event: "move", consumer: "c", partition: "t/0" };
 
-describe("a history of a queue", () => {
-  it("is good when everything is read once and in order, and again after a move", () => {
+describe("queue histories", () => {
+  it("accepts in-order reads, and rereads after a seek", () => {
     const unknown = sent("c", 0, { outcome: "unknown" });
     const failed = sent("d", 0, { outcome: "failed" });
     const sends = [sent("a", 0), sent("b", 1), unknown, failed];
@@ -31,7 +31,7 @@ describe("a history of a queue", () => {
     expect(checkQueueHistory([...sends, ...reads])).toEqual([]);
   });
 
-  it("is good when a group gets messages again behind a change that is named, and bad when it leaves some out", () => {
+  it("accepts redelivery after an assignment and rejects skipped messages", () => {
     const sends = [0, 1, 2, 3].map((at) => sent(`m${at}`, at));
     const got = (consumer: string, at: number): QueueEvent =>
       Object.assign(read(`m${at}`, at, consumer), { group: "g" });
@@ -43,53 +43,55 @@ describe("a history of a queue", () => {
     const problemsOf = (...events: QueueEvent[]): string[] =>
       checkQueueHistory([...sends, ...others, ...begins, ...events]);
     expect(problemsOf(gives("d"), got("d", 3))).toEqual([
-      "d got offset 3 of t/0, and nobody of g 2",
+      "d read offset 3 of t/0, but group g skipped offset 2",
     ]);
-    expect(problemsOf(got("c", 0))).toEqual(["c got offset 0 of t/0 when 2 was next"]);
-    expect(problemsOf(got("d", 2))).toEqual(["d got offset 2 of t/0, which g has not given to it"]);
+    expect(problemsOf(got("c", 0))).toEqual(["c read offset 0 of t/0 when 2 was next"]);
+    expect(problemsOf(got("d", 2))).toEqual([
+      "d read offset 2 of t/0, which g has not assigned to it",
+    ]);
     const sought: QueueEvent = { ...moved, group: "g", offset: 3 };
     expect(problemsOf(sought, gives("d"), got("d", 3))).toEqual([]);
     expect(problemsOf(sought, got("c", 0))).toEqual([]);
   });
 
   it.each([
-    ["a lost message", [sent("a", 0)], "a was acknowledged at t/0/0, and nobody got it"],
+    ["a lost message", [sent("a", 0)], "a was acknowledged at t/0/0 but never read"],
     [
-      "two messages in one place",
+      "two messages at one position",
       [sent("a", 0), sent("b", 0), read("a", 0), read("b", 0, "d")],
       "t/0/0 holds both a and b",
     ],
     [
-      "a message that is there twice",
+      "a duplicated message",
       [sent("a", 0), read("a", 0), read("a", 1)],
       "a is at t/0/0 and at t/0/1",
     ],
     [
       "a failed send that is read",
       [sent("a", 0, { outcome: "failed" }), read("a", 0)],
-      "a was read, and its send failed",
+      "a was read but its send failed",
     ],
-    ["a message from nowhere", [read("a", 0)], "a was read, and never sent"],
+    ["a message that was never sent", [read("a", 0)], "a was read but never sent"],
     [
       "a wrong order",
       [sent("a", 1), sent("b", 0), read("b", 0), read("a", 1)],
-      "b was sent after a, and stands before it in t/0",
+      "b was sent after a but precedes it in t/0",
     ],
     [
       "a gap",
       [sent("a", 0), sent("b", 2), read("a", 0), read("b", 2)],
-      "c got offset 2 of t/0 when 1 was next",
+      "c read offset 2 of t/0 when 1 was next",
     ],
     [
-      "a step back",
+      "a reread without a seek",
       [sent("a", 0), sent("b", 1), read("a", 0), read("b", 1), read("a", 0)],
-      "c got offset 0 of t/0 when 2 was next",
+      "c read offset 0 of t/0 when 2 was next",
     ],
-  ] as const)("shows %s", (_name, events, problem) => {
+  ] as const)("reports %s", (_name, events, problem) => {
     expect(checkQueueHistory(events)).toContain(problem);
   });
 
-  it("is read from lines, and a wrong line is named", () => {
+  it("parses one event per line and reports the number of an invalid line", () => {
     const events = [sent("a", 0), read("a", 0), moved];
     const lines = events.map((event) => JSON.stringify(event));
     expect(parseQueueHistory(`${lines.join("\n\n")}\n`)).toEqual(events);
