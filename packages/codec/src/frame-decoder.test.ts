@@ -39,7 +39,7 @@ function setUp(maxFrameBytes = 1000, minFrameBytes = 0) {
 }
 
 describe("FrameDecoder", () => {
-  it("hands out frames inside a chunk as views of it and holds nothing", () => {
+  it("delivers frames within a chunk as views and buffers nothing", () => {
     const { frames, decoder } = setUp();
     const chunk = Buffer.concat([frame("one"), frame(""), frame("three")]);
     decoder.push(chunk);
@@ -48,7 +48,7 @@ describe("FrameDecoder", () => {
     expect(decoder.heldBytes).toBe(0);
   });
 
-  it("copies only the frame that straddles, into a buffer of its exact size", () => {
+  it("copies only a frame that spans chunks, into a buffer of its exact size", () => {
     const { frames, decoder } = setUp();
     const stream = Buffer.concat([frame("first"), frame("straddles"), frame("last")]);
     const left = stream.subarray(0, 15);
@@ -63,7 +63,7 @@ describe("FrameDecoder", () => {
     expect(decoder.heldBytes).toBe(0);
   });
 
-  it("does not copy a frame when only its length straddles", () => {
+  it("does not copy a frame when only its length prefix spans chunks", () => {
     const { frames, decoder } = setUp();
     const stream = frame("whole");
     const right = stream.subarray(2);
@@ -85,7 +85,7 @@ describe("FrameDecoder", () => {
     expect(frames.texts).toEqual(["reused", "buffer"]);
   });
 
-  it("refuses a length over the limit before it holds anything, wherever the chunks end", () => {
+  it("rejects a length over the limit before buffering, for any chunk boundary", () => {
     for (const length of [1001, 2 ** 31, 2 ** 32 - 1]) {
       const whole = setUp();
       expect(codeOf(() => whole.decoder.push(declared(length)))).toBe("DT_CODEC_FRAME_TOO_LARGE");
@@ -100,14 +100,14 @@ describe("FrameDecoder", () => {
     expect(frames.lengths).toEqual([1000]);
   });
 
-  it("refuses a length under the minimum", () => {
+  it("rejects a length under the minimum", () => {
     const { frames, decoder } = setUp(1000, 5);
     decoder.push(frame("12345"));
     expect(codeOf(() => decoder.push(frame("1234")))).toBe("DT_CODEC_FRAME_TOO_SMALL");
     expect(frames.texts).toEqual(["12345"]);
   });
 
-  it("holds memory for what has arrived, not for what was declared", () => {
+  it("allocates for the received bytes, not for the declared length", () => {
     const { frames, decoder } = setUp(512 * MIB);
     const length = 300 * MIB;
     decoder.push(declared(length));
@@ -120,7 +120,7 @@ describe("FrameDecoder", () => {
     expect(frames.lengths).toEqual([]);
   });
 
-  it("puts frames together in the memory that it is given, and gives all of it back", () => {
+  it("assembles frames in buffers from the given allocator and releases all of them", () => {
     const taken: Buffer[] = [];
     const back: Buffer[] = [];
     const frames = new Frames();
@@ -167,7 +167,7 @@ describe("FrameDecoder", () => {
     expect(frames.texts).toEqual(["after reset"]);
   });
 
-  it("passes on what the sink throws, in the chunk and across chunks, and is stopped then", () => {
+  it("propagates a sink's error and stops, within and across chunks", () => {
     for (const cut of [0, 2, 6]) {
       const { frames, decoder } = setUp();
       const stream = Buffer.concat([frame("bad"), frame("unseen")]);
@@ -185,7 +185,7 @@ describe("FrameDecoder", () => {
     }
   });
 
-  it("lets the sink stop it", () => {
+  it("can be stopped by the sink", () => {
     for (const cut of [0, 2, 6]) {
       const { frames, decoder } = setUp();
       const stream = Buffer.concat([frame("last"), frame("unseen")]);
@@ -198,7 +198,7 @@ describe("FrameDecoder", () => {
     }
   });
 
-  it("lets the sink reset it: the chunk is dropped, the next one begins a frame", () => {
+  it("can be reset by the sink, which drops the rest of the chunk", () => {
     for (const cut of [0, 2, 6]) {
       const { frames, decoder } = setUp();
       const stream = Buffer.concat([frame("last"), frame("dropped").subarray(0, 7)]);
@@ -211,14 +211,14 @@ describe("FrameDecoder", () => {
     }
   });
 
-  it("refuses a push by its own sink", () => {
+  it("rejects a push from its own sink", () => {
     const { frames, decoder } = setUp();
     frames.action = () => decoder.push(frame("nested"));
     expect(() => decoder.push(frame("outer"))).toThrow("own sink");
     expect(frames.texts).toEqual(["outer"]);
   });
 
-  it("refuses options that make no sense, all at once", () => {
+  it("reports all invalid options together", () => {
     const sink = new Frames();
     const refused = (options: object): string[] => {
       try {

@@ -1,9 +1,6 @@
 import { CodecError, type CodecFault } from "../src/errors.ts";
 
-/**
- * The code of the CodecError that `action` throws, or null when it returns. Other errors go
- * through.
- */
+/** Returns the code of the CodecError that `action` throws, or null if it returns. Rethrows other errors. */
 export function codeOf(action: () => unknown): CodecFault["code"] | null {
   try {
     action();

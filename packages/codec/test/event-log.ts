@@ -1,6 +1,6 @@
 import type { PbSink } from "../src/protobuf/pb-parser.ts";
 
-/** Writes down what a parser reports; the parts of a field become one event. */
+/** Records a parser's events, merging the parts of a field into one event. */
 export class EventLog implements PbSink {
   readonly events: string[] = [];
   onEvent: (event: string) => void = () => undefined;

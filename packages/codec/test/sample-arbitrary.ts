@@ -5,15 +5,14 @@ const uint32 = fc.nat({ max: 0xffff_ffff });
 const int32 = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 const uint64 = fc.oneof(fc.maxSafeNat(), uint32);
 const int64 = fc.oneof(fc.maxSafeInteger(), int32);
-// Minus zero is the default of its field and so does not travel.
+// Adding 0 normalizes -0 to 0.
 const double = fc.double().map((value) => value + 0);
 const float = fc.float().map((value) => value + 0);
 const text = fc.string({ unit: "binary", maxLength: 60 });
 const bytes = fc.uint8Array({ maxLength: 200 }).map((array): Uint8Array => Buffer.from(array));
 const color = fc.constantFrom<Color>(0, 1, 5);
 const leaf: fc.Arbitrary<Leaf> = fc.record({ id: uint64, name: text });
-// A plain object cannot have this name as an own key by assignment, which is what generated code
-// does.
+// Generated code assigns map keys, and assignment cannot create an own `__proto__` key.
 const key = text.filter((name) => name !== "__proto__");
 
 function maybe<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {

@@ -5,7 +5,7 @@ import { FiberFuture } from "./sync/fiber-future.ts";
 import type { FiberGen } from "./wait/parking.ts";
 import { sleep, sleepUntilShutdown, yieldNow } from "./wait/sleep.ts";
 
-test("daemons are ended last, through their finally blocks, catch blocks left out", () => {
+test("daemons are cancelled last, running finally blocks but not catch blocks", () => {
   const world = new World();
   const daemon = world.group.start(
     "daemon",
@@ -35,7 +35,7 @@ test("daemons are ended last, through their finally blocks, catch blocks left ou
   expect(daemon.result.isFailed).toBe(true);
 });
 
-test("who joins a daemon learns that it was ended with its group", () => {
+test("joining a daemon that ended with its group throws DT_FIBER_CANCELLED", () => {
   const world = new World();
   const daemon = world.group.start("daemon", () => sleepFor(Infinity), { daemon: true });
   const other = world.dispatcher.group("other");
@@ -52,7 +52,7 @@ test("who joins a daemon learns that it was ended with its group", () => {
   expect(world.trace).toEqual(["DT_FIBER_CANCELLED"]);
 });
 
-test("daemons that never wait long, never wait, or are not started yet are ended too", () => {
+test("busy and unstarted daemons are cancelled too", () => {
   const world = new World();
   world.group.start(
     "busy",
@@ -73,7 +73,7 @@ test("daemons that never wait long, never wait, or are not started yet are ended
   expect(world.group.isEnded).toBe(true);
 });
 
-test("a daemon that is about to run with its wake-up gets it before it is ended", () => {
+test("a daemon receives a pending wake-up before it is cancelled", () => {
   const world = new World();
   const future = new FiberFuture<string>("answer");
   world.group.start(
@@ -93,7 +93,7 @@ test("a daemon that is about to run with its wake-up gets it before it is ended"
   expect(world.group.isEnded).toBe(true);
 });
 
-test("what a daemon starts and posts while it is ended still runs", () => {
+test("fibers and tasks that a daemon creates during cancellation still run", () => {
   const world = new World();
   world.group.start(
     "daemon",
@@ -117,7 +117,7 @@ test("what a daemon starts and posts while it is ended still runs", () => {
   expect(world.group.isEnded).toBe(true);
 });
 
-test("daemons are there for the last queued task", () => {
+test("daemons stay alive until the last queued task has run", () => {
   const world = new World();
   const future = new FiberFuture<string>("answer");
   world.group.start(

@@ -58,7 +58,7 @@ test("a task may post, start fibers and request the shutdown", () => {
   expect(world.group.isEnded).toBe(true);
 });
 
-test("after the end every way in is refused, and the promise of run rejects", async () => {
+test("an ended group rejects post, start and run", async () => {
   const world = new World();
   world.group.requestShutdown();
   expect(codeOf(() => world.group.post(() => {}))).toBe("DT_FIBER_GROUP_ENDED");
@@ -68,7 +68,7 @@ test("after the end every way in is refused, and the promise of run rejects", as
   });
 });
 
-test("tasks beyond the limit are refused, and room comes back", () => {
+test("rejects tasks over the limit until the queue drains", () => {
   const world = new World({}, { maxQueuedTasks: 2 });
   const task = (): number => world.trace.push("ran");
   world.group.post(task);
@@ -80,7 +80,7 @@ test("tasks beyond the limit are refused, and room comes back", () => {
   expect(world.trace).toEqual(["ran", "ran", "ran"]);
 });
 
-test("more tasks than one resumption takes all run", () => {
+test("runs all tasks when they exceed one resumption's batch", () => {
   const world = new World();
   for (let i = 0; i < 2500; i++) {
     world.group.post(() => world.trace.push(i));
@@ -89,7 +89,7 @@ test("more tasks than one resumption takes all run", () => {
   expect(world.trace).toEqual(Array.from({ length: 2500 }, (_, i) => i));
 });
 
-test("run resolves with the value and rejects with the error, which the group does not get", async () => {
+test("run resolves with the value or rejects with the error, without failing the group", async () => {
   const world = new World();
   const value = world.group.run("works", function* () {
     yield* sleep(1);
@@ -163,7 +163,7 @@ test("a dump lists each fiber and what it waits for", () => {
   ]);
 });
 
-test("refuses bad options, all at once", () => {
+test("reports all invalid options together", () => {
   const world = new World();
   const bad = { priority: 7, maxQueuedTasks: 0, speed: "high" } as object;
   expect(() => world.dispatcher.group("bad", bad)).toThrow(

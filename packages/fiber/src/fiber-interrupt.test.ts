@@ -6,7 +6,7 @@ import type { FiberFuture } from "./sync/fiber-future.ts";
 import type { FiberGen } from "./wait/parking.ts";
 import { sleep, yieldNow } from "./wait/sleep.ts";
 
-test("an interrupt ends a wait with a coded error, runs finally, and takes back timer and place", () => {
+test("an interrupt ends a wait with a coded error, runs finally, and removes the timer and waiter", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   const fiber = world.group.start("waits", function* () {
@@ -30,7 +30,7 @@ test("an interrupt ends a wait with a coded error, runs finally, and takes back 
   expect(fiber.interrupt()).toBe(false);
 });
 
-test("a fiber that lets its interrupt end it is no failure of the group; join reports it", () => {
+test("an uncaught interrupt fails the fiber's result but not the group", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error) });
   const fiber = world.group.start("waits", () => sleepForever());
@@ -42,7 +42,7 @@ test("a fiber that lets its interrupt end it is no failure of the group; join re
   expect(codeOf(() => world.run(() => resultOf(fiber.result)))).toBe("DT_FIBER_INTERRUPTED");
 });
 
-test("an interrupt while queued as ready leaves the wake-up alone and comes at the next wait", () => {
+test("an interrupt of a ready fiber preserves the wake-up and is thrown at the next wait", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   const fiber = world.group.start("waits", function* () {
@@ -64,7 +64,7 @@ test("an interrupt while queued as ready leaves the wake-up alone and comes at t
   expect(world.trace).toEqual([true, "DT_FIBER_INTERRUPTED", "went on"]);
 });
 
-test("an interrupt before the first run comes at the first wait", () => {
+test("an interrupt before the first run is thrown at the first wait", () => {
   const world = new World();
   const fiber = world.group.start("starts", function* () {
     world.trace.push("started");
@@ -134,7 +134,7 @@ function failToClean(): never {
   throw new Error("from finally");
 }
 
-test("an interrupt that ends its fiber is expected, also when another came while it cleaned up", () => {
+test("an uncaught interrupt is not a failure, even if a second one arrives during cleanup", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error) });
   const fiber = world.group.start("cleaning", function* () {

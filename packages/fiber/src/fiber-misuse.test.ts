@@ -6,7 +6,7 @@ import { FiberFuture } from "./sync/fiber-future.ts";
 import type { FiberGen, FiberWait } from "./wait/parking.ts";
 import { sleep, yieldNow } from "./wait/sleep.ts";
 
-test("yielding anything but a wait throws at that place", () => {
+test("yielding anything but a wait throws at the yield", () => {
   const world = new World();
   world.run(function* () {
     try {
@@ -38,7 +38,7 @@ test("a wait that another fiber began cannot be used", () => {
   expect(world.trace).toEqual(["DT_FIBER_BAD_YIELD", "owner@10"]);
 });
 
-test("the outcome of a fiber that is about to run cannot be taken by another", () => {
+test("a fiber cannot take the wait result of another ready fiber", () => {
   const world = new World();
   const future = new FiberFuture<string>("answer");
   let stolen: Iterable<FiberWait, string, unknown> = future;
@@ -59,7 +59,7 @@ test("the outcome of a fiber that is about to run cannot be taken by another", (
   expect(world.trace).toEqual(["DT_FIBER_BAD_YIELD", "owner got it"]);
 });
 
-test("a wait begun and never given to yield* is reported at the next wait", () => {
+test("a wait without yield* is reported at the next wait", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   world.run(function* () {
@@ -76,7 +76,7 @@ test("a wait begun and never given to yield* is reported at the next wait", () =
   expect(world.clock.pendingTimerCount).toBe(0);
 });
 
-test("a wait begun last and never given to yield* is reported at the end", () => {
+test("a final wait without yield* is reported when the fiber ends", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error.cause) });
   const condition = new FiberCondition("changed");
@@ -93,7 +93,7 @@ test.each([
   ["a sleep", () => sleep(5)],
   ["a turn", () => yieldNow()],
   ["a future that is done", (done: FiberFuture<void>) => done.wait()],
-])("%s yielded without the star throws at that place, and the fiber goes on", (_, begin) => {
+])("passing %s to yield instead of yield* throws there, and the fiber continues", (_, begin) => {
   const world = new World();
   const done = new FiberFuture<void>();
   done.complete();
@@ -110,7 +110,7 @@ test.each([
   expect(world.trace).toEqual(["DT_FIBER_BAD_YIELD", 1]);
 });
 
-test("a body that is async, or no generator, is refused and does not block the thread", () => {
+test("rejects an async or non-generator body without blocking the thread", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(codeOfError(error.cause)) });
   const bodies: unknown[] = [async function* () {}, async () => {}, () => undefined];

@@ -6,7 +6,7 @@ import type { FiberGen } from "./wait/parking.ts";
 import { join } from "./fiber.ts";
 import { sleep } from "./wait/sleep.ts";
 
-test("a body may call others with yield* and use what they return", () => {
+test("a body can call other generators with yield* and use their results", () => {
   const world = new World();
   function* twice(value: number): FiberGen<number> {
     yield* sleep(1);
@@ -18,7 +18,7 @@ test("a body may call others with yield* and use what they return", () => {
   expect(sum).toBe(22);
 });
 
-test("join returns the value, at once when the fiber has ended", () => {
+test("join returns the value, immediately if the fiber has ended", () => {
   const world = new World();
   const worker = world.group.start("worker", function* () {
     yield* sleep(5);
@@ -30,7 +30,7 @@ test("join returns the value, at once when the fiber has ended", () => {
   expect(results).toEqual(["done", "done", true, 5]);
 });
 
-test("join with a time limit gives up and leaves the fiber running", () => {
+test("join with a timeout throws and leaves the fiber running", () => {
   const world = new World();
   const worker = world.group.start("worker", function* () {
     yield* sleep(50);
@@ -48,7 +48,7 @@ test("join with a time limit gives up and leaves the fiber running", () => {
   expect(world.trace).toEqual(["DT_FIBER_TIMEOUT", 5, "done"]);
 });
 
-test("join throws the error of the fiber, and the group does not get it as well", () => {
+test("join throws the fiber's error, which is not reported to the group", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error) });
   const worker = world.group.start("worker", function* () {
@@ -93,7 +93,7 @@ test("an uncaught error names the fiber and shows its calls, innermost first", (
   expect(stack).toContain(fault.virtualStack);
 });
 
-test("an error made elsewhere is shown with the calls of the fiber it was thrown in", () => {
+test("an error created elsewhere shows the calls of the fiber that threw it", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error) });
   const future = new FiberFuture<void>("answer");
@@ -114,7 +114,7 @@ test("an error made elsewhere is shown with the calls of the fiber it was thrown
   expect(lines.at(-1)).toBe("at fiber unlucky of group group");
 });
 
-test("what is thrown need not be an Error", () => {
+test("reports thrown values that are not Errors", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error.cause) });
   world.group.start("odd", function* () {
@@ -126,7 +126,7 @@ test("what is thrown need not be an Error", () => {
   expect(errors).toEqual(["a string"]);
 });
 
-test("a body that throws before its first wait, or is no generator function, fails alike", () => {
+test("reports errors thrown before the first wait or by a non-generator body", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error.cause) });
   world.group.start("body", (): FiberGen<void> => {

@@ -26,7 +26,7 @@ test("an uncaught error shuts the group down and fails its shutdownFuture", () =
   ]);
 });
 
-test("an uncaught error that nobody looks at is thrown out of the clock", () => {
+test("an unobserved uncaught error is thrown from the clock", () => {
   const world = new World();
   world.group.start("broken", function* () {
     yield* sleep(1);
@@ -36,7 +36,7 @@ test("an uncaught error that nobody looks at is thrown out of the clock", () => 
   expect(world.group.isEnded).toBe(true);
 });
 
-test("several uncaught errors are all in the outcome", () => {
+test("several uncaught errors are aggregated", () => {
   const world = new World();
   const outcomes: unknown[] = [];
   world.group.shutdownFuture.listen({
@@ -57,7 +57,7 @@ test("several uncaught errors are all in the outcome", () => {
   ]);
 });
 
-test("an error of a task is reported like that of a fiber, and later tasks run", () => {
+test("a task's error is reported like a fiber's, and later tasks run", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error.fault, error.cause) });
   world.group.post(() => {
@@ -102,7 +102,7 @@ test("onError keeps the group alive, unless it throws itself", () => {
   expect(outcomes).toMatchObject([{ code: "DT_FIBER_UNCAUGHT", cause: { message: "broken" } }]);
 });
 
-test("neither a task nor onError runs as the fiber that ran before it", () => {
+test("tasks and onError run outside the previous fiber's context", () => {
   const codes: string[] = [];
   const world = new World({}, { onError: () => codes.push(codeOf(() => sleep(1))) });
   world.group.start("broken", function* (): FiberGen<void> {
@@ -115,7 +115,7 @@ test("neither a task nor onError runs as the fiber that ran before it", () => {
   expect(codes).toEqual(["DT_FIBER_OUTSIDE_FIBER", "DT_FIBER_OUTSIDE_FIBER"]);
 });
 
-test("an error thrown by onError is not lost, nor the one it was called for", () => {
+test("an error thrown by onError is reported together with the original error", () => {
   const world = new World(
     {},
     {
@@ -138,7 +138,7 @@ test("an error thrown by onError is not lost, nor the one it was called for", ()
   expect(causes).toMatchObject([{ message: "broken" }, { message: "from onError" }]);
 });
 
-test("an error is reported at once, also when another fiber waits for ever", () => {
+test("an error is reported immediately, even if another fiber waits forever", () => {
   const world = new World();
   const outcomes: unknown[] = [];
   world.group.shutdownFuture.listen({
@@ -161,7 +161,7 @@ test("an error is reported at once, also when another fiber waits for ever", () 
   expect(() => world.clock.advance(5)).toThrow("uncaught error in fiber broken later");
 });
 
-test("close rejects at once with an error, and what still runs is waited for apart from it", async () => {
+test("close rejects immediately on an error, and whenEnded waits for the remaining fibers", async () => {
   const world = new World();
   const late = new FiberFuture<void>();
   world.group.start("waiting", function* () {

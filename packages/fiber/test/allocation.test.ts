@@ -15,7 +15,7 @@ function allocatedBytes(): number | undefined {
   return statistics.total_allocated_bytes;
 }
 
-/** Bytes allocated per round of `body`, once it is compiled. */
+/** Bytes allocated per round of `body` after JIT warm-up. */
 function bytesPerRound(world: World, body: (rounds: number) => void): number {
   const rounds = 50_000;
   let least = Infinity;
@@ -30,7 +30,7 @@ function bytesPerRound(world: World, body: (rounds: number) => void): number {
 
 const canCount = allocatedBytes() !== undefined;
 
-test.runIf(canCount)("parking on a condition and waking allocates next to nothing", () => {
+test.runIf(canCount)("waiting on a condition and waking allocates almost nothing", () => {
   const world = new World();
   const ping = new FiberCondition("ping");
   const pong = new FiberCondition("pong");
@@ -51,7 +51,7 @@ test.runIf(canCount)("parking on a condition and waking allocates next to nothin
   expect(bytes).toBeLessThan(32);
 });
 
-test.runIf(canCount)("a time limit costs one timer object", () => {
+test.runIf(canCount)("a timeout allocates one timer object", () => {
   const world = new World();
   const condition = new FiberCondition("condition");
   const bytes = bytesPerRound(world, (rounds) => {

@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 
 import { expect, test } from "vitest";
 
-test("on real time, nothing that keeps the process alive is left after close", async () => {
+test("with a real clock, the process exits after close", async () => {
   const program = fileURLToPath(new URL("close-and-exit.js", import.meta.url));
   const { stdout } = await promisify(execFile)(process.execPath, [program], { timeout: 20_000 });
   expect(stdout).toBe("closed\n");

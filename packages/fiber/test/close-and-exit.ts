@@ -1,4 +1,4 @@
-// Run as a process of its own by close-and-exit.test.ts: it ends only if close leaves no timer behind.
+// Run in a child process by close-and-exit.test.ts. It exits only if close leaves no timer running.
 import { Dispatcher, FiberCondition, NodeClock, sleep } from "../src/index.ts";
 
 const dispatcher = new Dispatcher({ clock: new NodeClock() });

@@ -13,7 +13,7 @@ import {
 } from "../src/index.ts";
 import { World } from "./world.ts";
 
-/** A busy mix of everything: what runs when depends on the policy and on the clock alone. */
+/** Runs a mix of all primitives. The schedule depends only on the policy and the clock. */
 function traceOf(seed: number): { hash: string; events: string[] } {
   const world = new World({ policy: new SeededPolicy(seed), turnBudget: 7 });
   const events: string[] = [];
@@ -64,14 +64,14 @@ function traceOf(seed: number): { hash: string; events: string[] } {
   return { hash, events };
 }
 
-test("one seed gives one run, event by event", () => {
+test("the same seed produces the same events", () => {
   for (let seed = 0; seed < 10; seed++) {
     expect(traceOf(seed).events).toEqual(traceOf(seed).events);
   }
 });
 
-test("the run of a seed stays the same from one version to the next", () => {
-  // A change here means that recorded seeds no longer show the runs they were recorded for.
+test("a seed's run is stable across versions", () => {
+  // If these hashes change, recorded seeds no longer reproduce their runs.
   expect([1, 2, 3].map((seed) => traceOf(seed).hash.slice(0, 16))).toEqual([
     "c3024ba1601c1eed",
     "4501e8dd59ca5d28",
@@ -79,7 +79,7 @@ test("the run of a seed stays the same from one version to the next", () => {
   ]);
 });
 
-test("different seeds give different runs of the same work", () => {
+test("different seeds produce different runs of the same work", () => {
   const runs = Array.from({ length: 30 }, (_, seed) => traceOf(seed));
   expect(new Set(runs.map((run) => run.hash)).size).toBe(30);
   const received = runs.map(

@@ -1,4 +1,4 @@
-// Whatever order ready fibers are run in, what the primitives promise must hold.
+// The guarantees of the primitives must hold for every order of ready fibers.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -25,7 +25,7 @@ function seededWorld(seed: number): World {
   return new World({ policy: new SeededPolicy(seed), turnBudget: 1 + (seed % 5) });
 }
 
-test("a channel with takers of both kinds loses nothing and hands out nothing twice", () => {
+test("a channel with both kinds of takers delivers every item exactly once", () => {
   fc.assert(
     fc.property(seeds, fc.integer({ min: 1, max: 4 }), delays, (seed, capacity, waits) => {
       const world = seededWorld(seed);
@@ -69,7 +69,7 @@ test("a channel with takers of both kinds loses nothing and hands out nothing tw
   );
 });
 
-test("one consumer sees each producer's items in order, none missing, none twice", () => {
+test("a single consumer sees each producer's items exactly once and in order", () => {
   fc.assert(
     fc.property(seeds, fc.integer({ min: 1, max: 4 }), delays, (seed, capacity, waits) => {
       const world = seededWorld(seed);
@@ -139,7 +139,7 @@ test("a lock has one holder and is granted in the order of the requests", () => 
   );
 });
 
-test("a read-write lock never has a writer beside anyone, and nobody is left waiting", () => {
+test("a read-write lock keeps writers exclusive and leaves no fiber waiting", () => {
   fc.assert(
     fc.property(seeds, delays, (seed, waits) => {
       const world = seededWorld(seed);
@@ -180,7 +180,7 @@ test("a read-write lock never has a writer beside anyone, and nobody is left wai
   );
 });
 
-test("under interrupts and time limits, every signal wakes exactly one waiter that is there", () => {
+test("with interrupts and timeouts, every signal wakes exactly one current waiter", () => {
   fc.assert(
     fc.property(seeds, delays, (seed, waits) => {
       const world = seededWorld(seed);

@@ -9,7 +9,7 @@ import {
   type FiberGroupOptions,
 } from "../src/index.ts";
 
-/** One dispatcher with one group on virtual time, and a list for fibers to write to. */
+/** A dispatcher with one group on a virtual clock, and a trace for fibers to append to. */
 export class World {
   readonly clock = new VirtualClock();
   readonly dispatcher: Dispatcher;

@@ -8,7 +8,7 @@ function over(hex: string): ByteReader {
 }
 
 describe("ByteReader", () => {
-  it("reads what stands in its range, field by field", () => {
+  it("reads its range field by field", () => {
     const reader = over("01" + "0203" + "f4050607" + "001fffffffffffff" + "9601" + "03" + "c3a9");
     expect(reader.remaining).toBe(20);
     expect(reader.u8()).toBe(1);
@@ -22,7 +22,7 @@ describe("ByteReader", () => {
     reader.expectEnd();
   });
 
-  it("hands out views of the buffer, not copies", () => {
+  it("returns views of the buffer, not copies", () => {
     const reader = over("010203");
     const view = reader.view(2);
     reader.buf[1] = 9;
@@ -31,7 +31,7 @@ describe("ByteReader", () => {
     reader.expectEnd();
   });
 
-  it("refuses each field one byte before its end and does not move", () => {
+  it("rejects each field that is one byte short and does not advance", () => {
     const reads: [number, (reader: ByteReader) => unknown][] = [
       [1, (reader) => reader.u8()],
       [2, (reader) => reader.u16()],
@@ -52,7 +52,7 @@ describe("ByteReader", () => {
     }
   });
 
-  it("refuses lengths that no length can be", () => {
+  it("rejects invalid lengths", () => {
     for (const length of [-1, Number.NaN, 2 ** 31, 2 ** 53]) {
       const reader = over("010203");
       expect(codeOf(() => reader.view(length))).toBe("DT_CODEC_TRUNCATED");
@@ -61,7 +61,7 @@ describe("ByteReader", () => {
     }
   });
 
-  it("refuses varints beyond 2^53-1 and beyond ten bytes", () => {
+  it("rejects varints above 2^53-1 or longer than ten bytes", () => {
     expect(over("ffffffffffffff0f").varint()).toBe(Number.MAX_SAFE_INTEGER);
     expect(codeOf(() => over("8080808080808010").varint())).toBe("DT_CODEC_UINT64_RANGE");
     expect(codeOf(() => over("ffffffffffffffffff01").varint())).toBe("DT_CODEC_UINT64_RANGE");
@@ -72,16 +72,16 @@ describe("ByteReader", () => {
     expect(codeOf(() => over("ffffffffffffff1f").zigzag())).toBe("DT_CODEC_UINT64_RANGE");
   });
 
-  it("accepts a varint that is longer than it need be, as protobuf does", () => {
+  it("accepts a padded varint, as protobuf does", () => {
     expect(over("8100").varint()).toBe(1);
     expect(over("80808080808080808000").varint()).toBe(0);
   });
 
-  it("refuses bytes behind the last field", () => {
+  it("rejects bytes after the last field", () => {
     expect(codeOf(() => over("00").expectEnd())).toBe("DT_CODEC_TRAILING_BYTES");
   });
 
-  it("is attached only to ranges that exist", () => {
+  it("attaches only to valid ranges", () => {
     const buf = Buffer.alloc(4);
     for (const [start, end] of [
       [-1, 2],

@@ -7,7 +7,7 @@ function written(writer: ByteWriter): string {
 }
 
 describe("ByteWriter", () => {
-  it("writes fixed integers with the highest byte first", () => {
+  it("writes fixed-width integers big-endian", () => {
     const writer = new ByteWriter();
     writer.u8(0x01);
     writer.u16(0x0203);
@@ -32,7 +32,7 @@ describe("ByteWriter", () => {
     }
   });
 
-  it("writes bytes, ranges and text with and without their length", () => {
+  it("writes bytes, ranges and strings with and without a length prefix", () => {
     const writer = new ByteWriter();
     const source = Buffer.from("0123456789");
     writer.bytes(source.subarray(0, 2));
@@ -51,14 +51,14 @@ describe("ByteWriter", () => {
     [-1, 3],
     [NaN, 3],
     [3, NaN],
-  ])("refuses the range [%d, %d) of 60 bytes, and writes nothing", (start, end) => {
+  ])("rejects the range [%d, %d) of 60 bytes and writes nothing", (start, end) => {
     const writer = new ByteWriter(256);
     writer.u32(7);
     expect(() => writer.range(Buffer.alloc(60), start, end)).toThrow(RangeError);
     expect(writer.pos).toBe(4);
   });
 
-  it("copies ranges of every length around the change to native code", () => {
+  it("copies ranges of every length around the threshold for native code", () => {
     const source = Buffer.from(Array.from({ length: 100 }, (_, at) => at));
     const writer = new ByteWriter();
     for (let length = 0; length < 90; length++) {
@@ -68,7 +68,7 @@ describe("ByteWriter", () => {
     }
   });
 
-  it("gives a text one byte of length up to 127 bytes and two from 128 on", () => {
+  it("uses a one-byte length prefix for strings up to 127 bytes and two bytes from 128", () => {
     for (const [text, prefix] of [
       ["x".repeat(127), "7f"],
       ["x".repeat(128), "8001"],
@@ -82,7 +82,7 @@ describe("ByteWriter", () => {
     }
   });
 
-  it("keeps what was written when it grows", () => {
+  it("keeps its contents when it grows", () => {
     const writer = new ByteWriter(1);
     let expected = "";
     for (let round = 0; round < 200; round++) {
@@ -98,7 +98,7 @@ describe("ByteWriter", () => {
     expect(written(writer)).toBe(expected);
   });
 
-  it("starts again at the beginning after reset, in the same buffer", () => {
+  it("reuses its buffer from the start after reset", () => {
     const writer = new ByteWriter();
     writer.u32(1);
     const buf = writer.buf;
@@ -114,7 +114,7 @@ describe("ByteWriter", () => {
     expect(writer.buf.length - writer.pos).toBeGreaterThanOrEqual(1000);
   });
 
-  it("fills a fixed buffer to the last byte, whatever the field", () => {
+  it("fills a fixed buffer to the last byte with any field type", () => {
     const fills: [number, (writer: ByteWriter) => void][] = [
       [1, (writer) => writer.u8(1)],
       [2, (writer) => writer.u16(1)],
@@ -150,7 +150,7 @@ describe("ByteWriter", () => {
     expect(writer.pos).toBe(10);
   });
 
-  it("goes on in the buffers that it is given when one is full", () => {
+  it("grows into buffers from the given allocator", () => {
     const asked: number[] = [];
     const writer = new ByteWriter(2, 100, (bytes) => {
       asked.push(bytes);
@@ -161,7 +161,7 @@ describe("ByteWriter", () => {
     expect([asked, writer.buf.toString("latin1", 0, writer.pos)]).toEqual([[5, 14], "abcdefghijk"]);
   });
 
-  it("refuses values without an encoding and stays where it was", () => {
+  it("rejects values that cannot be encoded and does not advance", () => {
     const writer = new ByteWriter();
     writer.u8(1);
     for (const value of [-1, 0.5, 2 ** 53, Number.NaN]) {

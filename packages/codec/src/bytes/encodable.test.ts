@@ -23,14 +23,14 @@ function sendInParts(body: Encodable, partBytes: number): Buffer {
 const bytes = Buffer.from("0123456789abcdefghijklmnopqrstuvwxyz".repeat(5));
 const message: Leaf = { id: 77, name: "a name that takes a few bytes" };
 
-describe("a body", () => {
-  it("of bytes is the same in parts of any size", () => {
+describe("bodies", () => {
+  it("BytesBody yields the same bytes for any part size", () => {
     for (let partBytes = 1; partBytes <= bytes.length + 1; partBytes++) {
       expect(sendInParts(new BytesBody(bytes), partBytes)).toEqual(bytes);
     }
   });
 
-  it("of a message is the same in parts of any size", () => {
+  it("MessageBody yields the same bytes for any part size", () => {
     const encoded = Buffer.from(Leaf.encode(message).finish());
     for (let partBytes = 1; partBytes <= encoded.length + 1; partBytes++) {
       const body = new MessageBody(Leaf, message);
@@ -40,7 +40,7 @@ describe("a body", () => {
     }
   });
 
-  it("of several is their concatenation in parts of any size, empty ones included", () => {
+  it("SequenceBody concatenates its bodies, including empty ones, for any part size", () => {
     const encoded = Buffer.from(Leaf.encode(message).finish());
     const none = new BytesBody(new Uint8Array(0));
     const sequence = new SequenceBody([
@@ -57,7 +57,7 @@ describe("a body", () => {
     }
   });
 
-  it("writes nothing at its end or without room", () => {
+  it("a body writes nothing at its end or without space", () => {
     const writer = new ByteWriter();
     const body = new SequenceBody([new BytesBody(bytes)]);
     expect(body.encodeTo(writer, bytes.length, 10)).toBe(0);
@@ -65,7 +65,7 @@ describe("a body", () => {
     expect(writer.pos).toBe(0);
   });
 
-  it("can be sent twice", () => {
+  it("a body can be sent twice", () => {
     const body = new SequenceBody([new BytesBody(bytes)]);
     expect(sendInParts(body, 7)).toEqual(sendInParts(body, 50));
   });

@@ -3,7 +3,7 @@ import { codeOf } from "../../test/code-of.ts";
 import { SLAB_POOL_DEFAULTS, SlabPool } from "./slab-pool.ts";
 
 describe("SlabPool", () => {
-  it.each([true, false])("hands out a released slab's memory again (debug %s)", (debug) => {
+  it.each([true, false])("reuses the memory of a released slab (debug %s)", (debug) => {
     const pool = new SlabPool({ slabBytes: 100, debug });
     const first = pool.acquire();
     const second = pool.acquire();
@@ -17,7 +17,7 @@ describe("SlabPool", () => {
     expect([pool.inUseCount, pool.freeCount]).toEqual([2, 0]);
   });
 
-  it.each([true, false])("keeps no more free slabs than it may (debug %s)", (debug) => {
+  it.each([true, false])("keeps at most maxFreeSlabs free slabs (debug %s)", (debug) => {
     const pool = new SlabPool({ slabBytes: 8, maxFreeSlabs: 2, debug });
     const slabs = [pool.acquire(), pool.acquire(), pool.acquire()];
     for (const slab of slabs) {
@@ -26,7 +26,7 @@ describe("SlabPool", () => {
     expect([pool.inUseCount, pool.freeCount]).toEqual([0, 2]);
   });
 
-  it("finds a second release in debug mode, also when the memory is in use again", () => {
+  it("detects a double release in debug mode, even after the memory is reused", () => {
     const pool = new SlabPool({ slabBytes: 64, debug: true });
     const slab = pool.acquire();
     const other = pool.acquire();
@@ -37,7 +37,7 @@ describe("SlabPool", () => {
     expect([pool.isLive(again), pool.isLive(other), pool.inUseCount]).toEqual([true, true, 2]);
   });
 
-  it("finds use after release in debug mode, through the slab and through its views", () => {
+  it("detects use after release in debug mode, through the slab and its views", () => {
     const pool = new SlabPool({ slabBytes: 64, debug: true });
     const slab = pool.acquire();
     const view = slab.subarray(8, 16);
@@ -54,7 +54,7 @@ describe("SlabPool", () => {
     expect(again).toEqual(Buffer.alloc(64, 1));
   });
 
-  it.each([true, false])("refuses what it did not hand out (debug %s)", (debug) => {
+  it.each([true, false])("rejects buffers that it did not allocate (debug %s)", (debug) => {
     const pool = new SlabPool({ slabBytes: 64, debug });
     const slab = pool.acquire();
     expect(() => pool.release(Buffer.alloc(63))).toThrow("not a slab");
@@ -63,7 +63,7 @@ describe("SlabPool", () => {
     expect(() => pool.release(Buffer.allocUnsafeSlow(64))).toThrow("more slabs");
   });
 
-  it("fills in defaults, refuses unknown and impossible options together, changes no input", () => {
+  it("applies defaults, reports all invalid options together and does not modify its input", () => {
     expect(new SlabPool().options).toEqual(SLAB_POOL_DEFAULTS);
     const input = { slabBytes: 10 };
     expect(new SlabPool(input).options).toEqual({ ...SLAB_POOL_DEFAULTS, slabBytes: 10 });

@@ -17,7 +17,7 @@ describe("a u64 in eight bytes", () => {
   );
 
   it.each([-1, 0.5, -0.25, 2 ** 53, 2 ** 64, Number.NaN, Infinity, -Infinity, MAX + 1])(
-    "refuses to write %d and writes nothing",
+    "rejects writing %d and leaves the buffer unchanged",
     (value) => {
       const buf = Buffer.alloc(8, 0xee);
       expect(codeOf(() => writeUint64(buf, 0, value))).toBe("DT_CODEC_UINT64_RANGE");
@@ -25,7 +25,7 @@ describe("a u64 in eight bytes", () => {
     },
   );
 
-  it.each([2n ** 53n, 2n ** 63n, 2n ** 64n - 1n])("refuses to read %d", (value) => {
+  it.each([2n ** 53n, 2n ** 63n, 2n ** 64n - 1n])("rejects reading %d", (value) => {
     const buf = Buffer.alloc(8);
     buf.writeBigUInt64BE(value);
     expect(() => readUint64(buf, 0)).toThrow(String(value));
@@ -39,7 +39,7 @@ describe("a number from two halves", () => {
     return [Number(unsigned >> 32n), Number(unsigned & 0xffff_ffffn)];
   };
 
-  it("is unsigned, two's complement or zigzag as the field has it", () => {
+  it("is decoded as unsigned, two's complement or zigzag", () => {
     for (const value of [0, 1, 2 ** 31, 2 ** 32, 2 ** 40 + 3, MAX]) {
       expect(joinUint64(...halves(BigInt(value)))).toBe(value);
       expect(joinInt64(...halves(BigInt(value)))).toBe(value);
@@ -51,7 +51,7 @@ describe("a number from two halves", () => {
     }
   });
 
-  it("is refused where a number is not exact", () => {
+  it("is rejected outside the safe integer range", () => {
     const beyond = BigInt(MAX) + 1n;
     for (const action of [
       () => joinUint64(...halves(beyond)),

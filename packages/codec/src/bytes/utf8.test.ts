@@ -18,7 +18,7 @@ const texts = [
   "\ufeffstarts with a byte order mark",
 ];
 
-describe("text", () => {
+describe("a string", () => {
   it.each(texts)("%j is written and read as UTF-8", (text) => {
     const expected = Buffer.from(text, "utf8");
     const buf = Buffer.alloc(expected.length + 4, 0xee);
@@ -30,7 +30,7 @@ describe("text", () => {
   });
 
   it.each(["\ud800", "\udc00", "short \ud83d", `long enough for native code ${"\udfff"} and on`])(
-    "with a lone surrogate is refused: %j",
+    "with a lone surrogate is rejected: %j",
     (text) => {
       expect(codeOf(() => writeUtf8(Buffer.alloc(200), 0, text))).toBe("DT_CODEC_UTF8");
     },
@@ -47,8 +47,8 @@ const illFormed = {
   "an error behind a replacement character": [0xef, 0xbf, 0xbd, 0xff],
 };
 
-describe("bytes that are no UTF-8", () => {
-  it.each(Object.entries(illFormed))("are refused: %s", (_, bytes) => {
+describe("invalid UTF-8", () => {
+  it.each(Object.entries(illFormed))("is rejected: %s", (_, bytes) => {
     for (let length = 0; length < 30; length++) {
       const padding = "x".repeat(length);
       const buf = Buffer.concat([Buffer.from(padding), Buffer.from(bytes)]);
@@ -58,7 +58,7 @@ describe("bytes that are no UTF-8", () => {
     }
   });
 
-  it("are told from valid ones at every cut of a text", () => {
+  it("is distinguished from valid UTF-8 at every split of a string", () => {
     const buf = Buffer.from(texts.join(""));
     for (let end = 0; end <= buf.length; end++) {
       for (const start of [0, Math.max(0, end - 5)]) {

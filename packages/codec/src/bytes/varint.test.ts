@@ -9,7 +9,7 @@ describe("a varint", () => {
     expect(buf.subarray(0, writeVarint(buf, 0, 1)).toString("hex")).toBe("01");
   });
 
-  it("takes the announced number of bytes at each power of two", () => {
+  it("takes varintLength bytes at each power of two", () => {
     const buf = Buffer.alloc(MAX_VARINT_BYTES);
     for (let bits = 0; bits <= 53; bits++) {
       for (const value of [2 ** bits - 1, Math.min(2 ** bits, Number.MAX_SAFE_INTEGER)]) {

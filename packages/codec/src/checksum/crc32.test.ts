@@ -12,13 +12,13 @@ describe("crc32", () => {
     expect(crc32(Buffer.from("123456789"), 0, 9)).toBe(0xcbf4_3926);
   });
 
-  it("equals zlib's at every length across the change to native code", () => {
+  it("matches zlib at every length across the threshold for native code", () => {
     for (let length = 0; length < 700; length++) {
       expect(crc32(data, 3, 3 + length)).toBe(zlibCrc32(data.subarray(3, 3 + length)));
     }
   });
 
-  it("goes on with a sum wherever the data is cut", () => {
+  it("continues a checksum across any split of the data", () => {
     const whole = crc32(data, 0, data.length);
     for (let cut = 0; cut <= data.length; cut += 7) {
       expect(crc32(data, cut, data.length, crc32(data, 0, cut))).toBe(whole);
@@ -35,7 +35,7 @@ describe("crc32", () => {
     }
   });
 
-  it("leaves the sum as it is for an empty range", () => {
+  it("leaves the checksum unchanged for an empty range", () => {
     expect(crc32(data, 5, 5)).toBe(0);
     expect(crc32(data, 5, 5, 0xdead_beef)).toBe(0xdead_beef);
   });

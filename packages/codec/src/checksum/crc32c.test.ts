@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { crc32c, crc32cByTables } from "./crc32c.ts";
 
-it("has the values of RFC 3720, B.4", () => {
+it("matches the test vectors of RFC 3720, B.4", () => {
   const ascending = Buffer.from(Array.from({ length: 32 }, (_, at) => at));
   expect(crc32c(Buffer.alloc(32), 0, 32)).toBe(0x8a91_36aa);
   expect(crc32c(Buffer.alloc(32, 255), 0, 32)).toBe(0x62a8_ab43);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { codeOf } from "../../test/code-of.ts";
 import { BinaryReader, EMPTY } from "./binary-reader.ts";
 
-// Ours and the two of protobufjs.
+// Matches the codec's message and both of protobufjs's.
 const PAST_THE_END = /truncated|index out of range|invalid/;
 
 function over(hex: string): BinaryReader {
@@ -14,7 +14,7 @@ function over(hex: string): BinaryReader {
 }
 
 describe("BinaryReader", () => {
-  it("is a reader of protobufjs, with the members its code relies on", () => {
+  it("is a protobufjs Reader with the members that protobufjs relies on", () => {
     const reader = over("7f");
     expect(reader).toBeInstanceOf(protobuf.Reader);
     expect([reader.len, reader.view, reader.size()]).toEqual([2, null, 0x7f]);
@@ -31,7 +31,7 @@ describe("BinaryReader", () => {
     expect(over("feffffffffffffff").sfixed64()).toBe(-2);
   });
 
-  it("refuses 64-bit fields that a number cannot hold", () => {
+  it("rejects 64-bit fields outside the safe integer range", () => {
     expect(codeOf(() => over("8080808080808010").uint64())).toBe("DT_CODEC_UINT64_RANGE");
     expect(codeOf(() => over("ffffffffffffffffff01").uint64())).toBe("DT_CODEC_UINT64_RANGE");
     expect(codeOf(() => over("80808080808080808001").int64())).toBe("DT_CODEC_UINT64_RANGE");
@@ -40,7 +40,7 @@ describe("BinaryReader", () => {
     expect(codeOf(() => over("0000000000000080").sfixed64())).toBe("DT_CODEC_UINT64_RANGE");
   });
 
-  it("refuses varints without an end, at the end of the input and after ten bytes", () => {
+  it("rejects unterminated varints, at the end of the input and after ten bytes", () => {
     for (const input of [
       "",
       "80",
@@ -57,7 +57,7 @@ describe("BinaryReader", () => {
     }
   });
 
-  it("does not read behind its range", () => {
+  it("does not read past its range", () => {
     const reads: [string, (reader: BinaryReader) => unknown][] = [
       ["000000", (reader) => reader.fixed32()],
       ["00".repeat(7), (reader) => reader.fixed64()],
@@ -76,7 +76,7 @@ describe("BinaryReader", () => {
     }
   });
 
-  it("skips values of unknown fields, groups excepted", () => {
+  it("skips unknown fields except groups", () => {
     for (const [wireType, value] of [
       [0, "ff01"],
       [1, "00".repeat(8)],
@@ -92,12 +92,12 @@ describe("BinaryReader", () => {
     }
   });
 
-  it("refuses text that is no UTF-8", () => {
+  it("rejects invalid UTF-8", () => {
     expect(over("02c3a9").string()).toBe("é");
     expect(codeOf(() => over("01ff").string())).toBe("DT_CODEC_UTF8");
   });
 
-  it("confines reading to a nested message from when the depth goes up", () => {
+  it("limits reading to a nested message when the depth increases", () => {
     const reader = over("03" + "0a0161" + "07");
     reader.__tsProtoDecodeDepth = 1;
     reader.uint32();
@@ -112,7 +112,7 @@ describe("BinaryReader", () => {
     expect(reader.isTorn).toBe(false);
   });
 
-  it("refuses a nested message that is longer than the one around it, before reading it", () => {
+  it("rejects a nested message that is longer than its parent before reading it", () => {
     const reader = over("04" + "0a0161");
     reader.__tsProtoDecodeDepth = 1;
     reader.uint32();
@@ -120,7 +120,7 @@ describe("BinaryReader", () => {
     expect([reader.len, reader.__tsProtoDecodeDepth]).toEqual([5, 1]);
   });
 
-  it("notices a nested message that is left before its end, and forgets it when attached", () => {
+  it("flags a partly read nested message and clears the flag on attach", () => {
     const reader = over("03" + "000000");
     reader.__tsProtoDecodeDepth = 1;
     reader.uint32();

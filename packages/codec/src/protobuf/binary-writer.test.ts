@@ -24,7 +24,7 @@ describe("BinaryWriter", () => {
     expect(hex((writer) => writer.uint64(Number.MAX_SAFE_INTEGER))).toBe("ffffffffffffff0f");
   });
 
-  it("takes the keys of maps as text, as generated code passes them", () => {
+  it("accepts map keys as strings, as generated code passes them", () => {
     expect(hex((writer) => writer.uint64("300").int64("-1").sint64("-1"))).toBe(
       "ac02" + "ffffffffffffffffff01" + "01",
     );
@@ -37,7 +37,7 @@ describe("BinaryWriter", () => {
     );
   });
 
-  it("takes 64-bit integers beyond those of a number as bigint, text and objects", () => {
+  it("accepts large 64-bit integers as bigints, strings and objects", () => {
     const most = 2n ** 64n - 1n;
     const least = -(2n ** 63n);
     const long = { toString: () => String(most) };
@@ -61,7 +61,7 @@ describe("BinaryWriter", () => {
     }
   });
 
-  it("refuses integers that their field cannot hold, instead of cutting them", () => {
+  it("rejects out-of-range integers instead of truncating them", () => {
     for (const value of [-1, 2 ** 32, 0.5, Number.NaN, "x"]) {
       expect(codeOf(() => hex((writer) => writer.uint32(value)))).toBe("DT_CODEC_INT32_RANGE");
       expect(codeOf(() => hex((writer) => writer.fixed32(value)))).toBe("DT_CODEC_INT32_RANGE");
@@ -82,7 +82,7 @@ describe("BinaryWriter", () => {
     }
   });
 
-  it("writes text of every length around the second byte of the length", () => {
+  it("writes strings of every length around the two-byte length prefix", () => {
     for (let length = 0; length < 200; length++) {
       for (const char of ["x", "日"]) {
         const text = char.repeat(length);
@@ -94,8 +94,8 @@ describe("BinaryWriter", () => {
     expect(codeOf(() => hex((writer) => writer.string("\ud800")))).toBe("DT_CODEC_UTF8");
   });
 
-  it("lets each kind of write grow the writer that it is attached to", () => {
-    // Each write meets a full buffer, so one that does not ask for room first would lose bytes.
+  it("grows the attached writer for every kind of write", () => {
+    // Each write starts on a full buffer, so a write that does not reserve space would lose bytes.
     const writes: ((writer: BinaryWriter) => BinaryWriter)[] = [
       (writer) => writer.uint32(2 ** 31),
       (writer) => writer.int32(-5),
@@ -130,7 +130,7 @@ describe("BinaryWriter", () => {
     }
   });
 
-  it("forgets forks that were left open when it is detached", () => {
+  it("discards open forks on detach", () => {
     const target = new ByteWriter();
     const writer = new BinaryWriter();
     writer.attach(target);

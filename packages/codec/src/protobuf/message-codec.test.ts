@@ -8,7 +8,7 @@ import { type MessageCodec, decodeMessage, encodeMessage } from "./message-codec
 const leaf: Leaf = { id: 300, name: "x" };
 const leafHex = "08ac02" + "120178";
 
-/** A codec written by hand, on bytes alone. */
+/** A custom codec that works only on bytes. */
 const plainText: MessageCodec<string> = {
   encode: (message) => ({ finish: () => Buffer.from(message) }),
   decode: (bytes) => Buffer.from(bytes).toString(),
@@ -20,7 +20,7 @@ function decodeHex(hex: string): unknown {
 }
 
 describe("encodeMessage", () => {
-  it("appends to what the writer holds, growing it when needed", () => {
+  it("appends to the writer and grows it when needed", () => {
     for (const size of [1, 3, 8, 9, 100]) {
       const writer = new ByteWriter(size);
       writer.u8(0xee);
@@ -30,14 +30,14 @@ describe("encodeMessage", () => {
     }
   });
 
-  it("keeps to the limit of the writer and leaves it where it was", () => {
+  it("respects the writer's limit and restores its position", () => {
     const writer = new ByteWriter(4, 6);
     writer.u8(1);
     expect(codeOf(() => encodeMessage(writer, Leaf, leaf))).toBe("DT_CODEC_WRITER_FULL");
     expect(writer.pos).toBe(1);
   });
 
-  it("leaves the writer where it was when a value has no encoding, deep inside too", () => {
+  it("restores the writer's position when a nested value cannot be encoded", () => {
     const bad = Sample.fromPartial({ child: { manyLeaf: [{ id: -1 }] } });
     const writer = new ByteWriter();
     writer.u8(1);
@@ -47,7 +47,7 @@ describe("encodeMessage", () => {
     expect(writer.buf.toString("hex", 1, writer.pos)).toBe(leafHex);
   });
 
-  it("takes a codec written by hand", () => {
+  it("accepts a custom codec", () => {
     const writer = new ByteWriter(1);
     writer.u8(0x2d);
     encodeMessage(writer, plainText, "by hand");
@@ -55,7 +55,7 @@ describe("encodeMessage", () => {
     expect(decodeMessage(plainText, writer.buf, 1, writer.pos)).toBe("by hand");
   });
 
-  it("may be called by a codec for a part of its message", () => {
+  it("can be called from within a codec", () => {
     const wrapping: MessageCodec<Leaf> = {
       encode: (message) => {
         const inner = new ByteWriter();
@@ -90,14 +90,14 @@ describe("decodeMessage", () => {
     ["a nested message that ends in a group", "c202" + "03" + "0c0801"],
     ["a nested message that ends at field number 0", "c202" + "03" + "000801"],
     ["an unknown field cut short", "ba06" + "05" + "00"],
-  ])("refuses %s with the reason as cause", (_, hex) => {
+  ])("rejects %s with the reason as cause", (_, hex) => {
     expect(codeOf(() => decodeHex(hex))).toBe("DT_CODEC_MESSAGE");
     expect(() => decodeHex(hex)).toThrow(
       expect.objectContaining({ cause: expect.any(Error) as Error }),
     );
   });
 
-  it("refuses a message that the codec did not read to its end", () => {
+  it("rejects a message that the codec did not read to its end", () => {
     const firstFieldOnly = {
       encode: () => ({ finish: () => EMPTY }),
       decode: (input: unknown, _length?: number) => {
@@ -111,13 +111,13 @@ describe("decodeMessage", () => {
     expect(codeOf(() => decode("08011002"))).toBe("DT_CODEC_MESSAGE");
   });
 
-  it("says where in the message it went wrong", () => {
+  it("reports the offset of an error", () => {
     expect(() => decodeHex("0801" + "7201ff")).toThrow(
       expect.objectContaining({ fault: expect.objectContaining({ offset: 5 }) as object }),
     );
   });
 
-  it("decodes correctly again after a refusal inside nested messages", () => {
+  it("decodes correctly after an error in a nested message", () => {
     expect(codeOf(() => decodeHex("ca02" + "06" + "ca02" + "03" + "0c0801"))).toBe(
       "DT_CODEC_MESSAGE",
     );
@@ -130,22 +130,22 @@ describe("decodeMessage", () => {
     expect(decodeHex(unknown + "0807")).toMatchObject({ aUint32: 7 });
   });
 
-  it("hands out bytes as views of the buffer", () => {
+  it("returns bytes as views of the buffer", () => {
     const buf = Buffer.from("7a0161", "hex");
     const message = decodeMessage(Sample, buf, 0, buf.length);
     buf[2] = 0x62;
     expect(Buffer.from(message.aBytes).toString()).toBe("b");
   });
 
-  it("confines the decode of a plain Uint8Array as well", () => {
+  it("also decodes a plain Uint8Array", () => {
     const array = new Uint8Array(Buffer.from(leafHex, "hex"));
     expect(Leaf.decode(array)).toEqual(leaf);
     expect(new BinaryReader(array).uint32()).toBe(8);
   });
 });
 
-describe("protobuf's rules", () => {
-  it("merge an embedded message that comes twice", () => {
+describe("protobuf conformance", () => {
+  it("merges repeated occurrences of an embedded message", () => {
     const parts = [
       { leaf: { id: 1, name: "" }, child: { manyUint32: [1], leaf: { id: 0, name: "a" } } },
       { leaf: { id: 0, name: "x" }, child: { manyUint32: [2], leaf: { id: 5, name: "" } } },
@@ -161,7 +161,7 @@ describe("protobuf's rules", () => {
     );
   });
 
-  it("send -0", () => {
+  it("encodes -0", () => {
     const writer = new ByteWriter();
     encodeMessage(writer, Sample, Sample.fromPartial({ aFloat: -0, aDouble: -0 }));
     const { aFloat, aDouble } = decodeMessage(Sample, writer.buf, 0, writer.pos);

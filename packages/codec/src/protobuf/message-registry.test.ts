@@ -18,7 +18,7 @@ describe("MessageRegistry", () => {
     ]);
   });
 
-  it("refuses type numbers that it does not know", () => {
+  it("rejects unknown type numbers", () => {
     const registry = new MessageRegistry().register(7, Leaf);
     for (const type of [0, 8, 65_536, -1, 0.5]) {
       expect(codeOf(() => registry.codec(type))).toBe("DT_CODEC_MESSAGE_TYPE");

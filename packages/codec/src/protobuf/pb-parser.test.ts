@@ -25,7 +25,7 @@ describe("PbParser", () => {
     ]);
   });
 
-  it("gives the 64 bits of a negative number", () => {
+  it("reports all 64 bits of a negative number", () => {
     expect(parse("08ffffffffffffffffff01")).toEqual([
       "begin 11",
       "1 varint 4294967295 4294967295",
@@ -33,11 +33,11 @@ describe("PbParser", () => {
     ]);
   });
 
-  it("ends an empty message at once", () => {
+  it("ends an empty message immediately", () => {
     expect(parse("")).toEqual(["begin 0", "end true"]);
   });
 
-  it("uses no byte behind the message, and none when idle", () => {
+  it("consumes no bytes after the message or while idle", () => {
     const log = new EventLog();
     const parser = new PbParser();
     const buf = Buffer.from("ee0801ee", "hex");
@@ -49,7 +49,7 @@ describe("PbParser", () => {
     expect(log.events).toEqual(["begin 2", "1 varint 0 1", "end true"]);
   });
 
-  it("hands out parts of a field as they arrive, with their place in it", () => {
+  it("delivers parts of a field as they arrive, with their offsets", () => {
     const parts: (string | number)[][] = [];
     const log = new EventLog();
     log.onBytes = (field, byteCount, offset, buf, start, end) => {
@@ -84,7 +84,7 @@ describe("PbParser", () => {
     ["a fixed32 cut short", "0d0000"],
     ["a fixed64 cut short", "0900000000"],
     ["a tag without a value", "08"],
-  ])("refuses %s, and ends exactly once", (_, hex) => {
+  ])("rejects %s and ends exactly once", (_, hex) => {
     for (const step of [100, 1]) {
       const buf = Buffer.from(hex, "hex");
       const log = new EventLog();
@@ -102,7 +102,7 @@ describe("PbParser", () => {
     }
   });
 
-  it("says where in the message it went wrong, however the input is split", () => {
+  it("reports the offset of an error for any split of the input", () => {
     const cases: [string, number][] = [
       ["0801" + "0b", 3],
       ["0801" + "12" + "7f", 4],
@@ -169,7 +169,7 @@ describe("PbParser", () => {
     expect(second.events).toEqual(["begin 2", "1 varint 0 2", "end true"]);
   });
 
-  it("passes on what the sink throws, after end(false)", () => {
+  it("propagates a sink's error after calling end(false)", () => {
     for (const throwAt of ["begin", "1 ", "4 "]) {
       const buf = Buffer.from("0801220161", "hex");
       const log = new EventLog();
@@ -188,7 +188,7 @@ describe("PbParser", () => {
     }
   });
 
-  it("parses a nested message with a second parser that gets the parts", () => {
+  it("parses a nested message by feeding its parts to a second parser", () => {
     const inner = new EventLog();
     const child = new PbParser();
     const outer = new EventLog();
@@ -208,7 +208,7 @@ describe("PbParser", () => {
     expect(outer.events.at(-1)).toBe("end true");
   });
 
-  it("is used for one message at a time", () => {
+  it("parses one message at a time", () => {
     const parser = new PbParser();
     parser.start(1, new EventLog());
     expect(() => parser.start(1, new EventLog())).toThrow("has not ended");

@@ -109,7 +109,7 @@ const fields = fc.array(
 );
 
 describe("any sequence of fields", () => {
-  it("is read back equal, from a writer of any initial size", () => {
+  it("round-trips through a writer of any initial size", () => {
     fc.assert(
       fc.property(fields, fc.nat({ max: 600 }), (sequence, size) => {
         const writer = new ByteWriter(size);
@@ -144,7 +144,7 @@ describe("numbers", () => {
     );
   });
 
-  it("take as many bytes as varints as varintLength says", () => {
+  it("take varintLength bytes as varints", () => {
     fc.assert(
       fc.property(unsigned, (value) => {
         const writer = new ByteWriter();

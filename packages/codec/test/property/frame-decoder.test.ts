@@ -14,7 +14,7 @@ function stream(payloads: readonly Buffer[]): Buffer {
   );
 }
 
-/** Decodes chunks that live only during their push, and returns copies of the frames. */
+/** Decodes chunks that are valid only during their push, and returns copies of the frames. */
 function decode(bytes: Buffer, cuts: readonly number[]): Buffer[] {
   const frames: Buffer[] = [];
   const decoder = new FrameDecoder(
@@ -40,8 +40,8 @@ const large = fc
   .array(fc.tuple(fc.nat({ max: MAX_FRAME_BYTES }), fc.nat({ max: 255 })), { maxLength: 4 })
   .map((sizes) => sizes.map(([size, seed]) => Buffer.alloc(size, `payload ${seed} `)));
 
-describe("frames come out as they went in", () => {
-  it("whichever two places a short stream is cut at", () => {
+describe("frames round-trip", () => {
+  it("when a short stream is split at any two positions", () => {
     fc.assert(
       fc.property(small, (payloads) => {
         const bytes = stream(payloads);
@@ -64,7 +64,7 @@ describe("frames come out as they went in", () => {
     );
   });
 
-  it("when they are larger than many chunks", () => {
+  it("when they span many chunks", () => {
     fc.assert(
       fc.property(large, fc.array(fc.nat(), { maxLength: 12 }), (payloads, places) => {
         const bytes = stream(payloads);

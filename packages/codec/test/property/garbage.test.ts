@@ -23,7 +23,7 @@ const ignore: PbSink = {
   end: () => undefined,
 };
 
-/** Throws what is not a CodecError. */
+/** Rethrows errors other than CodecError. */
 function decodes(buf: Buffer): boolean {
   return codeOf(() => decodeMessage(Sample, buf, 0, buf.length)) === null;
 }
@@ -38,7 +38,7 @@ function parses(buf: Buffer): boolean {
   );
 }
 
-/** Bytes by which `action` makes the process larger, garbage included. */
+/** Returns the memory that `action` allocates, including garbage. */
 function allocatedBy(action: () => void): number {
   const before = process.memoryUsage();
   action();
@@ -49,7 +49,7 @@ function allocatedBy(action: () => void): number {
 const noise = fc.uint8Array({ maxLength: 100 }).map((array) => Buffer.from(array));
 
 describe("garbage", () => {
-  it("is decoded as a message or refused with DT_CODEC_MESSAGE", () => {
+  it("is decoded as a message or rejected with DT_CODEC_MESSAGE", () => {
     fc.assert(
       fc.property(noise, (buf) => {
         const code = codeOf(() => decodeMessage(Sample, buf, 0, buf.length));
@@ -59,7 +59,7 @@ describe("garbage", () => {
     );
   });
 
-  it("is refused when a valid message is cut inside a field", () => {
+  it("is rejected when a valid message is truncated inside a field", () => {
     fc.assert(
       fc.property(sample, (message) => {
         const whole = Buffer.from(Sample.encode(message).finish());
@@ -73,7 +73,7 @@ describe("garbage", () => {
     );
   });
 
-  it("is decoded or refused when bits of a valid message are flipped", () => {
+  it("is decoded or rejected when bits of a valid message are flipped", () => {
     fc.assert(
       fc.property(sample, fc.array(fc.nat(), { minLength: 1, maxLength: 8 }), (message, flips) => {
         const buf = Buffer.from(Sample.encode(message).finish());
@@ -91,7 +91,7 @@ describe("garbage", () => {
     );
   });
 
-  it("is read by ByteReader as fields or refused with a code", () => {
+  it("is read by ByteReader as fields or rejected with a code", () => {
     const reads: ((reader: ByteReader) => unknown)[] = [
       (reader) => reader.u8(),
       (reader) => reader.u16(),
@@ -116,7 +116,7 @@ describe("garbage", () => {
     );
   });
 
-  it("makes a frame decoder stop with a code or hold no more than its limit", () => {
+  it("stops a frame decoder with a code or stays within its buffer limit", () => {
     fc.assert(
       fc.property(fc.array(noise), (chunks) => {
         const decoder = new FrameDecoder(
@@ -144,7 +144,7 @@ describe("a declared length of 2 GiB", () => {
     }),
   );
 
-  it("is refused in every field of a message without allocating", () => {
+  it("is rejected in every field of a message without allocating", () => {
     const allocated = allocatedBy(() => {
       for (const buf of declarations) {
         expect(decodes(buf)).toBe(false);
@@ -154,7 +154,7 @@ describe("a declared length of 2 GiB", () => {
     expect(allocated).toBeLessThan(64 * MIB);
   });
 
-  it("is refused by ByteReader without allocating", () => {
+  it("is rejected by ByteReader without allocating", () => {
     const buf = Buffer.from("ffffffff07" + "00".repeat(100), "hex");
     const allocated = allocatedBy(() => {
       for (const read of [
@@ -168,7 +168,7 @@ describe("a declared length of 2 GiB", () => {
     expect(allocated).toBeLessThan(64 * MIB);
   });
 
-  it("makes a frame decoder with such a limit allocate only for what arrives", () => {
+  it("makes a frame decoder that allows it allocate only for received bytes", () => {
     const prefix = Buffer.from("7fffffff", "hex");
     const allocated = allocatedBy(() => {
       for (let count = 0; count < 100; count++) {
@@ -185,8 +185,8 @@ describe("a declared length of 2 GiB", () => {
 });
 
 describe("a deeply nested message", () => {
-  it("is refused at a hundred levels, not by a stack overflow", () => {
-    // Field 41 is a Sample again: each level wraps the one inside it.
+  it("is rejected at depth 100 without a stack overflow", () => {
+    // Field 41 is a nested Sample.
     let inner: Uint8Array = new Uint8Array(0);
     for (let depth = 0; depth < 3000; depth++) {
       inner = Sample.encode(Sample.fromPartial({})).uint32(330).bytes(inner).finish();

@@ -13,7 +13,7 @@ const protoFile = new URL("../../../test/proto/sample.proto", import.meta.url);
 const { root } = protobuf.parse(readFileSync(protoFile, "utf8"));
 const reflected = root.lookupType("dt.codec.test.Sample");
 
-/** The second witness shares no code with ours: it works from what the proto compiler made. */
+/** The second reference implementation shares no code with the codec. It uses the compiled descriptor. */
 const descriptorFile = new URL("../../../test/src/gen/sample.binpb", import.meta.url);
 const registry = createFileRegistry(
   fromBinary(FileDescriptorSetSchema, readFileSync(descriptorFile)),
@@ -32,7 +32,7 @@ function decode(bytes: Uint8Array): Sample {
 }
 
 describe("a random message of every field kind", () => {
-  it("comes back equal", () => {
+  it("round-trips", () => {
     fc.assert(
       fc.property(sample, (message) => {
         expect(decode(encode(message))).toEqual(message);
@@ -40,7 +40,7 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("has the bytes that the generator's own runtime writes", () => {
+  it("encodes to the same bytes as the generator's own runtime", () => {
     fc.assert(
       fc.property(sample, (message) => {
         const expected = Sample.encode(message, new PlainWriter() as unknown as BinaryWriter);
@@ -49,7 +49,7 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("is understood by protobufjs reflection, in both directions", () => {
+  it("interoperates with protobufjs reflection in both directions", () => {
     fc.assert(
       fc.property(sample, (message) => {
         const theirs = reflected.decode(encode(message));
@@ -58,7 +58,7 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("is understood by the descriptor-driven runtime, in both directions", () => {
+  it("interoperates with the descriptor-driven runtime in both directions", () => {
     if (described === undefined) {
       throw new Error("the descriptor has no Sample");
     }
@@ -72,7 +72,7 @@ describe("a random message of every field kind", () => {
     expect(toBinary(described, create(described))).toHaveLength(0);
   });
 
-  it("can be a codec of protobufjs as it is", () => {
+  it("works with a protobufjs type as its codec", () => {
     fc.assert(
       fc.property(sample, (message) => {
         const writer = new ByteWriter(16);
@@ -96,7 +96,7 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("is encoded behind what the writer holds already, whatever the writer's size", () => {
+  it("is appended to the existing contents of a writer of any size", () => {
     fc.assert(
       fc.property(sample, fc.nat({ max: 300 }), fc.nat({ max: 50 }), (message, size, before) => {
         const writer = new ByteWriter(size);

@@ -6,7 +6,7 @@ import { EventLog } from "../event-log.ts";
 import { sample } from "../sample-arbitrary.ts";
 import { Sample } from "../src/gen/sample.ts";
 
-/** What the parser must report, according to the wire reader of another runtime. */
+/** The expected events, computed with another runtime's wire reader. */
 function expectedEvents(bytes: Uint8Array): string[] {
   const events = [`begin ${bytes.length}`];
   const reader = new PlainReader(bytes);
@@ -41,7 +41,7 @@ function parse(buf: Buffer, cuts: readonly number[]): string[] {
   parser.start(buf.length, log);
   let at = 0;
   for (const cut of [...cuts, buf.length]) {
-    // Each part is on its own, as if it were in a receive buffer that is used again.
+    // Copy each part and overwrite it afterwards, to simulate a reused receive buffer.
     const part = Buffer.from(buf.subarray(at, cut));
     expect(parser.push(part, 0, part.length)).toBe(part.length);
     part.fill(0xff);
@@ -53,7 +53,7 @@ function parse(buf: Buffer, cuts: readonly number[]): string[] {
 const encoded = sample.map((message) => Buffer.from(Sample.encode(message).finish()));
 
 describe("any split of a message", () => {
-  it("at one place gives the same events", () => {
+  it("at one position yields the same events", () => {
     fc.assert(
       fc.property(encoded, (buf) => {
         const expected = expectedEvents(buf);
@@ -66,7 +66,7 @@ describe("any split of a message", () => {
     );
   });
 
-  it("at many places gives the same events", () => {
+  it("at many positions yields the same events", () => {
     fc.assert(
       fc.property(encoded, fc.array(fc.nat(), { maxLength: 20 }), (buf, places) => {
         const cuts = places.map((place) => place % (buf.length + 1)).sort((a, b) => a - b);
@@ -75,7 +75,7 @@ describe("any split of a message", () => {
     );
   });
 
-  it("into single bytes gives the same events", () => {
+  it("into single bytes yields the same events", () => {
     fc.assert(
       fc.property(encoded, (buf) => {
         expect(parse(buf, [...buf.keys()])).toEqual(expectedEvents(buf));
@@ -86,7 +86,7 @@ describe("any split of a message", () => {
 });
 
 describe("a sink", () => {
-  it("gets end exactly once, as its last call, whatever arrives and wherever it aborts", () => {
+  it("receives end exactly once, as its last call, for any input and abort point", () => {
     const noise = fc.uint8Array({ maxLength: 60 }).map((array) => Buffer.from(array));
     const input = fc.oneof(noise, encoded);
     fc.assert(
@@ -102,7 +102,7 @@ describe("a sink", () => {
           parser.start(buf.length, log);
           parser.push(buf, parser.push(buf, 0, Math.min(cut, buf.length)), buf.length);
         } catch {
-          // Refused input is one of the cases; what counts is that end was called.
+          // Invalid input is expected here. The test only checks that end was called.
         }
         parser.abort();
         expect(log.events.filter((event) => event.startsWith("end"))).toHaveLength(1);

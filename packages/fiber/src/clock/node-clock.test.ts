@@ -20,7 +20,7 @@ test("a thousand timers share one Node timer, and none is left when all are clea
   expect(nodeTimerCount()).toBe(before);
 });
 
-test("fires in the order of the deadlines, never early", async () => {
+test("fires timers in deadline order and never early", async () => {
   const clock = new NodeClock();
   const fired: number[] = [];
   const early: number[] = [];
@@ -43,7 +43,7 @@ test("fires in the order of the deadlines, never early", async () => {
   expect(early).toEqual([]);
 });
 
-test("an earlier deadline set later is armed for", async () => {
+test("rearms when a new timer has an earlier deadline", async () => {
   const clock = new NodeClock();
   const late = clock.setTimer(clock.nowMs() + 60_000, () => {});
   await new Promise<void>((resolve) => {
@@ -52,7 +52,7 @@ test("an earlier deadline set later is armed for", async () => {
   clock.clearTimer(late);
 });
 
-test("a timer set by a timer for now fires in a later round", async () => {
+test("a timer that another timer sets for the current time fires in a later round", async () => {
   const clock = new NodeClock();
   const order: string[] = [];
   await new Promise<void>((resolve) => {
@@ -67,7 +67,7 @@ test("a timer set by a timer for now fires in a later round", async () => {
   expect(order).toEqual(["outer", "inner"]);
 });
 
-test("an error of one timer does not lose the others", async () => {
+test("a timer that throws does not affect other timers", async () => {
   const clock = new NodeClock();
   const thrown = new Promise<unknown>((resolve) => {
     process.prependOnceListener("uncaughtException", resolve);

@@ -5,7 +5,7 @@ import { TimerHeap, type Timer } from "./timer-heap.ts";
 
 const nothing = (): void => {};
 
-test("pops timers by deadline, then by the order they were set, whatever was removed", () => {
+test("pops timers by deadline, then by insertion order, after arbitrary removals", () => {
   const step = fc.oneof(
     { arbitrary: fc.record({ add: fc.integer({ min: 0, max: 60 }) }), weight: 6 },
     { arbitrary: fc.record({ remove: fc.nat() }), weight: 3 },
@@ -37,7 +37,7 @@ test("pops timers by deadline, then by the order they were set, whatever was rem
   );
 });
 
-test("refuses to remove a timer twice or one of another heap", () => {
+test("does not remove a timer twice or a timer of another heap", () => {
   const heap = new TimerHeap();
   const timer = heap.add(5, nothing);
   const other = new TimerHeap();

@@ -3,14 +3,14 @@ import { expect, test } from "vitest";
 import { codeOf } from "../../test/world.ts";
 import { VIRTUAL_CLOCK_DEFAULTS, VirtualClock } from "./virtual-clock.ts";
 
-test("time stands still until it is moved", () => {
+test("time moves only when advanced", () => {
   const clock = new VirtualClock({ wallStartMs: 1_000_000 });
   clock.advance(12.75);
   expect(clock.nowMs()).toBe(12.75);
   expect(clock.wallMs()).toBe(1_000_012);
 });
 
-test("fires timers by deadline and then by the order they were set", () => {
+test("fires timers by deadline, then by insertion order", () => {
   const clock = new VirtualClock();
   const fired: string[] = [];
   for (const [name, atMs] of [
@@ -60,7 +60,7 @@ test("a deadline in the past fires when the clock runs, without moving time", ()
   expect(firedAt).toEqual([10]);
 });
 
-test("runUntilIdle runs what deferred calls defer, but no later timer", () => {
+test("runUntilIdle runs nested deferred calls but no future timers", () => {
   const clock = new VirtualClock();
   const order: number[] = [];
   clock.setTimer(1, () => order.push(-1));
@@ -88,7 +88,7 @@ test("runUntil stops at the timer that makes the condition true", () => {
   expect(ticks).toBe(5);
 });
 
-test("an error leaves the run and the clock goes on with what follows", () => {
+test("propagates a callback's error and resumes with the next callback", () => {
   const clock = new VirtualClock();
   const ran: string[] = [];
   clock.defer(() => {
@@ -100,7 +100,7 @@ test("an error leaves the run and the clock goes on with what follows", () => {
   expect(ran).toEqual(["next"]);
 });
 
-test("refuses to be run from one of its own callbacks", () => {
+test("rejects being run from one of its own callbacks", () => {
   const clock = new VirtualClock();
   const codes: string[] = [];
   clock.defer(() =>
@@ -113,14 +113,14 @@ test("refuses to be run from one of its own callbacks", () => {
   expect(codes).toEqual(["DT_FIBER_CLOCK_REENTRY", "DT_FIBER_CLOCK_REENTRY"]);
 });
 
-test("reports a loop that never lets time pass", () => {
+test("reports a livelock", () => {
   const clock = new VirtualClock({ maxCallbacksPerInstant: 100 });
   const again = (): void => clock.defer(again);
   clock.defer(again);
   expect(codeOf(() => clock.advance(1))).toBe("DT_FIBER_CLOCK_LIVELOCK");
 });
 
-test("counts callbacks per instant, so a long run is not taken for a loop", () => {
+test("counts callbacks per instant, so a long run is not a livelock", () => {
   const clock = new VirtualClock({ maxCallbacksPerInstant: 3 });
   const tick = (): void => {
     clock.setTimer(clock.nowMs() + 1, tick);
@@ -130,18 +130,18 @@ test("counts callbacks per instant, so a long run is not taken for a loop", () =
   expect(clock.nowMs()).toBe(50);
 });
 
-test.each([-1, Number.NaN, Infinity])("refuses to advance by %s", (ms) => {
+test.each([-1, Number.NaN, Infinity])("rejects advancing by %s", (ms) => {
   expect(codeOf(() => new VirtualClock().advance(ms))).toBe("DT_FIBER_ARGUMENT");
 });
 
 test.each([{ wallStartMs: NaN }, { maxCallbacksPerInstant: NaN }, { maxCallbacksPerInstant: 0 }])(
-  "refuses options that make no sense: %o",
+  "rejects invalid options: %o",
   (options) => {
     expect(codeOf(() => new VirtualClock(options))).toBe("DT_FIBER_OPTIONS");
   },
 );
 
-test("finds a livelock also when its limit is given as undefined", () => {
+test("detects a livelock when the limit is undefined", () => {
   const options = { maxCallbacksPerInstant: undefined } as unknown as { wallStartMs: number };
   const clock = new VirtualClock(options);
   let left = VIRTUAL_CLOCK_DEFAULTS.maxCallbacksPerInstant + 10;
@@ -154,7 +154,7 @@ test("finds a livelock also when its limit is given as undefined", () => {
   expect(codeOf(() => clock.runUntilIdle())).toBe("DT_FIBER_CLOCK_LIVELOCK");
 });
 
-test("does not run for NaN milliseconds, which would never end", () => {
+test("rejects running for NaN milliseconds", () => {
   const clock = new VirtualClock();
   clock.setTimer(5, () => {});
   expect(codeOf(() => clock.runUntil(() => false, NaN))).toBe("DT_FIBER_ARGUMENT");

@@ -10,7 +10,7 @@ import { PerfKind } from "./perf-callback.ts";
 import { sleep, yieldNow } from "../wait/sleep.ts";
 import { VirtualClock } from "../clock/virtual-clock.ts";
 
-/** Counts how often a turn was asked for. */
+/** Counts requests for a turn. */
 class CountingClock implements Clock {
   readonly inner = new VirtualClock();
   deferCount = 0;
@@ -43,7 +43,7 @@ function* yieldTimes(count: number): FiberGen<void> {
   }
 }
 
-test("asks for one turn however many become ready, and runs them all in it", () => {
+test("schedules one turn for any number of ready fibers and runs them all in it", () => {
   const clock = new CountingClock();
   const dispatcher = new Dispatcher({ clock });
   const groups = [dispatcher.group("a"), dispatcher.group("b")];
@@ -67,7 +67,7 @@ test("asks for one turn however many become ready, and runs them all in it", () 
   expect(clock.deferCount).toBe(2);
 });
 
-test("a turn ends at its budget, so that timers get in between", () => {
+test("a turn ends at its budget so that timers can fire", () => {
   const world = new World({ turnBudget: 10 });
   world.group.start("busy", () => yieldTimes(25));
   world.clock.runUntilIdle();
@@ -99,7 +99,7 @@ test("a dispatcher can be driven from a fiber of another one", () => {
   expect(outer.trace).toEqual(["inner", "outer", "outer again"]);
 });
 
-test("close ends every group, sleepers included, and then refuses new ones", async () => {
+test("close ends every group, including sleeping fibers, and rejects new groups", async () => {
   const world = new World();
   const second = world.dispatcher.group("second");
   for (const group of [world.group, second]) {
@@ -131,7 +131,7 @@ test("close without groups resolves", async () => {
   await expect(new Dispatcher({ clock: new VirtualClock() }).close()).resolves.toBeUndefined();
 });
 
-test("close rejects with what made groups fail", async () => {
+test("close rejects with the errors of failed groups", async () => {
   const world = new World();
   const failAtEnd = function* (): FiberGen<void> {
     yield* sleep(1);
@@ -150,7 +150,7 @@ test("close rejects with what made groups fail", async () => {
   await expect(several).rejects.toMatchObject({ errors: [{}, {}] });
 });
 
-test("tells the perf callback about turns and resumptions, nested", () => {
+test("reports nested turns and resumptions to the perf callback", () => {
   const calls: string[] = [];
   const names = Object.entries(PerfKind);
   const nameOf = (kind: PerfKind): string => names.find(([, value]) => value === kind)?.[0] ?? "?";
@@ -205,7 +205,7 @@ test("fibers borrow buffers from the pool of their dispatcher", () => {
   expect(free.length).toBe(2);
 });
 
-test("without a pool every borrowed buffer is a new one of 64 KiB", () => {
+test("without a pool, each acquire allocates a new 64 KiB buffer", () => {
   const { buffers } = new Dispatcher({ clock: new VirtualClock() });
   const buffer = buffers.acquire();
   expect(buffer.length).toBe(64 * 1024);
@@ -213,7 +213,7 @@ test("without a pool every borrowed buffer is a new one of 64 KiB", () => {
   expect(buffers.acquire()).not.toBe(buffer);
 });
 
-test("refuses bad options, all at once", () => {
+test("reports all invalid options together", () => {
   const bad = { turnBudget: 0, colour: "red" } as unknown as { clock: Clock };
   expect(() => new Dispatcher(bad)).toThrow(
     "invalid options: colour is not an option; clock must be a Clock; " +

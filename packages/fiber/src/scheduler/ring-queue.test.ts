@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { RingQueue } from "./ring-queue.ts";
 
-test("gives items back in the order they came, across wraps and growth", () => {
+test("returns items in FIFO order across wraparound and growth", () => {
   const step = fc.oneof(fc.constant("shift" as const), fc.integer());
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), fc.integer({ min: 1, max: 9 }), (steps, n) => {
@@ -25,7 +25,7 @@ test("gives items back in the order they came, across wraps and growth", () => {
   );
 });
 
-test("does not hold on to an item it has given back", () => {
+test("does not retain removed items", () => {
   const queue = new RingQueue<object>(2);
   queue.push({});
   queue.push({});

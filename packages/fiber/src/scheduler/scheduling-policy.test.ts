@@ -26,7 +26,7 @@ test.each([
   ["priority", () => new PriorityPolicy()],
   ["group budget", () => new GroupBudgetPolicy(3)],
   ["seeded", () => new SeededPolicy(42)],
-])("%s: gives back each runnable exactly once and counts them", (_name, make) => {
+])("%s: returns each runnable exactly once and tracks its size", (_name, make) => {
   const policy = make();
   expect(policy.pop()).toBeNull();
   const groups = [{}, {}, {}];
@@ -53,7 +53,7 @@ test("fifo keeps the order", () => {
   expect(popAll(policy)).toEqual(["a", "b", "c"]);
 });
 
-test("priority runs the higher first and keeps the order within one", () => {
+test("priority runs higher priorities first and is FIFO within a priority", () => {
   const policy = new PriorityPolicy();
   for (const [name, priority] of [
     ["l1", 2],
@@ -67,7 +67,7 @@ test("priority runs the higher first and keeps the order within one", () => {
   expect(popAll(policy)).toEqual(["h1", "h2", "n1", "n2", "l1"]);
 });
 
-test("priority lets the lowest run after so many were preferred to it", () => {
+test("priority runs the lowest priority after it was skipped up to the limit", () => {
   const policy = new PriorityPolicy(3);
   policy.push(runnable("low", GROUP, 2));
   const order: string[] = [];
@@ -78,7 +78,7 @@ test("priority lets the lowest run after so many were preferred to it", () => {
   expect(order).toEqual(["high 0", "high 1", "high 2", "low", "high 3", "high 4"]);
 });
 
-test("priority lets the middle run, too, while the others are always ready", () => {
+test("priority does not starve the middle priority while the others are always ready", () => {
   const policy = new PriorityPolicy(3);
   for (const [name, priority] of [
     ["high", 0],
@@ -98,7 +98,7 @@ test("priority lets the middle run, too, while the others are always ready", () 
   expect(order.join(" ")).toBe("high high high low normal high high low high normal");
 });
 
-test("group budget gives groups turns of limited length", () => {
+test("group budget limits the length of each group's turn", () => {
   const policy = new GroupBudgetPolicy(2);
   const [a, b] = [{}, {}];
   for (let i = 0; i < 5; i++) {
@@ -110,7 +110,7 @@ test("group budget gives groups turns of limited length", () => {
   expect(popAll(policy)).toEqual(["a0", "a1", "b0", "b1", "a2", "a3", "b2", "a4"]);
 });
 
-test("group budget: one that keeps becoming ready does not hold up another", () => {
+test("group budget does not let a busy group starve another", () => {
   const policy = new GroupBudgetPolicy(2);
   const [busy, other] = [{}, {}];
   policy.push(runnable("busy", busy));
@@ -126,7 +126,7 @@ test("group budget: one that keeps becoming ready does not hold up another", () 
   expect(order).toEqual(["busy", "busy", "other", "busy", "busy"]);
 });
 
-test("seeded: the same seed gives the same order, others give others", () => {
+test("seeded: the order depends only on the seed and differs between seeds", () => {
   const orderOf = (seed: number): string => {
     const policy = new SeededPolicy(seed);
     for (let i = 0; i < 20; i++) {
@@ -154,7 +154,7 @@ test("seeded: each of three is first about equally often", () => {
   }
 });
 
-test.each([0, 1.5, Number.NaN])("refuses a limit of %s", (limit) => {
+test.each([0, 1.5, Number.NaN])("rejects a limit of %s", (limit) => {
   expect(codeOf(() => new PriorityPolicy(limit))).toBe("DT_FIBER_ARGUMENT");
   expect(codeOf(() => new GroupBudgetPolicy(limit))).toBe("DT_FIBER_ARGUMENT");
 });

@@ -10,7 +10,7 @@ function startTaker(world: World, name: string, channel: FiberChannel<number>, t
   });
 }
 
-test("items come out in the order they went in", () => {
+test("delivers items in FIFO order", () => {
   const world = new World();
   const channel = new FiberChannel<number>(4, "items");
   expect([1, 2, 3, 4, 5].map((item) => channel.offer(item))).toEqual([
@@ -31,7 +31,7 @@ test("items come out in the order they went in", () => {
   expect(channel.tryTake()).toBeNull();
 });
 
-test("takers are served in the order they came", () => {
+test("serves takers in arrival order", () => {
   const world = new World();
   const channel = new FiberChannel<number>(1, "items");
   startTaker(world, "a", channel);
@@ -46,7 +46,7 @@ test("takers are served in the order they came", () => {
   expect(channel.size).toBe(1);
 });
 
-test("an item goes to the taker who waited, not to one who asks before he runs", () => {
+test("an item goes to the waiting taker, even if another asks before it resumes", () => {
   const world = new World();
   const channel = new FiberChannel<number>(4, "items");
   startTaker(world, "waiting", channel);
@@ -61,7 +61,7 @@ test("an item goes to the taker who waited, not to one who asks before he runs",
   expect(world.trace).toEqual(["waiting: 1"]);
 });
 
-test("put waits for room and keeps its place in front of later offers", () => {
+test("put waits for space and precedes later offers", () => {
   const world = new World();
   const channel = new FiberChannel<number>(1, "items");
   world.group.start("putter", function* () {
@@ -81,7 +81,7 @@ test("put waits for room and keeps its place in front of later offers", () => {
   expect(world.trace).toEqual(["put 1: true", "put 2: true", "put 3: true"]);
 });
 
-test("a put that gave up leaves no item behind", () => {
+test("a timed-out put adds no item", () => {
   const world = new World();
   const channel = new FiberChannel<number>(1, "items");
   channel.offer(1);
@@ -94,7 +94,7 @@ test("a put that gave up leaves no item behind", () => {
   expect(channel.tryTake()).toBeNull();
 });
 
-test("a take that gave up takes nothing", () => {
+test("a timed-out take removes no item", () => {
   const world = new World();
   const channel = new FiberChannel<number>(1, "items");
   startTaker(world, "hasty", channel, 5);
@@ -104,7 +104,7 @@ test("a take that gave up takes nothing", () => {
   expect(channel.size).toBe(1);
 });
 
-test("takeAll takes what is there at once, and everything of one turn when it had to wait", () => {
+test("takeAll returns queued items immediately, or all items of one turn after waiting", () => {
   const world = new World();
   const channel = new FiberChannel<number>(8, "items");
   channel.offer(1);
@@ -138,7 +138,7 @@ test("a take after a takeAll gets an item, not a count", () => {
   expect(taken).toEqual([1, 20, true]);
 });
 
-test("takeAll lets waiting putters in", () => {
+test("takeAll unblocks waiting putters", () => {
   const world = new World();
   const channel = new FiberChannel<number>(1, "items");
   world.group.start("putter", function* () {
@@ -156,7 +156,7 @@ test("takeAll lets waiting putters in", () => {
   expect(items).toEqual([1, 2, 3, 4]);
 });
 
-test("a taker between wake-up and resumption of a takeAll does not leave it with nothing", () => {
+test("a woken takeAll gets an item even if another taker runs before it resumes", () => {
   const world = new World();
   const channel = new FiberChannel<number>(8, "items");
   const items: number[] = [];
@@ -172,7 +172,7 @@ test("a taker between wake-up and resumption of a takeAll does not leave it with
   expect(items).toEqual([1]);
 });
 
-test("close ends all waits, refuses items, and lets the queued ones be taken", () => {
+test("close ends all waits, rejects new items and keeps queued items available", () => {
   const world = new World();
   const empty = new FiberChannel<number>(1, "empty");
   startTaker(world, "taker", empty);
@@ -200,7 +200,7 @@ test("close ends all waits, refuses items, and lets the queued ones be taken", (
   expect(last).toEqual([null, 0]);
 });
 
-test("says what its fibers wait for", () => {
+test("a dump shows what its fibers wait for", () => {
   const world = new World();
   const channel = new FiberChannel<number>(1, "items");
   startTaker(world, "taker", channel);
@@ -216,6 +216,6 @@ test("says what its fibers wait for", () => {
   expect(world.group.dump().fibers[0]?.waitingFor).toBe("room in channel items");
 });
 
-test.each([0, -1, 1.5, Number.NaN])("refuses a capacity of %s", (capacity) => {
+test.each([0, -1, 1.5, Number.NaN])("rejects a capacity of %s", (capacity) => {
   expect(codeOf(() => new FiberChannel<number>(capacity))).toBe("DT_FIBER_ARGUMENT");
 });

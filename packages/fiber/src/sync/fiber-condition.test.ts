@@ -12,7 +12,7 @@ function startWaiter(world: World, name: string, condition: FiberCondition, time
   });
 }
 
-test("signal wakes the one that has waited longest", () => {
+test("signal wakes the oldest waiter", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   startWaiter(world, "a", condition);
@@ -24,7 +24,7 @@ test("signal wakes the one that has waited longest", () => {
   expect(condition.hasWaiters).toBe(true);
 });
 
-test("signalAll wakes all in the order they came", () => {
+test("signalAll wakes all waiters in arrival order", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   for (const name of ["a", "b", "c"]) {
@@ -47,7 +47,7 @@ test("a signal without a waiter is not remembered", () => {
   expect(world.trace).toEqual(["a timed out@5"]);
 });
 
-test("the time limit ends the wait and takes the waiter off the list", () => {
+test("a timeout ends the wait and removes the waiter", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   startWaiter(world, "hasty", condition, 5);
@@ -58,7 +58,7 @@ test("the time limit ends the wait and takes the waiter off the list", () => {
   expect(world.trace).toEqual(["hasty timed out@5", "patient signalled@5"]);
 });
 
-test("a signal at the very instant of the time limit is not lost", () => {
+test("a signal at the instant of the timeout is not lost", () => {
   const signalFirst = new World();
   const first = new FiberCondition("changed");
   signalFirst.clock.setTimer(5, () => first.signal());
@@ -77,7 +77,7 @@ test("a signal at the very instant of the time limit is not lost", () => {
   expect(limitFirst.trace).toEqual(["a timed out@5", "b signalled@5"]);
 });
 
-test("no timer is left once the signal came", () => {
+test("a signal clears the waiter's timer", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   startWaiter(world, "a", condition, 1000);
@@ -87,7 +87,7 @@ test("no timer is left once the signal came", () => {
   expect(world.clock.pendingTimerCount).toBe(0);
 });
 
-test("waitAny returns the index of the signalled condition and leaves the other lists", () => {
+test("waitAny returns the index of the signalled condition and stops waiting on the others", () => {
   const world = new World();
   const conditions = [new FiberCondition("a"), new FiberCondition("b"), new FiberCondition("c")];
   world.group.start("any", function* () {
@@ -107,7 +107,7 @@ test("waitAny returns the index of the signalled condition and leaves the other 
   expect(conditions.some((condition) => condition.hasWaiters)).toBe(false);
 });
 
-test("a signal passes over nobody when a waiter of several was woken by another", () => {
+test("a signal goes to the next waiter if another condition already woke a waitAny", () => {
   const world = new World();
   const left = new FiberCondition("left");
   const right = new FiberCondition("right");
@@ -134,7 +134,7 @@ test("the same condition given twice counts as one waiter", () => {
   expect(world.trace).toEqual([0]);
 });
 
-test("a fiber may signal itself between beginning a wait and giving it to yield*", () => {
+test("a fiber can signal itself between creating a wait and passing it to yield*", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   const isSignalled = world.run(function* () {
@@ -168,7 +168,7 @@ test("a check followed by a wait cannot miss the change", () => {
   expect(world.trace).toEqual([1, 2, 3]);
 });
 
-test("refuses to wait outside of a fiber, for no condition, and for NaN", () => {
+test("rejects a wait outside a fiber, on no conditions or with a NaN timeout", () => {
   const world = new World();
   const condition = new FiberCondition("changed");
   expect(codeOf(() => condition.wait())).toBe("DT_FIBER_OUTSIDE_FIBER");

@@ -10,7 +10,7 @@ function* valueOf<T>(future: FiberFuture<T>): FiberGen<T> {
   return yield* future.wait();
 }
 
-test("hands its value to those who wait and to those who come later", () => {
+test("delivers its value to current and later waiters", () => {
   const world = new World();
   const future = new FiberFuture<string>("answer");
   for (const name of ["a", "b"]) {
@@ -27,7 +27,7 @@ test("hands its value to those who wait and to those who come later", () => {
   expect(future.isDone).toBe(true);
 });
 
-test("throws its error, the very object, in each waiter", () => {
+test("throws the same error object in each waiter", () => {
   const world = new World();
   const future = new FiberFuture<string>("answer");
   const error = new Error("no answer");
@@ -45,7 +45,7 @@ test("throws its error, the very object, in each waiter", () => {
   expect(future.isFailed).toBe(true);
 });
 
-test("refuses a second outcome of either kind, and keeps the first", () => {
+test("rejects a second outcome of either kind and keeps the first", () => {
   const future = new FiberFuture<number>("answer");
   future.complete(1);
   expect(codeOf(() => future.complete(2))).toBe("DT_FIBER_FUTURE_COMPLETED");
@@ -55,7 +55,7 @@ test("refuses a second outcome of either kind, and keeps the first", () => {
   expect(new World().run(() => valueOf(future))).toBe(1);
 });
 
-test("a time limit throws a coded error and leaves the future to others", () => {
+test("a timeout throws a coded error and does not affect other waiters", () => {
   const world = new World();
   const future = new FiberFuture<number>("answer");
   world.group.start("hasty", function* () {
@@ -107,7 +107,7 @@ test("never runs a waiter inside complete, even one of another dispatcher", () =
   expect(trace).toEqual(["completed", "here: done", "there: done"]);
 });
 
-test("calls listeners once, in order, at once when it is done", () => {
+test("calls listeners once, in order, and immediately if already done", () => {
   const future = new FiberFuture<number>("answer");
   const calls: string[] = [];
   const listen = (name: string): void => {

@@ -4,7 +4,7 @@ import { World, codeOf, codeOfError } from "../../test/world.ts";
 import { FiberLock } from "./fiber-lock.ts";
 import { sleep } from "../wait/sleep.ts";
 
-test("is handed over in the order in which fibers asked", () => {
+test("is granted in request order", () => {
   const world = new World();
   const lock = new FiberLock("file");
   for (const name of ["a", "b", "c"]) {
@@ -21,7 +21,7 @@ test("is handed over in the order in which fibers asked", () => {
   expect(lock.isHeld).toBe(false);
 });
 
-test("cannot be taken by a newcomer between release and the wake-up of the next", () => {
+test("cannot be acquired by another fiber between release and the next waiter's wake-up", () => {
   const world = new World();
   const lock = new FiberLock("file");
   world.group.start("first", function* () {
@@ -39,7 +39,7 @@ test("cannot be taken by a newcomer between release and the wake-up of the next"
   expect(world.trace).toEqual(["newcomer false", "next in"]);
 });
 
-test("one who gave up or was interrupted is passed over", () => {
+test("skips waiters that timed out or were interrupted", () => {
   const world = new World();
   const lock = new FiberLock("file");
   world.group.start("holder", function* () {
@@ -65,7 +65,7 @@ function* sleepLong() {
   yield* sleep(1e6);
 }
 
-test("an interrupt of a fiber that was just given the lock does not lose it", () => {
+test("interrupting a fiber that was just granted the lock does not leak it", () => {
   const world = new World();
   const lock = new FiberLock("file");
   const lucky = world.group.start("lucky", function* () {
@@ -104,7 +104,7 @@ test("hold releases the lock when the body throws", () => {
   expect(lock.isHeld).toBe(false);
 });
 
-test("refuses to be taken twice by one fiber, or released by one without it", () => {
+test("rejects a second acquire by the holder and a release by a non-holder", () => {
   const world = new World();
   const lock = new FiberLock("file");
   world.run(function* () {
@@ -119,7 +119,7 @@ test("refuses to be taken twice by one fiber, or released by one without it", ()
   expect(codeOf(() => lock.tryAcquire())).toBe("DT_FIBER_OUTSIDE_FIBER");
 });
 
-test("a fiber that ends with the lock in hand is reported", () => {
+test("reports a fiber that ends while holding the lock", () => {
   const errors: unknown[] = [];
   const world = new World({}, { onError: (error) => errors.push(error.cause) });
   const lock = new FiberLock("file");

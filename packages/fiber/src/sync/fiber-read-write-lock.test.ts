@@ -34,7 +34,7 @@ function startWriter(world: World, name: string, lock: FiberReadWriteLock, timeo
   });
 }
 
-test("readers share it, a writer has it alone, and all go in the order they came", () => {
+test("is shared by readers, exclusive for a writer, and granted in request order", () => {
   const world = new World();
   const lock = new FiberReadWriteLock("index");
   startReader(world, "r1", lock);
@@ -56,7 +56,7 @@ test("readers share it, a writer has it alone, and all go in the order they came
   expect(lock.isWriteHeld).toBe(false);
 });
 
-test("readers behind a writer that gives up go in at once", () => {
+test("admits queued readers immediately when the writer before them times out", () => {
   const world = new World();
   const lock = new FiberReadWriteLock("index");
   startReader(world, "r1", lock);
@@ -66,7 +66,7 @@ test("readers behind a writer that gives up go in at once", () => {
   expect(world.trace).toEqual(["r1 in@0", "hasty gave up@3", "r2 in@3"]);
 });
 
-test("readers behind a writer that is interrupted go in at once", () => {
+test("admits queued readers immediately when the writer before them is interrupted", () => {
   const world = new World();
   const lock = new FiberReadWriteLock("index");
   startReader(world, "r1", lock);
@@ -78,7 +78,7 @@ test("readers behind a writer that is interrupted go in at once", () => {
   expect(world.trace).toEqual(["r1 in@0", "r2 in@2"]);
 });
 
-test("refuses to be taken twice, upgraded, or released by one without it", () => {
+test("rejects a second acquire, an upgrade and a release by a non-holder", () => {
   const world = new World();
   const lock = new FiberReadWriteLock("index");
   world.run(function* () {
@@ -103,7 +103,7 @@ test("refuses to be taken twice, upgraded, or released by one without it", () =>
   expect(world.trace).toHaveLength(6);
 });
 
-test("a dump tells the writer or the number of readers", () => {
+test("a dump shows the writer or the number of readers", () => {
   const world = new World();
   const lock = new FiberReadWriteLock("index");
   startReader(world, "r1", lock);

@@ -16,7 +16,7 @@ test("a fiber waits for a promise and gets its value", async () => {
   await dispatcher.close();
 });
 
-test("a rejection is thrown in the fiber as it is", async () => {
+test("a rejection is thrown unchanged in the fiber", async () => {
   const dispatcher = new Dispatcher({ clock: new NodeClock() });
   const group = dispatcher.group("group");
   const error = new Error("refused");
@@ -31,7 +31,7 @@ test("a rejection is thrown in the fiber as it is", async () => {
   await dispatcher.close();
 });
 
-test("a promise follows a future to its value or its error, also when that is there already", async () => {
+test("toPromise settles with a future's value or error, even if it is already done", async () => {
   const late = new FiberFuture<number>("late");
   const promise = toPromise(late);
   late.complete(1);
@@ -41,7 +41,7 @@ test("a promise follows a future to its value or its error, also when that is th
   await expect(toPromise(failed)).rejects.toThrow("refused");
 });
 
-test("a time limit on a promise is the future's", () => {
+test("waiting for a promise supports the future's timeout", () => {
   const world = new World();
   expect(() =>
     world.run(function* () {

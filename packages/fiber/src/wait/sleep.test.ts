@@ -15,7 +15,7 @@ test("sleeps for the time given", () => {
   expect(world.trace).toEqual([5, 12.5, 20]);
 });
 
-test("a sleep of 0, or less, still lets timers and others run", () => {
+test("sleeping for 0 or less still lets timers and other fibers run", () => {
   const world = new World();
   world.group.start("a", function* () {
     yield* sleep(0);
@@ -46,7 +46,7 @@ test("yieldNow takes turns in order", () => {
   expect(world.trace).toEqual(["a0", "b0", "c0", "a1", "b1", "c1"]);
 });
 
-test("sleepUntilShutdown ends with its time or with the shutdown, whatever is first", () => {
+test("sleepUntilShutdown ends at its timeout or at shutdown, whichever is first", () => {
   const world = new World();
   for (const ms of [10, 1000, undefined]) {
     world.group.start(`sleeps ${ms}`, function* () {
@@ -69,7 +69,7 @@ test("sleepUntilShutdown ends with its time or with the shutdown, whatever is fi
   expect(world.clock.pendingTimerCount).toBe(0);
 });
 
-test("is refused outside of fibers", () => {
+test("is rejected outside a fiber", () => {
   expect(codeOf(() => sleep(1))).toBe("DT_FIBER_OUTSIDE_FIBER");
   expect(codeOf(() => sleepUntilShutdown(1))).toBe("DT_FIBER_OUTSIDE_FIBER");
   expect(codeOf(() => yieldNow())).toBe("DT_FIBER_OUTSIDE_FIBER");

@@ -2,10 +2,10 @@ import { BatchBuilder } from "../entry/batch-builder.ts";
 import { type EntryBatch, scanRecords } from "../entry/entry-batch.ts";
 import { EntryType } from "../entry/record.ts";
 
-/** Bytes that an entry made here takes. */
+/** The size of each test entry. */
 export const ENTRY_BYTES = 48;
 
-/** A log by its terms: `entries(1, 1, 2)` is 1:1 1:2 2:3. One batch per run of equal terms. */
+/** Builds a log from terms: `entries(1, 1, 2)` is 1:1 1:2 2:3. Each run of equal terms is one batch. */
 export function entries(...terms: number[]): EntryBatch[] {
   return entriesAfter(null, ...terms);
 }

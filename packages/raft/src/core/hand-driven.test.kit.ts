@@ -22,13 +22,13 @@ export interface CoreSetup {
   /** Default 1, 2, 3. */
   readonly voters?: readonly NodeId[];
   readonly options?: Partial<CoreOptions>;
-  /** What the disk holds; entries before its first one were dropped. */
+  /** The stored log. Entries before its first one have been compacted. */
   readonly log?: readonly EntryBatch[];
   readonly hardState?: Partial<HardState>;
   /** The CONFIG entries among `log`. */
   readonly configs?: readonly ConfigEntry[];
   readonly appliedIndex?: number;
-  /** Default: nobody looks. */
+  /** Default: not tracked. */
   readonly heardCommit?: HeardCommit;
   /** Default: no log was removed. */
   readonly removedEnd?: RemovedEnd;
@@ -36,7 +36,7 @@ export interface CoreSetup {
   readonly firstLeader?: NodeId;
 }
 
-/** A core whose disk holds `setup.log`; its term is the log's last unless said. */
+/** Creates a core whose disk holds `setup.log`. The term defaults to that of the last entry. */
 export function startCore(setup: CoreSetup, nowMs = 0): RaftCore {
   const log = setup.log ?? [];
   const first = log[0];
@@ -69,7 +69,7 @@ export function startCore(setup: CoreSetup, nowMs = 0): RaftCore {
   );
 }
 
-/** One core driven by hand: its clock, and its writes that are not durable yet. */
+/** A manually driven core, with its clock and its pending writes. */
 export class HandDriven {
   readonly core: RaftCore;
   nowMs = 0;
@@ -111,7 +111,7 @@ export class HandDriven {
     return this.step({ kind: InputKind.tick });
   }
 
-  /** Ticks every 50 ms, for at most 10 s, until the role is `role`. Returns the output that did it. */
+  /** Ticks every 50 ms, for at most 10 s, until the node has `role`. Returns the output of the last tick. */
   tickUntil(role: Role): Output {
     for (let i = 0; i < 200; i++) {
       const output = this.tick(50);
@@ -122,7 +122,7 @@ export class HandDriven {
     throw new Error("not within 10 s");
   }
 
-  /** Lets `ms` pass in ticks of 50 ms, with nothing heard. */
+  /** Advances by `ms` in ticks of 50 ms, without any messages. */
   pass(ms: number): void {
     for (let passed = 0; passed < ms; passed += 50) {
       this.tick(50);
@@ -142,7 +142,7 @@ export class HandDriven {
     return this.step({ kind: InputKind.read, token });
   }
 
-  /** The oldest write became durable. */
+  /** Completes the oldest write. */
   persistOne(): Output {
     const write = this.writes.shift();
     if (write === undefined) {
@@ -151,7 +151,7 @@ export class HandDriven {
     return this.step({ kind: InputKind.persisted, io: write.io });
   }
 
-  /** Every write became durable. */
+  /** Completes all writes. */
   persistAll(): Output {
     const write = this.writes.at(-1);
     if (write === undefined) {
@@ -161,7 +161,7 @@ export class HandDriven {
     return this.step({ kind: InputKind.persisted, io: write.io });
   }
 
-  /** Becomes candidate of the next term with a durable vote, and has asked for votes. */
+  /** Becomes a candidate in the next term, persists its vote and requests votes. */
   campaign(): Output {
     this.tickUntil(Role.preCandidate);
     for (const peer of this.peers) {
@@ -173,10 +173,7 @@ export class HandDriven {
     return this.persistAll();
   }
 
-  /**
-   * Wins an election of the next term. Returns the output of that: the no-op, on its way to disk and
-   * to the followers.
-   */
+  /** Wins the next term's election. Returns the output that writes and replicates the no-op. */
   win(): Output {
     if (this.peers.length === 0) {
       this.tickUntil(Role.candidate);
@@ -193,7 +190,7 @@ export class HandDriven {
   }
 }
 
-/** A follower that has heard nobody for long enough to vote. */
+/** A follower that has been without a leader for long enough to grant votes. */
 export function idleFollower(setup: CoreSetup = {}): HandDriven {
   const node = new HandDriven(setup);
   node.nowMs = 1000;

@@ -11,7 +11,7 @@ import {
 
 type Fields<M> = Partial<Omit<M, "kind">>;
 
-/** All messages go to node 1 and come from node 2 unless said. */
+/** By default, messages go from node 2 to node 1. */
 const ENDS = { from: 2, to: 1 } as const satisfies { from: NodeId; to: NodeId };
 
 export function preVote(term: number, lastIndex: number, lastTerm: number, from = 2): VoteRequest {

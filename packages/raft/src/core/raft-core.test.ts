@@ -15,7 +15,7 @@ import {
 import { Role } from "./output.ts";
 
 describe("messages", () => {
-  test("answers of nodes that are no members, and messages to others, are not read", () => {
+  test("responses from non-members and messages for other nodes are ignored", () => {
     const node = new HandDriven();
     node.nowMs = 5000;
     const before = node.core.clone();
@@ -34,8 +34,8 @@ describe("messages", () => {
     }
   });
 
-  test("of a leader and of a candidate count although this node does not know them yet", () => {
-    // They may be members by entries that this node does not hold.
+  test("from an unknown leader or candidate are processed", () => {
+    // The sender may have been added by entries that this node lacks.
     const node = idleFollower();
     const replies = node.receive(vote(9, 9, 9, 4));
     expect([node.core.term, node.core.vote]).toEqual([9, 4]);
@@ -46,7 +46,7 @@ describe("messages", () => {
 });
 
 describe("take", () => {
-  test("merges everything since the last one into one write", () => {
+  test("merges all changes since the previous take into one write", () => {
     const node = new HandDriven();
     node.feed({ kind: InputKind.message, message: append({ term: 1, batches: entries(1) }) });
     node.feed({ kind: InputKind.message, message: append({ term: 1, batches: entries(1, 1) }) });
@@ -84,7 +84,7 @@ describe("take", () => {
     ]);
   });
 
-  test("hands out each thing once, and arrays that stay as they are", () => {
+  test("returns each output once and does not modify returned arrays", () => {
     const node = new HandDriven();
     const first = node.receive(heartbeat(1));
     expect(first.roleChange).toEqual({ role: Role.follower, term: 1, leaderId: 2 });
@@ -94,7 +94,7 @@ describe("take", () => {
     expect(second.messages).toHaveLength(1);
   });
 
-  test("has output whenever something must happen", () => {
+  test("hasOutput is true whenever there is work to do", () => {
     const node = new HandDriven({ log: entries(1) });
     const inputs = [
       { kind: InputKind.message, message: heartbeat(1, { commitIndex: 1 }) },
@@ -110,7 +110,7 @@ describe("take", () => {
   });
 });
 
-test("a commit alone is output", () => {
+test("a commit counts as output", () => {
   const node = new HandDriven({ voters: [1] });
   node.win();
   node.feed({ kind: InputKind.persisted, io: node.writes[0]!.io });
@@ -120,7 +120,7 @@ test("a commit alone is output", () => {
 });
 
 describe("the state", () => {
-  test("starts from what was stored", () => {
+  test("is initialized from storage", () => {
     const core = startCore({
       log: entries(1, 1, 3),
       hardState: { term: 4, vote: 2, commitIndex: 2 },
@@ -144,7 +144,7 @@ describe("the state", () => {
     expect(core.progress()).toEqual([]);
   });
 
-  test("cannot start from a contradiction", () => {
+  test("rejects inconsistent initial state", () => {
     expect(() => startCore({ voters: [1, 2, 2] })).toThrow("listed twice");
     expect(() => startCore({ voters: [0, 1] })).toThrow("node ids");
     expect(() => startCore({ log: entries(5), hardState: { term: 4 } })).toThrow(
@@ -152,7 +152,7 @@ describe("the state", () => {
     );
   });
 
-  test("time does not go back", () => {
+  test("ignores a clock that goes backward", () => {
     const node = new HandDriven();
     node.nowMs = 1000;
     node.receive(heartbeat(1));
@@ -162,7 +162,7 @@ describe("the state", () => {
     expect(node.receive(vote(2, 9, 9, 3)).messages).toMatchObject([{ granted: false }]);
   });
 
-  test("a copy takes the same steps to the same state, and neither sees the other", () => {
+  test("of a clone evolves identically and independently", () => {
     const node = new HandDriven({ log: entries(1, 1) });
     node.win();
     node.propose();
@@ -188,7 +188,7 @@ describe("the state", () => {
     }
   });
 
-  test("waits for nothing that grows while the disk stands still", () => {
+  test("does not grow while the disk is stalled", () => {
     const node = new HandDriven();
     node.receive(append({ term: 1, batches: entries(1, 1, 1) }));
     node.receive(append({ term: 1, batches: entries(1, 1, 1) }));

@@ -21,7 +21,7 @@ test("nodes that share a seed draw different numbers", () => {
   expect(first.filter((value, i) => value === second[i]).length).toBeLessThan(3);
 });
 
-test("numbers are whole, within the bounds and spread over all of them", () => {
+test("numbers are integers, within the bounds and evenly distributed", () => {
   const buckets: number[] = Array.from({ length: 10 }, () => 0);
   for (const value of draw(1, 1, 10_000)) {
     expect(Number.isInteger(value) && value >= 1000 && value < 2000).toBe(true);
@@ -33,6 +33,6 @@ test("numbers are whole, within the bounds and spread over all of them", () => {
   }
 });
 
-test("an empty range gives its lower bound", () => {
+test("an empty range returns its lower bound", () => {
   expect(randomBetween(nextRandom(7), 1000, 1000)).toBe(1000);
 });

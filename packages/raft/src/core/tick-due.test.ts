@@ -5,7 +5,7 @@ import { MessageKind } from "./message.ts";
 import { accepted, heartbeat } from "./messages.test.kit.ts";
 import { type Output, Role } from "./output.ts";
 
-/** Ticks every millisecond; none before the time that the core names may have anything to say. */
+/** Ticks every millisecond and checks that no tick before `tickDueMs` produces output. */
 function tickUntilDue(node: HandDriven): Output {
   const dueMs = node.core.tickDueMs;
   expect(dueMs).toBeGreaterThan(node.nowMs);
@@ -26,7 +26,7 @@ function leader(): HandDriven {
   return node;
 }
 
-test("a leader needs a tick for each heartbeat, and one when it has heard no quorum for an election timeout", () => {
+test("a leader needs a tick for each heartbeat and after an election timeout without a quorum", () => {
   const node = leader();
   const heardMs = node.nowMs;
   const kinds: MessageKind[] = [];
@@ -37,7 +37,7 @@ test("a leader needs a tick for each heartbeat, and one when it has heard no quo
   expect(kinds).toEqual(Array.from({ length: 2 * 10 }, () => MessageKind.heartbeat));
 });
 
-test("a follower that hears its leader needs none before its election timeout", () => {
+test("a follower with a live leader needs no tick before its election timeout", () => {
   const node = new HandDriven({ seed: 7 });
   node.nowMs = 10;
   node.receive(heartbeat(1, { clockMs: 5, clockRun: 7 }));
@@ -46,7 +46,7 @@ test("a follower that hears its leader needs none before its election timeout", 
   expect(node.core.tickDueMs).toBe(0);
 });
 
-test("who has reads or a transfer under way, knows no leader, or follows one of the first release, needs every tick", () => {
+test("a node needs every tick with reads or a transfer in flight, without a leader, or with a first-release leader", () => {
   const [reading, handing] = [leader(), leader()];
   reading.read(1);
   handing.step({ kind: InputKind.transfer, token: 1, to: 3 });

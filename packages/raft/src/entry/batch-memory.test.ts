@@ -4,7 +4,7 @@ import { BatchMemory } from "./batch-memory.ts";
 
 const BYTES = 70_000;
 
-test("memory is used again when its last user has given it back and the turn is over", async () => {
+test("memory is reused after its last release, once the turn has ended", async () => {
   const memory = BatchMemory.take(BYTES);
   expect(memory.buf.length).toBeGreaterThanOrEqual(BYTES);
   memory.keep();
@@ -17,7 +17,7 @@ test("memory is used again when its last user has given it back and the turn is 
   expect(BatchMemory.take(BYTES + 1).buf).toBe(memory.buf);
 });
 
-test("free memory serves what is half its size, and nothing smaller", async () => {
+test("a free buffer serves requests down to half its size", async () => {
   const memory = BatchMemory.take(40_960);
   memory.release();
   await setImmediate();
@@ -25,7 +25,7 @@ test("free memory serves what is half its size, and nothing smaller", async () =
   expect(BatchMemory.take(20_480).buf).toBe(memory.buf);
 });
 
-test("more than is kept free is used again too, while the collector has not taken it", async () => {
+test("buffers beyond the pool limit are reused until they are garbage-collected", async () => {
   const taken = Array.from({ length: 20 }, () => BatchMemory.take(8 << 20));
   taken.forEach((memory) => memory.release());
   await setImmediate();
@@ -34,7 +34,7 @@ test("more than is kept free is used again too, while the collector has not take
 });
 
 test.each([1, 4096, 4097, 65_536, 65_537, 262_184, 1_000_000, 8 << 20, 9 << 20])(
-  "new memory for %i bytes has room for them, and little more",
+  "a new buffer for %i bytes is at most a quarter larger",
   (bytes) => {
     const { length } = BatchMemory.take(bytes).buf;
     expect(length).toBeGreaterThanOrEqual(bytes);
@@ -42,7 +42,7 @@ test.each([1, 4096, 4097, 65_536, 65_537, 262_184, 1_000_000, 8 << 20, 9 << 20])
   },
 );
 
-test("memory that is given back too often is a fault, not another's entries", () => {
+test("releasing memory too often throws", () => {
   const memory = BatchMemory.take(BYTES);
   memory.shareBetween(2);
   memory.release();

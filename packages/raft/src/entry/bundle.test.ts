@@ -59,19 +59,19 @@ describe("a bundle of a21dfb20", () => {
   });
 });
 
-describe("of bundled entries a log gets", () => {
+describe("selecting bundled entries for a log", () => {
   const early = batchOf(5, 3, 40);
   const late = batchOf(8, 2, early.chain);
   const rangesOf = (batches: readonly EntryBatch[]): string =>
     batches.map(({ firstIndex, lastIndex }) => `${firstIndex}..${lastIndex}`).join();
 
-  test("those behind its end, also from the middle of a batch", () => {
+  test("selects entries after the log's end, even from the middle of a batch", () => {
     assert.equal(rangesOf(continuing([early, late], 4, 40)), "5..7,8..9");
     assert.equal(rangesOf(continuing([early, late], 5, batchOf(5, 1, 40).chain)), "6..7,8..9");
     assert.equal(rangesOf(continuing([early, early, late], 7, early.chain)), "8..9");
   });
 
-  test("none that leave a gap, or follow other entries than its own", () => {
+  test("selects none that leave a gap or follow a different history", () => {
     assert.deepEqual(continuing([late], 4, 40), []);
     assert.deepEqual(continuing([early, late], 5, batchOf(5, 1, 40, 4).chain), []);
   });

@@ -37,7 +37,7 @@ describe("records", () => {
     assert.equal(chain, expected.readUInt32BE(4));
   });
 
-  test("what a builder seals is scanned back whole", () => {
+  test("sealed batches round-trip through a scan", () => {
     fc.assert(
       fc.property(payloads, (list) => {
         const batch = batchOf(list, 5, 2, 99);
@@ -56,7 +56,7 @@ describe("records", () => {
     assert.deepEqual(scanRecords(bytes, 0, bytes.length, 0, 0, 0).batches, [a, b]);
   });
 
-  test("every flipped bit is found", () => {
+  test("every flipped bit is detected", () => {
     const batch = batchOf([Buffer.from("hello"), Buffer.alloc(0), Buffer.from("worlds!!")]);
     const ends = [1, 2, 3, 4].map((index) => recordOffset(batch, index));
     for (let bit = 0; bit < batch.bytes.length * 8; bit++) {
@@ -67,7 +67,7 @@ describe("records", () => {
       const length = batch.bytes.readUInt32BE(start);
       const run = scanRecords(bytes, 0, bytes.length, 0, 0, 0);
       if (bit >>> 3 >= start + length) {
-        continue; // padding carries nothing
+        continue; // padding is not checksummed
       }
       assert.ok(run.fault, `bit ${bit}`);
       assert.equal(run.fault.index, record + 1, `bit ${bit}`);
@@ -95,7 +95,7 @@ describe("records", () => {
     assert.equal(reasonOf([a, Buffer.alloc(64)]), "length 2");
   });
 
-  test("a slice is the batch that its entries would have made", () => {
+  test("a slice equals a batch built from the same entries", () => {
     fc.assert(
       fc.property(payloads, fc.nat(), fc.nat(), (list, x, y) => {
         const from = x % list.length;
@@ -110,7 +110,7 @@ describe("records", () => {
 });
 
 describe("batch builder", () => {
-  test("cuts batches at the limit and keeps index and chain going", () => {
+  test("splits batches at the limit and continues the index and chain", () => {
     const builder = new BatchBuilder(200);
     const list = Array.from({ length: 10 }, (_, i) => Buffer.alloc(50, i));
     for (const payload of list) {
@@ -131,7 +131,7 @@ describe("batch builder", () => {
     assert.equal(builder.byteLength, 0);
   });
 
-  test("takes an entry larger than a batch, alone", () => {
+  test("puts an oversized entry in its own batch", () => {
     const builder = new BatchBuilder(200);
     for (const size of [10, 1000, 10]) {
       builder.add(EntryType.normal, 1, Buffer.alloc(size, 1), 0, size);
@@ -142,7 +142,7 @@ describe("batch builder", () => {
     );
   });
 
-  test("never touches the bytes of a sealed batch again", () => {
+  test("never modifies a sealed batch", () => {
     const builder = new BatchBuilder(4096);
     builder.add(EntryType.normal, 1, Buffer.from("first"), 0, 5);
     const [first] = builder.seal(1, 1, 0, 0);
@@ -157,7 +157,7 @@ describe("batch builder", () => {
     assert.deepEqual(first.bytes, before);
   });
 
-  test("memory for entries follows the size of the batches, not their number", () => {
+  test("sizes its slabs by batch size, not batch count", () => {
     const builder = new BatchBuilder(256 << 10);
     const payload = Buffer.alloc(256);
     const slabBytesAfter = (seals: number, entries: number): number | undefined => {

@@ -6,7 +6,7 @@ import { shiftCrc, haveValidChecksums } from "./record-sums.ts";
 import { type RecordFault, scanRecords } from "./entry-batch.ts";
 import { chainAfter, EntryType, RECORD_HEADER_BYTES, storedBytes } from "./record.ts";
 
-/** Draws numbers below a bound. */
+/** Returns a seeded generator of integers below a bound. */
 function drawing(seed: number): (bound: number) => number {
   let state = seedRandom(seed, 1);
   return (bound) => {
@@ -15,7 +15,7 @@ function drawing(seed: number): (bound: number) => number {
   };
 }
 
-/** Records of three terms with payloads of all kinds of sizes. */
+/** Records of three terms with varied payload sizes. */
 function records(seed: number): Buffer {
   const draw = drawing(seed);
   const builder = new BatchBuilder(1 << 20);
@@ -34,7 +34,7 @@ function records(seed: number): Buffer {
   return Buffer.concat(all);
 }
 
-/** The first fault, by the format's description. */
+/** Reference implementation: finds the first fault record by record, as the format specifies. */
 function faultOneByOne(bytes: Buffer): RecordFault | null {
   let chain = 0;
   for (let at = 0, index = 1; at < bytes.length; index++) {
@@ -58,7 +58,7 @@ function faultOf(bytes: Buffer): RecordFault | null {
   return scanRecords(bytes, 0, bytes.length, 0, 0, 0).fault;
 }
 
-test("a shifted sum and that of what follows make the sum of both", () => {
+test("a shifted checksum combines with that of the following bytes into the checksum of both", () => {
   const draw = drawing(1);
   for (const length of [0, 1, 2, 3, 8, 31, 32, 255, 256, 1000, 70_000, 1_048_577]) {
     const bytes = Buffer.alloc(50 + length).map(() => draw(256)) as Buffer;
@@ -67,7 +67,7 @@ test("a shifted sum and that of what follows make the sum of both", () => {
   }
 });
 
-test("good records have right sums, from any of them on, and are found with their terms", () => {
+test("valid records verify from any starting record and are split by term", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const bytes = records(seed);
     const { batches, fault } = scanRecords(bytes, 0, bytes.length, 0, 0, 0);
@@ -85,7 +85,7 @@ test("good records have right sums, from any of them on, and are found with thei
   }
 });
 
-test("any wrong bit, wherever it is, and a wrong start are found as one by one", () => {
+test("flipped bits and a wrong start yield the same fault as a record-by-record check", () => {
   const draw = drawing(5);
   const good = records(5);
   for (let round = 0; round < 3000; round++) {
@@ -102,7 +102,7 @@ test("any wrong bit, wherever it is, and a wrong start are found as one by one",
   expect(scanRecords(good, 0, end, 0, 2, 0).fault).toMatchObject({ reason: "order", at: 0 });
 });
 
-test("records of another log, and a last one that is cut off, are found as one by one", () => {
+test("detects records of another log and a truncated last record", () => {
   const [good, other] = [records(8), records(9)];
   const [half, otherHalf] = [good, other].map(
     (bytes) => scanRecords(bytes, 0, bytes.length, 0, 0, 0).batches[0]?.bytes.length,
@@ -113,7 +113,7 @@ test("records of another log, and a last one that is cut off, are found as one b
   expect(faultOf(Buffer.concat([good, Buffer.alloc(8)]))).toMatchObject({ index: 121 });
 });
 
-test("a wrong length that is larger than any record, and still within what was read, is found as one by one", () => {
+test("detects a length that exceeds the record limit but lies within the buffer", () => {
   const bytes = Buffer.alloc(50 << 20);
   records(11).copy(bytes);
   for (const wrongBytes of [(32 << 20) + 40, 40 << 20, 50 << 20]) {

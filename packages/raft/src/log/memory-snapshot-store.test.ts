@@ -9,7 +9,7 @@ runSnapshotStoreConformance({ test }, () => {
   return Promise.resolve({ store: () => store, dispose: () => store.close() });
 });
 
-test("a damaged snapshot is not handed out", async () => {
+test("reading a corrupt snapshot fails", async () => {
   const store = new MemorySnapshotStore();
   await store.open();
   const membership = Buffer.alloc(0);

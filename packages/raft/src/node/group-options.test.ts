@@ -20,14 +20,14 @@ function problemsOf(input: object): readonly string[] {
 }
 
 describe("group options", () => {
-  test("the defaults stand when nothing is given, frozen", () => {
+  test("returns frozen defaults when no options are given", () => {
     const options = resolveGroupOptions();
     assert.deepEqual(options, DEFAULT_GROUP_OPTIONS);
     assert.ok(Object.isFrozen(options));
     assert.equal(resolveGroupOptions({ heartbeatMs: 100 }).heartbeatMs, 100);
   });
 
-  test("every problem is reported at once, with its name and value", () => {
+  test("reports all problems together, with names and values", () => {
     const problems = problemsOf({ heartbeatMs: 0, tickMs: 1.5, preVote: "yes", colour: 1 });
     assert.equal(problems.length, 4);
     for (const name of ["heartbeatMs: 0", "tickMs: 1.5", 'preVote: "yes"', "colour: unknown"]) {
@@ -47,14 +47,14 @@ describe("group options", () => {
   });
 });
 
-test("looks at the clock more often than election timeouts can differ", () => {
+test("uses a tick shorter than the election timeout range", () => {
   const close = { electionTimeoutMinMs: 1500, electionTimeoutMaxMs: 1600 };
   assert.equal(fineTick(resolveGroupOptions(close)), 25);
   assert.equal(fineTick(resolveGroupOptions({ ...close, electionTimeoutMaxMs: 1501 })), 1);
   assert.equal(fineTick(resolveGroupOptions({})), 50);
 });
 
-test("looks at the clock as seldom as before when narrow election timeouts are widened again", () => {
+test("restores the tick when a narrow election timeout range is widened", () => {
   const live = new LiveOptions(resolveGroupOptions({ electionTimeoutMaxMs: 1600 }));
   assert.equal(live.current.tickMs, 25);
   live.change(live.resolve({ electionTimeoutMaxMs: 3000 }), 0);

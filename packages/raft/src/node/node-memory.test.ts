@@ -12,7 +12,7 @@ function busyGroups(node: NodeMemory, count: number): GroupMemory[] {
   });
 }
 
-test("few busy groups have all that their options allow, whatever the number of the others", () => {
+test("a few busy groups get their full limits, regardless of idle groups", () => {
   const node = new NodeMemory();
   const [group] = busyGroups(node, 2);
   for (let i = 0; i < 1000; i++) {
@@ -21,7 +21,7 @@ test("few busy groups have all that their options allow, whatever the number of 
   expect(group?.limits(WANTED)).toEqual(WANTED);
 });
 
-test("many busy groups have equal parts of what few have, and never less than a little", () => {
+test("many busy groups share the budget equally, down to a minimum", () => {
   const node = new NodeMemory();
   const [group] = busyGroups(node, 32);
   expect(group?.limits(WANTED)).toEqual({ tailBytes: 2 * MIB, windowBytes: MIB });
@@ -31,7 +31,7 @@ test("many busy groups have equal parts of what few have, and never less than a 
   expect(group?.limits(small)).toEqual(small);
 });
 
-test("a group is busy until it has written little for a while and little is on its way, or it ends", () => {
+test("a group is busy until its writes and in-flight bytes stay low for a while, or it is released", () => {
   const node = new NodeMemory();
   const [first, second] = busyGroups(node, 2) as [GroupMemory, GroupMemory];
   first.note(MIB, 0, 999);

@@ -3,7 +3,7 @@ import { nextRandom, randomBetween, seedRandom } from "../../core/random.ts";
 import { CallQueue } from "./call-queue.ts";
 import type { ClientCall } from "./client-call.ts";
 
-test("a queue keeps the order of its calls, whichever are taken off", () => {
+test("keeps calls in order after arbitrary removals", () => {
   let random = seedRandom(7, 1);
   const below = (limit: number): number => {
     random = nextRandom(random);

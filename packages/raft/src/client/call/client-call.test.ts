@@ -4,7 +4,7 @@ import { ClientCall } from "./client-call.ts";
 import { CallRouter } from "./call-router.ts";
 import { Links } from "../discovery/links.ts";
 
-/** Port 1 answers nobody. */
+/** Nothing listens on port 1. */
 const NOBODY = [{ host: "127.0.0.1", port: 1 }];
 
 interface Started {
@@ -13,7 +13,7 @@ interface Started {
   readonly router: CallRouter;
 }
 
-/** A call that is in flight; nobody leads. */
+/** Starts a call to a group without a leader. */
 function started(timeoutMs: number): Started {
   const links = new Links(NOBODY, {});
   const nodes = {
@@ -46,7 +46,7 @@ function started(timeoutMs: number): Started {
   return { call: call as ClientCall, ended, router };
 }
 
-/** An attempt that may have been executed ends, and the call waits for the next one. */
+/** Fails an attempt that may have been executed, so that the call waits to retry. */
 function loseAnswer(call: ClientCall): void {
   call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: true }));
   call.route.waiting.clear();
@@ -59,7 +59,7 @@ function rejection(status: Status, remoteCode: string): RpcError {
 
 const UNKNOWN = { code: "DT_RAFT_OUTCOME_UNKNOWN", mayHaveExecuted: true };
 
-test("a call whose first attempt may have been executed says so, whatever became of later ones", async () => {
+test("reports an unknown outcome if the first attempt may have been executed and later ones were not", async () => {
   const { call, ended } = started(50);
   loseAnswer(call);
   call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
@@ -72,14 +72,14 @@ test.each([
   rejection(Status.denied, "DT_RAFT_SESSION_SEQUENCE"),
   rejection(Status.denied, "DT_RPC_DENIED"),
   new RpcError({ code: "DT_RPC_FLOW_CONTROL", waitingCalls: 1, limit: 1 }),
-])("nor is it taken for unexecuted when a later attempt gets $message", async (error) => {
+])("still reports an unknown outcome when a later attempt fails with $message", async (error) => {
   const { call, ended } = started(300);
   loseAnswer(call);
   call.onFail(error);
   await expect(ended).rejects.toMatchObject({ ...UNKNOWN, cause: error });
 });
 
-test("the answer of a service to a later attempt is the answer", async () => {
+test("returns a service's rejection of a later attempt", async () => {
   const { call, ended } = started(10_000);
   loseAnswer(call);
   const error = rejection(Status.invalid, "TEST_REFUSED");
@@ -87,7 +87,7 @@ test("the answer of a service to a later attempt is the answer", async () => {
   await expect(ended).rejects.toBe(error);
 });
 
-test("closing the client does not turn what may have been executed into what was not", async () => {
+test("closing the client preserves an unknown outcome", async () => {
   const waiting = started(10_000);
   waiting.call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: true }));
   waiting.router.close();
@@ -99,7 +99,7 @@ test("closing the client does not turn what may have been executed into what was
   await expect(underWay.ended).rejects.toMatchObject(UNKNOWN);
 });
 
-test("a node has no more time for a call without an end than for others", () => {
+test("a call without a timeout waits no longer for one node than other calls", () => {
   const { call } = started(Infinity);
   call.startedMs = 1000;
   call.mayMove = true;

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { EndpointNames } from "./endpoint-names.ts";
 import { Links } from "./links.ts";
 
-test("the addresses behind a name are nodes as long as it stands for them", async () => {
+test("tracks a name's addresses as nodes for as long as it resolves to them", async () => {
   const links = new Links([{ host: "nodes.test", port: 1 }], {});
   onTestFinished(() => links.close());
   let hosts: string[] = [];
@@ -14,14 +14,14 @@ test("the addresses behind a name are nodes as long as it stands for them", asyn
   const moved: string[] = [];
   const look = async (...found: string[]): Promise<string[]> => {
     hosts = found;
-    // One of its own for each look: it does not ask for a name twice within a second.
+    // Use a new instance each time, because an instance resolves a name at most once per second.
     await new EndpointNames(links, lookup, ({ name }) => moved.push(name)).spread();
     return links.all().map(({ name }) => name);
   };
   const name = "nodes.test:1";
   expect(await look("127.0.0.2", "127.0.0.3")).toEqual([name, "127.0.0.2:1", "127.0.0.3:1"]);
   expect(await look("127.0.0.3", "127.0.0.4")).toEqual([name, "127.0.0.3:1", "127.0.0.4:1"]);
-  // Nobody answers for the name at the moment.
+  // The name temporarily resolves to nothing.
   expect(await look()).toEqual([name, "127.0.0.3:1", "127.0.0.4:1"]);
   expect(await look("127.0.0.4")).toEqual([name, "127.0.0.4:1"]);
   expect(moved).toEqual(["127.0.0.2:1", "127.0.0.3:1"]);

@@ -15,7 +15,7 @@ function started(): { readonly sessions: GroupSessions; readonly openings: Openi
   return { sessions, openings };
 }
 
-test("a session that two calls report as forgotten is replaced once", async () => {
+test("a session that two calls report as expired is replaced once", async () => {
   const { sessions, openings } = started();
   const waiting = [sessions.begin(), sessions.begin()];
   openings[0]!.resolve({ session: 7, secret: 70n });
@@ -29,7 +29,7 @@ test("a session that two calls report as forgotten is replaced once", async () =
   expect(openings).toHaveLength(2);
 });
 
-test("a late report while the next session is being opened makes no noise when that fails", async () => {
+test("a late expiry report causes no unhandled rejection when opening the next session fails", async () => {
   const unheard: unknown[] = [];
   const note = (reason: unknown): void => void unheard.push(reason);
   process.on("unhandledRejection", note);

@@ -7,7 +7,7 @@ import { append, heartbeat, preVote, preVoteReply, voteReply } from "../messages
 import { Role } from "../output.ts";
 
 describe("timeouts", () => {
-  test("nobody campaigns within the shortest timeout, everybody does within the longest", () => {
+  test("a follower campaigns between the minimum and the maximum timeout", () => {
     for (let seed = 0; seed < 50; seed++) {
       const node = new HandDriven({ seed });
       node.pass(950);
@@ -17,7 +17,7 @@ describe("timeouts", () => {
     }
   });
 
-  test("every round draws another timeout", () => {
+  test("every round draws a new timeout", () => {
     const node = new HandDriven({ options: { preVote: false } });
     const gaps = new Set<number>();
     let lastMs = 0;
@@ -33,7 +33,7 @@ describe("timeouts", () => {
     expect(gaps.size).toBe(10);
   });
 
-  test("a leader that is heard puts the timeout off", () => {
+  test("a heartbeat resets the timeout", () => {
     const node = new HandDriven();
     for (let i = 0; i < 50; i++) {
       node.tick(100);
@@ -52,7 +52,7 @@ describe("timeouts", () => {
     expect(node.core.term).toBe(1);
   });
 
-  test("C4 a follower of a leader listens once more after each stall before it campaigns", () => {
+  test("C4 a follower waits one more tick for its leader after each stall before it campaigns", () => {
     const node = new HandDriven();
     for (let stall = 0; stall < 3; stall++) {
       node.receive(heartbeat(1));
@@ -64,7 +64,7 @@ describe("timeouts", () => {
     expect(node.core.role).toBe(Role.preCandidate);
   });
 
-  test("in a group that begins its first leader asks at once, and soon again; the others wait", () => {
+  test("in a new group, the first leader campaigns immediately and retries quickly while the others wait", () => {
     const first = new HandDriven({ firstLeader: 1 });
     let asked = 0;
     for (let round = 0; round < 10; round++) {
@@ -77,14 +77,14 @@ describe("timeouts", () => {
     expect(other.core.role).toBe(Role.follower);
   });
 
-  test("a node grants the first vote of its group at once, and a later one when it has waited for the leader", () => {
+  test("a node grants the first vote of a new group immediately, and later votes only after a timeout", () => {
     const grants = (hardState: { readonly term: number }, firstLeader: number): unknown[] => {
       const node = new HandDriven({ id: 2, firstLeader, hardState });
       const output = node.receive({ ...preVote(hardState.term + 1, 0, 0, 1), to: 2 });
       return ofKind(output.messages, MessageKind.preVoteReply).map(({ granted }) => granted);
     };
     expect(grants({ term: 0 }, 1)).toEqual([true]);
-    // It may have promised a leader to wait: it was here before, or nobody says that the group begins.
+    // The node may have granted a lease: it has restarted, or the group is not known to be new.
     expect(grants({ term: 1 }, 1)).toEqual([false]);
     expect(grants({ term: 0 }, 0)).toEqual([false]);
   });
@@ -97,7 +97,7 @@ describe("timeouts", () => {
     expect(node.core.leaderId).toBe(2);
   });
 
-  test("a lone voter leads with its first tick, when its vote is durable", () => {
+  test("a sole voter campaigns on its first tick and leads once its vote is durable", () => {
     const node = new HandDriven({ voters: [1] });
     node.tick();
     expect([node.core.role, node.core.term]).toEqual([Role.candidate, 1]);
@@ -107,7 +107,7 @@ describe("timeouts", () => {
 });
 
 describe("a candidate", () => {
-  test("asks for votes only when its own vote is durable", () => {
+  test("requests votes only when its own vote is durable", () => {
     const node = new HandDriven();
     node.tickUntil(Role.preCandidate);
     const output = node.receive(preVoteReply(1, true));
@@ -136,7 +136,7 @@ describe("a candidate", () => {
     ]);
   });
 
-  test("starts no other round while the disk has not stored its vote", () => {
+  test("starts no new round until its vote is durable", () => {
     const node = new HandDriven();
     node.tickUntil(Role.preCandidate);
     node.receive(preVoteReply(1, true));
@@ -147,7 +147,7 @@ describe("a candidate", () => {
     expect(node.core.role).toBe(Role.candidate);
   });
 
-  test("has a whole round left once it has asked", () => {
+  test("gets a full round after sending its vote requests", () => {
     for (let slowMs = 1000; slowMs < 3000; slowMs += 100) {
       const node = new HandDriven();
       node.tickUntil(Role.preCandidate);
@@ -185,7 +185,7 @@ describe("a candidate", () => {
     expect([node.core.term, node.core.role]).toEqual([2, Role.candidate]);
   });
 
-  test("follows a leader of its own term, and learns of later ones", () => {
+  test("follows a leader of its own term and adopts higher terms", () => {
     for (const message of [heartbeat(1), append({ term: 1 })]) {
       const node = new HandDriven();
       node.campaign();
@@ -198,7 +198,7 @@ describe("a candidate", () => {
     expect([node.core.role, node.core.term]).toEqual([Role.follower, 4]);
   });
 
-  test("answers a leader of an earlier term with its own term", () => {
+  test("responds to a leader of an earlier term with its own term", () => {
     const node = new HandDriven({ log: entries(4) });
     node.campaign();
     expect(node.receive(heartbeat(4)).messages).toMatchObject([
@@ -223,7 +223,7 @@ describe("a candidate", () => {
   });
 });
 
-test("a leader that comes back with leases is not challenged for having had none", () => {
+test("does not challenge a previously leaseless leader that returns in a new term", () => {
   const node = new HandDriven();
   node.receive(heartbeat(1, { isLeaseless: true }));
   node.receive(append({ term: 2 }));

@@ -6,7 +6,7 @@ import { preVote, preVoteReply } from "../messages.test.kit.ts";
 import { Role } from "../output.ts";
 
 describe("pre-vote", () => {
-  test("asks for the next term without entering it", () => {
+  test("requests the next term without entering it", () => {
     const node = new HandDriven({ log: entries(1, 1, 3) });
     const output = node.tickUntil(Role.preCandidate);
     expect(output.messages).toEqual([
@@ -32,7 +32,7 @@ describe("pre-vote", () => {
     expect([node.core.term, output.write]).toEqual([3, null]);
   });
 
-  test("a node cut off keeps its term for ever", () => {
+  test("a partitioned node never increases its term", () => {
     const node = new HandDriven();
     node.pass(50_000);
     expect([node.core.term, node.core.role]).toEqual([0, Role.preCandidate]);
@@ -57,14 +57,14 @@ describe("pre-vote", () => {
     expect([node.core.role, node.core.term]).toEqual([Role.preCandidate, 3]);
   });
 
-  test("a refusal of a later term is learned from", () => {
+  test("a rejection with a higher term updates the term", () => {
     const node = new HandDriven();
     node.tickUntil(Role.preCandidate);
     node.receive(preVoteReply(7, false));
     expect([node.core.role, node.core.term, node.core.vote]).toEqual([Role.follower, 7, 0]);
   });
 
-  test("is granted with the term asked for, by a node of any lower term, and promises nothing", () => {
+  test("is granted with the requested term by a node of any lower term, without changing its state", () => {
     const node = idleFollower({ log: entries(1) });
     const output = node.receive(preVote(8, 1, 1));
     expect(output.messages).toEqual([
@@ -92,7 +92,7 @@ describe("pre-vote", () => {
     ]);
   });
 
-  test("is refused with the voter's own term when that is not lower", () => {
+  test("is rejected with the voter's term if that is not lower", () => {
     const node = idleFollower({ hardState: { term: 7 } });
     for (const term of [6, 7]) {
       expect(node.receive(preVote(term, 9, 6)).messages).toEqual([
@@ -109,7 +109,7 @@ describe("pre-vote", () => {
     }
   });
 
-  test("is refused to a log that is behind", () => {
+  test("is rejected if the candidate's log is less up to date", () => {
     const node = idleFollower({ log: entries(1, 2, 2) });
     for (const [lastIndex, lastTerm] of [
       [9, 1],
@@ -121,7 +121,7 @@ describe("pre-vote", () => {
     }
   });
 
-  test("can be left out", () => {
+  test("can be disabled", () => {
     const node = new HandDriven({ options: { preVote: false } });
     node.tickUntil(Role.candidate);
     expect(node.core.term).toBe(1);

@@ -22,8 +22,8 @@ function words(output: Output): TimeoutNow[] {
   return ofKind(output.messages, MessageKind.timeoutNow);
 }
 
-describe("a transfer", () => {
-  test("sends its word at once to a target that has everything, once", () => {
+describe("a leadership transfer", () => {
+  test("sends timeoutNow immediately and once to an up-to-date target", () => {
     const node = leader();
     const output = transfer(node, 2);
     expect(output.answers).toEqual([{ token: 1, index: 0, refusal: null }]);
@@ -32,7 +32,7 @@ describe("a transfer", () => {
     expect(words(transfer(node, 2))).toEqual([]);
   });
 
-  test("waits until all that was proposed is committed and applied here", () => {
+  test("waits until the leader has committed and applied all proposals", () => {
     const node = leader();
     node.propose();
     node.persistAll();
@@ -42,7 +42,7 @@ describe("a transfer", () => {
     expect(words(node.step({ kind: InputKind.applied, index: 2 }))).toHaveLength(1);
   });
 
-  test("takes no proposals while it lasts, and again when it ends", () => {
+  test("drops proposals while in progress and accepts them afterwards", () => {
     const node = leader();
     transfer(node, 2);
     const late = node.nextBatch();
@@ -55,12 +55,12 @@ describe("a transfer", () => {
     }
     expect(node.core.transferTo).toBe(0);
     expect(node.propose(late).proposeDrops).toEqual([]);
-    // The word may still arrive: no lease for the rest of the term.
+    // timeoutNow may still arrive, so the leader has no lease for the rest of the term.
     node.receive(heartbeatReply(1, { sentAtMs: node.nowMs }));
     expect(node.core.leaseUntilMs()).toBe(0);
   });
 
-  test("refuses a change of members meanwhile", () => {
+  test("rejects membership changes while in progress", () => {
     const node = leader();
     transfer(node, 2);
     const request = { action: "abort", prepareIndex: 0 } as const;
@@ -68,7 +68,7 @@ describe("a transfer", () => {
     expect(answers[0]?.refusal).toEqual({ reason: "transferring", to: 2 });
   });
 
-  test("T8 to who needs a snapshot waits for it, ends at the timeout, and succeeds after the install", () => {
+  test("T8 to a target that needs a snapshot times out, and succeeds after the install", () => {
     const node = leaderOfTwo({
       log: entries(1, 1, 1, 1, 1, 1, 1, 1, 1),
       options: { tailBytes: 1 },

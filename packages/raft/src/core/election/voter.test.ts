@@ -5,8 +5,8 @@ import { MessageKind } from "../message.ts";
 import { append, heartbeat, preVote, preVoteReply, vote } from "../messages.test.kit.ts";
 import { Role } from "../output.ts";
 
-describe("a voter that heard a live leader", () => {
-  test("refuses votes and pre-votes for the shortest timeout, and keeps its term", () => {
+describe("a voter with a live leader", () => {
+  test("rejects votes and pre-votes for the minimum timeout and keeps its term", () => {
     const node = new HandDriven();
     node.nowMs = 5000;
     node.receive(heartbeat(1));
@@ -21,7 +21,7 @@ describe("a voter that heard a live leader", () => {
     expect([node.core.term, node.core.vote]).toEqual([9, 3]);
   });
 
-  test("refuses also when its term has moved on, and also in the very term it is in", () => {
+  test("still rejects votes after its term has advanced, including votes in its current term", () => {
     const node = new HandDriven();
     node.nowMs = 5000;
     node.receive(heartbeat(1));
@@ -33,7 +33,7 @@ describe("a voter that heard a live leader", () => {
     expect([node.core.term, node.core.vote]).toEqual([4, 0]);
   });
 
-  test("may have heard it just before it restarted", () => {
+  test("rejects votes for the minimum timeout after a restart", () => {
     const node = new HandDriven();
     node.nowMs = 999;
     expect(node.receive(vote(9, 9, 8)).messages).toMatchObject([{ granted: false, term: 0 }]);
@@ -42,7 +42,7 @@ describe("a voter that heard a live leader", () => {
     expect(node.core.vote).toBe(2);
   });
 
-  test("a leader refuses rivals for as long as it leads", () => {
+  test("a leader rejects other candidates while it leads", () => {
     const node = new HandDriven();
     node.win();
     expect(node.receive(preVote(9, 9, 8)).messages).toMatchObject([{ granted: false, term: 1 }]);
@@ -52,7 +52,7 @@ describe("a voter that heard a live leader", () => {
 });
 
 describe("votes", () => {
-  test("a grant leaves only when the vote is durable", () => {
+  test("a grant is sent only when the vote is durable", () => {
     const node = idleFollower();
     const output = node.receive(vote(2, 0, 0));
     expect(output.messages).toEqual([]);
@@ -70,7 +70,7 @@ describe("votes", () => {
     ]);
   });
 
-  test("a grant does not leave with a write that was issued before it", () => {
+  test("an earlier write does not release a grant", () => {
     const node = idleFollower();
     node.receive(append({ term: 1, batches: entries(1) }));
     node.nowMs = 3000;
@@ -79,7 +79,7 @@ describe("votes", () => {
     expect(ofKind(node.persistOne().messages, MessageKind.voteReply)).toHaveLength(1);
   });
 
-  test("a grant that waits is dropped when the term moves on", () => {
+  test("a pending grant is dropped when the term advances", () => {
     const node = idleFollower();
     node.receive(vote(2, 0, 0));
     node.receive(vote(3, 0, 0, 3));
@@ -98,14 +98,14 @@ describe("votes", () => {
     ]);
   });
 
-  test("a grant that waits does not become one in the next term", () => {
+  test("a pending grant does not carry over to the next term", () => {
     const node = idleFollower();
     node.receive(vote(2, 0, 0));
     node.receive(heartbeat(3, { from: 3 }));
     expect(node.persistAll().messages).toEqual([]);
   });
 
-  test("one vote a term; the same candidate gets it again", () => {
+  test("grants one vote per term, and grants it again to the same candidate", () => {
     const node = idleFollower();
     node.receive(vote(2, 0, 0));
     node.persistAll();
@@ -115,14 +115,14 @@ describe("votes", () => {
     expect(repeated.write).toBeNull();
   });
 
-  test("a repeat that comes before the vote is durable waits for it, and is answered once", () => {
+  test("a retry before the vote is durable waits and gets one response", () => {
     const node = idleFollower();
     node.receive(vote(2, 0, 0));
     expect(node.receive(vote(2, 0, 0)).messages).toEqual([]);
     expect(node.persistAll().messages).toHaveLength(1);
   });
 
-  test("the vote on disk binds after a restart", () => {
+  test("the stored vote is binding after a restart", () => {
     const node = idleFollower({ hardState: { term: 5, vote: 3 } });
     expect(node.receive(vote(5, 9, 4, 2)).messages).toMatchObject([{ granted: false }]);
     expect(node.receive(vote(5, 0, 0, 3)).messages).toMatchObject([{ granted: true }]);
@@ -130,7 +130,7 @@ describe("votes", () => {
     expect(node.core.vote).toBe(2);
   });
 
-  test("a log that is behind gets no vote, but its term is entered", () => {
+  test("rejects a candidate with an outdated log but adopts its term", () => {
     const node = idleFollower({ log: entries(1, 2, 2) });
     expect(node.receive(vote(5, 9, 1)).messages).toMatchObject([{ granted: false, term: 5 }]);
     expect(node.receive(vote(6, 2, 2)).messages).toMatchObject([{ granted: false, term: 6 }]);
@@ -146,7 +146,7 @@ describe("votes", () => {
     expect(node.core.vote).toBe(0);
   });
 
-  test("requests of an earlier term are answered with the present one", () => {
+  test("responds to requests of an earlier term with the current term", () => {
     const node = idleFollower({ hardState: { term: 5 } });
     expect(node.receive(vote(4, 9, 4)).messages).toEqual([
       {
@@ -161,14 +161,14 @@ describe("votes", () => {
     ]);
   });
 
-  test("who knows the leader of its term does not vote in it", () => {
+  test("a node that knows the leader of its term does not vote in that term", () => {
     const node = idleFollower({ hardState: { term: 2 } });
     node.receive(heartbeat(2, { from: 3 }));
     node.nowMs = 3000;
     expect(node.receive(vote(2, 9, 1)).messages).toMatchObject([{ granted: false }]);
   });
 
-  test("granting puts the own campaign off, refusing does not", () => {
+  test("granting a vote resets the election timeout, and rejecting one does not", () => {
     const node = idleFollower({ log: entries(1, 1) });
     node.tickUntil(Role.preCandidate);
     node.nowMs += 950;
@@ -183,7 +183,7 @@ describe("votes", () => {
     expect(node.nowMs - lastMs).toBeGreaterThan(1800);
   });
 
-  test("a vote given in a pre-vote round ends the round", () => {
+  test("granting a vote ends the node's own pre-vote round", () => {
     const node = new HandDriven();
     node.tickUntil(Role.preCandidate);
     node.nowMs += 500;

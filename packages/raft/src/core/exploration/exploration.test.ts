@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { entries } from "../entries.test.kit.ts";
 import { type Action, type Budget, ExploredWorld } from "./explored-world.test.kit.ts";
 
-/** What a random walk does now and then; everything else happens all the time. */
+/** Actions that a random walk rarely takes. */
 const RARE: ReadonlySet<Action["kind"]> = new Set(["tick", "crash", "duplicate"]);
 
 const EMPTY = { log: [], term: 0 };
@@ -10,16 +10,16 @@ const EMPTY = { log: [], term: 0 };
 interface Explored {
   readonly states: number;
   readonly depth: number;
-  /** There is no other world. */
+  /** The search exhausted the state space. */
   readonly isWhole: boolean;
-  /** Most leaders, and most committed entries, that one world has seen. */
+  /** The maximum numbers of leaders and committed entries in any one state. */
   readonly leaders: number;
   readonly committed: number;
 }
 
 /**
- * Every order in which deliveries, losses, writes, crashes and timeouts can happen, breadth first,
- * until there is no new world or `maxStates` were seen. `ExploredWorld` checks each of them.
+ * Searches all orders of deliveries, losses, writes, crashes and timeouts breadth-first, up to
+ * `maxStates` states. `ExploredWorld` checks each state.
  */
 function explore(start: ExploredWorld, maxStates: number): Explored {
   const seen = new Set([start.digest()]);
@@ -51,12 +51,11 @@ function explore(start: ExploredWorld, maxStates: number): Explored {
 }
 
 /*
- * What is checked in every world: one leader a term; equal entries have equal histories; a leader
- * has all that was committed before its term; a committed entry never changes and is on a quorum of
- * disks; votes and acks leave only with what they promise on disk; the invariants of each core.
+ * Every state is checked for one leader per term, log matching, leader completeness and the invariants of each core.
+ * Committed entries must be immutable and on a quorum of disks. Votes and acks must be durable before they are sent.
  */
 
-test("one election, a proposal and a crash of anybody at any time, torn writes included", () => {
+test("one election, one proposal and a crash of any node at any time, including torn writes", () => {
   const world = ExploredWorld.of([EMPTY, EMPTY, EMPTY], {
     ticks: [1],
     proposals: 1,
@@ -66,7 +65,7 @@ test("one election, a proposal and a crash of anybody at any time, torn writes i
   expect(explore(world, 100_000)).toMatchObject({ leaders: 1, committed: 2 });
 });
 
-test("two rivals, with messages delivered twice", () => {
+test("two candidates with duplicated messages", () => {
   const world = ExploredWorld.of([EMPTY, EMPTY, EMPTY], {
     ticks: [1, 2],
     proposals: 0,
@@ -112,7 +111,7 @@ test("long random walks through many elections, crashes and duplicates", () => {
   expect(committed).toBeGreaterThan(150);
 });
 
-test("a follower whose entries are replaced while their write is on its way", () => {
+test("a follower whose entries are replaced while their write is in flight", () => {
   const world = ExploredWorld.of(
     [
       { log: entries(1, 1, 2), term: 3 },
@@ -125,11 +124,11 @@ test("a follower whose entries are replaced while their write is on its way", ()
 });
 
 /*
- * Two nodes and a witness. Its record is in a store that answers late or never, and may carry out a call after the caller has
- * given it up.
+ * Two nodes and a witness. The witness store responds late or never, and may execute a call after
+ * the caller has abandoned it.
  */
 
-/** `SIM_WORLDS=all` searches the larger ones, too: some minutes. */
+/** `SIM_WORLDS=all` also searches the larger scopes, which takes minutes. */
 const isLong = process.env["SIM_WORLDS"] === "all";
 type Scope = [what: string, isQuick: boolean, budget: Budget];
 const scopesOf = (scopes: Scope[]): Scope[] => scopes.filter(([, isQuick]) => isQuick || isLong);
@@ -141,7 +140,7 @@ test.each(
     ["and a lost answer of the store", false, { ...NOTHING, lostAnswers: 1 }],
     ["and a proposal", false, { ...NOTHING, proposals: 1 }],
   ]),
-)("two nodes and a witness, every world: %s", (_, __, budget) => {
+)("two nodes and a witness, all states: %s", (_, __, budget) => {
   const explored = explore(ExploredWorld.of([EMPTY, EMPTY], budget), Infinity);
   expect(explored).toMatchObject({ isWhole: true, leaders: 2 });
 });
@@ -151,7 +150,7 @@ test.each(
     ["with a lost answer of the store", true, { ...NOTHING, lostAnswers: 1 }],
     ["and with a crash", false, { ...NOTHING, lostAnswers: 1, crashes: 1 }],
   ]),
-)("one was alone, and either may come back first, every world: %s", (_, __, budget) => {
+)("either node may return first after degraded mode, all states: %s", (_, __, budget) => {
   const alone = { term: 2, leader: { storeId: "1", starts: 1 }, index: Infinity };
   const world = ExploredWorld.of(
     [
@@ -196,7 +195,7 @@ test("two nodes and a witness: long random walks", () => {
     committed += world.committedCount;
     leaders += world.leaderCount;
   }
-  // Of each walk: three changes of the leader, and ten entries.
+  // On average, each walk has about three leaders and ten entries.
   expect(leaders).toBeGreaterThan(1000);
   expect(committed).toBeGreaterThan(3000);
 });

@@ -2,7 +2,7 @@ import { type EntryBatch, sliceBatch } from "../../entry/entry-batch.ts";
 import type { LogState, TermRun, HardState } from "../log/log-state.ts";
 import type { Write } from "../output.ts";
 
-/** What a node finds when it starts again. Immutable. */
+/** A node's durable state. Immutable. */
 export interface Disk {
   readonly hardState: HardState;
   readonly log: readonly EntryBatch[];
@@ -12,7 +12,7 @@ export interface Disk {
 export const Torn = { nothing: 0, hardState: 1, truncation: 2, firstEntry: 3, all: 4 } as const;
 export type Torn = (typeof Torn)[keyof typeof Torn];
 
-/** The disk after `write`, as far as it got. */
+/** Returns the disk after `write`, applied up to the point given by `torn`. */
 export function stored(disk: Disk, write: Write, torn: Torn): Disk {
   let { hardState, log } = disk;
   if (torn >= Torn.hardState && write.hardState !== null) {
@@ -71,7 +71,7 @@ function describeHardState(hardState: HardState | null): string {
   return hardState === null ? "-" : `${hardState.term} ${hardState.vote} ${hardState.commitIndex}`;
 }
 
-/** What is left of `batch` when the entries at and above `index` are dropped. */
+/** Returns the part of `batch` before `index`. */
 function cutFrom(batch: EntryBatch, index: number): EntryBatch[] {
   const lastIndex = Math.min(batch.lastIndex, index - 1);
   return lastIndex < batch.firstIndex ? [] : [sliceBatch(batch, batch.firstIndex, lastIndex)];

@@ -1,4 +1,4 @@
-/** Short names for long descriptions, so that many worlds fit into memory. */
+/** Interns long descriptions as numbers, so that many states fit in memory. */
 const NAMES = new Map<string, number>();
 
 export function nameOf(description: string): number {

@@ -6,9 +6,8 @@ import type { Write } from "../output.ts";
 import { RaftCore } from "../raft-core.ts";
 
 /**
- * Time stands still in an explored world: every tick of a node that does not lead starts a round,
- * every tick of a leader sends heartbeats, and no voter refuses for the sake of a leader it heard.
- * Whatever timing could do happens in some interleaving.
+ * The exploration has no time. Every tick of a non-leader starts an election round, every tick of a leader
+ * sends heartbeats, and voters ignore leader leases. The interleavings cover all possible timings.
  */
 const OPTIONS = {
   ...TEST_OPTIONS,
@@ -24,16 +23,16 @@ export interface ExploredNode {
   readonly disk: Disk;
   /** Oldest first. */
   readonly pending: readonly Write[];
-  /** How often it has started; 0 in a world without a witness. */
+  /** The node's start count. 0 without a witness. */
   readonly starts: number;
-  /** Stands for all of the above. */
+  /** The interned description of the other fields. */
   readonly name: number;
 }
 
-/** The third voter of explored worlds, where it is a witness. */
+/** The id of the witness, if there is one. */
 const WITNESS = 3;
 
-/** `starts` is for a world with a witness, else 0. */
+/** `starts` is 0 without a witness. */
 export function startCore(id: NodeId, disk: Disk, starts: number): RaftCore {
   const state = logStateOf(disk);
   const members =

@@ -16,7 +16,7 @@ export function check(holds: boolean, promise: string): void {
   }
 }
 
-/** Votes and acks never leave before what they promise is on disk. */
+/** Checks that a vote or ack is sent only after the state that it reports is durable. */
 export function checkDurable(core: RaftCore, disk: Disk, message: Message): void {
   const { term, vote } = disk.hardState;
   if (message.kind === MessageKind.vote) {
@@ -44,7 +44,7 @@ export function checkLogMatching(a: RaftCore, b: RaftCore): void {
   }
 }
 
-/** `committed` with what `core` has committed beyond it. */
+/** Returns `committed` extended by the entries that `core` has newly committed. */
 export function committedWith(
   core: RaftCore,
   nodes: readonly ExploredNode[],
@@ -62,7 +62,7 @@ export function committedWith(
     const index = more.length + 1;
     const term = core.termAt(index);
     const holders = nodes.filter(({ disk }) => storedTerm(disk, index) === term);
-    // Of two nodes one may be alone with the witness.
+    // With two nodes, one may commit in degraded mode.
     const least = nodes.length === 2 ? 1 : 2;
     check(holders.length >= least, "what is committed is on a quorum of disks");
     more.push({ term, inTerm: core.term });

@@ -25,14 +25,14 @@ import type { WitnessRecord, WitnessState } from "../witness/witness-record.ts";
 
 const NO_PAYLOAD = Buffer.alloc(0);
 
-/** How often each thing may still happen. */
+/** The remaining number of each action. */
 export interface Budget {
   /** Nodes that may tick, once for each time they are listed. */
   readonly ticks: readonly NodeId[];
   readonly proposals: number;
   readonly duplicates: number;
   readonly crashes: number;
-  /** Answers of the store of a witness's record that get lost. */
+  /** Lost responses of the witness store. */
   readonly lostAnswers?: number;
 }
 
@@ -40,7 +40,7 @@ export type Action =
   | { readonly kind: "tick" | "propose" | "persist"; readonly node: ExploredNode }
   | { readonly kind: "crash"; readonly node: ExploredNode; readonly torn: Torn }
   | { readonly kind: "deliver" | "duplicate"; readonly key: number; readonly message: Message }
-  /** The store carries out a call; the answer to it is lost, whether it is carried out later or not. */
+  /** `serve` executes a call. `lose` loses its response, whether or not the call is executed later. */
   | { readonly kind: "serve" | "lose"; readonly key: number; readonly sent: SentCall };
 
 interface WorldParts {
@@ -50,15 +50,15 @@ interface WorldParts {
   /** Null without a witness. */
   readonly record: WitnessState | null;
   readonly calls: ReadonlyMap<number, SentCall>;
-  /** Who led in each term. */
+  /** The leader of each term. */
   readonly leaders: ReadonlyMap<number, NodeId>;
   /** Every entry that was ever committed anywhere, from index 1. */
   readonly committed: readonly CommittedEntry[];
 }
 
 /**
- * Three nodes, or two and a witness, their disks, and the messages between them. Immutable: `after` shares whatever an
- * action leaves alone. Messages may be delivered in any order, or never.
+ * One state of three nodes (or two and a witness), their disks and the messages in flight. Immutable:
+ * `after` shares unchanged parts. Messages may be delivered in any order, or never.
  */
 export class ExploredWorld {
   readonly #parts: WorldParts;
@@ -72,7 +72,7 @@ export class ExploredWorld {
     setup: readonly { log: EntryBatch[]; term: number; vote?: NodeId }[],
     budget: Budget,
   ): ExploredWorld {
-    // Of two nodes the third voter is a witness.
+    // Two nodes get a witness as their third voter.
     const starts = setup.length === 2 ? 1 : 0;
     const nodes = setup.map(({ log, term, vote = 0 }, at) => {
       const disk = { hardState: { term, vote, commitIndex: 0 }, log };
@@ -83,7 +83,7 @@ export class ExploredWorld {
     return new ExploredWorld({ nodes, budget, record, ...nothing });
   }
 
-  /** The same with another record of the witness. */
+  /** Returns a copy with a different witness record. */
   withRecord(record: WitnessRecord): ExploredWorld {
     return this.#with({ record: { record, version: 1 } });
   }
@@ -130,10 +130,7 @@ export class ExploredWorld {
     return actions;
   }
 
-  /**
-   * The world after `action`; null when the action changed nothing worth looking at. Throws when a
-   * promise of the algorithm is broken.
-   */
+  /** Returns the state after `action`, or null if nothing relevant changed. Throws if a safety property is violated. */
   after(action: Action): ExploredWorld | null {
     const { budget } = this.#parts;
     switch (action.kind) {
@@ -163,7 +160,7 @@ export class ExploredWorld {
     }
   }
 
-  /** Equal for equal worlds. */
+  /** Equal states have equal digests. */
   digest(): string {
     const { nodes, messages, budget, leaders, committed, record, calls } = this.#parts;
     const parts = nodes.map((node) => node.name);
@@ -244,7 +241,7 @@ export class ExploredWorld {
   #crash({ core, disk, pending, starts }: ExploredNode, torn: Torn): ExploredWorld {
     const [write] = pending;
     const left = write === undefined ? disk : stored(disk, write, torn);
-    // A group that fails by itself is opened again in the same run.
+    // A group that fails without a process crash is reopened with the same start count.
     const next = starts > 0 && torn !== Torn.all ? starts + 1 : starts;
     const node = nodeOf(startCore(core.id, left, next), left, [], next);
     const calls = new Map<number, SentCall>();
@@ -286,7 +283,7 @@ export class ExploredWorld {
     }
     for (const [key, message] of messages) {
       if (message.to === core.id && isReply(message) && message.term < core.term) {
-        // Nobody reads the answer to a question of an earlier term.
+        // Responses to requests of an earlier term are ignored.
         messages.delete(key);
       }
     }
@@ -302,7 +299,7 @@ export class ExploredWorld {
     return this.#with({ messages, calls }).#withNode(node).#checked(node);
   }
 
-  /** The promises that concern `node`, whose state has just changed. */
+  /** Checks the safety properties that involve the node that has just changed. */
   #checked({ core }: ExploredNode): ExploredWorld {
     for (const node of this.#parts.nodes) {
       checkLogMatching(core, node.core);

@@ -8,7 +8,7 @@ import { heartbeatReply, preVoteReply, voteReply } from "../messages.test.kit.ts
 import { Role } from "../output.ts";
 import type { RaftCore } from "../raft-core.ts";
 
-test("stamps are the wall clock, never go back, and go on at half speed until it has caught up", () => {
+test("timestamps follow the wall clock, never decrease, and advance at half speed until it catches up", () => {
   const clock = new LogClock();
   clock.startAfter(5000, 0);
   const stamps = [
@@ -28,7 +28,7 @@ test("stamps are the wall clock, never go back, and go on at half speed until it
 const NOW_MS = 1_800_000_000_000;
 const IN_2099 = 4_070_908_800_000;
 
-/** A core whose wall clock shows `wallMs` at the start and goes as the monotonic one. */
+/** A core whose wall clock starts at `wallMs` and advances with the monotonic clock. */
 class Candidate {
   readonly core: RaftCore = startCore({ id: 1 });
   nowMs = 0;
@@ -46,7 +46,7 @@ class Candidate {
     this.step({ kind: InputKind.message, message });
   }
 
-  /** Wins with the vote of node 2, whose wall clock shows `peerMs`; 0 = it does not say. */
+  /** Wins with the vote of node 2, which reports the wall clock `peerMs` (0 for none). */
   win(peerMs: number): void {
     while (this.core.role !== Role.preCandidate) {
       this.nowMs += 50;
@@ -66,7 +66,7 @@ class Candidate {
   }
 }
 
-test("a leader whose clock leaps ahead of the others' stamps by theirs, from its first entry on", () => {
+test("a leader whose clock is far ahead uses its peers' clocks, starting with its first entry", () => {
   const leader = new Candidate(IN_2099);
   leader.win(NOW_MS);
   expect(leader.stampMs).toBe(NOW_MS + leader.nowMs);
@@ -77,7 +77,7 @@ test("a leader whose clock leaps ahead of the others' stamps by theirs, from its
   expect(leader.core.stampMs(leader.nowMs, IN_2099)).toBe(NOW_MS + leader.nowMs);
 });
 
-test("a leader within a minute of the others stamps by its own clock, as one does that hears of no other", () => {
+test("a leader uses its own clock if it is within a minute of its peers' or they report none", () => {
   const near = new Candidate(NOW_MS - 50_000);
   near.win(NOW_MS);
   expect(near.stampMs).toBe(NOW_MS - 50_000 + near.nowMs);

@@ -15,7 +15,7 @@ function logOf(batches: readonly EntryBatch[]): LogView {
   return log;
 }
 
-test("an appended batch has to follow the last entry and its chain", () => {
+test("an appended batch must continue the last index and chain", () => {
   const batches = entries(1, 1, 2);
   const log = logOf(batches);
   expect(log.lastIndex).toBe(3);
@@ -31,7 +31,7 @@ test("an empty log has no last term", () => {
   expect(log.slice(1, 10, ALL)).toEqual([]);
 });
 
-test("slices hand out whole batches where they can", () => {
+test("slices return whole batches where possible", () => {
   const batches = entries(1, 1, 2, 3, 3, 3);
   const log = logOf(batches);
   const all = log.slice(1, 6, ALL);
@@ -64,7 +64,7 @@ test("sliced batches carry the chain on both sides", () => {
   expect(parts[1]!.chain).toBe(batch!.chain);
 });
 
-test("truncation inside a batch keeps its head", () => {
+test("truncation inside a batch keeps its prefix", () => {
   const batches = entries(1, 1, 2, 2, 2);
   const log = logOf(batches);
   const kept = log.slice(3, 3, ALL)![0]!;
@@ -81,12 +81,12 @@ test("truncation inside a batch keeps its head", () => {
   ]);
 });
 
-test("truncation notices a leader whose equal entry has another history", () => {
+test("truncation detects a leader whose matching entry has a different history", () => {
   const log = logOf(entries(1, 1, 2));
   expect(() => log.truncate(3, 12345)).toThrow("match up to that index");
 });
 
-test("truncation below memory leaves only what comes next in memory", () => {
+test("after truncation before the in-memory tail, only new entries are in memory", () => {
   const batches = entries(1, 1, 1, 1);
   const log = new LogView(new TermRuns(1, 4, [{ firstIndex: 1, term: 1 }]), batches[0]!.chain);
   expect(log.slice(4, 4, ALL)).toBeNull();
@@ -112,7 +112,7 @@ test("trimming drops the oldest batches down to the limit, and none above the in
   log.assertInvariants();
 });
 
-test("entries leave memory a while after they came, and none above the index", () => {
+test("trims entries from memory by age, but none above the index", () => {
   const log = logOf(entries(1, 2, 3));
   log.trimOld(3, 1000);
   for (const batch of entriesAfter(entries(1, 2, 3)[2]!, 3)) {
@@ -129,7 +129,7 @@ test("entries leave memory a while after they came, and none above the index", (
   log.assertInvariants();
 });
 
-test("a head that was dropped while memory holds it is forgotten as soon as it leaves memory", () => {
+test("a compacted prefix is forgotten once it leaves memory", () => {
   const log = logOf(entries(1, 2, 3, 4, 5));
   log.dropHead(4);
   expect(log.firstIndex).toBe(1);
@@ -141,7 +141,7 @@ test("a head that was dropped while memory holds it is forgotten as soon as it l
   log.assertInvariants();
 });
 
-test("a long life of appends and trims keeps memory small", () => {
+test("memory stays small over many appends and trims", () => {
   const log = logOf([]);
   for (let index = 1; index <= 10_000; index++) {
     log.append(batchOf(1, ENTRY_BYTES, index, 1, log.lastChain));

@@ -13,7 +13,7 @@ function termsOf(runs: TermRuns): number[] {
   return Array.from({ length: runs.lastIndex }, (_, i) => runs.termAt(i + 1));
 }
 
-test("knows the term of every entry, and of none outside", () => {
+test("returns the term of every entry and none outside the log", () => {
   const runs = runsOf(1, 1, 4, 4, 4, 6);
   expect(termsOf(runs)).toEqual([1, 1, 4, 4, 4, 6]);
   expect(runs.firsts).toEqual([1, 3, 6]);
@@ -21,7 +21,7 @@ test("knows the term of every entry, and of none outside", () => {
   expect(runs.termAt(7)).toBe(-1);
 });
 
-test("a log without its head knows the entry before its first and nothing below", () => {
+test("a compacted log keeps the term of only the entry before its first", () => {
   const runs = new TermRuns(
     11,
     20,
@@ -40,7 +40,7 @@ test("a log without its head knows the entry before its first and nothing below"
   expect(runs.lastIndexOfTermAtMost(5, 9)).toBe(10);
 });
 
-test("truncation keeps what is below, and other terms may follow", () => {
+test("truncation keeps the prefix and allows other terms after it", () => {
   const runs = runsOf(1, 1, 4, 4, 4, 6);
   runs.truncate(4);
   expect(termsOf(runs)).toEqual([1, 1, 4]);
@@ -52,7 +52,7 @@ test("truncation keeps what is below, and other terms may follow", () => {
   runs.assertInvariants();
 });
 
-test("refuses a term that goes down", () => {
+test("rejects a decreasing term", () => {
   expect(() => runsOf(3, 2)).toThrow("terms in the log never decrease");
 });
 
@@ -84,7 +84,7 @@ test("a copy is equal and independent", () => {
   expect(termsOf(runs)).toEqual([1, 1, 4]);
 });
 
-test("refuses runs that do not cover the log", () => {
+test("rejects runs that do not cover the log", () => {
   expect(() => new TermRuns(1, 5, [])).toThrow("without runs is empty");
   expect(() => new TermRuns(1, 5, [{ firstIndex: 2, term: 1 }])).toThrow(
     "start where the log starts",

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { WriteTracker } from "./write-tracker.ts";
 
-test("what was on disk at the start is durable", () => {
+test("entries on disk at startup are durable", () => {
   const writes = new WriteTracker(5);
   expect([writes.issuedIndex, writes.durableIndex]).toEqual([5, 5]);
   expect([writes.isHardStateDirty, writes.isHardStateDurable]).toEqual([false, true]);
@@ -21,7 +21,7 @@ test("a write that becomes durable makes every earlier one durable", () => {
   expect(writes.durableIndex).toBe(5);
 });
 
-test("refuses news of a write that was never handed out", () => {
+test("rejects completion of a write that was never issued", () => {
   expect(() => new WriteTracker(0).persisted(1)).toThrow("only an issued write");
 });
 
@@ -32,7 +32,7 @@ test("an index is covered by the first write that contains it", () => {
   expect([1, 2, 3, 5, 6].map((index) => writes.sequenceCovering(index))).toEqual([1, 1, 2, 2, 3]);
 });
 
-test("a truncation among issued entries is handed to the disk, at its lowest point", () => {
+test("truncations of issued entries reach the disk as one, at the lowest index", () => {
   const writes = new WriteTracker(9);
   writes.truncated(8);
   writes.truncated(6);
@@ -42,13 +42,13 @@ test("a truncation among issued entries is handed to the disk, at its lowest poi
   expect(writes.truncateFrom).toBe(0);
 });
 
-test("a truncation among entries not handed out is not the disk's business", () => {
+test("truncation of unissued entries does not reach the disk", () => {
   const writes = new WriteTracker(5);
   writes.truncated(6);
   expect([writes.truncateFrom, writes.issuedIndex, writes.durableIndex]).toEqual([0, 5, 5]);
 });
 
-test("a position written, rewritten and written as at first is durable only with the last write", () => {
+test("an index written three times is durable only after the last write", () => {
   const writes = new WriteTracker(4);
   writes.issue(5);
   writes.truncated(5);
@@ -65,7 +65,7 @@ test("a position written, rewritten and written as at first is durable only with
   expect(writes.durableIndex).toBe(5);
 });
 
-test("entries that became durable and are cut away are not durable any more", () => {
+test("truncated entries are no longer durable", () => {
   const writes = new WriteTracker(0);
   writes.issue(5);
   writes.persisted(1);

@@ -5,13 +5,13 @@ import { problemsOf } from "./config-check.ts";
 test.each([
   ["10.0.0.2", "10.0.0.2:7001"],
   ["::1", "[::1]:7001"],
-])("the refusal of a node that does not lead names a leader at %s", (host, address) => {
+])("a not-leader error includes the address of a leader at %s", (host, address) => {
   const leader = { nodeId: 2, host, port: 7001 };
   const error = new RaftError({ code: "DT_RAFT_NOT_LEADER", leader });
   expect(error.message).toContain(`the leader is node 2 at ${address}`);
 });
 
-test("an address that two members would share is named as it is typed", () => {
+test("a duplicate member address is reported in its input form", () => {
   const active = {
     index: 1,
     term: 1,

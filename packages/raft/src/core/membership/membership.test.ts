@@ -33,7 +33,7 @@ function entryOf(lists: Partial<ConfigPayload>, index: number, term: number, pre
   return singleEntry(EntryType.config, payload, index, term, 0, prevChain, ConfigKind.prepare);
 }
 
-test("the payload of a configuration comes back as it was", () => {
+test("a configuration payload round-trips", () => {
   const full = config({
     members: [
       { nodeId: 1, host: "10.0.0.1", port: 7001 },
@@ -53,7 +53,7 @@ test("the payload of a configuration comes back as it was", () => {
 });
 
 describe("a follower's configuration", () => {
-  test("is the newest one of its log, and goes with its entry", () => {
+  test("is the newest one in its log and is reverted when that entry is truncated", () => {
     const log = entries(1);
     const node = idleFollower({ log });
     const joint = entryOf({ voters: [1, 2, 3], nextVoters: [2, 3, 4] }, 2, 1, log[0]!.chain);
@@ -65,7 +65,7 @@ describe("a follower's configuration", () => {
     expect(node.core.configuration.index).toBe(0);
   });
 
-  test("M11 is read from the log at the start, committed or not", () => {
+  test("M11 is read from the log at startup, whether or not it is committed", () => {
     const [first] = entries(1);
     const joint = entryOf({ voters: [1, 2, 3], nextVoters: [1, 4] }, 2, 2, first!.chain);
     const payload = encodeConfigPayload(config({ voters: [1, 2, 3], nextVoters: [1, 4] }));
@@ -85,7 +85,7 @@ describe("a follower's configuration", () => {
   });
 });
 
-test("M18 what a joint quorum has reached equals a brute-force count, in any order of updates", () => {
+test("M18 the joint quorum index equals a brute-force count for any order of updates", () => {
   let state = 20_261_121;
   const random = (limit: number): number => {
     state = (state * 48_271) % 0x7fff_ffff;

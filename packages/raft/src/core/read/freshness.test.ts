@@ -6,7 +6,7 @@ import { MessageKind } from "../message.ts";
 import { accepted, append, heartbeat, heartbeatReply } from "../messages.test.kit.ts";
 
 describe("the state of a leader", () => {
-  /** Leads in term 2 with three entries of term 1, of which it knows none to be committed. */
+  /** A leader in term 2 with three entries of term 1, none of them known to be committed. */
   function leader(voters: readonly number[] = [1, 2, 3]): HandDriven {
     const node = new HandDriven({ voters, log: entries(1, 1, 1) });
     node.win();
@@ -18,14 +18,14 @@ describe("the state of a leader", () => {
     return core.freshMs(nowMs);
   }
 
-  test("is not fresh before an entry of its term is committed, whoever has answered", () => {
+  test("is not fresh until an entry of its term is committed, regardless of responses", () => {
     const node = leader();
     node.receive(heartbeatReply(2, { sentAtMs: node.nowMs }));
     expect(node.core.isReadable).toBe(false);
     expect(freshMs(node)).toBe(-1);
   });
 
-  test("is not fresh before what is committed is applied", () => {
+  test("is not fresh until the committed entries are applied", () => {
     const node = leader();
     const sentAtMs = node.nowMs;
     node.receive(accepted(2, 4, { sentAtMs }));
@@ -36,7 +36,7 @@ describe("the state of a leader", () => {
     expect(freshMs(node)).toBe(sentAtMs);
   });
 
-  test("stays as fresh as it was while it applies more", () => {
+  test("keeps its previous freshness while it applies more entries", () => {
     const node = leader();
     const sentAtMs = node.nowMs;
     node.receive(accepted(2, 4, { sentAtMs }));
@@ -54,7 +54,7 @@ describe("the state of a leader", () => {
     expect(freshMs(node)).toBe(node.nowMs);
   });
 
-  test("is not fresh at a lone voter that has not applied its log", () => {
+  test("is not fresh at a sole voter that has not applied its log", () => {
     const node = leader([1]);
     expect(node.core.commitIndex).toBe(4);
     expect(freshMs(node)).toBe(-1);
@@ -65,7 +65,7 @@ describe("the state of a leader", () => {
 });
 
 describe("the state of a follower", () => {
-  /** Has applied one entry of term 1, and its leader's heartbeats give back what `clockMs` says. */
+  /** A follower that has applied one entry of term 1. Its leader's heartbeats echo `clockMs`. */
   function follower(): HandDriven {
     const node = new HandDriven();
     node.nowMs = 1000;
@@ -78,7 +78,7 @@ describe("the state of a follower", () => {
   const hears = (node: HandDriven, clockMs: number, clockRun = 7) =>
     node.receive(heartbeat(1, { leaderCommitIndex: 1, clockMs, clockRun }));
 
-  test("is as old as what it said to the leader, however late the leader's word is read", () => {
+  test("is as fresh as the clock reading that the leader echoes, however late the echo arrives", () => {
     const node = follower();
     expect(node.core.freshMs(node.nowMs)).toBe(-1);
     const [reply] = ofKind(hears(node, 0).messages, MessageKind.heartbeatReply);
@@ -88,13 +88,13 @@ describe("the state of a follower", () => {
     expect(node.core.freshMs(node.nowMs)).toBe(1000);
   });
 
-  test("is not known by a reading of an earlier run's clock", () => {
+  test("ignores a clock reading from an earlier run", () => {
     const node = follower();
     hears(node, 900, 6);
     expect(node.core.freshMs(node.nowMs)).toBe(-1);
   });
 
-  test("is not known after the machine stood still", () => {
+  test("has unknown freshness after the machine was suspended", () => {
     const node = follower();
     hears(node, 900);
     expect(node.core.freshMs(node.nowMs)).toBe(900);
@@ -104,7 +104,7 @@ describe("the state of a follower", () => {
     expect(node.core.freshMs(node.nowMs)).toBe(-1);
   });
 
-  test("is asked for where the leader gives no reading back, as one of the first release", () => {
+  test("is confirmed by ReadIndex if the leader echoes no clock reading, as in the first release", () => {
     const node = follower();
     node.receive(heartbeat(1, { leaderCommitIndex: 1 }));
     const [asked] = ofKind(node.tick(100).messages, MessageKind.readIndex);
@@ -117,7 +117,7 @@ describe("the state of a follower", () => {
   });
 });
 
-describe("a leader gives a follower's reading back", () => {
+describe("a leader echoes a follower's clock reading", () => {
   function leader(voters: readonly number[]): HandDriven {
     const node = new HandDriven({ voters });
     node.win();
@@ -125,17 +125,17 @@ describe("a leader gives a follower's reading back", () => {
     return node;
   }
 
-  /** What the next heartbeats carry, by their receivers. */
+  /** The clock readings in the next heartbeats, by receiver. */
   const given = (node: HandDriven) =>
     ofKind(node.tick(100).messages, MessageKind.heartbeat).map(({ clockMs }) => clockMs);
 
-  test("with the next message, where the two are a quorum", () => {
+  test("in the next message if the two form a quorum", () => {
     const node = leader([1, 2, 3]);
     node.receive(accepted(1, 1, { clockMs: 77, clockRun: 5 }));
     expect(given(node)).toEqual([77, 0]);
   });
 
-  test("else when others have answered what left after it was heard", () => {
+  test("otherwise after a quorum has responded to a later message", () => {
     const node = leader([1, 2, 3, 4, 5]);
     node.receive(accepted(1, 1, { clockMs: 77, clockRun: 5 }));
     expect(given(node)).toEqual([0, 0, 0, 0]);

@@ -17,7 +17,7 @@ function leader(voters: readonly number[] = [1, 2, 3]): HandDriven {
 }
 
 describe("a linearizable read", () => {
-  test("is granted with the commit index at its arrival, when a quorum answered what left after it", () => {
+  test("is granted with the commit index at its arrival once a quorum responds to a later message", () => {
     const node = leader();
     expect(ofKind(node.read(10).messages, MessageKind.heartbeat)).toMatchObject([
       { to: 2, readToken: 10 },
@@ -32,7 +32,7 @@ describe("a linearizable read", () => {
     expect(node.receive(heartbeatReply(1, { from: 3, readToken: 10 })).readGrants).toEqual([]);
   });
 
-  test("needs more than the leader's own word and a minority's", () => {
+  test("is not confirmed by a minority", () => {
     const node = leader([1, 2, 3, 4, 5]);
     node.read(10);
     expect(node.receive(heartbeatReply(1, { from: 2, readToken: 10 })).readGrants).toEqual([]);
@@ -40,7 +40,7 @@ describe("a linearizable read", () => {
     expect(node.receive(heartbeatReply(1, { from: 4, readToken: 10 })).readGrants).toHaveLength(1);
   });
 
-  test("is not confirmed by answers to an earlier round", () => {
+  test("is not confirmed by responses to an earlier round", () => {
     const node = leader();
     node.read(10);
     node.read(11);
@@ -58,7 +58,7 @@ describe("a linearizable read", () => {
     expect(node.receive(heartbeatReply(1, { from: 3, readToken: 5 })).readGrants).toEqual([]);
   });
 
-  test("is not confirmed by answers of an earlier term", () => {
+  test("is not confirmed by responses of an earlier term", () => {
     const node = leader();
     node.receive(heartbeat(2));
     node.nowMs += 1000;
@@ -99,7 +99,7 @@ describe("a linearizable read", () => {
     ]);
   });
 
-  test("waits until an entry of the own term is committed", () => {
+  test("waits until an entry of the current term is committed", () => {
     const node = new HandDriven();
     node.win();
     node.persistAll();
@@ -127,13 +127,13 @@ describe("a linearizable read", () => {
     expect(node.receive(heartbeatReply(3, { readToken: 11 })).readGrants).toEqual([]);
   });
 
-  test("is dropped by who does not lead", () => {
+  test("is dropped by a non-leader", () => {
     expect(new HandDriven().read(3).readDrops).toEqual([
       { token: 3, reason: DropReason.notLeader },
     ]);
   });
 
-  test("at a lone voter is granted at once, or when its first entry is committed", () => {
+  test("at a sole voter is granted immediately once its first entry is committed", () => {
     const node = new HandDriven({ voters: [1] });
     node.win();
     expect(node.read(1).readGrants).toEqual([]);
@@ -141,7 +141,7 @@ describe("a linearizable read", () => {
     expect(node.read(2).readGrants).toEqual([{ token: 2, index: 1 }]);
   });
 
-  test("is handed out with the answer that confirms it, without a take, in the leader's own term only", () => {
+  test("is granted by confirmReads without a take, but only in the leader's term", () => {
     const node = leader();
     node.read(10);
     const confirm = (term: number, readToken: number) =>
@@ -154,7 +154,7 @@ describe("a linearizable read", () => {
     expect(confirm(2, 10)).toBeNull();
   });
 
-  test("Q3 asked for again is confirmed by a round of its own, not by answers to the earlier one", () => {
+  test("Q3 that is requested again needs a new round", () => {
     const node = leader();
     node.read(10);
     expect(node.read(10).messages).toEqual([]);
@@ -166,7 +166,7 @@ describe("a linearizable read", () => {
   });
 });
 
-test("reads that other members ask for while nobody confirms the leader do not pile up, and all are answered", () => {
+test("forwarded reads do not accumulate while the leader is unconfirmed, and all get a response", () => {
   const node = leader([1, 2, 3, 4, 5]);
   const asks = (from: number, token: number) =>
     node.receive({ kind: MessageKind.readIndex, from, to: 1, term: 1, run: 7, token });
@@ -177,7 +177,7 @@ test("reads that other members ask for while nobody confirms the leader do not p
   }
   node.receive(heartbeatReply(1, { from: 4, readToken: 1000 }));
   const confirmed = node.receive(heartbeatReply(1, { from: 5, readToken: 1000 }));
-  // An answer to one is an answer to all that the same member asked before.
+  // A response covers all earlier requests from the same member.
   const answered = ofKind(confirmed.messages, MessageKind.readIndexReply);
   expect(answered.map(({ to, token }) => [to, token])).toEqual([
     [2, 1],
@@ -187,7 +187,7 @@ test("reads that other members ask for while nobody confirms the leader do not p
   ]);
 });
 
-test("a read that another voter asks for is confirmed by that, where the two are a quorum", () => {
+test("a read forwarded by a voter confirms itself if that voter and the leader form a quorum", () => {
   const asks = (voters: readonly number[]) => {
     const node = leader(voters);
     node.nowMs += 10_000;

@@ -20,7 +20,7 @@ function asked({ messages }: Output): [to: number, readToken: number][] {
   return ofKind(messages, MessageKind.heartbeat).map(({ to, readToken }) => [to, readToken]);
 }
 
-/** The answer to the heartbeat among `messages` that went to `from`, after `afterMs`. */
+/** Delivers the heartbeat response of `from` after `afterMs`. */
 function answer(node: HandDriven, from: number, readToken: number, afterMs: number): Output {
   const sentAtMs = node.nowMs;
   node.nowMs += afterMs;
@@ -28,7 +28,7 @@ function answer(node: HandDriven, from: number, readToken: number, afterMs: numb
 }
 
 describe("a round of heartbeats", () => {
-  test("asks as many voters as a quorum needs", () => {
+  test("goes to only as many voters as a quorum needs", () => {
     expect(asked(leader().read(1))).toEqual([[2, 1]]);
     expect(asked(leader([1, 2, 3, 4, 5]).read(1))).toEqual([
       [2, 1],
@@ -36,7 +36,7 @@ describe("a round of heartbeats", () => {
     ]);
   });
 
-  test("is handed out by itself, unless there is more to take", () => {
+  test("is returned by takeRound unless other output is pending", () => {
     const node = leader();
     const round = () => node.core.takeRound(node.nowMs, node.nowMs);
     expect(round()).toEqual([]);
@@ -53,7 +53,7 @@ describe("a round of heartbeats", () => {
     expect(messages).toMatchObject([{ to: 2, readToken: 2 }]);
   });
 
-  test("is shared by all reads that come while the one before is under way, and leaves with its answer", () => {
+  test("is shared by all reads that arrive during the previous round, and is sent when that completes", () => {
     const node = leader();
     node.read(1);
     expect(asked(node.read(2))).toEqual([]);
@@ -65,7 +65,7 @@ describe("a round of heartbeats", () => {
     expect(node.core.hasOutput).toBe(false);
   });
 
-  test("asks every member when an answer is late, at the time that it has told", () => {
+  test("goes to every member at roundDueMs if a response is late", () => {
     const node = leader();
     node.read(1);
     expect(node.core.roundDueMs).toBe(node.nowMs + 2);
@@ -79,7 +79,7 @@ describe("a round of heartbeats", () => {
     expect(answer(node, 3, 1, 0).readGrants).toHaveLength(1);
   });
 
-  test("does not wait for the one before on a slow link", () => {
+  test("does not wait for the previous round on a slow link", () => {
     const node = leader();
     node.read(1);
     node.tick(2);
@@ -91,7 +91,7 @@ describe("a round of heartbeats", () => {
     ]);
   });
 
-  test("asks the voters first that answer fastest", () => {
+  test("goes to the fastest voters first", () => {
     const node = leader();
     node.read(1);
     node.tick(2);

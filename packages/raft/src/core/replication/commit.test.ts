@@ -5,7 +5,7 @@ import { InputKind } from "../input.ts";
 import { accepted } from "../messages.test.kit.ts";
 
 describe("the commit index of a leader", () => {
-  test("is what a quorum has durably", () => {
+  test("is the highest index that is durable on a quorum", () => {
     const node = new HandDriven({ voters: [1, 2, 3, 4, 5] });
     node.win();
     node.persistAll();
@@ -42,7 +42,7 @@ describe("the commit index of a leader", () => {
     expect([node.core.commitIndex, node.core.durableIndex]).toEqual([1, 0]);
   });
 
-  test("entries of earlier terms commit only with one of the own term", () => {
+  test("covers entries of earlier terms only with an entry of the current term", () => {
     const node = new HandDriven({ log: entries(1, 2) });
     node.win();
     node.persistAll();
@@ -52,7 +52,7 @@ describe("the commit index of a leader", () => {
     expect(node.core.commitIndex).toBe(3);
   });
 
-  test("a lone voter commits what its disk has, never before", () => {
+  test("of a sole voter advances only over durable entries", () => {
     const node = new HandDriven({ voters: [1] });
     node.win();
     expect(node.core.commitIndex).toBe(0);
@@ -62,7 +62,7 @@ describe("the commit index of a leader", () => {
     expect(node.persistAll().commitIndex).toBe(2);
   });
 
-  test("starts from what the hard state vouches for and the state machine holds", () => {
+  test("starts from the hard state and the applied index", () => {
     const log = entries(1, 1, 1, 1);
     const start = (commitIndex: number, appliedIndex: number): number =>
       new HandDriven({ log, hardState: { commitIndex }, appliedIndex }).core.commitIndex;

@@ -10,7 +10,7 @@ function runsOf(terms: readonly number[]): TermRuns {
   return runs;
 }
 
-/** The last index on which the logs agree, looked for entry by entry. */
+/** Finds the last index at which the logs match, by linear search. */
 function lastAgreement(leader: readonly number[], follower: readonly number[]): number {
   let index = 0;
   while (index < leader.length && leader[index] === follower[index]) {
@@ -19,7 +19,7 @@ function lastAgreement(leader: readonly number[], follower: readonly number[]): 
   return index;
 }
 
-/** Probes until the follower accepts; returns where that was and how many were refused. */
+/** Probes until the follower accepts. Returns that index and the number of rejections. */
 function search(leader: readonly number[], follower: readonly number[]): [number, number] {
   const leaderRuns = runsOf(leader);
   const followerRuns = runsOf(follower);
@@ -58,14 +58,14 @@ for (const [name, follower] of Object.entries(FIGURE_7_FOLLOWERS)) {
   });
 }
 
-test("finds the last agreement of any two logs with at most a refusal per differing term", () => {
+test("finds the last match of any two logs with at most one rejection per differing term", () => {
   let state = 1;
   function random(limit: number): number {
     state = (state * 48271) % 0x7fffffff;
     return state % limit;
   }
   for (let round = 0; round < 5000; round++) {
-    // Logs that raft can make: equal up to a point, after it no (index, term) in common.
+    // Valid Raft logs: a common prefix, then no (index, term) in common.
     const common = ascending(random(6), 1, random);
     const leader = [...common, ...ascending(random(12), (common.at(-1) ?? 0) + 1, random, 0)];
     const follower = [...common, ...ascending(random(12), (common.at(-1) ?? 0) + 1, random, 1)];
@@ -95,12 +95,12 @@ function ascending(
   return terms;
 }
 
-test("the hint is never below what is committed", () => {
+test("the hint is never below the commit index", () => {
   expect(conflictHint(runsOf([1, 1, 5, 5]), 4, 2, 0)).toBe(2);
   expect(conflictHint(runsOf([1, 1, 5, 5]), 4, 2, 3)).toBe(3);
 });
 
-test("the leader never goes back below what matched, nor stays where it was refused", () => {
+test("the next index stays above the match index and moves back from a rejected index", () => {
   const runs = runsOf([1, 1, 1, 1, 1, 1]);
   expect(nextAfterRejection(runs, 6, 2, 1, 4)).toBe(5);
   expect(nextAfterRejection(runs, 4, 9, 1, 0)).toBe(4);

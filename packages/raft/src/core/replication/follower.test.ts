@@ -11,8 +11,8 @@ function ack(index: number, fields: object = {}): object {
   return { kind: MessageKind.appendReply, to: 2, accepted: true, index, ...fields };
 }
 
-describe("taking entries", () => {
-  test("the ack leaves when the entries are durable, and echoes the message", () => {
+describe("appending entries", () => {
+  test("the ack is sent when the entries are durable and echoes the message", () => {
     const node = new HandDriven();
     const batches = entries(1, 1);
     const output = node.receive(append({ term: 1, batches, sentAtMs: 55, readToken: 7 }));
@@ -47,7 +47,7 @@ describe("taking entries", () => {
     expect(node.persistAll().messages).toEqual([expect.objectContaining(ack(2, { sentAtMs: 6 }))]);
   });
 
-  test("acks of pipelined writes leave in turn", () => {
+  test("acks of pipelined writes are sent in order", () => {
     const node = new HandDriven();
     const [one, two, three] = entries(1, 2, 3);
     node.receive(append({ term: 3, batches: [one!] }));
@@ -58,18 +58,18 @@ describe("taking entries", () => {
     expect(node.persistOne().messages).toMatchObject([ack(3)]);
   });
 
-  test("an empty append verifies what is already durable at once", () => {
+  test("an empty append for durable entries is acknowledged immediately", () => {
     const node = new HandDriven({ log: entries(1, 1) });
     expect(node.receive(append({ prevIndex: 2, prevTerm: 1 })).messages).toMatchObject([ack(2)]);
   });
 
-  test("an ack waits until the term it is given in is durable", () => {
+  test("an ack waits until its term is durable", () => {
     const node = new HandDriven({ log: entries(1, 1) });
     expect(node.receive(append({ term: 2, prevIndex: 2, prevTerm: 1 })).messages).toEqual([]);
     expect(node.persistAll().messages).toMatchObject([ack(2, { term: 2 })]);
   });
 
-  test("an ack that verifies again what is not durable waits for the write that covers it", () => {
+  test("a repeated ack of non-durable entries waits for the write that covers them", () => {
     const node = new HandDriven({ hardState: { term: 1 } });
     node.receive(append({ batches: entries(1, 1) }));
     node.receive(append({ batches: entries(1, 1, 1) }));
@@ -78,7 +78,7 @@ describe("taking entries", () => {
     expect(node.persistOne().messages).toMatchObject([ack(3)]);
   });
 
-  test("an ack of an earlier term does not leave any more", () => {
+  test("an ack of an earlier term is dropped", () => {
     const node = new HandDriven();
     node.receive(append({ term: 1, batches: entries(1) }));
     node.receive(heartbeat(2, { from: 3 }));
@@ -105,14 +105,14 @@ describe("taking entries", () => {
     return entriesAfter(entries(1)[0]!, ...Array.from({ length: count }, () => 1));
   }
 
-  test("only what is new of an overlapping append is added", () => {
+  test("only the new part of an overlapping append is added", () => {
     const node = new HandDriven({ log: entries(1, 1) });
     const output = node.receive(append({ batches: entries(1, 1, 1, 1) }));
     expect(output.write!.truncateFrom).toBe(0);
     expect(ranges(output.write!.batches)).toEqual([[3, 4]]);
   });
 
-  test("an append with a hole is refused with the end of the own log", () => {
+  test("an append that leaves a gap is rejected with the follower's last index", () => {
     const node = new HandDriven({ log: entries(1, 1) });
     const output = node.receive(append({ prevIndex: 5, prevTerm: 1, sentAtMs: 8, readToken: 3 }));
     expect(output.messages).toEqual([
@@ -134,7 +134,7 @@ describe("taking entries", () => {
     ]);
   });
 
-  test("an append after another entry is refused with the last own entry that can agree", () => {
+  test("an append with a mismatched previous entry is rejected with the last entry that may match", () => {
     const node = new HandDriven({ log: entries(1, 1, 4, 4) });
     const output = node.receive(append({ term: 5, prevIndex: 4, prevTerm: 3 }));
     expect(output.messages).toMatchObject([
@@ -142,7 +142,7 @@ describe("taking entries", () => {
     ]);
   });
 
-  test("entries that contradict are cut away with all that follow them, on disk too", () => {
+  test("conflicting entries and all later ones are truncated, also on disk", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 1) });
     const kept = entries(1, 1)[0]!;
     const output = node.receive(
@@ -154,7 +154,7 @@ describe("taking entries", () => {
     expect(node.persistAll().messages).toMatchObject([ack(3)]);
   });
 
-  test("entries cut away before they were written never reach the disk", () => {
+  test("entries truncated before they were written never reach the disk", () => {
     const node = new HandDriven({ log: entries(1) });
     const first = entries(1)[0]!;
     const stale = entriesAfter(first, 2, 2);
@@ -171,7 +171,7 @@ describe("taking entries", () => {
     expect(node.persistAll().messages).toMatchObject([{ to: 3, accepted: true, index: 2 }]);
   });
 
-  test("an entry that was replaced and came back is durable only when written again", () => {
+  test("an entry that was replaced and then restored is durable only when rewritten", () => {
     const first = entries(1)[0]!;
     const original = entriesAfter(first, 2);
     const other = entriesAfter(first, 3);
@@ -187,7 +187,7 @@ describe("taking entries", () => {
     expect(node.core.durableIndex).toBe(2);
   });
 
-  test("a leader of an earlier term is refused with the present one, and not followed", () => {
+  test("a leader of an earlier term is rejected with the current term", () => {
     const node = new HandDriven({ hardState: { term: 5 } });
     expect(node.receive(append({ term: 4, batches: entries(4) })).messages).toMatchObject([
       { accepted: false, term: 5 },
@@ -195,7 +195,7 @@ describe("taking entries", () => {
     expect([node.core.lastIndex, node.core.leaderId]).toEqual([0, 0]);
   });
 
-  test("an answer to a message of an earlier term echoes nothing: its sender may lead again since", () => {
+  test("a response to an earlier term echoes nothing, because the sender may be leader again", () => {
     const node = new HandDriven({ hardState: { term: 5 } });
     const stale = { sentAtMs: 700, readToken: 9 };
     const echoesNothing = [{ term: 5, sentAtMs: -1, readToken: 0 }];
@@ -204,7 +204,7 @@ describe("taking entries", () => {
     expect(node.receive(heartbeat(5, stale)).messages).toMatchObject([{ term: 5, ...stale }]);
   });
 
-  test("entries that do not follow each other stop the group", () => {
+  test("non-consecutive entries stop the group", () => {
     const [, two] = entries(1, 2);
     for (const message of [
       append({ term: 2, batches: [two!] }),
@@ -216,7 +216,7 @@ describe("taking entries", () => {
 });
 
 describe("the commit index of a follower", () => {
-  test("follows the leader's, up to the last entry that this very message verified", () => {
+  test("follows the leader's, up to the last entry that the message verified", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 1) });
     expect(
       node.receive(append({ term: 2, prevIndex: 2, prevTerm: 1, commitIndex: 4 })).commitIndex,
@@ -225,7 +225,7 @@ describe("the commit index of a follower", () => {
     expect(node.core.commitIndex).toBe(3);
   });
 
-  test("follows heartbeats, never goes back and never beyond the log", () => {
+  test("follows heartbeats, never decreases and never exceeds the log", () => {
     const node = new HandDriven({ log: entries(1, 1, 1) });
     node.receive(heartbeat(1, { commitIndex: 2 }));
     node.receive(heartbeat(1, { commitIndex: 1 }));
@@ -234,7 +234,7 @@ describe("the commit index of a follower", () => {
     expect(node.core.commitIndex).toBe(3);
   });
 
-  test("is not taken from a heartbeat that counts on what an earlier run acknowledged", () => {
+  test("is not taken from a heartbeat that relies on acks of an earlier run", () => {
     const node = new HandDriven({ log: entries(1, 1, 1), seed: 7 });
     node.receive(heartbeat(2, { commitIndex: 3, clockMs: 90, clockRun: 6 }));
     expect(node.core.commitIndex).toBe(0);
@@ -254,7 +254,7 @@ describe("the commit index of a follower", () => {
     expect(node.receive(append({ term: 1, prevIndex: 0 })).messages).toMatchObject([ack(2)]);
   });
 
-  test("an append below it is acknowledged at once when what is committed is not yet durable", () => {
+  test("an append below it is acknowledged immediately even if committed entries are not yet durable", () => {
     const node = new HandDriven({ hardState: { term: 1 } });
     node.receive(append({ batches: entries(1, 1), commitIndex: 2 }));
     expect(node.receive(append({ prevIndex: 0 })).messages).toMatchObject([ack(0)]);
@@ -273,7 +273,7 @@ describe("the commit index of a follower", () => {
     ).toThrow("never truncated");
   });
 
-  test("the hard state never vouches for more than this disk holds of the present log", () => {
+  test("the hard state's commit index never exceeds the durable part of the current log", () => {
     const node = new HandDriven({ log: entries(1, 1, 1) });
     const first = entries(1)[0]!;
     const output = node.receive(
@@ -290,7 +290,7 @@ describe("the commit index of a follower", () => {
   });
 });
 
-test("heartbeats are answered at once, with what they carried", () => {
+test("heartbeats get an immediate response that echoes their fields", () => {
   const node = new HandDriven();
   const output = node.receive(heartbeat(3, { sentAtMs: 12, readToken: 4 }));
   expect(output.messages).toEqual([
@@ -311,7 +311,7 @@ test("heartbeats are answered at once, with what they carried", () => {
   expect(output.roleChange).toMatchObject({ leaderId: 2, term: 3 });
 });
 
-test("a heartbeat of the known leader is answered without a turn, and leaves the rest to the next one", () => {
+test("a heartbeat from the known leader gets a response without a turn and defers other output", () => {
   const node = new HandDriven();
   node.receive(append({ term: 1, batches: entries(1, 1), commitIndex: 0 }));
   node.persistAll();

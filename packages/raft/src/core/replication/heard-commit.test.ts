@@ -5,15 +5,15 @@ import { MessageKind } from "../message.ts";
 import { append, heartbeat, preVote, vote } from "../messages.test.kit.ts";
 import { Role } from "../output.ts";
 
-/** Three entries of term 1, and a leader of term 2 that said that five are committed. */
+/** Three entries of term 1. A leader of term 2 has reported commit index 5. */
 const LAGGING = {
   log: entries(1, 1, 1),
   hardState: { term: 2 },
   heardCommit: { index: 5, term: 2 },
 };
 
-describe("a node that heard of commits which its log does not have", () => {
-  test("never campaigns, until it has them", () => {
+describe("a node that knows of committed entries missing from its log", () => {
+  test("does not campaign until it has them", () => {
     const node = new HandDriven(LAGGING);
     node.pass(10_000);
     expect(node.core.role).toBe(Role.follower);
@@ -23,7 +23,7 @@ describe("a node that heard of commits which its log does not have", () => {
     node.tickUntil(Role.preCandidate);
   });
 
-  test("votes for nobody whose log ends before them", () => {
+  test("rejects candidates whose log ends before them", () => {
     const node = idleFollower(LAGGING);
     for (const request of [preVote(3, 4, 2), vote(3, 4, 2)]) {
       expect(node.receive(request).messages).toMatchObject([{ granted: false }]);
@@ -35,7 +35,7 @@ describe("a node that heard of commits which its log does not have", () => {
   test.each([
     ["a heartbeat", heartbeat(2, { leaderCommitIndex: 2, commitTerm: 2 })],
     ["an append", append({ term: 2, prevIndex: 2, prevTerm: 2, commitIndex: 2, commitTerm: 2 })],
-  ])("takes no longer log of an earlier term for one that has them, by %s", (_, told) => {
+  ])("does not assume that a longer log of an earlier term has them, after %s", (_, told) => {
     const setup = { log: entries(1, 1, 1), heardCommit: { index: 0, term: 0 } };
     const before = new HandDriven(setup);
     before.receive(told);
@@ -48,20 +48,20 @@ describe("a node that heard of commits which its log does not have", () => {
     }
   });
 
-  test("campaigns when what a later leader named is an entry of its own log", () => {
+  test("campaigns if the commit reported by a later leader is in its log", () => {
     const node = new HandDriven({ log: entries(1, 1, 1), heardCommit: { index: 0, term: 0 } });
     node.receive(heartbeat(2, { leaderCommitIndex: 2, commitTerm: 1 }));
     node.tickUntil(Role.preCandidate);
     expect(node.core.heardCommit).toEqual({ index: 2, term: 2, entryTerm: 1 });
   });
 
-  test("votes for a shorter log of a later term: an operator has made it the group's", () => {
+  test("votes for a shorter log of a later term, which results from forced recovery", () => {
     const node = idleFollower(LAGGING);
     node.receive(vote(1003, 4, 1002));
     expect(node.persistAll().messages).toMatchObject([{ granted: true, term: 1003 }]);
   });
 
-  test("takes no notice of them where its log may lose what is committed", () => {
+  test("ignores them if its log may lose committed entries", () => {
     const { log, hardState } = LAGGING;
     const node = new HandDriven({ log, hardState });
     node.receive(heartbeat(2, { leaderCommitIndex: 5 }));
@@ -71,10 +71,10 @@ describe("a node that heard of commits which its log does not have", () => {
   });
 });
 
-describe("a node that removed a log, which ended at 5 in term 3,", () => {
+describe("a node that removed a log ending at index 5 in term 3", () => {
   const REMOVED = { hardState: { term: 3 }, removedEnd: { index: 5, term: 3 } };
 
-  test("votes as if it had that one", () => {
+  test("votes as if it still had that log", () => {
     const node = idleFollower(REMOVED);
     const short = [vote(4, 4, 3), vote(4, 20, 2), preVote(4, 0, 0)];
     for (const request of short) {
@@ -84,7 +84,7 @@ describe("a node that removed a log, which ended at 5 in term 3,", () => {
     expect(node.persistAll().messages).toMatchObject([{ granted: true, term: 5 }]);
   });
 
-  test("campaigns when it has entries up to there, or one of a later term", () => {
+  test("campaigns once it has entries up to that index or an entry of a later term", () => {
     for (const last of [batchOf(5, 48, 1, 3, 0), batchOf(1, 48, 1, 4, 0)]) {
       const node = new HandDriven(REMOVED);
       node.pass(10_000);
@@ -96,7 +96,7 @@ describe("a node that removed a log, which ended at 5 in term 3,", () => {
   });
 });
 
-test("a leader's word about the commit index is kept for the next start, also without the entries", () => {
+test("the leader's commit index is kept for the next start, even without the entries", () => {
   const node = new HandDriven({ log: entries(1), heardCommit: { index: 0, term: 0 } });
   node.receive(heartbeat(3, { leaderCommitIndex: 7 }));
   node.receive(heartbeat(4, { leaderCommitIndex: 6 }));
@@ -104,7 +104,7 @@ test("a leader's word about the commit index is kept for the next start, also wi
   expect(node.core.clone().heardCommit).toEqual({ index: 7, term: 3, entryTerm: 0 });
 });
 
-test("an entry that is not the leader's is not acknowledged, though index and term are equal", () => {
+test("an entry that differs from the leader's is not acknowledged, despite equal index and term", () => {
   const first = entries(1);
   const mine = entriesAfter(first[0]!, 2, 2, 2);
   const theirs = batchOf(1, 64, 2, 2, first[0]!.chain);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Inflight } from "./inflight.ts";
 
-test("an ack frees every append that it speaks for", () => {
+test("an ack frees every append that it covers", () => {
   const inflight = new Inflight();
   inflight.add(3, 30);
   inflight.add(5, 20);

@@ -26,14 +26,14 @@ describe("a follower that needs entries no longer in memory", () => {
     return { kind: InputKind.logRead, to: 2, firstIndex, batches };
   }
 
-  test("asks the log for them, one read at a time", () => {
+  test("reads them from the log, one read at a time", () => {
     const [node, output] = laggingLeader({ maxAppendBytes: 1000 });
     expect(output.logReads).toEqual([{ to: 2, firstIndex: 2, lastIndex: 6, maxBytes: 1000 }]);
     expect(node.propose().logReads).toEqual([]);
     expect(node.receive(heartbeatReply(2)).logReads).toEqual([]);
   });
 
-  test("sends what was read, then goes on from memory", () => {
+  test("sends the entries read and then continues from memory", () => {
     const [node] = laggingLeader();
     const output = node.step(logRead(2, restOfLog));
     expect(sentRanges(output)).toEqual([
@@ -45,26 +45,26 @@ describe("a follower that needs entries no longer in memory", () => {
     expect(progressOf(node, 2)).toMatchObject({ nextIndex: 8, inflightAppends: 1 });
   });
 
-  test("what was read is joined with memory only within the append limit", () => {
+  test("joins the entries read with those in memory only within the append limit", () => {
     const [node] = laggingLeader({ maxAppendBytes: 5 * 48 + 39 });
     expect(sentRanges(node.step(logRead(2, restOfLog)))).toEqual([[[2, 6]], [[7, 7]]]);
   });
 
-  test("reads on when the answer was a part", () => {
+  test("continues reading after a partial result", () => {
     const [node] = laggingLeader();
     const output = node.step(logRead(2, entriesAfter(first, 1, 1)));
     expect(sentRanges(output)).toEqual([[[2, 3]]]);
     expect(output.logReads).toMatchObject([{ firstIndex: 4, lastIndex: 6 }]);
   });
 
-  test("an empty answer is followed by another try after a heartbeat reply", () => {
+  test("retries an empty read after a heartbeat reply", () => {
     const [node] = laggingLeader();
     expect(node.step(logRead(2, [])).logReads).toEqual([]);
     expect(node.propose().logReads).toEqual([]);
     expect(node.receive(heartbeatReply(2)).logReads).toMatchObject([{ firstIndex: 2 }]);
   });
 
-  test("an answer is not used when the follower needs other entries by now", () => {
+  test("discards a result if the follower now needs other entries", () => {
     const [node] = laggingLeader();
     node.receive(accepted(2, 3));
     const output = node.step(logRead(2, restOfLog));
@@ -72,14 +72,14 @@ describe("a follower that needs entries no longer in memory", () => {
     expect(output.logReads).toMatchObject([{ firstIndex: 4 }]);
   });
 
-  test("an answer is not used when the follower is being probed by now", () => {
+  test("discards a result if the follower is now being probed", () => {
     const [node] = laggingLeader();
     node.step({ kind: InputKind.unreachable, peer: 2 });
     expect(node.step(logRead(2, restOfLog)).messages).toEqual([]);
     expect(progressOf(node, 2).state).toBe(ProgressState.probe);
   });
 
-  test("an answer that was not asked for is not used", () => {
+  test("discards a result that was not requested", () => {
     const node = leaderOfTwo({ options: { windowAppends: 1 } });
     node.propose();
     const batch = node.nextBatch();
@@ -90,8 +90,8 @@ describe("a follower that needs entries no longer in memory", () => {
     expect(node.step(logRead(3, [batch])).messages).toEqual([]);
   });
 
-  test("an answer with entries that were cut away since is not used", () => {
-    // The log is 1:1 to 1:6 and 2:7. These differ from it at both ends, the last and the first.
+  test("discards a result with entries that have since been truncated", () => {
+    // The log is 1:1 to 1:6 and 2:7. These batches differ from it in the first entry, the last or both.
     for (const batch of [
       batchOf(5, 48, 2, 3, first.chain),
       batchOf(6, 48, 2, 1, first.chain),
@@ -103,7 +103,7 @@ describe("a follower that needs entries no longer in memory", () => {
     }
   });
 
-  test("an answer that comes in the turn in which the head is dropped before its end gives way to a snapshot", () => {
+  test("sends a snapshot if the entries read are compacted in the same turn", () => {
     const [node] = laggingLeader();
     node.receive(accepted(2, 7, { from: 3 }));
     node.step({ kind: InputKind.applied, index: 7 });
@@ -114,7 +114,7 @@ describe("a follower that needs entries no longer in memory", () => {
     expect(progressOf(node, 2)).toMatchObject({ nextIndex: 2, inflightAppends: 0 });
   });
 
-  test("an answer to the leadership before is not used when it does not fit the log", () => {
+  test("discards a result from an earlier leadership that does not match the log", () => {
     const [node] = laggingLeader();
     node.receive(heartbeat(3));
     node.nowMs += 1000;
@@ -125,7 +125,7 @@ describe("a follower that needs entries no longer in memory", () => {
     expect(appends(node.step(logRead(2, entriesAfter(first, 1, 2))))).toEqual([]);
   });
 
-  test("memory lets go of entries that are durable and applied, and of no others", () => {
+  test("only durable and applied entries are evicted from memory", () => {
     const node = leaderOfTwo({ options: { tailBytes: 0 } });
     node.propose();
     node.receive(accepted(1, 2));

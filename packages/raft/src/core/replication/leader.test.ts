@@ -15,7 +15,7 @@ function leader(setup: CoreSetup = {}): HandDriven {
 }
 
 describe("a new leader", () => {
-  test("opens its term with an empty entry, on its way to disk and followers at once", () => {
+  test("starts its term with a no-op that it writes and replicates in parallel", () => {
     const node = new HandDriven({ log: entries(1, 1) });
     const output = node.win();
     expect(output.roleChange).toEqual({ role: Role.leader, term: 2, leaderId: 1 });
@@ -30,7 +30,7 @@ describe("a new leader", () => {
     }
   });
 
-  test("sends heartbeats at their interval, with what each follower may commit", () => {
+  test("sends heartbeats at the interval, with each follower's safe commit index", () => {
     const node = leader();
     node.receive(accepted(1, 1));
     const heartbeats = ofKind(node.tick(100).messages, MessageKind.heartbeat);
@@ -58,12 +58,12 @@ describe("a new leader", () => {
     }
   });
 
-  test("refuses to go on when its term has another leader", () => {
+  test("throws if its term has another leader", () => {
     const node = leader();
     expect(() => node.receive(heartbeat(1))).toThrow("a term has one leader");
   });
 
-  test("who lost leadership sends nothing as a leader any more", () => {
+  test("sends no leader messages after losing leadership", () => {
     const node = leader();
     node.receive(accepted(1, 1));
     node.feed({ kind: InputKind.propose, batch: node.nextBatch() });
@@ -72,7 +72,7 @@ describe("a new leader", () => {
     expect(node.take().messages).toMatchObject([{ kind: MessageKind.heartbeatReply, term: 2 }]);
   });
 
-  test("says that leadership was lost also when it was won again in between", () => {
+  test("reports a loss of leadership exactly once", () => {
     const node = new HandDriven({ voters: [1, 2, 3] });
     node.win();
     node.feed({ kind: InputKind.message, message: heartbeat(2) });
@@ -82,7 +82,7 @@ describe("a new leader", () => {
 });
 
 describe("proposals", () => {
-  test("go to disk and to followers in one turn, as few messages", () => {
+  test("are written and replicated in one turn, in few messages", () => {
     const node = leader();
     node.receive(accepted(1, 1));
     const first = node.nextBatch(2);
@@ -97,14 +97,14 @@ describe("proposals", () => {
     expect(output.proposeDrops).toEqual([]);
   });
 
-  test("are dropped by who does not lead", () => {
+  test("are dropped by a non-leader", () => {
     const node = new HandDriven();
     const batch = node.nextBatch();
     expect(node.propose(batch).proposeDrops).toEqual([{ batch, reason: DropReason.notLeader }]);
     expect([node.core.lastIndex, node.core.hasOutput]).toEqual([0, false]);
   });
 
-  test("are dropped when they do not continue the log in the present term", () => {
+  test("are dropped if they do not continue the log in the current term", () => {
     const node = leader();
     const { lastChain } = node.core;
     const wrong = [
@@ -121,7 +121,7 @@ describe("proposals", () => {
 });
 
 describe("check-quorum", () => {
-  test("a leader that hears no quorum steps down", () => {
+  test("a leader without contact to a quorum steps down", () => {
     const node = leader();
     node.pass(900);
     expect(node.core.role).toBe(Role.leader);
@@ -129,7 +129,7 @@ describe("check-quorum", () => {
     expect([node.core.role, node.core.term, node.core.leaderId]).toEqual([Role.follower, 1, 0]);
   });
 
-  test("answers of a quorum keep it, whatever the rest does", () => {
+  test("responses from a quorum keep the leader in place", () => {
     const node = leader({ voters: [1, 2, 3, 4, 5] });
     for (let i = 0; i < 100; i++) {
       node.receive(heartbeatReply(1, { from: 2 }));
@@ -144,7 +144,7 @@ describe("check-quorum", () => {
     expect(node.core.role).toBe(Role.follower);
   });
 
-  test("answers of an earlier term do not count", () => {
+  test("responses of an earlier term do not count", () => {
     const node = leader({ log: entries(3) });
     for (let i = 0; i < 15; i++) {
       node.receive(heartbeatReply(3));
@@ -153,7 +153,7 @@ describe("check-quorum", () => {
     expect(node.core.role).toBe(Role.follower);
   });
 
-  test("after a stall the leader listens once more before it steps down", () => {
+  test("after a stall, the leader waits one more tick before it steps down", () => {
     const node = leader();
     node.tick(3000);
     expect(node.core.role).toBe(Role.leader);
@@ -165,7 +165,7 @@ describe("check-quorum", () => {
     expect(node.core.role).toBe(Role.follower);
   });
 
-  test("can be left out, and then there is no lease", () => {
+  test("can be disabled, which also disables the lease", () => {
     const node = leader({ options: { checkQuorum: false } });
     node.receive(heartbeatReply(1, { sentAtMs: node.nowMs }));
     node.pass(10_000);
@@ -173,7 +173,7 @@ describe("check-quorum", () => {
     expect(node.core.leaseUntilMs()).toBe(0);
   });
 
-  test("a lone voter always has its quorum", () => {
+  test("a sole voter always has a quorum", () => {
     const node = leader({ voters: [1] });
     node.pass(10_000);
     expect(node.core.role).toBe(Role.leader);
@@ -182,7 +182,7 @@ describe("check-quorum", () => {
 });
 
 describe("the lease", () => {
-  test("counts from when the messages left that a quorum answered, less the drift", () => {
+  test("starts at the send time of messages that a quorum acknowledged, minus the drift", () => {
     const node = leader({ voters: [1, 2, 3, 4, 5] });
     const startMs = node.nowMs;
     expect(node.core.leaseUntilMs()).toBe(0);
@@ -195,7 +195,7 @@ describe("the lease", () => {
     expect(node.core.leaseUntilMs()).toBe(startMs + 250 + 900);
   });
 
-  test("never shrinks by an old answer, and never outruns the clock", () => {
+  test("is not shortened by an old response or extended by a future timestamp", () => {
     const node = leader();
     node.receive(heartbeatReply(1, { sentAtMs: node.nowMs }));
     const untilMs = node.core.leaseUntilMs();
@@ -206,7 +206,7 @@ describe("the lease", () => {
   });
 
   test.each([3000, -3000])(
-    "ends when the wall clock leaps by %d ms beside the other one, until a quorum answers anew",
+    "ends when the wall clock jumps by %d ms relative to the monotonic clock, until a quorum responds again",
     (leapMs) => {
       const node = leader();
       const beforeMs = node.nowMs;
@@ -222,7 +222,7 @@ describe("the lease", () => {
     },
   );
 
-  test("ends with the leadership, and a later one starts without", () => {
+  test("ends with the leadership and does not carry over to a later one", () => {
     const node = leader();
     node.receive(heartbeatReply(1, { sentAtMs: node.nowMs }));
     node.receive(heartbeatReply(2));
@@ -234,7 +234,7 @@ describe("the lease", () => {
     expect(node.core.leaseUntilMs()).toBe(0);
   });
 
-  test("of a later leadership owes nothing to answers in an earlier one", () => {
+  test("ignores responses from an earlier leadership", () => {
     const node = leader({ voters: [1, 2, 3, 4, 5] });
     for (const from of [2, 3, 4, 5]) {
       node.receive(heartbeatReply(1, { from, sentAtMs: node.nowMs }));
@@ -247,7 +247,7 @@ describe("the lease", () => {
     expect(node.core.leaseUntilMs()).toBe(node.nowMs + 900);
   });
 
-  test("is over before a voter that answered would vote for another", () => {
+  test("ends before a voter that responded would vote for another candidate", () => {
     const voter = new HandDriven();
     voter.nowMs = 7000;
     const { sentAtMs } = ofKind(

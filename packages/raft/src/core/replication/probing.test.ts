@@ -8,7 +8,7 @@ import { ProgressState } from "./progress.ts";
 import { appends, leaderOfTwo, progressOf, sentRanges } from "./replication.test.kit.ts";
 
 describe("probing", () => {
-  test("one append at a time until the follower answers", () => {
+  test("sends one append at a time until the follower responds", () => {
     const node = new HandDriven({ log: entries(1, 1) });
     const won = node.win();
     expect(appends(won)).toMatchObject([{ prevIndex: 2, prevTerm: 1 }]);
@@ -26,7 +26,7 @@ describe("probing", () => {
     });
   });
 
-  test("each heartbeat reply allows one more, without entries", () => {
+  test("each heartbeat reply allows one more empty probe", () => {
     const node = new HandDriven();
     node.win();
     for (let i = 0; i < 3; i++) {
@@ -37,14 +37,14 @@ describe("probing", () => {
     }
   });
 
-  test("a refusal moves on at once, by whole terms from both sides", () => {
+  test("a rejection triggers the next probe immediately, skipping whole terms on both sides", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 4, 4, 5, 5, 6, 6, 6) });
     node.win();
     const output = node.receive(refused(7, 10, 10, 3));
     expect(appends(output)).toMatchObject([{ prevIndex: 3, prevTerm: 1 }]);
   });
 
-  test("a refusal of another probe than the last is old news", () => {
+  test("a rejection of an outdated probe is ignored", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 4, 4) });
     node.win();
     node.receive(refused(5, 5, 5, 3));
@@ -52,14 +52,14 @@ describe("probing", () => {
     expect(progressOf(node, 2)).toMatchObject({ state: ProgressState.probe, nextIndex: 4 });
   });
 
-  test("a refusal of what is known to match is not answered with another probe", () => {
+  test("a rejection of a matched index triggers no probe", () => {
     const node = leaderOfTwo();
     node.step({ kind: InputKind.unreachable, peer: 2 });
     expect(node.receive(refused(1, 1, 0, 0)).messages).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 1, nextIndex: 2 });
   });
 
-  test("a refusal of an append of an earlier term, for its term, says nothing about the log", () => {
+  test("a rejection caused by an append's stale term does not change the next index", () => {
     const log = entries(1, 1, 1);
     const follower = new HandDriven({ id: 2, log, hardState: { term: 3 } });
     const late = append({ from: 1, to: 2, term: 1, prevIndex: 3, prevTerm: 1 });
@@ -71,7 +71,7 @@ describe("probing", () => {
     expect(progressOf(node, 2)).toMatchObject({ state: ProgressState.probe, nextIndex: 4 });
   });
 
-  test("a follower that runs anew with less than it had acknowledged gets the rest again", () => {
+  test("a follower that restarts with fewer entries than it acknowledged receives them again", () => {
     const node = new HandDriven({ log: entries(1, 1, 1) });
     node.win();
     node.persistAll();
@@ -83,7 +83,7 @@ describe("probing", () => {
     expect(sentRanges(node.receive(answer))).toEqual([[[4, 4]]]);
   });
 
-  test("what a run of a follower acknowledged does not count when it comes after the word of the next one", () => {
+  test("acks from a follower's previous run are ignored once its new run has responded", () => {
     const node = new HandDriven({ log: entries(1, 1, 1) });
     node.win();
     node.persistAll();
@@ -97,7 +97,7 @@ describe("probing", () => {
     expect(node.core.commitIndex).toBe(4);
   });
 
-  test("a refusal that names an entry of the leader's ends the search", () => {
+  test("a rejection whose hint matches the leader's log ends the search", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 4, 4) });
     node.win();
     node.receive(refused(5, 5, 3, 1));
@@ -108,7 +108,7 @@ describe("probing", () => {
     });
   });
 
-  test("a refusal that names an entry the leader has not does not end the search", () => {
+  test("a rejection whose hint does not match the leader's log continues the search", () => {
     const node = new HandDriven({ log: entries(1, 2, 2, 5) });
     node.win();
     node.receive(refused(6, 4, 3, 3));
@@ -118,10 +118,10 @@ describe("probing", () => {
 
 const FIGURE_7_LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
 
-describe("paper figure 7: a few messages bring in line a follower", () => {
+describe("paper figure 7: a few messages repair a follower", () => {
   const log = entries(...FIGURE_7_LEADER);
 
-  /** Answers a log read of the leader, whose memory holds none of `log`. */
+  /** Serves a log read for the leader, which has none of `log` in memory. */
   function stored({ to, firstIndex, lastIndex }: LogReadRequest): Input {
     const disk = new HandDriven();
     disk.receive(append({ term: 6, batches: log }));

@@ -5,7 +5,7 @@ import { accepted } from "../messages.test.kit.ts";
 import type { Output } from "../output.ts";
 import type { ProgressView } from "./progress.ts";
 
-/** A leader whose follower 2 has accepted everything up to its no-op and is fed at full rate. */
+/** A leader whose follower 2 has accepted the no-op and is in the replicate state. */
 export function leaderOfTwo(setup: CoreSetup = {}): HandDriven {
   const node = new HandDriven(setup);
   node.win();
@@ -18,7 +18,7 @@ export function appends(output: Output, to: NodeId = 2): Append[] {
   return ofKind(sentTo(output.messages, to), MessageKind.append);
 }
 
-/** What each append to follower 2 carries. */
+/** The index ranges of each append to follower 2. */
 export function sentRanges(output: Output): (readonly [number, number][] | null)[] {
   return appends(output).map((append) => ranges(append.batches));
 }

@@ -7,10 +7,10 @@ import { accepted, heartbeatReply, refused } from "../messages.test.kit.ts";
 import { ProgressState } from "./progress.ts";
 import { appends, leaderOfTwo, progressOf, sentRanges } from "./replication.test.kit.ts";
 
-describe("a follower where somebody waits for commits", () => {
+describe("a follower with callers waiting for commits", () => {
   const awaited = { isCommitAwaited: true };
 
-  test("is told when nothing else is sent to it, and once", () => {
+  test("is notified once if nothing else is sent to it", () => {
     const node = leaderOfTwo();
     node.propose();
     node.receive(accepted(1, 2, awaited));
@@ -20,7 +20,7 @@ describe("a follower where somebody waits for commits", () => {
     expect(node.tick().messages).toEqual([]);
   });
 
-  test("learns it from the next entries when they leave in the same turn", () => {
+  test("gets the commit index with entries that are sent in the same turn", () => {
     const node = leaderOfTwo();
     node.propose();
     node.persistAll();
@@ -30,7 +30,7 @@ describe("a follower where somebody waits for commits", () => {
     ]);
   });
 
-  test("is not told of what it does not have", () => {
+  test("is not notified of entries that it lacks", () => {
     const node = leaderOfTwo();
     node.receive(accepted(1, 1, awaited));
     node.propose();
@@ -43,7 +43,7 @@ describe("a follower where somebody waits for commits", () => {
 });
 
 describe("replicating", () => {
-  test("entries leave ahead of the answers", () => {
+  test("appends are pipelined", () => {
     const node = leaderOfTwo();
     expect(sentRanges(node.propose())).toEqual([[[2, 2]]]);
     expect(sentRanges(node.propose())).toEqual([[[3, 3]]]);
@@ -52,7 +52,7 @@ describe("replicating", () => {
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 3, inflightAppends: 0 });
   });
 
-  test("a full window stops, heartbeat replies ask with one empty append, an ack reopens it", () => {
+  test("a full window pauses replication, heartbeat replies trigger one empty append, and an ack resumes it", () => {
     const node = leaderOfTwo({ options: { windowAppends: 4 } });
     const outputs = Array.from({ length: 7 }, () => node.propose());
     expect(outputs.map((output) => appends(output).length)).toEqual([1, 1, 1, 1, 0, 0, 0]);
@@ -73,7 +73,7 @@ describe("replicating", () => {
     ]);
   });
 
-  test("heartbeat rounds for reads do not ask again within the interval", () => {
+  test("heartbeat rounds for reads trigger at most one empty append per interval", () => {
     const node = leaderOfTwo();
     node.propose();
     node.tick(100);
@@ -85,19 +85,19 @@ describe("replicating", () => {
     expect(counts).toEqual([1, 0, 0, 0, 0]);
   });
 
-  test("no empty append is sent beside entries", () => {
+  test("no empty append is sent together with entries", () => {
     const node = leaderOfTwo();
     node.propose();
     node.feed({ kind: InputKind.message, message: heartbeatReply(1) });
     expect(sentRanges(node.propose())).toEqual([[[3, 3]]]);
   });
 
-  test("no empty append is sent to who has everything", () => {
+  test("no empty append is sent to an up-to-date follower", () => {
     const node = leaderOfTwo();
     expect(appends(node.receive(heartbeatReply(1)))).toEqual([]);
   });
 
-  test("appends that were lost are found by the next heartbeat", () => {
+  test("the next heartbeat detects lost appends", () => {
     const node = leaderOfTwo();
     node.propose();
     node.propose();
@@ -112,7 +112,7 @@ describe("replicating", () => {
     ]);
   });
 
-  test("many refusals of appends in a row lead to one retreat", () => {
+  test("consecutive rejections move the next index back only once", () => {
     const node = leaderOfTwo();
     for (let i = 0; i < 5; i++) {
       node.propose();
@@ -124,7 +124,7 @@ describe("replicating", () => {
     expect(progressOf(node, 2)).toMatchObject({ state: ProgressState.probe, nextIndex: 2 });
   });
 
-  test("a late refusal of what matched since changes nothing", () => {
+  test("a late rejection of an index that has since matched changes nothing", () => {
     const node = leaderOfTwo();
     node.propose();
     node.propose();
@@ -155,7 +155,7 @@ describe("replicating", () => {
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 0, nextIndex: 2 });
   });
 
-  test("R10 the window by bytes closes too, and lets one larger entry through", () => {
+  test("R10 the byte limit also closes the window, but admits one oversized entry", () => {
     const node = leaderOfTwo({ options: { windowBytes: 1000, maxAppendBytes: 800 } });
     node.propose(node.nextBatch(1, 3000));
     expect(progressOf(node, 2).inflightBytes).toBe(3000);
@@ -163,14 +163,14 @@ describe("replicating", () => {
     expect(sentRanges(node.receive(accepted(1, 2)))).toEqual([[[3, 3]]]);
   });
 
-  test("a message fits the rest of the window when more than one entry is in question", () => {
+  test("a message with several entries fits the remaining window", () => {
     const node = leaderOfTwo({ options: { windowBytes: 1000, maxAppendBytes: 800 } });
     const output = node.propose(node.nextBatch(20, 96));
     expect(sentRanges(output)).toEqual([[[2, 9]], [[10, 11]], [[12, 12]]]);
     expect(progressOf(node, 2).inflightBytes).toBe(11 * 96);
   });
 
-  test("a large batch is cut at the append limit; smaller ones are joined up to it", () => {
+  test("a large batch is split at the append limit, and small ones are joined up to it", () => {
     const node = leaderOfTwo({ options: { maxAppendBytes: 480 } });
     const large = node.nextBatch(25, 48);
     expect(sentRanges(node.propose(large))).toEqual([[[2, 11]], [[12, 21]], [[22, 26]]]);
@@ -191,8 +191,8 @@ describe("replicating", () => {
   });
 });
 
-describe("a follower that cannot be reached", () => {
-  test("is probed from what is known to match, after the next heartbeat reply", () => {
+describe("an unreachable follower", () => {
+  test("is probed from its match index after the next heartbeat reply", () => {
     const node = leaderOfTwo();
     node.propose();
     node.propose();

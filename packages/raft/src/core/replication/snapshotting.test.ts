@@ -68,7 +68,7 @@ function acks(output: Output): number[] {
 }
 
 describe("a leader", () => {
-  /** Leads with 10 entries of which the log holds those from 8 on; follower 3 was never heard. */
+  /** A leader with 10 entries, compacted before index 8. Follower 3 has never responded. */
   function compactedLeader(): HandDriven {
     const node = leaderOfTwo({
       log: entries(1, 1, 1, 1, 1, 1, 1, 1, 1),
@@ -80,7 +80,7 @@ describe("a leader", () => {
     return node;
   }
 
-  test("S1 sends a snapshot for what its log has lost, and goes on after whatever index is acked", () => {
+  test("S1 sends a snapshot for compacted entries and resumes after any acknowledged index", () => {
     const node = compactedLeader();
     const output = node.receive({ ...refused(1, 9, 2, 1), from: 3 });
     expect(output.snapshots).toBeNull();
@@ -89,13 +89,13 @@ describe("a leader", () => {
     expect(progressOf(node, 3).state).toBe("snapshot");
     const beat = node.receive(heartbeatReply(2, { from: 3 }));
     expect(appends(beat, 3)).toEqual([]);
-    // The log continues after 7; what is acked is neither the snapshot's index nor the last one.
+    // The log starts after 7. The acknowledged index is neither the snapshot's nor the last.
     const after = node.receive(accepted(2, 8, { from: 3 }));
     expect(progressOf(node, 3).state).toBe("replicate");
     expect(after.logReads).toMatchObject([{ to: 3, firstIndex: 9 }]);
   });
 
-  test("S1 sends one also when the head was dropped, and said so once, while memory held it", () => {
+  test("S1 also sends one if the log was compacted while the entries were still in memory", () => {
     const node = leaderOfTwo({ options: { tailBytes: 100 } });
     node.step({ kind: InputKind.applied, index: 1 });
     node.step({ kind: InputKind.headDropped, firstIndex: 2 });
@@ -111,14 +111,14 @@ describe("a leader", () => {
     expect(output.snapshots?.sends).toEqual([3]);
   });
 
-  test("an ack of what the log does not continue leaves the transfer alone", () => {
+  test("continues the transfer after an ack within the compacted prefix", () => {
     const node = compactedLeader();
     node.receive({ ...refused(2, 9, 2, 1), from: 3 });
     node.receive(accepted(2, 5, { from: 3 }));
     expect(progressOf(node, 3)).toMatchObject({ state: "snapshot", matchIndex: 5 });
   });
 
-  test("S2 leaves the snapshot state when the transfer failed, and tries again when it is heard", () => {
+  test("S2 leaves the snapshot state after a failed transfer and retries when the follower responds", () => {
     const node = compactedLeader();
     node.receive({ ...refused(2, 9, 2, 1), from: 3 });
     const failed = node.step({ kind: InputKind.snapshotSent, to: 3, index: 0 });
@@ -143,7 +143,7 @@ describe("a leader", () => {
     expect(appends(done, 3)).toMatchObject([{ prevIndex: 10, batches: [] }]);
   });
 
-  test("S1 sends one, too, when all that it sent was lost and the log goes on without it", () => {
+  test("S1 also sends one if all appends were lost and the log has since been compacted", () => {
     const node = leaderOfTwo({ options: { tailBytes: 1, windowAppends: 2 } });
     for (let i = 0; i < 4; i++) {
       node.propose();
@@ -169,7 +169,7 @@ describe("a leader", () => {
     index: 0,
   };
 
-  test("sends one to a follower that says it lost its state", () => {
+  test("sends one to a follower that reports lost state", () => {
     const node = leaderOfTwo();
     expect(node.receive(wanted).snapshots?.sends).toEqual([2]);
     expect(progressOf(node, 2).state).toBe("snapshot");
@@ -185,7 +185,7 @@ describe("a leader", () => {
 });
 
 describe("a follower", () => {
-  test("takes chunks of the leader of its term and refuses those of the past", () => {
+  test("accepts chunks from the current leader and rejects those of earlier terms", () => {
     const node = follower(5, 0);
     const old = node.receive(chunkAt(100, { term: 2 }));
     expect(old.snapshots).toBeNull();
@@ -197,7 +197,7 @@ describe("a follower", () => {
     expect(node.core.leaderId).toBe(2);
   });
 
-  test("S7 ignores a snapshot below what it has committed, and says how far it is", () => {
+  test("S7 ignores a snapshot below its commit index and reports that index", () => {
     const node = follower(90, 80);
     const answer = node.receive(chunkAt(50));
     expect(answer.snapshots).toBeNull();
@@ -210,7 +210,7 @@ describe("a follower", () => {
     expect(node.core).toMatchObject({ lastIndex: 90, commitIndex: 80, firstIndex: 1 });
   });
 
-  test("S8 replaces a log that contradicts the snapshot, and takes its membership", () => {
+  test("S8 replaces a log that conflicts with the snapshot and adopts the snapshot's membership", () => {
     const node = follower(95, 40);
     node.receive(chunkAt(90));
     const base = baseAt(90, { membership: membershipOf([1, 2, 4]), membershipIndex: 70 });
@@ -225,7 +225,7 @@ describe("a follower", () => {
     expect(node.core).toMatchObject({ lastIndex: 90, firstIndex: 91, lastTerm: TERM });
     expect(node.core.configuration).toMatchObject({ index: 70, voters: [1, 2, 4] });
     expect(acks(node.persistAll())).toEqual([90]);
-    // The log goes on at 91.
+    // The log continues at 91.
     const next = entriesAfter({ ...entries(1)[0]!, lastIndex: 90, chain: 1090 }, TERM);
     const more = node.receive(
       append({ term: TERM, prevIndex: 90, prevTerm: TERM, batches: next, commitIndex: 91 }),
@@ -234,13 +234,13 @@ describe("a follower", () => {
     expect(node.core).toMatchObject({ lastIndex: 91, commitIndex: 91 });
   });
 
-  test("never tells its disk a commit index that the log before the reset does not bear out", () => {
+  test("never stores a commit index that is invalid for the log before the reset", () => {
     const node = follower(95, 40);
     node.feed({ kind: InputKind.message, message: chunkAt(90, { term: 4 }) });
     expect(install(node, baseAt(90)).write?.hardState).toMatchObject({ term: 4, commitIndex: 40 });
   });
 
-  test("a snapshot of what the log holds commits it and cuts nothing", () => {
+  test("commits up to a snapshot that its log contains and truncates nothing", () => {
     const node = follower(95, 40);
     node.receive(chunkAt(90, { indexTerm: 1 }));
     const output = install(node, baseAt(90, { term: 1 }));
@@ -249,7 +249,7 @@ describe("a follower", () => {
     expect(node.core).toMatchObject({ commitIndex: 90, lastIndex: 95, firstIndex: 1 });
   });
 
-  test("S6 of two snapshots in one turn the newer one wins; the same twice is one", () => {
+  test("S6 installs the newer of two snapshots in one turn and ignores a duplicate", () => {
     const node = follower(5, 0);
     node.receive(chunkAt(100));
     node.feed({ kind: InputKind.snapshotReceived, base: baseAt(100) });
@@ -264,7 +264,7 @@ describe("a follower", () => {
     expect(install(node, newer).snapshots).toBeNull();
   });
 
-  test("an older write that becomes durable after a reset proves nothing about the new log", () => {
+  test("does not count an older write that completes after a reset toward the new log", () => {
     const node = follower(5, 0);
     const more = entriesAfter(
       { ...entries(1)[0]!, lastIndex: 5, chain: node.core.lastChain },
@@ -280,7 +280,7 @@ describe("a follower", () => {
     expect(node.core.durableIndex).toBe(6);
   });
 
-  test("without its state it follows and never campaigns, until one is restored", () => {
+  test("without state follows but does not campaign until its state is restored", () => {
     const node = follower(5, 0);
     install(node, baseAt(100));
     node.persistAll();
@@ -291,7 +291,7 @@ describe("a follower", () => {
     node.tickUntil(Role.preCandidate);
   });
 
-  test("that has lost its state takes the members of a snapshot that its log holds", () => {
+  test("without state adopts the members of a snapshot that its log contains", () => {
     const dropped = { ...entries(1)[0]!, lastIndex: 100, chain: 77 };
     const log = entriesAfter(dropped, ...Array.from({ length: 50 }, () => 1));
     const node = new HandDriven({ log, hardState: { term: TERM, commitIndex: 140 } });
@@ -303,12 +303,12 @@ describe("a follower", () => {
     expect(output.configuration).toMatchObject({ index: 50, voters: [1, 4, 5] });
     node.step({ kind: InputKind.applied, index: 120 });
     expect(node.core.configurationAt(120).voters).toEqual([1, 4, 5]);
-    // Removed members elect nobody any more.
+    // Removed members are not asked for votes.
     const asked = node.tickUntil(Role.preCandidate).messages.map(({ to }) => to);
     expect(asked).toEqual([4, 5]);
   });
 
-  test("that has lost its state keeps what its log says behind such a snapshot", () => {
+  test("without state keeps configurations that its log has after such a snapshot", () => {
     const dropped = { ...entries(1)[0]!, lastIndex: 100, chain: 77 };
     const log = entriesAfter(dropped, ...Array.from({ length: 50 }, () => 1));
     const payload = membershipOf([1, 4]);
@@ -322,7 +322,7 @@ describe("a follower", () => {
     expect(node.core.configuration).toMatchObject({ index: 130, voters: [1, 4] });
   });
 
-  test("R6 an append below the log's first index is answered up to what is known", () => {
+  test("R6 acknowledges its commit index for an append before the log's first index", () => {
     const node = follower(20, 15);
     node.step({ kind: InputKind.headDropped, firstIndex: 11 });
     const old = entriesAfter(entries(1, 1, 1, 1)[0]!, 1, 1, 1, 1);
@@ -340,7 +340,7 @@ describe("a follower", () => {
   });
 });
 
-test("entries that arrive while a snapshot is restored may leave memory before they are applied", () => {
+test("may evict entries that arrive during a restore before they are applied", () => {
   const node = new HandDriven({ options: { tailBytes: 1 } });
   node.receive(heartbeat(TERM));
   install(node, baseAt(5));
@@ -352,7 +352,7 @@ test("entries that arrive while a snapshot is restored may leave memory before t
   expect(node.core.isStateMissing).toBe(false);
 });
 
-test("a copy of a core in the middle of all this is equal and independent", () => {
+test("can be cloned during an install, and the clone is equal and independent", () => {
   const node = follower(95, 40);
   node.receive(chunkAt(90));
   node.feed({ kind: InputKind.snapshotReceived, base: baseAt(90) });

@@ -5,7 +5,7 @@ import { EntryType } from "../../entry/record.ts";
 import { EntryCursor } from "./entry-cursor.ts";
 import { SessionClock } from "../sessions/session-clock.ts";
 
-test("a look ahead ends at another kind, at an entry of the group, at the end, and where its room does", () => {
+test("lookAhead stops at another bizType, an internal entry, the end of the batch or its capacity", () => {
   const builder = new BatchBuilder(4096);
   for (const text of ["a1", "a22", "a333", "a4444", "b1", "b2", "", "b3"]) {
     const type = text === "" ? EntryType.noop : EntryType.normal;
@@ -32,7 +32,7 @@ test("a look ahead ends at another kind, at an entry of the group, at the end, a
   ]);
 });
 
-test("in a part of a buffer it finds those entries only, and their stamps move the clock of the sessions", () => {
+test("in a buffer range, finds only those entries and advances the session clock by their timestamps", () => {
   const builder = new BatchBuilder(1 << 20);
   const parts = [1000, 1400, 9000, 9100, 9200].map((timestampMs, i) => {
     builder.add(EntryType.normal, 1, Buffer.from([i]), 0, 1);

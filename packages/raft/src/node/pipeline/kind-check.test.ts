@@ -8,7 +8,7 @@ import { EntryCursor } from "./entry-cursor.ts";
 import { KindCheck } from "./kind-check.ts";
 import type { StateMachine } from "../state-machine.ts";
 
-/** Takes bizType 1 at every level and 2 from level 1 on. */
+/** Accepts bizType 1 at every feature level and bizType 2 from level 1. */
 const machine: StateMachine<number> = {
   applyBatch: () => {},
   accepts: (bizType, level) => bizType === 1 || (bizType === 2 && level >= 1),
@@ -30,7 +30,7 @@ function batchOf(entries: readonly Entry[]): EntryBatch {
   return builder.seal(1, 1, 1000, 0)[0] as EntryBatch;
 }
 
-/** What a state machine is shown: index, bizType and level of each entry. */
+/** The index, bizType and feature level of each entry that the state machine sees. */
 function walk(...entries: readonly Entry[]): number[][] {
   const cursor = new EntryCursor(null, new KindCheck(3, machine));
   cursor.reset(batchOf(entries));
@@ -41,7 +41,7 @@ function walk(...entries: readonly Entry[]): number[][] {
   return seen;
 }
 
-test("a log without levels is applied as ever, whatever it holds for the state machine", () => {
+test("a log without feature levels is applied as before, for any bizType", () => {
   const entries: Entry[] = [
     [EntryType.noop, 0],
     ...[1, 2, 77].map((bizType): Entry => [1, bizType]),
@@ -53,7 +53,7 @@ test("a log without levels is applied as ever, whatever it holds for the state m
   ]);
 });
 
-test("entries behind that of a level are shown with it", () => {
+test("entries after a feature level entry carry that level", () => {
   expect(walk([1, 1], toLevel(1), [1, 1], [1, 2])).toEqual([
     [1, 1, 0],
     [3, 1, 1],
@@ -61,7 +61,7 @@ test("entries behind that of a level are shown with it", () => {
   ]);
 });
 
-test("a replica stops before an entry that another version knows, and says which one", () => {
+test("a replica stops before an entry of a newer version and reports that version", () => {
   const cases: [Entry[], object][] = [
     [[toLevel(1), [1, 77]], { code: "DT_RAFT_ENTRY_UNKNOWN", index: 2, kind: "bizType 77" }],
     [[toLevel(1), [9, 0]], { code: "DT_RAFT_ENTRY_UNKNOWN", index: 2, kind: "record type 9" }],

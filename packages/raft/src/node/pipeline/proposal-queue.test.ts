@@ -27,7 +27,7 @@ function add(queue: ProposalQueue<string>, count: number): Waiter[] {
 }
 
 describe("proposal queue", () => {
-  test("answers each waiter with its own index, over many batches and ring growths", () => {
+  test("resolves each waiter with its own index, across many batches and ring growth", () => {
     const queue = new ProposalQueue<string>(1 << 20);
     const waiters: Waiter[] = [];
     let nextIndex = 10;
@@ -56,7 +56,7 @@ describe("proposal queue", () => {
     assert.equal(queue.byteLength, 0);
   });
 
-  test("finds each waiter although entries of the core stand between sealed batches", () => {
+  test("finds each waiter when core entries lie between sealed batches", () => {
     const queue = new ProposalQueue<string>(1 << 20);
     const waiters: Waiter[] = [];
     const indexes: number[] = [];
@@ -77,7 +77,7 @@ describe("proposal queue", () => {
     assert.equal(queue.count, 0);
   });
 
-  test("an index that nobody waits for gives null and moves nothing", () => {
+  test("returns null for an index without a waiter and does not advance", () => {
     const queue = new ProposalQueue<string>(1 << 20);
     const [waiter] = add(queue, 1);
     assert.equal(queue.take(5, 1), null);
@@ -88,7 +88,7 @@ describe("proposal queue", () => {
     assert.equal(queue.take(8, 1), null);
   });
 
-  test("losing the lead tells writes with an index from writes without one", () => {
+  test("fails writes with and without an index differently when leadership is lost", () => {
     const queue = new ProposalQueue<string>(1 << 20);
     const sealed = add(queue, 3);
     queue.seal(1, 1, 0, 0);
@@ -107,7 +107,7 @@ describe("proposal queue", () => {
     assert.equal(queue.take(1, 2), next);
   });
 
-  test("writes without an index can be refused alone", () => {
+  test("can reject only the writes without an index", () => {
     const queue = new ProposalQueue<string>(1 << 20);
     const [sealed] = add(queue, 1);
     queue.seal(1, 1, 0, 0);

@@ -4,7 +4,7 @@ import type { Write } from "../../core/output.ts";
 import { NO_SPACE_CODE, type LogState, type RaftLog } from "../../log/raft-log.ts";
 import { WriteStage } from "./write-stage.ts";
 
-/** A log whose answers the test gives. */
+/** A log whose writes the test completes. */
 class ScriptedLog implements RaftLog {
   readonly queued: { sequence: number; done: (error: Error | null) => void }[] = [];
   open(): Promise<LogState> {
@@ -29,7 +29,7 @@ class ScriptedLog implements RaftLog {
   close(): Promise<void> {
     return Promise.resolve();
   }
-  /** Answers everything that is queued, oldest first. */
+  /** Completes all queued writes, oldest first. */
   answer(error: Error | null): void {
     for (const { done } of this.queued.splice(0)) {
       done(error);
@@ -77,7 +77,7 @@ describe("write stage", () => {
     assert.deepEqual(events, ["persisted 1", "persisted 2"]);
   });
 
-  test("keeps refused writes in order, with those that came later behind them", () => {
+  test("retries rejected writes in order, before later ones", () => {
     const { log, events, stage, submit } = setUp();
     submit(1);
     submit(2);
@@ -116,7 +116,7 @@ describe("write stage", () => {
     assert.deepEqual(events, ["sync failed"]);
   });
 
-  test("tells how long a write takes, also as long as one hangs", () => {
+  test("reports write latency, including that of a stalled write", () => {
     const { log, stage, submit, clock } = setUp();
     assert.equal(stage.writeMs(), 0);
     clock.nowMs = 5000;

@@ -58,40 +58,40 @@ const withConfig = (state: LogState, index: number, payload: Buffer): LogState =
   configs: [{ index, term: 1, payload }],
 });
 
-/** Node 1's, with all of `absent` sure that they have nothing. */
+/** The decision of node 1 when the nodes in `absent` report that they lack the entries. */
 function decision(absent: number[], node: Partial<DamagedNode>): boolean {
   const results = new Map(absent.map((id) => [id, FetchResult.absent]));
   const start = [1, 2, 3].map(member);
   return isUndecided(RANGE, results, { nodeId: 1, start, state: WHOLE, snapshots: [], ...node });
 }
 
-describe("damaged entries that no other member has", () => {
-  test("are decided by nobody where the members of the start still vote", () => {
+describe("corrupt entries that no other member has", () => {
+  test("are uncommitted if the initial members still vote", () => {
     expect(decision([2, 3], {})).toBe(true);
     expect(decision([2], {})).toBe(false);
     expect(decision([2, 3], { snapshots: [snapshot(15, [])], state: CUT })).toBe(true);
   });
 
-  test("may be committed where a witness voted: with this node alone it was a majority", () => {
+  test("may be committed if a witness formed a majority with this node", () => {
     const start = [1, 2].map(member);
     expect(decision([2], { start })).toBe(true);
     expect(decision([2], { start, startWitness: 9 })).toBe(false);
   });
 
-  test("may be committed where this node is the only voter, whoever follows", () => {
+  test("may be committed if this node is the only voter, regardless of observers", () => {
     const state = withConfig(WHOLE, 12, payloadOf([1], [2]));
     expect(decision([2, 3], { state })).toBe(false);
     expect(decision([2, 3], { state: CUT, snapshots: [snapshot(15, [1])] })).toBe(false);
     expect(decision([2], { start: [member(1)] })).toBe(false);
   });
 
-  test("are decided by nobody where both halves of a joint configuration need others", () => {
+  test("are uncommitted if both halves of a joint configuration need other voters", () => {
     const state = withConfig(WHOLE, 12, payloadOf([1, 2], [], [1, 2, 3]));
     expect(decision([2, 3], { state })).toBe(true);
     expect(decision([2], { state })).toBe(false);
   });
 
-  test("may be committed where this node is one half: the first of them may end the joint configuration", () => {
+  test("may be committed if this node is one half, because the first entry may end the joint configuration", () => {
     const grows = withConfig(WHOLE, 12, payloadOf([1], [], [1, 2, 3]));
     const shrinks = withConfig(WHOLE, 12, payloadOf([1, 2, 3], [], [1]));
     expect(decision([2, 3], { state: grows })).toBe(false);
@@ -104,20 +104,20 @@ describe("damaged entries that no other member has", () => {
     expect(decision([2, 3, 4, 5], node)).toBe(true);
   });
 
-  test("may be committed by voters whose entry went with the log's head and every snapshot", () => {
+  test("may be committed by voters whose configuration was compacted and is in no snapshot", () => {
     expect(decision([2, 3], { state: CUT })).toBe(false);
     expect(decision([2, 3], { state: CUT, snapshots: [snapshot(8, [1, 2, 3])] })).toBe(false);
     expect(decision([2, 3], { start: [] })).toBe(false);
   });
 
-  test("are committed where this node's own word or snapshot says so", () => {
+  test("are committed if this node's hard state or snapshot covers them", () => {
     const hardState = { term: 3, vote: 1, commitIndex: 20 };
     expect(decision([2, 3], { state: { ...WHOLE, hardState } })).toBe(false);
     expect(decision([2, 3], { snapshots: [snapshot(20, [1, 2, 3])] })).toBe(false);
   });
 });
 
-test("former members that do not answer are not waited for, voters of the range are", () => {
+test("are decided without unresponsive former members, but not without voters of the range", () => {
   const results = new Map([
     [2, FetchResult.unknown],
     [3, FetchResult.absent],

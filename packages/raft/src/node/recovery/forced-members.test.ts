@@ -29,7 +29,7 @@ function newLog(): MemoryLog {
 }
 
 describe("forced members", () => {
-  test("are written behind everything that the log holds, in a term that nobody can be in", async () => {
+  test("are appended after the last entry, in a term that no node can have reached", async () => {
     const log = newLog();
     const plan = planForcedMembers(await log.open(), wanted(2, [2, 4]));
     expect(plan).toMatchObject({ voters: [2, 4], gone: [1, 3, 5], term: 1000, index: 1 });
@@ -43,12 +43,12 @@ describe("forced members", () => {
       nextVoters: [],
       removed: [1, 3, 5],
     });
-    // The same once more, from there.
+    // Force the members again, from the resulting state.
     const again = planForcedMembers(state, wanted(2, [2]));
     expect(again).toMatchObject({ gone: [4], term: 2000, index: 2 });
   });
 
-  test("come from the snapshot's configuration where the log holds none", async () => {
+  test("come from the snapshot's configuration if the log has none", async () => {
     const payload = encodeConfigPayload({
       members: [at(7), at(8), at(9)],
       voters: [7, 8],
@@ -66,7 +66,7 @@ describe("forced members", () => {
     expect(plan.write.batches).toMatchObject([{ firstIndex: 1, lastIndex: 1, term: 1000 }]);
   });
 
-  test("follow the commands for the state machine, and name no witness as given up", async () => {
+  test("follow the state machine commands and do not list a witness as removed", async () => {
     const payload = encodeConfigPayload({
       members: [at(1), at(2)],
       voters: [1, 2, 99],
@@ -98,11 +98,11 @@ describe("forced members", () => {
       { ...wanted(1, [1]), voters: [{ nodeId: 1, host: "", port: 0 }] },
       /node 1: the host .*node 1: the port 0/,
     ],
-  ])("are refused %s", async (_, forced, problem) => {
+  ])("are rejected %s", async (_, forced, problem) => {
     expect(problems(forced, await newLog().open()).join()).toMatch(problem);
   });
 
-  test("are refused for a log with damage", async () => {
+  test("are rejected for a corrupt log", async () => {
     const range = { firstIndex: 3, lastIndex: 4, prevTerm: 1, prevChain: 0, chain: 0 };
     const damaged = [{ ...range, file: "f", offset: 0, reason: "crc" }];
     const state = { ...(await newLog().open()), damaged };

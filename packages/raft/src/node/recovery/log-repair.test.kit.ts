@@ -14,7 +14,7 @@ import { resolveGroupOptions } from "../group-options.ts";
 import { SILENT_LOGGER } from "../logger.ts";
 import { openLog } from "./open-state.ts";
 
-/** One that opens with its first entry damaged. */
+/** A log whose first entry is corrupt. */
 export class DamagedLog extends MemoryLog {
   isClosed = false;
 
@@ -34,13 +34,13 @@ export class DamagedLog extends MemoryLog {
   }
 }
 
-/** Of entries of term 2 behind one of term 1, with damage where it is said to be. */
+/** A log with one entry of term 1 followed by entries of term 2, and with the given corrupt ranges. */
 export class CuttableLog extends MemoryLog {
   readonly #ranges: readonly (readonly [number, number])[];
   readonly #entries: readonly EntryBatch[];
   filled: number[] = [];
   cuts = 0;
-  /** Those that stand outside the damage. */
+  /** The configuration entries outside the corrupt ranges. */
   configs: readonly ConfigEntry[] = [];
 
   constructor(entries: readonly EntryBatch[], ...ranges: (readonly [number, number])[]) {
@@ -89,7 +89,7 @@ export class CuttableLog extends MemoryLog {
   }
 }
 
-/** One entry a batch, of these terms, from index 1 on. */
+/** One single-entry batch per term, starting at index 1. */
 export function made(...terms: number[]): EntryBatch[] {
   return behind([], ...terms);
 }
@@ -104,7 +104,7 @@ export function behind(before: readonly EntryBatch[], ...terms: number[]): Entry
   return batches;
 }
 
-/** The next entry makes these the voters. */
+/** Appends a configuration entry with these voters. */
 export function withVoters(before: readonly EntryBatch[], voters: number[]): EntryBatch[] {
   const payload = encodeConfigPayload({
     members: voters.map((nodeId) => ({ nodeId, host: "host", port: nodeId })),
@@ -125,7 +125,7 @@ export function withVoters(before: readonly EntryBatch[], voters: number[]): Ent
   ];
 }
 
-/** A member that holds these, and is asked for some. */
+/** Simulates a member that serves fetches from `batches`. */
 export function holder(batches: readonly EntryBatch[]) {
   return ({ firstIndex, lastIndex, prevChain }: EntryRequest): EntryResponse => {
     const found = batches.slice(firstIndex - 1, lastIndex);
@@ -135,7 +135,7 @@ export function holder(batches: readonly EntryBatch[]) {
   };
 }
 
-/** `answer` is what the other members say; the group started with one of them. */
+/** Opens the log in a group that started with one other member. `respond` simulates the other members. */
 export function opening(
   log: MemoryLog,
   closing: AbortSignal,

@@ -22,7 +22,7 @@ async function settlePromises(): Promise<void> {
   }
 }
 
-test("a repair that asks for long listens once for the end of its server", async () => {
+test("a long-running repair registers only one abort listener", async () => {
   const closing = new AbortController();
   let asked = 0;
   const { clock, opened } = opening(new DamagedLog(), closing.signal, () => {
@@ -42,7 +42,7 @@ test("a repair that asks for long listens once for the end of its server", async
   expect(getEventListeners(closing.signal, "abort")).toHaveLength(0);
 });
 
-test("a repair does not keep its server open for a member that does not answer", async () => {
+test("an unresponsive member does not keep a repair from being aborted", async () => {
   const closing = new AbortController();
   const log = new DamagedLog();
   const { opened } = opening(log, closing.signal, () => new Promise(() => {}));
@@ -65,45 +65,45 @@ test("a log that cannot be repaired is closed when its server closed meanwhile",
   expect(log.isClosed).toBe(true);
 });
 
-describe("D9 damaged entries at the end of what the others have", () => {
+describe("D9 corrupt entries past the end of the other members' logs", () => {
   const mine = made(1, 2, 2, 2, 2, 2);
   const { signal } = new AbortController();
 
-  test("are dropped when the other member has nothing of them", async () => {
+  test("are truncated if the other member has none of them", async () => {
     const log = new CuttableLog(mine, [4, 5]);
     await opening(log, signal, holder(mine.slice(0, 3))).opened;
     expect(log.cuts).toBe(1);
   });
 
-  test("are dropped when the other member has those of a later leader", async () => {
+  test("are truncated if the other member has entries of a later leader", async () => {
     const log = new CuttableLog(mine, [4, 5]);
     const theirs = made(1, 2, 2, 3, 3);
     await opening(log, signal, holder(theirs)).opened;
     expect(log.cuts).toBe(1);
   });
 
-  test("are not dropped when the other member has the first of them: with this node it was a majority", async () => {
+  test("are kept if the other member has the first of them, which made a majority", async () => {
     const log = new CuttableLog(mine, [3, 5]);
     const { opened } = opening(log, signal, holder(mine.slice(0, 3)));
     await expect(opened).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });
     expect(log.cuts).toBe(0);
   });
 
-  test("are not dropped when the other member goes on otherwise behind the first of them", async () => {
+  test("are kept if the other member diverges after the first of them", async () => {
     const log = new CuttableLog(mine, [3, 5]);
     const { opened } = opening(log, signal, holder(made(1, 2, 2, 3, 3)));
     await expect(opened).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });
     expect(log.cuts).toBe(0);
   });
 
-  test("are dropped alone: damage before them is filled once, and not asked for again", async () => {
+  test("are truncated, while earlier corrupt entries are fetched only once", async () => {
     const log = new CuttableLog(mine, [2, 2], [5, 5]);
     await opening(log, signal, holder(mine.slice(0, 3))).opened;
     expect(log.filled).toEqual([2]);
     expect(log.cuts).toBe(1);
   });
 
-  test("are not dropped before a voter is asked that only an entry names which was filled just now", async () => {
+  test("are not truncated before asking a voter that a just-repaired entry names", async () => {
     const entries = behind(withVoters(made(1), [1, 3]), 2, 2, 2);
     const log = new CuttableLog(entries, [2, 2], [4, 5]);
     const holders = new Map([
@@ -116,7 +116,7 @@ describe("D9 damaged entries at the end of what the others have", () => {
     expect(log.cuts).toBe(0);
   });
 
-  test("are decided about without a member of the past that does not answer any more", async () => {
+  test("are decided without an unresponsive former member", async () => {
     const entries = behind(withVoters(made(1), [1, 3]), 2, 2, 2);
     for (const [third, cuts] of [
       [holder(entries.slice(0, 3)), 1],
@@ -136,7 +136,7 @@ describe("D9 damaged entries at the end of what the others have", () => {
   });
 });
 
-describe("a log that may lack entries behind its last one", () => {
+describe("a log that may have lost its last entries", () => {
   const { signal } = new AbortController();
 
   class EndlessLog extends MemoryLog {
@@ -147,14 +147,14 @@ describe("a log that may lack entries behind its last one", () => {
     }
   }
 
-  test("takes over what the other voter has there", async () => {
+  test("fetches them from the other voter", async () => {
     const log = new EndlessLog();
     const { lastIndex, termRuns } = await opening(log, signal, holder(made(1, 2, 2))).opened;
     expect([lastIndex, termRuns.length, log.lostEnd]).toEqual([3, 2, null]);
     expect(await log.read(1, 3, 1 << 20)).toHaveLength(3);
   });
 
-  test("takes over all of it, however little of it comes at a time", async () => {
+  test("fetches all of them, even one at a time", async () => {
     const log = new EndlessLog();
     const theirs = holder(made(1, 2, 2, 2));
     const one = (request: EntryRequest): EntryResponse =>
@@ -165,7 +165,7 @@ describe("a log that may lack entries behind its last one", () => {
   test.each([
     ["says how much it has in memory", 50],
     ["does not", undefined],
-  ])("is opened while the other voter is written to, which %s", async (_name, endIndex) => {
+  ])("opens while the other voter keeps appending and %s", async (_name, endIndex) => {
     const entries = made(1, ...Array.from({ length: 200 }, () => 2));
     const log = new EndlessLog();
     let durable = 3;
@@ -185,12 +185,12 @@ describe("a log that may lack entries behind its last one", () => {
     expect((await opened).lastIndex).toBeGreaterThanOrEqual(endIndex ?? 9);
   });
 
-  test("is not opened where a witness may have acknowledged them alone with this node", async () => {
+  test("does not open if this node and a witness may have committed them", async () => {
     const { opened } = opening(new EndlessLog(), signal, holder(made(1, 2)), 9);
     await expect(opened).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });
   });
 
-  test("is not opened where the other voter cannot tell either", async () => {
+  test("does not open if the other voter's log is also corrupt", async () => {
     const { opened } = opening(new EndlessLog(), signal, () => FetchResult.damaged);
     await expect(opened).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });
   });

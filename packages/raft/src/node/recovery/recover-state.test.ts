@@ -22,16 +22,16 @@ function payloadOf(...voters: number[]): Buffer {
 }
 
 interface Case {
-  /** Members that node 1 was started with. */
+  /** The initial members of node 1. */
   readonly start: number[];
-  /** Voters, by the index of the entry that says so. */
+  /** Voters by the index of their configuration entry. */
   readonly configs?: Record<number, number[]>;
   readonly commitIndex?: number;
-  /** Voters by a snapshot of which the bytes are damaged. */
+  /** The voters in a snapshot whose data is corrupt. */
   readonly inSnapshot?: number[];
 }
 
-/** Node 1 starts with a log that was cut at entry 10 and no good snapshot. */
+/** Starts node 1 with a log compacted at entry 10 and no valid snapshot. */
 async function recovered({ start, configs = {}, commitIndex = 10, inSnapshot }: Case) {
   const store = new MemorySnapshotStore();
   await store.open();
@@ -67,7 +67,7 @@ async function recovered({ start, configs = {}, commitIndex = 10, inSnapshot }: 
   return recoverState({ ...parts, nodeId: 1, start }, opened);
 }
 
-describe("a cut log without a good snapshot", () => {
+describe("a compacted log without a valid snapshot", () => {
   const refused = { code: "DT_RAFT_SNAPSHOT_MISSING" };
 
   test.each<Case>([
@@ -77,7 +77,7 @@ describe("a cut log without a good snapshot", () => {
     { start: [1], inSnapshot: [1, 2, 3] },
     { start: [1, 2, 3], configs: { 15: [1] } },
     { start: [1], configs: { 15: [1, 2], 20: [1] }, commitIndex: 18 },
-  ])("waits for the leader's where others may lead: %o", async (given) => {
+  ])("waits for the leader's snapshot if another node can lead: %o", async (given) => {
     expect(await recovered(given)).toMatchObject({ snapshot: null });
   });
 
@@ -86,7 +86,7 @@ describe("a cut log without a good snapshot", () => {
     { start: [1, 2, 3], configs: { 15: [1] }, commitIndex: 15 },
     { start: [1, 2, 3], inSnapshot: [1] },
     { start: [], configs: { 15: [1, 2], 20: [1] }, commitIndex: 22 },
-  ])("is refused where nobody else can lead: %o", async (given) => {
+  ])("is rejected if no other node can lead: %o", async (given) => {
     await expect(recovered(given)).rejects.toMatchObject(refused);
   });
 });

@@ -14,7 +14,7 @@ function batchOf(...entries: readonly [type: EntryType, bizType: number, text: s
   return builder.seal(1, 3, 1234, 0)[0] as EntryBatch;
 }
 
-test("a group that begins with the entries of another one has what was written and its own members", () => {
+test("renewed entries keep the application data and get the new group's members", () => {
   const before = batchOf(
     [EntryType.noop, 0, ""],
     [EntryType.normal, 7, "one"],
@@ -43,7 +43,7 @@ test("a group that begins with the entries of another one has what was written a
   assert.notEqual(renewEntries(before, 5).chain, renewEntries(before, 6).chain);
 });
 
-test("no entry of the state machine is given up for a configuration", () => {
+test("never replaces a state machine entry with a configuration", () => {
   const written = batchOf([EntryType.normal, 7, "one"]);
   assert.throws(() => renewEntries(written, 0, Buffer.from("members")), /entry 1/u);
 });

@@ -38,7 +38,7 @@ async function joined(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
-test("a renewed snapshot has the new state, the level and no sessions", async () => {
+test("a renewed snapshot has the new state, the same feature level and no sessions", async () => {
   for (const level of [0, 1]) {
     const renewed = await joined(renewSnapshot(inPieces(snapshotBytes(level)), inCapitals));
     const reader = new EnvelopeReader(inPieces(renewed));
@@ -50,7 +50,7 @@ test("a renewed snapshot has the new state, the level and no sessions", async ()
   }
 });
 
-test("a snapshot that is cut or damaged is not renewed", async () => {
+test("a truncated or corrupt snapshot is not renewed", async () => {
   const bytes = snapshotBytes(0);
   const damaged = Buffer.from(bytes);
   damaged.writeUInt8(damaged.readUInt8(bytes.length - 12) ^ 1, bytes.length - 12);

@@ -3,7 +3,7 @@ import { beforeEach, describe, test } from "vitest";
 import { Role } from "../../core/output.ts";
 import { type GroupMeter, TurnTimes } from "./group-meter.ts";
 
-describe("the times of a group", () => {
+describe("group timings", () => {
   const told: string[] = [];
   const meter: GroupMeter = {
     committed: (groupId, ms) => void told.push(`${groupId} committed ${ms}`),
@@ -23,7 +23,7 @@ describe("the times of a group", () => {
     times.afterTurn(0);
   });
 
-  test("a commit takes from the turn that appended to the one that saw it", () => {
+  test("commit latency runs from the appending turn to the committing turn", () => {
     core.lastIndex = 12;
     times.afterTurn(100);
     core.lastIndex = 20;
@@ -47,7 +47,7 @@ describe("the times of a group", () => {
     assert.deepEqual(told, ["7 leader", "7 leader", "7 leader"]);
   });
 
-  test("one that always has a commit under way remembers only those", () => {
+  test("tracks only uncommitted entries under continuous load", () => {
     for (let turn = 1; turn <= 10_000; turn++) {
       core.lastIndex++;
       core.commitIndex = core.lastIndex - 1;

@@ -21,7 +21,7 @@ function manyGroups() {
   return { clock, ticker, groups };
 }
 
-test("a thousand groups share one timer, and none is left when they are gone", () => {
+test("a thousand groups share one timer, which is cleared when they are removed", () => {
   const { clock, ticker, groups } = manyGroups();
   expect(clock.pendingTimerCount).toBe(1);
   clock.advance(500);
@@ -32,7 +32,7 @@ test("a thousand groups share one timer, and none is left when they are gone", (
   expect(groups[0]?.ticks).toBe(10);
 });
 
-test("what arrives when a tick is due is heard before it", () => {
+test("input that arrives when a tick is due is handled before the tick", () => {
   const { clock, groups } = manyGroups();
   let ticksBefore: number | undefined;
   clock.setTimer(clock.nowMs() + 50, () => (ticksBefore = groups[0]?.ticks));
@@ -40,7 +40,7 @@ test("what arrives when a tick is due is heard before it", () => {
   expect([ticksBefore, groups[0]?.ticks]).toEqual([0, 1]);
 });
 
-test("a group whose time between two ticks changes goes on with the new one", () => {
+test("a group whose tick interval changes continues with the new interval", () => {
   const { clock, groups } = manyGroups();
   const [changed, other] = groups as [Counted, Counted];
   changed.tickMs = 10;
@@ -48,7 +48,7 @@ test("a group whose time between two ticks changes goes on with the new one", ()
   expect([changed.ticks, other.ticks]).toEqual([50, 11]);
 });
 
-test("a group that rests gets no ticks until its time has come, or it is added again", () => {
+test("an idle group gets no ticks until it is due or added again", () => {
   const { clock, ticker, groups } = manyGroups();
   const [resting, other] = groups as [Counted, Counted];
   resting.restMs = 300;

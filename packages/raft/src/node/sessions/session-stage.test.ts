@@ -11,7 +11,7 @@ const CODEC = {
   decodeResult: (bytes: Buffer) => bytes.toString(),
 };
 
-test("an entry gets its own result, also behind one that nobody waits for", () => {
+test("an entry gets its own result, even after an entry without a waiter", () => {
   const stage = new SessionStage(new SessionTable(SESSION_LIMITS), CODEC, 1);
   const proposals = new ProposalQueue<string>(1 << 20);
   const answers: string[] = [];

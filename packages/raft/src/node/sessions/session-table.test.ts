@@ -12,7 +12,6 @@ const LIMITS: SessionLimits = {
   maxStepMs: 400,
 };
 
-/** Of the session with this id. */
 const secretOf = (session: number): bigint => 0xfedc_ba98_0000_0000n + BigInt(session);
 const call = (session: number, sequence: number, answered = 1) => ({
   session,
@@ -25,7 +24,7 @@ function open(table: SessionTable, session: number, atMs = 0, owner = 1n): void 
   table.open({ secret: secretOf(session), owner }, session, atMs);
 }
 
-/** Admits and, when it is to be applied, remembers a result that names the call. */
+/** Admits a call and, if it is to be applied, stores a result that identifies it. */
 function use(table: SessionTable, session: number, sequence: number, answered = 1, atMs = 0) {
   const id = call(session, sequence, answered);
   const admission = table.admit(id, atMs);
@@ -36,7 +35,7 @@ function use(table: SessionTable, session: number, sequence: number, answered = 
 }
 
 describe("a session", () => {
-  test("X1 lets a call through once and remembers its first result", () => {
+  test("X1 admits a call once and caches its first result", () => {
     const table = new SessionTable(LIMITS);
     open(table, 7);
     expect(use(table, 7, 1)).toBe(Admission.apply);
@@ -44,7 +43,7 @@ describe("a session", () => {
     expect(table.resultOf(call(7, 1))?.toString()).toBe("7/1");
   });
 
-  test("X4 takes calls in any order within its window and refuses those beyond", () => {
+  test("X4 accepts calls in any order within its window and rejects those beyond it", () => {
     const table = new SessionTable(LIMITS);
     open(table, 7);
     expect(use(table, 7, 3)).toBe(Admission.apply);
@@ -54,7 +53,7 @@ describe("a session", () => {
     expect(use(table, 7, 5, 4)).toBe(Admission.apply);
   });
 
-  test("forgets what its client has answers for, and says so", () => {
+  test("drops results that its client has acknowledged and reports such calls", () => {
     const table = new SessionTable(LIMITS);
     open(table, 7);
     use(table, 7, 1);
@@ -65,18 +64,18 @@ describe("a session", () => {
     expect(table.resultBytes).toBe(64 + 3);
   });
 
-  test("X2 that was not used for too long by the log's clock is gone, explicitly", () => {
+  test("X2 expires by the log clock when it is idle for too long", () => {
     const table = new SessionTable(LIMITS);
     open(table, 7, 5000);
     expect(use(table, 7, 1, 1, 6000)).toBe(Admission.apply);
-    // A leader whose clock is behind does not turn the log's clock back.
+    // A leader with a slow clock does not move the log clock backward.
     expect(use(table, 7, 2, 1, 100)).toBe(Admission.apply);
     open(table, 8, 7001);
     expect(use(table, 7, 1, 1, 7001)).toBe(Admission.expired);
     expect(use(table, 99, 1, 1, 7001)).toBe(Admission.expired);
   });
 
-  test("X2 that was used least recently goes first when there are too many, or too much to remember", () => {
+  test("X2 is evicted in LRU order when the session count or result size exceeds its limit", () => {
     const table = new SessionTable(LIMITS);
     for (const index of [1, 2, 3]) {
       open(table, index);
@@ -89,13 +88,13 @@ describe("a session", () => {
     const id = call(4, 1);
     expect(table.admit(id, 0)).toBe(Admission.apply);
     table.remember(id, Buffer.alloc(350));
-    // One that remembers nothing would make no room.
+    // Evicting a session without results would free no space.
     expect([table.holds(call(3, 1)), use(table, 1, 1)]).toEqual([true, Admission.expired]);
     expect(use(table, 4, 1)).toBe(Admission.repeated);
   });
 });
 
-test("a clock that leaps makes no session of level 1 old, and time that passes does", () => {
+test("expires by elapsed time but not by a clock jump at feature level 1", () => {
   const atLevel = (level: number): SessionTable => {
     const table = new SessionTable(LIMITS);
     if (level > 0) {
@@ -120,7 +119,7 @@ test("a clock that leaps makes no session of level 1 old, and time that passes d
   expect(use(idle, 7, 1, 1, 6101)).toBe(Admission.expired);
 });
 
-test("a table of level 1 goes on alike from a snapshot", () => {
+test("a table at feature level 1 behaves identically after a snapshot", () => {
   const table = new SessionTable(LIMITS);
   open(table, 7, 5000);
   table.clock.countSteps(9000);
@@ -133,8 +132,8 @@ test("a table of level 1 goes on alike from a snapshot", () => {
   expect(use(copy, 7, 1, 1, 20_500)).toBe(Admission.apply);
 });
 
-describe("a session of somebody else", () => {
-  test("is refused like one that is not there, and is unhurt", () => {
+describe("another client's session", () => {
+  test("is rejected like an unknown session and stays unchanged", () => {
     const table = new SessionTable(LIMITS);
     open(table, 7);
     open(table, 8);
@@ -155,7 +154,7 @@ describe("a session of somebody else", () => {
     expect([use(table, 7, 1), use(table, 7, 2)]).toEqual([Admission.repeated, Admission.apply]);
   });
 
-  test("stays closed to others after a snapshot", () => {
+  test("stays protected after a snapshot", () => {
     const table = new SessionTable(LIMITS);
     open(table, 7);
     use(table, 7, 1);
@@ -165,10 +164,10 @@ describe("a session of somebody else", () => {
   });
 });
 
-describe("an owner that opens sessions without end", () => {
+describe("an owner that keeps opening sessions", () => {
   const HOSTILE = 666n;
 
-  test("pushes out its own, however little the others use theirs", () => {
+  test("evicts its own sessions, even if other owners' sessions are idle", () => {
     const table = new SessionTable(LIMITS);
     open(table, 1, 0, 1n);
     for (let id = 2; id <= 50; id++) {
@@ -182,12 +181,12 @@ describe("an owner that opens sessions without end", () => {
       true,
       true,
     ]);
-    // Who opens one more is none of those that have least.
+    // A new owner evicts from the owner with the most sessions.
     open(table, 51, 0, 2n);
     expect([isHeld(1), isHeld(49), isHeld(50), isHeld(51)]).toEqual([true, false, true, true]);
   });
 
-  test("loses its own results when it has too much to remember", () => {
+  test("loses its own results when the size limit is exceeded", () => {
     const table = new SessionTable(LIMITS);
     open(table, 1, 0, 1n);
     use(table, 1, 1);
@@ -206,7 +205,7 @@ describe("an owner that opens sessions without end", () => {
   });
 });
 
-test("a table without secrets is read as one that has forgotten every session, and keeps the log's clock", () => {
+test("a table without secrets decodes with no sessions and keeps the log clock", () => {
   const old = Buffer.alloc(1 + 8 + 4 + 28);
   old.writeUInt8(1, 0);
   old.writeBigUInt64BE(5000n, 1);
@@ -218,7 +217,7 @@ test("a table without secrets is read as one that has forgotten every session, a
   expect(use(table, 8, 1, 1, 6000)).toBe(Admission.apply);
 });
 
-test("X3 a table goes on alike after it was encoded and decoded, whatever was done with it", () => {
+test("X3 a table behaves identically after encoding and decoding, for any history", () => {
   const step = fc.record({
     isOpening: fc.integer({ min: 0, max: 4 }).map((n) => n === 0),
     owner: fc.integer({ min: 1, max: 3 }),
@@ -256,7 +255,7 @@ test("X3 a table goes on alike after it was encoded and decoded, whatever was do
   );
 });
 
-test("bytes that are no table are refused", () => {
+test("rejects an invalid table encoding", () => {
   const table = new SessionTable();
   open(table, 7);
   use(table, 7, 1);
