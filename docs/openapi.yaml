@@ -2,21 +2,21 @@ openapi: 3.1.1
 info:
   title: dt
   version: 1.0.0
-  summary: The configuration tree over HTTP.
+  summary: The HTTP API of dt's key-value store.
   description: |
-    Every node with `http.api: true` answers for the whole cluster. docs/reference/http.md has examples.
+    Any node with `http.api: true` accepts any request. See docs/reference/http.md for examples.
 
-    A key is names separated by slashes. In a path it follows the operation, such as `/v1/kv/app/db/host`; a slash
-    between names may also be written `%2F`.
+    A key is a path of names separated by slashes. It follows the operation in the URL, as in `/v1/kv/app/db/host`. A slash
+    between names can also be written as `%2F`.
 
-    Headers of each good answer, but for watches, say which member it comes from: `Dt-Cluster-Id` (with `%` as in a path),
-    `Dt-Member-Id`, `Dt-Store-Revision`, that of the last write there, and `Dt-Raft-Term`.
+    Successful responses, except watches, identify the serving member in the headers `Dt-Cluster-Id` (percent-encoded),
+    `Dt-Member-Id`, `Dt-Store-Revision` (the member's latest revision) and `Dt-Raft-Term`.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
 servers:
   - url: http://127.0.0.1:9101
-    description: A node's `http.listen`; https where the node has the section `tls`.
+    description: A node's `http.listen` address. Use HTTPS if the node has a `tls` section.
 security:
   - {}
   - password: []
@@ -32,24 +32,24 @@ paths:
       parameters:
         - name: raw
           in: query
-          description: Only the bytes of the value, as `application/octet-stream`.
+          description: Return only the value, as `application/octet-stream`.
           schema: { type: boolean, default: false }
         - $ref: "#/components/parameters/revision"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/minRevision"
       responses:
         "200":
-          description: What is stored at the key.
+          description: The key's value and metadata.
           headers:
             Dt-Revision:
-              description: The revision of the last write to the key, for `ifRevision`.
+              description: The key's `modRevision`, for use with `ifRevision`.
               schema: { type: integer }
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Node" }
             application/octet-stream: {}
         "404":
-          description: Nothing is stored there.
+          description: The key does not exist.
           content: { application/json: { schema: { $ref: "#/components/schemas/Error" } } }
         default: { $ref: "#/components/responses/Error" }
     put:
@@ -58,17 +58,17 @@ paths:
       parameters:
         - name: ifRevision
           in: query
-          description: Store only if the key was last written by this revision; 0 for a key that holds nothing.
+          description: Store only if the key has this `modRevision`. Use 0 to require that the key does not exist.
           schema: { type: integer, minimum: 0 }
       requestBody:
-        description: The value, byte for byte, whatever the content type says.
+        description: The value, stored byte for byte. The content type is ignored.
         required: true
         content:
           "*/*": {}
       responses:
         "200": { $ref: "#/components/responses/Written" }
         "409":
-          description: The key holds something else than `ifRevision` says, or the tree has no place for it.
+          description: The key does not match `ifRevision`, or its path conflicts with an existing value or directory.
           content:
             application/json:
               schema:
@@ -77,7 +77,7 @@ paths:
                   - type: object
                     properties:
                       modRevision:
-                        description: The revision that the key has instead; 0 for nothing.
+                        description: The key's current revision, or 0 if it does not exist.
                         type: integer
         "413":
           description: The value is too large.
@@ -85,11 +85,11 @@ paths:
         default: { $ref: "#/components/responses/Error" }
     delete:
       operationId: deleteKey
-      summary: Delete a key, or an empty directory.
+      summary: Delete a key or an empty directory.
       parameters:
         - name: recursive
           in: query
-          description: A directory with everything in it, as one write.
+          description: Delete a directory and its contents atomically.
           schema: { type: boolean, default: false }
       responses:
         "200": { $ref: "#/components/responses/Written" }
@@ -102,35 +102,35 @@ paths:
       - name: directory
         in: path
         required: true
-        description: Names separated by slashes; empty for the root.
+        description: Names separated by slashes. Empty for the root.
         schema: { type: string }
         example: app/db
     get:
       operationId: listDirectory
-      summary: Read a page of what is in a directory.
+      summary: List one page of a directory.
       parameters:
         - name: recursive
           in: query
-          description: Everything below it, each directory before what is in it.
+          description: Include all descendants. Each directory precedes its contents.
           schema: { type: boolean, default: false }
         - name: keysOnly
           in: query
-          description: Only `key` and `kind` of each entry.
+          description: Return only the `key` and `kind` of each entry.
           schema: { type: boolean, default: false }
         - name: limit
           in: query
-          description: Entries on the page, at most. By default as many as the node gives at once, 1000.
+          description: The maximum number of entries. The default is the node's page size, 1000.
           schema: { type: integer, minimum: 0 }
         - name: startAfter
           in: query
-          description: Begin behind this key, usually the last one of the page before.
+          description: Start after this key, usually the last key of the previous page.
           schema: { type: string }
         - $ref: "#/components/parameters/revision"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/minRevision"
       responses:
         "200":
-          description: A page; an empty one for a directory that is not there.
+          description: One page. It is empty if the directory does not exist.
           content:
             application/json:
               schema:
@@ -139,10 +139,10 @@ paths:
                 required: [revision, hasMore, entries]
                 properties:
                   revision:
-                    description: Of the tree that was read.
+                    description: The revision at which the page was read.
                     type: integer
                   hasMore:
-                    description: Another page follows.
+                    description: True if another page follows.
                     type: boolean
                   entries:
                     type: array
@@ -154,16 +154,16 @@ paths:
   /v1/leases:
     post:
       operationId: grantLease
-      summary: Grant a lease, for keys that go when it ends.
+      summary: Grant a lease. Its keys are deleted when it expires.
       parameters:
         - name: ttlMs
           in: query
           required: true
-          description: Milliseconds that it lives without a renewal, from 1 second to 366 days.
+          description: The time to live in milliseconds, from 1 second to 366 days.
           schema: { type: integer, minimum: 1000, maximum: 31622400000 }
       responses:
         "200":
-          description: The lease is there.
+          description: The lease was granted.
           content:
             application/json:
               schema:
@@ -182,10 +182,10 @@ paths:
         schema: { $ref: "#/components/schemas/Lease" }
     put:
       operationId: renewLease
-      summary: Give a lease its whole time again.
+      summary: Renew a lease for its full time to live.
       responses:
         "200":
-          description: It lives on.
+          description: The lease was renewed.
           content:
             application/json:
               schema:
@@ -198,10 +198,10 @@ paths:
         default: { $ref: "#/components/responses/Error" }
     delete:
       operationId: revokeLease
-      summary: End a lease, and delete what was stored with it.
+      summary: Revoke a lease and delete its keys.
       responses:
         "200":
-          description: It is gone.
+          description: The lease was revoked.
           content:
             application/json:
               schema:
@@ -211,16 +211,16 @@ paths:
                 properties:
                   lease: { $ref: "#/components/schemas/Lease" }
                   revision:
-                    description: Of the write that deleted its keys; 0 when it had none.
+                    description: The revision of the write that deleted the lease's keys, or 0 if it had none.
                     type: integer
         default: { $ref: "#/components/responses/Error" }
   /v1/txn:
     post:
       operationId: runTransaction
-      summary: Change several keys at once, under conditions.
+      summary: Run a conditional transaction on several keys.
       description: |
-        If everything in `compare` holds, `success` is carried out, else `failure`: as one write with one revision, or not at
-        all. packages/kv/README.md says more.
+        Runs `success` if all comparisons in `compare` hold, and `failure` otherwise. The operations are applied atomically,
+        with one revision. See docs/reference/kv.md for details.
       requestBody:
         required: true
         content:
@@ -228,7 +228,7 @@ paths:
             schema: { $ref: "#/components/schemas/Transaction" }
       responses:
         "200":
-          description: It was carried out, whichever way the comparisons went.
+          description: One of the two branches ran.
           content:
             application/json:
               schema:
@@ -237,13 +237,13 @@ paths:
                 required: [isSuccess, revision, results]
                 properties:
                   isSuccess:
-                    description: Everything in `compare` held.
+                    description: True if all comparisons held.
                     type: boolean
                   revision:
-                    description: Of the write; of the last one before when there was nothing to write.
+                    description: The revision of the write, or the current revision if nothing was written.
                     type: integer
                   results:
-                    description: Of each operation that was carried out, in their order.
+                    description: The result of each operation that ran, in order.
                     type: array
                     items: { $ref: "#/components/schemas/Result" }
         default: { $ref: "#/components/responses/Error" }
@@ -252,52 +252,52 @@ paths:
       - $ref: "#/components/parameters/key"
     get:
       operationId: watchKey
-      summary: Follow the changes of a key, a directory or a prefix.
+      summary: Watch a key, a directory or a prefix.
       description: |
-        Server-sent events. The data of each is a `Change`, and its id the revision. A client that comes back with the
-        header `Last-Event-ID`, as those of browsers do, misses nothing and gets nothing twice. An event `end` says in its
-        data, an `Error`, why there will be no more.
+        Streams server-sent events. Each event's data is a `Change`, and its id is the revision. If a client reconnects with
+        the `Last-Event-ID` header, no event is lost or repeated. Before the node closes the stream, it sends an `end` event
+        whose data is an `Error`.
       parameters:
         - name: recursive
           in: query
-          description: The key as a directory, with everything below it.
+          description: Watch the key as a directory, with all its descendants.
           schema: { type: boolean, default: false }
         - name: prefix
           in: query
-          description: Every key that begins with this text.
+          description: Watch all keys that start with the given key.
           schema: { type: boolean, default: false }
         - name: initial
           in: query
-          description: First the state, as one change.
+          description: Send the current state first, as one change.
           schema: { type: boolean, default: false }
         - name: latest
           in: query
-          description: Only the newest state of each key. Begins with the state.
+          description: Send the current state first, and then skip superseded changes.
           schema: { type: boolean, default: false }
         - name: previous
           in: query
-          description: With each event what was there before.
+          description: Include the previous value in each event.
           schema: { type: boolean, default: false }
         - name: only
           in: query
-          description: Only what is stored, or only what is deleted.
+          description: Send only puts or only deletes.
           schema: { enum: [puts, deletes] }
         - name: from
           in: query
-          description: The first revision that is wanted. By default what follows the request.
+          description: The first revision to send. By default, the watch starts after the current revision.
           schema: { type: integer, minimum: 1 }
         - name: Last-Event-ID
           in: header
-          description: The id of the last event that has come.
+          description: The id of the last event received.
           schema: { type: string }
       responses:
         "200":
-          description: The changes, until one side ends it.
+          description: The stream of changes, until either side closes it.
           content:
             text/event-stream:
               schema: { $ref: "#/components/schemas/Change" }
         "410":
-          description: The history does not go back so far. Read the state, and watch from its revision + 1, or use `initial`.
+          description: The revision has left the history. Use `initial`, or read the state and watch from the next revision.
           content:
             application/json:
               schema:
@@ -320,21 +320,21 @@ components:
     revision:
       name: revision
       in: query
-      description: Answer what was there after this revision. By default what is there now.
+      description: Read the state at this revision instead of the current state.
       schema: { type: integer, minimum: 1 }
     minRevision:
       name: minRevision
       in: query
-      description: A revision that the answer has to reflect, such as that of your own last write, also with `stale`.
+      description: The lowest revision that the response may reflect, such as that of your last write. Also applies with `stale`.
       schema: { type: integer, minimum: 0 }
     stale:
       name: stale
       in: query
-      description: Answer from what the next node has, without asking whether that is the latest.
+      description: Read from the receiving node without a quorum. The result may be out of date.
       schema: { type: boolean, default: false }
   responses:
     Written:
-      description: It is stored on a majority of the nodes.
+      description: The write is committed.
       content:
         application/json:
           schema:
@@ -344,10 +344,10 @@ components:
             properties:
               key: { type: string }
               revision:
-                description: Of the write; 0 when there was nothing to delete.
+                description: The revision of the write, or 0 if there was nothing to delete.
                 type: integer
     Error:
-      description: Refused or failed. Decide by `code`.
+      description: The request was rejected or failed. Branch on `code`.
       content: { application/json: { schema: { $ref: "#/components/schemas/Error" } } }
   schemas:
     Key:
@@ -365,16 +365,16 @@ components:
         key: { type: string }
         kind: { enum: [value, directory] }
         value:
-          description: The value, where its bytes are UTF-8.
+          description: The value, if it is valid UTF-8.
           type: string
         valueBase64:
-          description: The value in base64, where its bytes are no UTF-8. A value has this or `value`, a directory none.
+          description: The value in base64, if it is not valid UTF-8. A directory has neither this field nor `value`.
           type: string
           contentEncoding: base64
         createRevision: { type: integer }
         modRevision: { type: integer }
         version:
-          description: Writes since the creation, the first one included.
+          description: The number of writes to the key, including its creation.
           type: integer
         createdAt: { type: string, format: date-time }
         updatedAt: { type: string, format: date-time }
@@ -385,7 +385,7 @@ components:
       required: [kind, revision, events]
       properties:
         kind:
-          description: The whole state at the revision, or everything that the write with this revision has changed.
+          description: Either the full state at the revision, or all changes made by that revision.
           enum: [state, events]
         revision: { type: integer }
         events:
@@ -397,10 +397,10 @@ components:
             properties:
               key: { type: string }
               node:
-                description: Null when the key was deleted.
+                description: Null if the key was deleted.
                 anyOf: [{ $ref: "#/components/schemas/Node" }, { type: "null" }]
               previous:
-                description: With the parameter `previous`. Null when nothing was there.
+                description: Present with the `previous` parameter. Null if the key did not exist.
                 anyOf: [{ $ref: "#/components/schemas/Node" }, { type: "null" }]
     Transaction:
       type: object
@@ -411,8 +411,8 @@ components:
         failure: { type: array, items: { $ref: "#/components/schemas/Operation" } }
     Comparison:
       description: |
-        What has to hold of `key`, or of every value whose key begins with `prefix` or is between `from` and `to`: one of the
-        fields from `exists` on.
+        A condition on `key`, on all values with `prefix`, or on all values between `from` and `to`. Set exactly one of `exists`,
+        `version`, `createRevision`, `modRevision`, `lease`, `value` and `valueBase64`.
       type: object
       additionalProperties: false
       properties:
@@ -420,7 +420,7 @@ components:
         prefix: { type: string }
         from: { type: string }
         to:
-          description: It is not meant itself. Without it `from` has no end.
+          description: The exclusive end of the range. If omitted, the range is unbounded.
           type: string
         is: { enum: ["=", "!=", "<", ">"], default: "=" }
         exists: { type: boolean }
@@ -439,7 +439,7 @@ components:
             op: { const: put }
             key: { type: string }
             value:
-              description: Without it and `valueBase64` the key keeps its value.
+              description: If both this field and `valueBase64` are omitted, the key keeps its value.
               type: string
             valueBase64: { type: string, contentEncoding: base64 }
             lease: { $ref: "#/components/schemas/Lease" }
@@ -453,7 +453,7 @@ components:
             op: { const: mkdir }
             key: { type: string }
             lease: { $ref: "#/components/schemas/Lease" }
-        - description: With `key`, `prefix`, or `from` and perhaps `to`, as in a `Comparison`.
+        - description: Selects keys by `key`, by `prefix`, or by `from` and an optional `to`, as in a `Comparison`.
           type: object
           additionalProperties: false
           required: [op]
@@ -499,16 +499,16 @@ components:
             sortBy: { enum: [key, version, createRevision, modRevision, value], default: key }
             descending: { type: boolean, default: false }
             counted:
-              description: Tell in `count` how many there are without the limit.
+              description: Return the total number of matches in `count`, ignoring the limit.
               type: boolean
               default: false
-        - description: A transaction inside of the other one, with the fields of a `Transaction`.
+        - description: A nested transaction, with the fields of a `Transaction`.
           type: object
           required: [op]
           properties:
             op: { const: txn }
     Result:
-      description: Of a `txn`, `results` has those of its operations.
+      description: The result of one operation. For a nested transaction, `results` has the results of its operations.
       type: object
       additionalProperties: false
       required: [op]
@@ -518,7 +518,7 @@ components:
         isMade: { type: boolean }
         count: { type: integer }
         previous:
-          description: What was there before, of a `put` a node or null, of a `delete` all that it has deleted.
+          description: For a `put`, the previous node or null. For a `delete`, all deleted nodes.
           anyOf:
             - $ref: "#/components/schemas/Node"
             - type: array
@@ -535,20 +535,20 @@ components:
           type: array
           items: { type: object }
     Lease:
-      description: An id of 64 bits, in digits.
+      description: A 64-bit lease id, as a decimal string.
       type: string
     Error:
       type: object
       required: [code, message, mayHaveExecuted]
       properties:
         code:
-          description: Such as DT_KV_IS_DIRECTORY. docs/reference/http.md says which there are.
+          description: A stable code, such as DT_KV_IS_DIRECTORY. See docs/reference/http.md for the list.
           type: string
         message:
-          description: For people.
+          description: A human-readable description.
           type: string
         mayHaveExecuted:
-          description: False promises that nothing was changed and nothing will be. True leaves it open.
+          description: If false, the request had no effect and never will. If true, the outcome is unknown.
           type: boolean
   securitySchemes:
     password: { type: http, scheme: basic }

@@ -12,7 +12,7 @@ const GUIDE = readFileSync(
   "utf8",
 );
 
-/** The commands of the guide, in their order. */
+/** Returns the commands of the page, in order. */
 function commandsIn(guide: string): string[] {
   const blocks = Array.from(guide.matchAll(/```sh\n(.*?)```/gsu), ([, text = ""]) => text);
   return blocks
@@ -22,7 +22,7 @@ function commandsIn(guide: string): string[] {
 }
 
 it(
-  "no call fails while an operator does a day's work by the guide",
+  "no call fails while an operator follows docs/operations/cluster.md",
   async () => {
     const directory = scratchDirectory();
     const cluster = await startCluster({ directory, http: true });
@@ -65,7 +65,7 @@ it(
     await load.close();
     expect(load.failures).toEqual([]);
     expect(load.groups.toSorted((a, b) => a - b)).toEqual([1, 101, 102, 103]);
-    // The day was the one that the guide promises.
+    // The page still covers the main procedures.
     const verbs = ["add", "replace", "add-group", "drain", "balance", "remove-group"];
     const done = commands.map((each) => each.split(" ")[2] ?? "");
     expect(verbs.filter((verb) => !done.includes(verb))).toEqual([]);

@@ -47,7 +47,7 @@ function basic(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
 }
 
-/** Two nodes with TLS and logins that have elected a leader, refused something, and taken a snapshot. */
+/** Two nodes with TLS and logins that have elected a leader, rejected a request and taken a snapshot. */
 beforeAll(async () => {
   const directory = scratch(atEnd);
   const { cert, key } = await selfSignedCertificate();
@@ -91,9 +91,9 @@ beforeAll(async () => {
     });
     atEnd(() => rpc.close());
     await rpc.connect();
-    // Of a follower, or malformed: refused either way.
-    const refused = rpc.request(KvCommand.put, "", { groupId: 1 });
-    await expect(refused).rejects.toMatchObject({ code: "DT_RPC_REMOTE" });
+    // A follower rejects any put, and the leader rejects this malformed one.
+    const rejected = rpc.request(KvCommand.put, "", { groupId: 1 });
+    await expect(rejected).rejects.toMatchObject({ code: "DT_RPC_REMOTE" });
   }
   const withEverything = async (): Promise<string[] | null> => {
     const asked = await Promise.all(nodes.map((node) => scrape(node, `Bearer ${TOKEN}`)));
@@ -115,7 +115,7 @@ afterAll(async () => {
   }
 });
 
-it("lets in whom the node's port lets in, and probes without login", async () => {
+it("accepts the logins of the native port, and serves probes without a login", async () => {
   const [node] = nodes;
   if (node === undefined) {
     throw new Error("no node");
@@ -135,8 +135,8 @@ it("lets in whom the node's port lets in, and probes without login", async () =>
       "Digest x",
     ),
   ).toEqual([401, 401, 401, 401, 401, 401]);
-  // On a busy machine another leader may be elected just now.
-  await waitFor("an answer without login that the node is ready", async () => {
+  // On a busy machine an election may be in progress.
+  await waitFor("a ready response without a login", async () => {
     const { status } = await ask(node.httpPort, "/readyz", { ca });
     return status === 200 ? true : null;
   });
@@ -146,7 +146,7 @@ it("lets in whom the node's port lets in, and probes without login", async () =>
   expect(await statuses(basic("alice", PASSWORD), basic("alice", "another"))).toEqual([401, 200]);
 });
 
-it("lets the same clients at the configuration tree, and nobody else", async () => {
+it("requires the same logins for the key-value API", async () => {
   const put = async ({ httpPort }: MonitoredNode, headers: Asking["headers"] = {}) =>
     (await ask(httpPort, "/v1/kv/secured", { method: "PUT", body: "x", ca, headers })).status;
   for (const node of nodes) {
@@ -156,14 +156,14 @@ it("lets the same clients at the configuration tree, and nobody else", async () 
   }
 });
 
-it("has no error that cannot happen", () => {
+it("reports no internal errors", () => {
   const errors = texts.flatMap((text) => text.match(/^dt_internal_errors_total.*$/gmu) ?? []);
   expect(errors.length).toBeGreaterThan(0);
   expect(errors.filter((line) => !line.endsWith(" 0"))).toEqual([]);
 });
 
-it("is what the page lists, with every label", () => {
-  const page = readFileSync(new URL("operations/monitoring.md", DOCS), "utf8");
+it("exports the metrics and labels that docs/reference/metrics.md lists", () => {
+  const page = readFileSync(new URL("reference/metrics.md", DOCS), "utf8");
   const listed = page.split("\n").filter((line) => /^\| `(?:dt|process)_/u.test(line));
   const shown = Array.from(readSeries(texts), ([name, { help, labels }]) => {
     const names = [...labels].filter((label) => label !== "le").map((label) => `\`${label}\``);
@@ -188,7 +188,7 @@ it("has every metric and label of the dashboard and of the alerts", () => {
 
 const hasPromtool = spawnSync("promtool", ["--version"]).status === 0;
 
-/** What Prometheus' own tool complains about. */
+/** Returns the problems that promtool reports. */
 function lint(what: "metrics" | "rules", input: string): string {
   const file = join(scratch(), "rules.yaml");
   writeFileSync(file, input);
@@ -198,7 +198,7 @@ function lint(what: "metrics" | "rules", input: string): string {
 }
 
 it.runIf(hasPromtool)(
-  "has names, units and types by Prometheus' rules, and queries that it can read",
+  "passes promtool's checks of the metrics, alerts and dashboard queries",
   () => {
     expect(texts.map((text) => lint("metrics", text))).toEqual(texts.map(() => ""));
     expect(lint("metrics", "# TYPE calls counter\ncalls 1\n")).toContain('"_total" suffix');
@@ -209,7 +209,7 @@ it.runIf(hasPromtool)(
       ) ?? [];
     expect(lint("rules", alerts)).toBe("");
     const dashboard = queriesOf(JSON.parse(readFileSync(new URL("grafana.json", DOCS), "utf8")));
-    // Grafana fills in its variables before it asks.
+    // Grafana substitutes its variables before it sends a query.
     const rules = dashboard
       .filter((query) => !query.startsWith("label_values("))
       .map((query) => query.replaceAll("$__rate_interval", "1m").replaceAll(/\$\w+/gu, "x"))
@@ -219,7 +219,7 @@ it.runIf(hasPromtool)(
   },
 );
 
-/** Those of all panels and variables, and their legends. */
+/** Returns the queries of all panels and variables. */
 function queriesOf(value: unknown): string[] {
   if (typeof value !== "object" || value === null) {
     return [];

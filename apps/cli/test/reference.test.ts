@@ -7,10 +7,11 @@ import { CliExit } from "../src/exit-code.ts";
 import { createProgram } from "../src/program.ts";
 
 const README = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../../docs/reference/cli.md", import.meta.url), "utf8");
 const SOURCE = readFileSync(new URL("../../src/cli-error.ts", import.meta.url), "utf8");
 
 function firstCells(heading: string): string[] {
-  const section = README.split(`## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+  const section = PAGE.split(`## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
   return section
     .split("\n")
     .filter((line, index, lines) => line.startsWith("| ") && !lines[index + 1]?.startsWith("|---"))
@@ -23,7 +24,7 @@ async function program(): Promise<Command> {
   return createProgram([], new CliContext({ env: {}, cwd: "/", stdin, stdout, stderr }));
 }
 
-/** Names of the commands that do something, such as `kv put`. */
+/** Returns the names of the commands without subcommands, such as `kv put`. */
 function leaves(command: Command, name: string): string[] {
   const children = command.commands.filter((child) => child.name() !== "help");
   return children.length === 0
@@ -31,23 +32,23 @@ function leaves(command: Command, name: string): string[] {
     : children.flatMap((child) => leaves(child, `${name} ${child.name()}`));
 }
 
-describe("the README", () => {
-  it("lists every command except those of dt config", async () => {
+describe("the command line reference", () => {
+  it("lists every command", async () => {
     const listed = firstCells("Commands").map((cell) =>
       cell
         .split(" ")
         .filter((word) => /^[a-z]+(?:-[a-z]+)*$/u.test(word))
         .join(" "),
     );
-    const commands = leaves(await program(), "dt")
-      .filter((name) => !name.startsWith("dt config "))
-      .map((name) => name.replace(/bench .*/u, "bench"));
+    const commands = leaves(await program(), "dt").map((name) =>
+      name.replace(/bench .*/u, "bench"),
+    );
     expect(listed.toSorted()).toEqual([...new Set(commands)].toSorted());
   });
 
-  it("is right that all commands of the tree, and of its releases, print JSON", async () => {
-    const text = "All of `dt kv` and `dt config` print JSON with `-o json`";
-    expect(README).toContain(text);
+  it("names the only kv or config command without JSON output", async () => {
+    const text = "all `dt kv` and `dt config` commands except `dt kv lock`";
+    expect(PAGE).toContain(text);
     const groups = (await program()).commands.filter((each) =>
       ["kv", "config"].includes(each.name()),
     );
@@ -57,11 +58,11 @@ describe("the README", () => {
         const output = options.find(({ long }) => long === "--output");
         return output?.short !== "-o" || output.argChoices?.includes("json") !== true;
       });
-    // What `dt kv lock` prints is what its command prints.
+    // `dt kv lock` passes its command's output through.
     expect(others.map((command) => command.name())).toEqual(["lock"]);
   });
 
-  it("has examples that the program understands", async () => {
+  it("has a README whose examples parse", async () => {
     const dt = await program();
     for (const [, line = ""] of README.matchAll(/^npx dt ([^#\n]*)/gmu)) {
       const words = line.trim().split(" ");
@@ -81,9 +82,9 @@ describe("the README", () => {
     }
   });
 
-  it("names every option that a command cannot do without", async () => {
+  it("names every mandatory option", async () => {
     const dt = await program();
-    for (const [row, words = ""] of README.matchAll(/^\| `dt ([a-z -]+).*$/gmu)) {
+    for (const [row, words = ""] of PAGE.matchAll(/^\| `dt ([a-z -]+).*$/gmu)) {
       const command = words.split(" ").reduce((at, word) => find(at, word) ?? at, dt);
       const needed = command.options.filter(({ mandatory }) => mandatory);
       expect(needed.filter(({ long }) => !row.includes(String(long)))).toEqual([]);

@@ -7,25 +7,27 @@ import { parseConfig } from "../src/config/load-config.ts";
 import { SECTIONS } from "../src/config/schema.ts";
 import { ExitCode } from "../src/index.ts";
 
-const README = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
+const REFERENCE = new URL("../../../../docs/reference/", import.meta.url);
+const PAGE = readFileSync(new URL("server.md", REFERENCE), "utf8");
+const CLUSTER_PAGE = readFileSync(new URL("cluster.md", REFERENCE), "utf8");
 const SOURCE = readFileSync(
   new URL("../../../../packages/cluster/src/errors.ts", import.meta.url),
   "utf8",
 );
 
-function section(heading: string): string {
-  return README.split(`## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+function section(heading: string, page = PAGE): string {
+  return page.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
 }
 
-function rows(heading: string): string[][] {
-  return section(heading)
+function rows(heading: string, page = PAGE): string[][] {
+  return section(heading, page)
     .split("\n")
     .filter((line, index, lines) => line.startsWith("| ") && !lines[index + 1]?.startsWith("|---"))
     .map((line) => line.split("|").map((cell) => cell.trim().replaceAll("`", "")));
 }
 
-describe("the README", () => {
-  it("has an example that can be used", () => {
+describe("the server reference", () => {
+  it("has a valid example", () => {
     const yaml = /```yaml\n([\s\S]*?)```/u.exec(section("Example"))?.[1] ?? "";
     const config = parseConfig(yaml, "/etc/dt/server.yaml");
     expect(config).toMatchObject({ nodeId: 2, dataDir: "/var/lib/dt", clusterId: "prod" });
@@ -42,7 +44,7 @@ describe("the README", () => {
     expect(new Set(rows("Options").map(([, key]) => key))).toEqual(new Set(keys));
   });
 
-  it("gives the defaults that the packages have", () => {
+  it("states the defaults of the packages", () => {
     const defaults: Readonly<Record<string, unknown>> = {
       ...DEFAULTS,
       ...DEFAULT_GROUP_OPTIONS,
@@ -60,8 +62,9 @@ describe("the README", () => {
     expect(codes).toEqual([...Object.values(ExitCode).map(String), "128 + n"]);
   });
 
-  it("lists every error code", () => {
+  it("lists every error code that the cluster reference does not", () => {
     const codes = [...SOURCE.matchAll(/code: "(DT_SERVER_[A-Z_]+)"/gu)].map(([, code]) => code);
-    expect(rows("Errors").map(([, code]) => code)).toEqual([...new Set(codes)]);
+    const listed = [...rows("Errors"), ...rows("Errors", CLUSTER_PAGE)].map(([, code]) => code);
+    expect(new Set(listed)).toEqual(new Set(codes));
   });
 });
