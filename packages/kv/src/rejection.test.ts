@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { isRejectionCode, Rejection, rejectionCode, rejectionFromWire } from "./rejection.ts";
 import { rejectionReason } from "./rejection-reason.ts";
 
-describe("a refusal", () => {
-  it("has the number it always had", () => {
+describe("a rejection", () => {
+  it("keeps its number", () => {
     expect(Rejection).toEqual({
       keyEmptySegment: -1,
       keyTooLong: -2,
@@ -33,7 +33,7 @@ describe("a refusal", () => {
     });
   });
 
-  it("has a code and a reason of its own", () => {
+  it("has a unique code and reason", () => {
     const all = Object.values(Rejection);
     expect(new Set(all.map(rejectionCode)).size).toBe(all.length);
     expect(new Set(all.map(rejectionReason)).size).toBe(all.length);
@@ -41,7 +41,7 @@ describe("a refusal", () => {
     expect(isRejectionCode("DT_KV_OPTIONS")).toBe(false);
   });
 
-  it("crosses the wire as its number without the sign", () => {
+  it("is sent as its unsigned number", () => {
     for (const rejection of Object.values(Rejection)) {
       expect(rejectionFromWire(-rejection)).toBe(rejection);
     }

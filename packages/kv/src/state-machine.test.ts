@@ -29,16 +29,16 @@ function cas(key: string, expected: CasExpectation, value = "new"): KvResult {
 }
 
 describe("an entry", () => {
-  it("of a kind that is not known is refused", () => {
+  it("of an unknown kind is rejected", () => {
     expect(apply(0, Buffer.from("x"))).toBe(Rejection.unknownCommand);
     expect(apply(999, Buffer.from("x"))).toBe(Rejection.unknownCommand);
-    // In a group that works at a level they never get this far.
+    // From feature level 1, such entries never reach the state machine.
     expect([0, 999].map((kind) => stateMachine.accepts(kind))).toEqual([false, false]);
     const kinds = Object.values(EntryKind);
     expect(kinds.every((kind) => stateMachine.accepts(kind, TXN_LEVEL))).toBe(true);
   });
 
-  it("of a kind that begins with a later level is refused as the version before did", () => {
+  it("of a kind from a later feature level is rejected as in the previous version", () => {
     const later = Object.values(EntryKind).filter((kind) => !stateMachine.accepts(kind, 0));
     expect(later).not.toHaveLength(0);
     for (const kind of later) {
@@ -47,13 +47,13 @@ describe("an entry", () => {
   });
 
   it.each(Object.entries(EntryKind).filter(([name]) => name !== "mkdir"))(
-    "of kind %s without a body is refused",
+    "of kind %s without a body is rejected",
     (_name, kind) => {
       expect(apply(kind, Buffer.alloc(0))).toBe(Rejection.requestMalformed);
     },
   );
 
-  it("that no handler has checked is checked here, whatever it would have created", () => {
+  it("is validated on apply even if no handler checked it", () => {
     const long = "k".repeat(MAX_KEY_BYTES + 1);
     expect(put("a//b")).toBe(Rejection.keyEmptySegment);
     expect(put(long)).toBe(Rejection.keyTooLong);
@@ -67,7 +67,7 @@ describe("an entry", () => {
     expect(stateMachine.tree.nodeCount).toBe(0);
   });
 
-  it("with a value of more than 1 MiB is refused below its level, as the version before did", () => {
+  it("with a value above 1 MiB is rejected below its feature level, as in the previous version", () => {
     const body = (bytes: number): Buffer =>
       payload(encodePut, { key: "a", value: Buffer.alloc(bytes) });
     const swap = payload(encodeCas, {
@@ -82,7 +82,7 @@ describe("an entry", () => {
     expect(apply(EntryKind.put, body(MAX_VALUE_BYTES), LARGE_VALUE_LEVEL)).toBe(3);
   });
 
-  it("keeps none of its bytes", () => {
+  it("is not aliased by the tree", () => {
     const body = payload(encodePut, { key: "a/b", value: "value" });
     apply(EntryKind.put, body);
     body.fill(0x78);
@@ -93,7 +93,7 @@ describe("an entry", () => {
 });
 
 describe("a put", () => {
-  it("takes the next revision when it is carried out, and none when it is refused", () => {
+  it("takes the next revision if it succeeds, and none if it is rejected", () => {
     expect(put("a")).toBe(1);
     expect(put("a/b")).toBe(Rejection.parentIsValue);
     expect(put("")).toBe(Rejection.isDirectory);
@@ -106,7 +106,7 @@ describe("a put", () => {
 });
 
 describe("a cas", () => {
-  it("by revision swaps when the key was last written by that revision", () => {
+  it("by revision swaps if the key was last written at that revision", () => {
     put("a");
     expect(cas("a", { revision: 2 })).toEqual({ isSwapped: false, modRevision: 1 });
     expect(cas("a", { revision: 0 })).toEqual({ isSwapped: false, modRevision: 1 });
@@ -124,20 +124,20 @@ describe("a cas", () => {
   });
 
   it.each([{ revision: 0 }, { value: null }])(
-    "creates what is expected to be absent: %o",
+    "creates a key that is expected to be absent: %o",
     (none) => {
       expect(cas("d/a", none)).toEqual({ isSwapped: true, revision: 1 });
       expect(cas("d/a", none)).toEqual({ isSwapped: false, modRevision: 1 });
     },
   );
 
-  it("of a key that is absent does not swap when something is expected", () => {
+  it("of an absent key does not swap if a value is expected", () => {
     expect(cas("a", { revision: 1 })).toEqual({ isSwapped: false, modRevision: 0 });
     expect(cas("a", { value: "" })).toEqual({ isSwapped: false, modRevision: 0 });
     expect(stateMachine.tree.nodeCount).toBe(0);
   });
 
-  it("of a directory, or below a value, is refused", () => {
+  it("of a directory, or below a value, is rejected", () => {
     put("d/a");
     expect(cas("d", { revision: 1 })).toBe(Rejection.isDirectory);
     expect(cas("", { revision: 0 })).toBe(Rejection.isDirectory);
@@ -147,7 +147,7 @@ describe("a cas", () => {
 });
 
 describe("a batch of puts", () => {
-  it("carries out each on its own, in order, and answers each", () => {
+  it("applies each put independently and in order, with a result for each", () => {
     const body = payload(
       encodeBatchPut,
       ["a", "a/b", "c//d", "a", "d/e", "d"].map((key) => ({ key, value: key })),
@@ -163,7 +163,7 @@ describe("a batch of puts", () => {
     expect(stateMachine.tree.revision).toBe(3);
   });
 
-  it("that is malformed at its end changes nothing at all", () => {
+  it("with a malformed tail changes nothing", () => {
     const body = payload(encodeBatchPut, [
       { key: "a", value: "x" },
       { key: "b", value: "y" },

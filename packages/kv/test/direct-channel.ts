@@ -3,7 +3,7 @@ import type { ChannelCallOptions, KvChannel } from "../src/client/channel.ts";
 
 const TIMEOUT_MS = 10_000;
 
-/** Calls one server, whoever leads, and repeats nothing. */
+/** Calls one server, leader or not, and never retries. */
 export class DirectChannel implements KvChannel {
   readonly rpc: RpcClient;
   /** Calls made so far. */
@@ -33,7 +33,7 @@ export class DirectChannel implements KvChannel {
 
 export interface Link {
   readonly channel: DirectChannel;
-  /** Commands of the group that the channel's calls are for. */
+  /** The command table of the channel's group. */
   readonly table: CommandTable;
   close(): Promise<void>;
 }

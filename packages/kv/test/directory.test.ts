@@ -50,14 +50,14 @@ async function start(nodeCount: number, maxLevel?: number): Promise<KvCluster> {
   return cluster;
 }
 
-test("the directory has keys and revisions of its own", () => {
+test("the directory has its own keys and revisions", () => {
   const machine = machineWith(["a", "b"], ["a"]);
   expect([machine.tree.revision, machine.directory.revision]).toEqual([2, 1]);
   expect(machine.directory.find(toByteKey("b"))).toBeNull();
   expect(machine.digest()).not.toBe(machineWith(["a", "b"], []).digest());
 });
 
-test("entries of the directory begin with their level", () => {
+test("directory entries require their feature level", () => {
   const machine = new KvStateMachine();
   const kinds = Object.values(EntryKind).map((kind) => DIRECTORY_KINDS + kind);
   const accepted = (level: number): boolean[] => kinds.map((kind) => machine.accepts(kind, level));
@@ -66,7 +66,7 @@ test("entries of the directory begin with their level", () => {
   expect(machine.accepts(DIRECTORY_KINDS, DIRECTORY_LEVEL)).toBe(false);
 });
 
-test("a snapshot holds both trees from that level on, and below it the bytes that it always had", async () => {
+test("a snapshot holds both trees from that feature level, and keeps its old format below it", async () => {
   const machine = machineWith(["a/b", "c"], ["groups/2", "groups/3"]);
   const users = snapshotOf(machineWith(["a/b", "c"], []), 0);
   expect(snapshotOf(machine, DIRECTORY_LEVEL - 1)).toEqual(users);
@@ -77,14 +77,14 @@ test("a snapshot holds both trees from that level on, and below it the bytes tha
     await copy.restoreSnapshot(pieces(both, size), DIRECTORY_LEVEL);
     expect(copy.digest()).toBe(machine.digest());
   }
-  // A state without a directory takes away that of the state before.
+  // Restoring a state without a directory clears the existing directory.
   const copy = machineWith([], ["old"]);
   const without = snapshotOf(machineWith(["a"], []), DIRECTORY_LEVEL);
   await copy.restoreSnapshot(pieces(without, 100), DIRECTORY_LEVEL);
   expect(copy.digest()).toBe(machineWith(["a"], []).digest());
 });
 
-test("a snapshot that ends before or in the directory, or behind it, is refused and changes nothing", async () => {
+test("a snapshot that is truncated or has trailing data is rejected and changes nothing", async () => {
   const machine = machineWith(["a"], ["b"]);
   const whole = snapshotOf(machine, DIRECTORY_LEVEL);
   const copy = machineWith(["x"], ["y"]);
@@ -102,7 +102,7 @@ test("a snapshot that ends before or in the directory, or behind it, is refused 
   expect(copy.digest()).toBe(before);
 });
 
-test("a snapshot shows the directory as it was, whatever is written to it meanwhile", async () => {
+test("a snapshot of the directory is unaffected by concurrent writes", async () => {
   const machine = machineWith(["a"], ["b", "c"]);
   const expected = machine.digest();
   const source = machine.takeSnapshot(DIRECTORY_LEVEL);
@@ -131,7 +131,7 @@ test("a moved snapshot has higher revisions in both trees", async () => {
   expect(moved.directory.find(toByteKey("groups/2"))).toMatchObject({ modRevision: 1001 });
 });
 
-test("values of the directory can be others in a moved snapshot, and those of users cannot", async () => {
+test("a moved snapshot can edit directory values but not user values", async () => {
   const machine = machineWith(["groups/2", "z"], ["groups/2", "groups/3", "other"]);
   const whole = snapshotOf(machine, DIRECTORY_LEVEL);
   for (const pieceBytes of [1, 7, 1000]) {
@@ -152,7 +152,7 @@ test("values of the directory can be others in a moved snapshot, and those of us
   }
 });
 
-test("clients read, list and swap in the directory as in the tree, and apart from it", async () => {
+test("clients read, list and swap in the directory independently of the user tree", async () => {
   const { client, stateMachines } = await start(3);
   const users = new KvClient(client, { groupId: GROUP_ID });
   const directory = new KvClient(client, { groupId: GROUP_ID, tree: "directory" });
@@ -175,17 +175,20 @@ test("clients read, list and swap in the directory as in the tree, and apart fro
   await expect.poll(() => digests().size).toBe(1);
 });
 
-test.each([0, 1])("a group at level %i refuses writes to it and changes nothing", async (level) => {
-  const { client, stateMachines } = await start(1, level);
-  const directory = new KvClient(client, { groupId: GROUP_ID, tree: "directory" });
-  const write = directory.put("groups/2", "first");
-  await expect(write).rejects.toMatchObject({ mayHaveExecuted: false });
-  await expect(write).rejects.toThrow(/DT_KV_UNKNOWN_COMMAND|DT_RAFT_ENTRY_UNKNOWN/u);
-  expect(await directory.get("groups/2")).toBeNull();
-  expect(stateMachines[0]?.directory.revision).toBe(0);
-});
+test.each([0, 1])(
+  "a group at level %i rejects directory writes and changes nothing",
+  async (level) => {
+    const { client, stateMachines } = await start(1, level);
+    const directory = new KvClient(client, { groupId: GROUP_ID, tree: "directory" });
+    const write = directory.put("groups/2", "first");
+    await expect(write).rejects.toMatchObject({ mayHaveExecuted: false });
+    await expect(write).rejects.toThrow(/DT_KV_UNKNOWN_COMMAND|DT_RAFT_ENTRY_UNKNOWN/u);
+    expect(await directory.get("groups/2")).toBeNull();
+    expect(stateMachines[0]?.directory.revision).toBe(0);
+  },
+);
 
-test("a tree that is none, and sessions in the directory, are refused", () => {
+test("an unknown tree and sessions in the directory are rejected", () => {
   const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: 1 }] });
   onTestFinished(() => client.close());
   const wrong = { groupId: 1, tree: "tree" } as unknown as KvClientOptions;

@@ -10,7 +10,7 @@ import { FLAT_KEYS } from "../src/store/key-rules.ts";
 import { MAX_NODES, Tree } from "../src/store/tree.ts";
 import { payload } from "./payload.ts";
 
-// Nothing is special about a slash here.
+// A slash has no special meaning here.
 const NAMES = ["a", "/a", "a/", "a//b", "a/b", "a-b", "//", "\0", "ä"];
 const name = fc.constantFrom(...NAMES);
 
@@ -20,10 +20,10 @@ function flatMachine(): KvStateMachine {
 
 function carryOut(machine: KvStateMachine, txn: Txn): ReturnType<typeof decodeTxns>[number] {
   const body = payload(encodeTxns, [txn]);
-  const answer = machine.apply(EntryKind.txn, body, 0, body.length, 1, TXN_LEVEL) as Buffer;
-  const [result] = decodeTxns(answer, 0, answer.length);
+  const response = machine.apply(EntryKind.txn, body, 0, body.length, 1, TXN_LEVEL) as Buffer;
+  const [result] = decodeTxns(response, 0, response.length);
   if (result === undefined) {
-    throw new Error("no answer");
+    throw new Error("no response");
   }
   return result;
 }
@@ -47,7 +47,7 @@ async function copyOf(machine: KvStateMachine): Promise<KvStateMachine> {
   return copy;
 }
 
-it("under other rules any bytes are a key, in the order of the bytes, with the same history", async () => {
+it("a flat store accepts any bytes as a key, sorts by bytes and keeps the same history", async () => {
   const step = fc.record({ key: name, isDelete: fc.boolean() });
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30 }), name, name, async (steps, from, to) => {
@@ -88,7 +88,7 @@ it("under other rules any bytes are a key, in the order of the bytes, with the s
   );
 });
 
-it("keys of a flat space go with leases, and may be no text", () => {
+it("flat keys can have leases and need not be UTF-8", () => {
   const machine = flatMachine();
   const grant = payload(encodeGrant, { id: 5n, ttlMs: 1000 });
   machine.apply(EntryKind.lease, grant, 0, grant.length, 1, TXN_LEVEL);
@@ -103,7 +103,7 @@ it("keys of a flat space go with leases, and may be no text", () => {
   expect(machine.tree.nodeCount).toBe(0);
 });
 
-it("a flat space has no directories, and takes no entries about them", () => {
+it("a flat store has no directories and rejects directory entries", () => {
   const machine = flatMachine();
   const body = payload(encodeTxns, [{ success: [{ op: "mkdir", key: "a" }] }]);
   expect(machine.apply(EntryKind.txn, body, 0, body.length, 1, TXN_LEVEL)).toBe(

@@ -21,8 +21,8 @@ async function headersOf(call: (onHeader: (header: KvHeader) => void) => Promise
   return headers;
 }
 
-describe("an answer", () => {
-  it("says which member of which cluster gives it, at which revision and in which term", async () => {
+describe("a response", () => {
+  it("reports the cluster, member, revision and term", async () => {
     const { leaderId, term } = await leader();
     const revision = await kv.put("header/a", "1");
     const header = { clusterId: "kv-test", memberId: leaderId, revision, term };
@@ -41,7 +41,7 @@ describe("an answer", () => {
     }
   });
 
-  it("says so in a session, and of the directory by its own revisions", async () => {
+  it("has a header in a session, and the directory reports its own revision", async () => {
     const session = new KvClient(cluster.client, { groupId: GROUP_ID, session: true });
     const [written] = await headersOf((onHeader) => session.put("header/c", "3", { onHeader }));
     expect(written).toMatchObject({ clusterId: "kv-test", revision: session.seenRevision });
@@ -50,7 +50,7 @@ describe("an answer", () => {
     expect(made).toMatchObject({ revision: 1 });
   });
 
-  it("names each replica that answers", async () => {
+  it("names the replica that responds", async () => {
     const members = new Set<number>();
     for (let i = 0; i < 12; i++) {
       const headers = await headersOf((onHeader) => kv.get("header/a", { stale: true, onHeader }));
@@ -59,13 +59,13 @@ describe("an answer", () => {
     expect([...members].toSorted((a, b) => a - b)).toEqual([1, 2, 3]);
   });
 
-  it("of a node that says nothing has what the connection knows", async () => {
+  it("from a node that sends no header reports what the connection knows", async () => {
     cluster.commands.forEach((table) => (table.note = null));
     const headers = await headersOf((onHeader) => kv.get("header/a", { onHeader }));
     expect(headers).toMatchObject([{ clusterId: "kv-test", revision: null, term: null }]);
   });
 
-  it("ends the call when who is told fails", async () => {
+  it("fails the call if onHeader throws", async () => {
     const onHeader = (): void => {
       throw new Error("no place for a header");
     };

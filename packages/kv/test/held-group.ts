@@ -14,13 +14,10 @@ interface HeldWrite {
   readonly proposal: Proposal<KvResult>;
 }
 
-/**
- * A group that does what a test says when the test says so: writes and reads wait until `commit` and `confirm`, or
- * are refused with `refuseAll`.
- */
+/** A group that the test controls. Writes and reads wait for `commit` and `confirm`, or fail with `rejectAll`. */
 export class HeldGroup implements GroupHandle {
   readonly stateMachine: KvStateMachine;
-  /** Whether reads may be served at once. */
+  /** Whether reads can be served immediately. */
   hasLease = true;
   #fault: RaftFault | null = null;
   #writes: HeldWrite[] = [];
@@ -36,8 +33,8 @@ export class HeldGroup implements GroupHandle {
     return this.#writes.length + this.#reads.length;
   }
 
-  /** From now on everything is refused with this fault, what is held as well. */
-  refuseAll(fault: RaftFault): void {
+  /** Rejects all held and future calls with this fault. */
+  rejectAll(fault: RaftFault): void {
     this.#fault = fault;
     for (const { proposal } of this.#writes.splice(0)) {
       proposal.fail(new RaftError(fault));
@@ -56,12 +53,12 @@ export class HeldGroup implements GroupHandle {
     }
   }
 
-  /** Applies the held writes and answers them. */
+  /** Applies the held writes and completes them. */
   commit(): void {
     this.commitIn(0, 0);
   }
 
-  /** As `commit`, with entries of this term in a group of this level. */
+  /** Like `commit`, with the given feature level and term. */
   commitIn(level: number, term: number): void {
     for (const { bizType, payload, proposal } of this.#writes.splice(0)) {
       const { length } = payload;
@@ -74,7 +71,7 @@ export class HeldGroup implements GroupHandle {
     return { appliedIndex: this.#index, ageMs: this.hasLease ? 0 : Infinity };
   }
 
-  /** Lets the held reads see what is committed. */
+  /** Releases the held reads. */
   confirm(): void {
     for (const waiter of this.#reads.splice(0)) {
       waiter.ready();

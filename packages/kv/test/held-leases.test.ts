@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import { MAX_TTL_MS } from "../src/store/leases.ts";
 import { HeldLeases } from "../src/client/leases/held-leases.ts";
 
-it("a lease lives from when its renewal was sent, however late the answer comes", async () => {
+it("a lease is valid from when its renewal was sent, however late the response arrives", async () => {
   vi.useFakeTimers();
   try {
     const leases = new HeldLeases(async (ids) => {
@@ -11,7 +11,7 @@ it("a lease lives from when its renewal was sent, however late the answer comes"
     });
     const sinceMs = performance.now();
     const lease = leases.add(1n, 3000, sinceMs, async () => 0);
-    // A renewal leaves when a third of the time has passed.
+    // A renewal is sent after a third of the TTL.
     await vi.advanceTimersByTimeAsync(1000);
     expect(lease.aliveUntilMs).toBe(sinceMs + 3000);
     await vi.advanceTimersByTimeAsync(900);
@@ -22,7 +22,7 @@ it("a lease lives from when its renewal was sent, however late the answer comes"
   }
 });
 
-it("a lease is lost when its time is over, not when a renewal has failed", async () => {
+it("a lease is lost when its TTL passes, not when a renewal fails", async () => {
   vi.useFakeTimers();
   try {
     const leases = new HeldLeases(() => Promise.reject(new Error("the cluster is away")));
@@ -36,7 +36,7 @@ it("a lease is lost when its time is over, not when a renewal has failed", async
   }
 });
 
-it("a lease of a year is renewed after a third of it, and not looked at all the time", async () => {
+it("a one-year lease is renewed after a third of its TTL without polling", async () => {
   vi.useFakeTimers();
   try {
     const renew = vi.fn<(ids: readonly bigint[]) => Promise<number[]>>((ids) =>

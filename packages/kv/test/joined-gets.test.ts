@@ -9,7 +9,7 @@ import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 interface Counted {
   readonly cluster: KvCluster;
   readonly kv: KvClient;
-  /** The commands that were sent, in their order. */
+  /** The commands sent, in order. */
   readonly sent: number[];
 }
 
@@ -35,7 +35,7 @@ const MINE: KvGuard = {
   onChange: new Set(),
 };
 
-test("gets of one turn go with one request, and those that its answer has no room for by themselves", async () => {
+test("gets of one turn share a request, and those that overflow the response are sent separately", async () => {
   const { kv, sent } = await start();
   const values = ["a", "b", "c"].map((key) => Buffer.alloc(700_000, key));
   await kv.batchPut(values.slice(0, 2).map((value, i) => ({ key: `k${i}`, value })));
@@ -47,7 +47,7 @@ test("gets of one turn go with one request, and those that its answer has no roo
   expect(sent).toEqual([get, batchGet, get]);
 });
 
-test("gets go one by one where a frame has no room for what they find together", async () => {
+test("gets are sent separately if their combined response exceeds a frame", async () => {
   const { cluster } = await start();
   const [endpoint] = cluster.addresses;
   const client = new RaftClient({
@@ -64,7 +64,7 @@ test("gets go one by one where a frame has no room for what they find together",
   expect(found.map((node) => node?.kind)).toEqual(keys.map(() => "value"));
 });
 
-test("what nobody has answered in time is not asked for again", async () => {
+test("gets that got no response are not sent again", async () => {
   const sent: number[] = [];
   const channel: KvChannel = {
     call(command) {
@@ -80,12 +80,12 @@ test("what nobody has answered in time is not asked for again", async () => {
   expect(sent).toEqual([get, batchGet]);
 });
 
-test("a get that is forbidden fails alone", async () => {
+test("a denied get does not fail the others", async () => {
   const { kv } = await start(1, {}, { guard: MINE });
   await kv.put("mine", "1");
   const gets = [kv.get("mine"), kv.get("theirs"), kv.get("mine")];
-  const [, refused, found] = await Promise.allSettled(gets);
+  const [, rejected, found] = await Promise.allSettled(gets);
   const reason = { code: "DT_KV_DENIED", fault: { key: "theirs" } };
-  expect(refused).toMatchObject({ status: "rejected", reason });
+  expect(rejected).toMatchObject({ status: "rejected", reason });
   expect(found).toMatchObject({ status: "fulfilled", value: { value: Buffer.from("1") } });
 });

@@ -16,8 +16,8 @@ import { HeldGroup } from "./held-group.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
 const { put, joinedPuts, delete: remove } = KvCommand;
-/** In place of a command: joined puts without any, which ask whether the group takes them. */
-const QUESTION = -1;
+/** Stands for an empty joined put, which probes whether the group supports the command. */
+const PROBE = -1;
 
 const QUOTAS = [{ prefix: "full", maxKeys: 0, maxBytes: null }];
 const GUARD: KvGuard = {
@@ -29,7 +29,7 @@ const GUARD: KvGuard = {
 
 interface Counted {
   readonly kv: KvClient;
-  /** The commands that were sent, in their order. */
+  /** The commands sent, in order. */
   readonly sent: number[];
 }
 
@@ -48,9 +48,9 @@ function counted(raft: RaftClient, options: Partial<KvClientOptions> = {}): Coun
   const channel: KvChannel = {
     call(command, groupId, encode, argument, ...rest) {
       const isQuestion = (argument as { readonly keys?: unknown[] }).keys?.length === 0;
-      const answer = raft.call(command, groupId, encode, argument, ...rest);
-      sent.push(isQuestion ? QUESTION : command);
-      return answer;
+      const response = raft.call(command, groupId, encode, argument, ...rest);
+      sent.push(isQuestion ? PROBE : command);
+      return response;
     },
     gather: (groupId, send) => raft.gather(groupId, send),
   };
@@ -61,7 +61,7 @@ function burst(kv: KvClient, count: number): Promise<number[]> {
   return Promise.all(Array.from({ length: count }, (_, i) => kv.put(`k${i}`, "v")));
 }
 
-/** A client that the group has said yes to, after a turn with several puts. */
+/** Returns a client whose probe has succeeded after a turn with several puts. */
 async function busy(raft: RaftClient): Promise<Counted> {
   const client = counted(raft);
   await vi.waitFor(async () => {
@@ -72,7 +72,7 @@ async function busy(raft: RaftClient): Promise<Counted> {
   return client;
 }
 
-/** The revision, or all that the error says. */
+/** Returns each call's revision or error details. */
 function outcomes(calls: readonly Promise<unknown>[]): Promise<unknown[]> {
   const facts = ({ name, code, message, mayHaveExecuted }: KvError): unknown => ({
     name,
@@ -83,7 +83,7 @@ function outcomes(calls: readonly Promise<unknown>[]): Promise<unknown[]> {
   return Promise.all(calls.map((call) => call.catch(facts)));
 }
 
-test("puts of one turn go with one request, and each has its own revision", async () => {
+test("puts of one turn share a request, and each has its own revision", async () => {
   const { kv, sent } = await busy((await startCluster()).client);
   const before = kv.seenRevision;
   const revisions = await burst(kv, 100);
@@ -93,7 +93,7 @@ test("puts of one turn go with one request, and each has its own revision", asyn
   expect((await kv.get("k42"))?.modRevision).toBe(revisions[42]);
 });
 
-test("a client that makes one put at a time sends each at once, and asks nothing", async () => {
+test("a client that sends one put at a time sends it immediately and does not probe", async () => {
   const { kv, sent } = counted((await startCluster()).client);
   await kv.put("a", "");
   const second = kv.put("b", "");
@@ -101,7 +101,7 @@ test("a client that makes one put at a time sends each at once, and asks nothing
   await second;
 });
 
-test("many and large ones go with several requests", async () => {
+test("many or large puts are split across requests", async () => {
   const { kv, sent } = await busy((await startCluster()).client);
   const before = kv.seenRevision;
   const small = Array.from({ length: 300 }, (_, i) => kv.put(`small-${i}`, "v"));
@@ -111,7 +111,7 @@ test("many and large ones go with several requests", async () => {
   expect(sent).toEqual([joinedPuts, joinedPuts, joinedPuts, put, put]);
 });
 
-test("the largest request fits into the smallest entries that a group says yes with", async () => {
+test("the largest request fits the smallest entry limit at which a group allows joining", async () => {
   const { kv, sent } = await busy((await startCluster({}, { maxEntryBytes: 100 << 10 })).client);
   const longest = "€".repeat((17 << 10) - 1);
   await Promise.all([
@@ -122,7 +122,7 @@ test("the largest request fits into the smallest entries that a group says yes w
   expect(sent).toEqual([joinedPuts]);
 });
 
-test("no later call overtakes them, of this client or of another one on the same channel", async () => {
+test("no later call on the same channel overtakes joined puts", async () => {
   const { client: raft } = await startCluster();
   const [one, other] = [await busy(raft), await busy(raft)];
   const revisions = await Promise.all([
@@ -140,7 +140,7 @@ test("no later call overtakes them, of this client or of another one on the same
   expect(other.sent).toEqual([remove, joinedPuts]);
 });
 
-test("those that wait leave before the channel closes", async () => {
+test("queued puts are sent before the channel closes", async () => {
   const { client: raft } = await startCluster();
   const { kv, sent } = await busy(raft);
   const calls = outcomes([kv.put("a", ""), kv.put("b", "")]);
@@ -149,7 +149,7 @@ test("those that wait leave before the channel closes", async () => {
   await Promise.all([closed, calls]);
 });
 
-test("each ends as it does alone, whatever refuses it, and the others keep their order", async () => {
+test("each put has the same outcome as when sent separately, and order is kept", async () => {
   const keys = ["a", "theirs", "a/below", "b//c", "full/x", "dir/x", "dir", "theirs//", "a"];
   const ends = async (isJoined: boolean): Promise<unknown[]> => {
     const { client: raft } = await startCluster({ guard: GUARD });
@@ -177,26 +177,26 @@ test("each ends as it does alone, whatever refuses it, and the others keep their
   ]);
 });
 
-test("all of them may be forbidden", async () => {
+test("all joined puts can be denied", async () => {
   const { kv } = await busy((await startCluster({ guard: GUARD })).client);
   const denied = { code: "DT_KV_DENIED" };
   const calls = [kv.put("theirs/a", ""), kv.put("theirs/b", "")];
   expect(await outcomes(calls)).toMatchObject([denied, denied]);
 });
 
-test("what the group refuses as a whole is not sent again, and each error names its own key", async () => {
+test("a request that the group rejects is not resent, and each error names its own key", async () => {
   let hasSpace = true;
   const { client: raft } = await startCluster({ hasSpace: () => hasSpace });
   const { kv, sent } = await busy(raft);
   hasSpace = false;
   const joined = await outcomes([kv.put("a", ""), kv.put("$&", "")]);
   expect(sent).toEqual([joinedPuts]);
-  const alone = counted(raft, { joinPuts: false }).kv;
-  expect(joined).toEqual(await outcomes([alone.put("a", ""), alone.put("$&", "")]));
+  const separate = counted(raft, { joinPuts: false }).kv;
+  expect(joined).toEqual(await outcomes([separate.put("a", ""), separate.put("$&", "")]));
   expect(joined[1]).toMatchObject({ code: "DT_RAFT_NO_SPACE", mayHaveExecuted: false });
 });
 
-test("they are not sent again where nobody knows whether they were carried out", async () => {
+test("puts with an unknown outcome are not resent", async () => {
   const cluster = await startCluster();
   const { kv, sent } = await busy(cluster.client);
   const [table] = cluster.commands;
@@ -207,7 +207,7 @@ test("they are not sent again where nobody knows whether they were carried out",
   expect(sent).toEqual([joinedPuts]);
 });
 
-test("they go on at the next leader", async () => {
+test("joining continues at the next leader", async () => {
   const cluster = await startCluster({}, {}, 3);
   const { kv, sent } = await busy(cluster.client);
   const before = kv.seenRevision;
@@ -220,15 +220,15 @@ test("they go on at the next leader", async () => {
 test.each([
   ["the server's program has not asked for it", { joinPuts: false }, {}],
   ["entries are small", {}, { maxEntryBytes: 1000 }],
-])("each is a request of its own where %s", async (_, server, group) => {
+])("each put is a separate request if %s", async (_, server, group) => {
   const { kv, sent } = counted((await startCluster(server, group)).client);
   for (let i = 0; i < 5; i++) {
     await burst(kv, 10);
   }
-  expect(new Set(sent)).toEqual(new Set([put, QUESTION]));
+  expect(new Set(sent)).toEqual(new Set([put, PROBE]));
 });
 
-test("a group says yes once all its members know joined puts", async () => {
+test("a group allows joining once all members support it", async () => {
   const cluster = await startCluster();
   let level = 0;
   const group = Object.assign(new HeldGroup(), { status: () => ({ level }) });
@@ -243,14 +243,14 @@ test("a group says yes once all its members know joined puts", async () => {
   expect(await ask()).toEqual([]);
 });
 
-test("a request that lowered entries have no room for fails, and the client goes on one by one until they grow", async () => {
+test("a request above a lowered entry limit fails, and the client sends puts separately until the limit grows", async () => {
   const cluster = await startCluster();
   const { kv, sent } = await busy(cluster.client);
   await cluster.update({ maxEntryBytes: 1000 });
   const large = (): Promise<unknown[]> =>
     outcomes(["a", "b"].map((key) => kv.put(key, "x".repeat(600))));
-  const refused = { code: "DT_RAFT_ENTRY_TOO_LARGE", mayHaveExecuted: false };
-  expect(await large()).toMatchObject([refused, refused]);
+  const rejected = { code: "DT_RAFT_ENTRY_TOO_LARGE", mayHaveExecuted: false };
+  expect(await large()).toMatchObject([rejected, rejected]);
   expect(await large()).toEqual([kv.seenRevision - 1, kv.seenRevision]);
   await cluster.update({ maxEntryBytes: 1 << 20 });
   await vi.waitFor(async () => {
@@ -259,7 +259,7 @@ test("a request that lowered entries have no room for fails, and the client goes
   }, 20_000);
 });
 
-test("a node that would say no carries them out all the same: the yes may be that of the leader before it", async () => {
+test("a node that disallows joining still applies joined puts, since the previous leader may have allowed them", async () => {
   const { client: raft } = await startCluster({ joinPuts: false });
   const puts = [{ key: "a", value: "1" }];
   expect(await raft.call(joinedPuts, GROUP_ID, encodeBatchPut, puts, decodeJoinedReply)).toEqual([
@@ -267,7 +267,7 @@ test("a node that would say no carries them out all the same: the yes may be tha
   ]);
 });
 
-test("a value may be changed as soon as its put has begun", async () => {
+test("the caller can modify a value as soon as put returns", async () => {
   const { kv, sent } = await busy((await startCluster()).client);
   const value = Buffer.alloc(1);
   await Promise.all([1, 2, 3].map((byte) => kv.put(`v${byte}`, value.fill(byte))));
@@ -277,7 +277,7 @@ test("a value may be changed as soon as its put has begun", async () => {
   );
 });
 
-test("each counts by itself among the calls that wait for a leader", async () => {
+test("each put counts separately toward maxWaitingCalls", async () => {
   const cluster = await startCluster();
   const raft = new RaftClient({ endpoints: cluster.addresses, maxWaitingCalls: 10 });
   onTestFinished(() => raft.close());
@@ -291,7 +291,7 @@ test("each counts by itself among the calls that wait for a leader", async () =>
   expect(codes.filter((code) => code === "DT_RPC_FLOW_CONTROL")).toHaveLength(90);
 });
 
-test("each is a request of its own where the client's frames are too small for their answers", async () => {
+test("each put is a separate request if the client's frames are too small for a joined response", async () => {
   const { addresses } = await startCluster();
   const raft = new RaftClient({ endpoints: addresses, rpc: { maxFrameBytes: 1024 } });
   onTestFinished(() => raft.close());
@@ -301,10 +301,10 @@ test("each is a request of its own where the client's frames are too small for t
   for (let i = 0; i < 3; i++) {
     await burst(kv, 128);
   }
-  expect(new Set(sent)).toEqual(new Set([put, QUESTION]));
+  expect(new Set(sent)).toEqual(new Set([put, PROBE]));
 });
 
-test("those that are forbidden say so on a full disk, too", async () => {
+test("denied puts report the denial on a full disk too", async () => {
   let hasSpace = true;
   const { kv } = await busy(
     (await startCluster({ guard: GUARD, hasSpace: () => hasSpace })).client,
@@ -315,7 +315,7 @@ test("those that are forbidden say so on a full disk, too", async () => {
 });
 
 test.each([{ session: true }, { joinPuts: false }])(
-  "a client with %o asks nothing",
+  "a client with %o does not probe",
   async (options) => {
     const { kv, sent } = counted((await startCluster()).client, options);
     await burst(kv, 5);
@@ -324,14 +324,14 @@ test.each([{ session: true }, { joinPuts: false }])(
   },
 );
 
-test("a session takes no joined puts", async () => {
+test("a session cannot be combined with joined puts", async () => {
   const raft = new RaftClient({ endpoints: (await startCluster()).addresses });
   onTestFinished(() => raft.close());
   const options = { groupId: GROUP_ID, joinPuts: true, session: true };
   expect(() => new KvClient(raft, options)).toThrow("joinPuts: cannot be combined with session");
 });
 
-test("a body that is no batch is refused", async () => {
+test("a body that is not a batch is rejected", async () => {
   const { client: raft } = await startCluster({ guard: GUARD });
   const call = raft.call(
     joinedPuts,

@@ -10,13 +10,13 @@ import { whenKnown } from "./when-known.ts";
 let cluster: KvCluster;
 let kv: KvClient;
 let test = 0;
-/** A directory of the running test's own. */
+/** The current test's own directory. */
 let dir: string;
 
 beforeAll(async () => {
   cluster = await startKvCluster(1);
   kv = new KvClient(cluster.client, { groupId: GROUP_ID });
-  // The largest values begin with the level that transactions need.
+  // The largest values need the same feature level as transactions.
   await whenKnown(() => kv.txn({}));
 });
 
@@ -31,7 +31,7 @@ function text(node: KvNode | null): string | null {
 }
 
 describe("a client of a group", () => {
-  it("reads what it has put, as text or as bytes", async () => {
+  it("reads back strings and bytes", async () => {
     const before = Date.now();
     const revision = await kv.put(`${dir}/a`, "ä");
     const read = await kv.get(`/${dir}/a`);
@@ -51,7 +51,7 @@ describe("a client of a group", () => {
     expect(await kv.get(`${dir}/a`)).toMatchObject({ value: bytes, version: 2 });
   });
 
-  it("finds directories, and nothing where nothing is", async () => {
+  it("returns directories, and null for missing keys", async () => {
     await kv.put(`${dir}/a/b`, "x");
     expect(await kv.get(`${dir}/a`)).toMatchObject({ kind: "directory", version: 1 });
     expect(await kv.get("/")).toMatchObject({ kind: "directory" });
@@ -59,7 +59,7 @@ describe("a client of a group", () => {
     expect(await kv.get(`${dir}/a/b/c`)).toBeNull();
   });
 
-  it("gets one revision more for every write", async () => {
+  it("gets the next revision for every write", async () => {
     const first = await kv.put(`${dir}/a`, "1");
     expect(await kv.mkdir(`${dir}/d`)).toBe(first + 1);
     expect(await kv.mkdir(`${dir}/d`)).toBe(0);
@@ -69,7 +69,7 @@ describe("a client of a group", () => {
     expect(await kv.get(dir)).toBeNull();
   });
 
-  it("keeps the order of writes that it did not wait for", async () => {
+  it("keeps the order of pipelined writes", async () => {
     const revisions = await Promise.all(
       Array.from({ length: 500 }, (_, i) => kv.put(`${dir}/a`, String(i))),
     );
@@ -79,7 +79,7 @@ describe("a client of a group", () => {
     expect(text(await kv.get(`${dir}/a`))).toBe("499");
   });
 
-  it("swaps only what is there", async () => {
+  it("swaps only if the expectation holds", async () => {
     const created = await kv.cas(`${dir}/a`, { value: null }, "1");
     if (!created.isSwapped) {
       throw new Error("nothing was there, and still it did not swap");
@@ -96,7 +96,7 @@ describe("a client of a group", () => {
     expect(text(await kv.get(`${dir}/a`))).toBe("2");
   });
 
-  it("lets one of many swaps with the same expectation happen", async () => {
+  it("lets exactly one of many identical swaps succeed", async () => {
     const revision = await kv.put(`${dir}/a`, "0");
     const swaps = await Promise.all(
       Array.from({ length: 50 }, (_, i) => kv.cas(`${dir}/a`, { revision }, String(i))),
@@ -104,7 +104,7 @@ describe("a client of a group", () => {
     expect(swaps.filter((swap) => swap.isSwapped)).toHaveLength(1);
   });
 
-  it("puts and gets many at once, each with its own outcome", async () => {
+  it("puts and gets in batches, with an outcome per item", async () => {
     const [a, b, c] = [`${dir}/a`, `${dir}/a/b`, `${dir}/c`];
     const puts = await kv.batchPut([
       { key: a, value: "1" },
@@ -120,7 +120,7 @@ describe("a client of a group", () => {
     expect(gets.map((get) => get.isOk && text(get.node))).toEqual(["3", null, "1"]);
   });
 
-  it("stores and reads the others when an item of a batch can be nowhere", async () => {
+  it("processes the other items of a batch when one is invalid", async () => {
     const long = "k".repeat(9000);
     const puts = await kv.batchPut([
       { key: `${dir}/a`, value: "1" },
@@ -143,7 +143,7 @@ describe("a client of a group", () => {
     expect(await kv.batchGet([long])).toEqual([{ isOk: false, code: "DT_KV_KEY_TOO_LONG" }]);
   });
 
-  it("reads a directory page by page, as a loop does that has no key to start after yet", async () => {
+  it("pages through a directory, starting with an undefined startAfter", async () => {
     await kv.batchPut(Array.from({ length: 5 }, (_, i) => ({ key: `${dir}/${i}`, value: "" })));
     const keys: string[] = [];
     let startAfter: string | undefined;
@@ -157,7 +157,7 @@ describe("a client of a group", () => {
     expect(keys).toEqual(Array.from({ length: 5 }, (_, i) => `${dir}/${i}`));
   });
 
-  it("names the key and the line of a call that the store refuses", async () => {
+  it("names the key and the calling line when the store rejects a call", async () => {
     await kv.put(`${dir}/a`, "x");
     async function callerOfTheStore(): Promise<void> {
       await kv.put(dir, "x");
@@ -170,7 +170,7 @@ describe("a client of a group", () => {
     expect(error?.stack).toMatch(/at (async )?callerOfTheStore .*kv-client\.test/);
   });
 
-  it("ends a call at its own deadline, or by its signal", async () => {
+  it("fails a call at its deadline or on its signal", async () => {
     const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: 1 }] });
     onTestFinished(() => client.close());
     const nowhere = new KvClient(client, { groupId: GROUP_ID });
@@ -184,7 +184,7 @@ describe("a client of a group", () => {
     });
   });
 
-  it("gets the store's refusals as errors of this package", async () => {
+  it("reports the store's rejections as KvErrors", async () => {
     await kv.put(`${dir}/a`, "x");
     await expect(kv.put(dir, "x")).rejects.toMatchObject({
       name: "KvError",
@@ -206,7 +206,7 @@ describe("a client of a group", () => {
     }
   });
 
-  it("swaps the largest values by revision, which leaves room for one of them", async () => {
+  it("swaps the largest values by revision, since an entry fits only one of them", async () => {
     const value = Buffer.alloc(MAX_VALUE_BYTES, "v");
     const revision = await kv.put(`${dir}/a`, value);
     await expect(kv.cas(`${dir}/a`, { value }, value)).rejects.toMatchObject({
@@ -216,7 +216,7 @@ describe("a client of a group", () => {
     expect(await kv.cas(`${dir}/a`, { revision }, value)).toMatchObject({ isSwapped: true });
   });
 
-  it("refuses a batch that fits into no frame by the code of one that is too large", async () => {
+  it("rejects a batch that exceeds a frame with DT_KV_BATCH_TOO_LARGE", async () => {
     const value = Buffer.alloc(MAX_VALUE_BYTES, "v");
     const puts = Array.from({ length: 20 }, (_, i) => ({ key: `${dir}/${i}`, value }));
     await expect(kv.batchPut(puts)).rejects.toMatchObject({ code: "DT_KV_BATCH_TOO_LARGE" });

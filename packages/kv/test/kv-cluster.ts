@@ -12,16 +12,16 @@ export interface KvCluster {
   readonly stateMachines: readonly KvStateMachine[];
   /** Where each node listens. */
   readonly addresses: readonly { readonly host: string; readonly port: number }[];
-  /** The commands of the group at each node. */
+  /** The group's command table on each node. */
   readonly commands: readonly CommandTable[];
-  /** Changes options of the group at every node. */
+  /** Updates the group's options on every node. */
   update(options: GroupOptions): Promise<void>;
-  /** Closes the node that leads. */
+  /** Closes the leader. */
   closeLeader(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Nodes in this process on loopback, each with a log in memory, and a client of them all. */
+/** Starts in-process nodes on loopback with in-memory logs, and a client for them. */
 export async function startKvCluster(
   nodeCount: number,
   options: GroupOptions = {},

@@ -14,7 +14,7 @@ import { payload } from "./payload.ts";
 
 const KEYS = 2 * PREFETCH_MIN_NODES;
 
-/** Applies every entry a second time, by a cursor that cannot look ahead. */
+/** Applies every entry a second time through a cursor without look-ahead. */
 class Twice extends KvStateMachine {
   readonly plain = new KvStateMachine();
   readonly plainResults: KvResult[] = [];
@@ -36,7 +36,7 @@ class Twice extends KvStateMachine {
   }
 }
 
-/** Mostly puts; among them deletes, batches, keys that are no values, and bytes that are no put. */
+/** Mostly puts, with some deletes, batches, invalid keys and malformed entries. */
 function draw(random: SimRandom): readonly [number, Buffer] {
   const key = (): string =>
     random.chance(0.02) ? random.pick(["", "/", "d", "a//b", "/d/7"]) : `d/${random.int(0, KEYS)}`;
@@ -53,7 +53,7 @@ function draw(random: SimRandom): readonly [number, Buffer] {
   return [EntryKind.put, payload(encodePut, { key: key(), value: "v".repeat(random.int(0, 50)) })];
 }
 
-test("a large tree, which fetches ahead what puts need, ends as one does that takes them one by one", async () => {
+test("a large tree reaches the same state with and without prefetching", async () => {
   const [port = 0] = await freePorts(1);
   const members = [{ nodeId: 1, host: "127.0.0.1", port }];
   const server = new RaftServer({ clusterId: "large", nodeId: 1, members });
@@ -103,7 +103,7 @@ test.each<[string, (stateMachine: KvStateMachine) => unknown, string]>([
     "d/1",
   ],
   ["a snapshot replaces the tree", ({ tree }) => tree.takeOver(filled("other").tree), "d/1"],
-])("a node that was fetched ahead is not written when %s", (_, meanwhile, key) => {
+])("a prefetched node is not written when %s", (_, meanwhile, key) => {
   const stateMachine = filled("old");
   const buf = payload(encodePut, { key: "d/1", value: "old" });
   let left = 1;
@@ -119,7 +119,7 @@ test.each<[string, (stateMachine: KvStateMachine) => unknown, string]>([
     timestampMs: 0,
     level: 0,
   };
-  // It has seen two puts, and hands out only the first one.
+  // The cursor looks ahead at two puts but yields only the first.
   stateMachine.applyBatch(
     { ...first, lookAhead, next: () => left-- > 0 } as unknown as EntryCursor,
     [],
@@ -129,7 +129,7 @@ test.each<[string, (stateMachine: KvStateMachine) => unknown, string]>([
   expect(stateMachine.tree.find(toByteKey(key))?.modRevision).toBe(revision);
 });
 
-test("a batch of gets on a large tree finds what is there, and says what is not", async () => {
+test("a batch get on a large tree matches single gets", async () => {
   const cluster = await startKvCluster(1);
   onTestFinished(() => cluster.close());
   const kv = new KvClient(cluster.client, { groupId: GROUP_ID });
@@ -138,11 +138,11 @@ test("a batch of gets on a large tree finds what is there, and says what is not"
   const keys = Array.from({ length: 300 }, () =>
     random.chance(0.1) ? random.pick(["", "d", "a//b", "/d/7"]) : `d/${random.int(0, 2 * KEYS)}`,
   );
-  const alone = keys.map((key) =>
+  const separate = keys.map((key) =>
     kv.get(key, { timeoutMs: 20_000 }).then(
       (node) => ({ isOk: true, node }),
       ({ code }) => ({ isOk: false, code }),
     ),
   );
-  expect(await kv.batchGet(keys)).toEqual(await Promise.all(alone));
+  expect(await kv.batchGet(keys)).toEqual(await Promise.all(separate));
 });

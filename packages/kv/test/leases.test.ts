@@ -21,7 +21,7 @@ async function gone(key: string): Promise<void> {
 }
 
 describe("a lease", () => {
-  it("that nobody renews ends, and takes its keys in one revision", async () => {
+  it("expires without renewal and deletes its keys in one revision", async () => {
     const lease = await kv.leases.grant(1000);
     await kv.put("own/a", "1", { lease });
     await kv.mkdir("own/dir", { lease });
@@ -39,7 +39,7 @@ describe("a lease", () => {
     });
   });
 
-  it("is named by the changes of its keys, and by the state that a watch begins with", async () => {
+  it("appears in watch events and in a watch's initial state", async () => {
     const lease = await kv.leases.grant(60_000);
     const from = await kv.put("followed", "1", { lease });
     const state = await kv.watch("followed", { initial: true });
@@ -55,14 +55,14 @@ describe("a lease", () => {
     await kv.leases.revoke(lease);
   });
 
-  it("that is held lives on, also with another leader, until it is released", async () => {
+  it("that is held survives a leader change until it is released", async () => {
     const session = await kv.leases.hold(6000, { id: 77n });
     await kv.put("held", "v", { lease: session.id });
     await expect(kv.leases.grant(1000, { id: 77n })).rejects.toMatchObject({
       code: "DT_KV_LEASE_EXISTS",
     });
     await cluster.closeLeader();
-    // The next renewal is with the new leader.
+    // The next renewal goes to the new leader.
     const untilMs = performance.now() + session.ttlMs;
     await expect.poll(() => session.aliveUntilMs, { timeout: 20_000 }).toBeGreaterThan(untilMs);
     expect(session.signal.aborted).toBe(false);
@@ -71,7 +71,7 @@ describe("a lease", () => {
     expect(await kv.get("held")).toBeNull();
   });
 
-  it("that is lost says so", async () => {
+  it("aborts its signal when it is lost", async () => {
     const session = await kv.leases.hold(1000);
     await kv.leases.revoke(session.id);
     await expect.poll(() => session.signal.aborted, { timeout: 10_000 }).toBe(true);
@@ -79,13 +79,13 @@ describe("a lease", () => {
     await session.release();
   });
 
-  it("is in snapshots, with what goes with it", async () => {
+  it("is included in snapshots with its keys", async () => {
     const id = await kv.leases.grant(60_000);
     await kv.put("kept/a", "v", { lease: id });
     const hasKey = (each: KvStateMachine): boolean => each.tree.leases.find(id)?.nodes.size === 1;
     await expect.poll(() => cluster.stateMachines.some(hasKey)).toBe(true);
     const machine = cluster.stateMachines.find(hasKey) as KvStateMachine;
-    // The replica goes on while the copy is made.
+    // The replica keeps running during the copy.
     const digest = machine.digest();
     const source = machine.takeSnapshot(HISTORY_LEVEL);
     async function* chunks(): AsyncGenerator<Buffer> {
@@ -101,7 +101,7 @@ describe("a lease", () => {
     expect(Array.from(lease?.nodes ?? [], ({ key }) => String(key))).toEqual(["kept/a"]);
   });
 
-  it("with a time or an id that cannot be is refused", async () => {
+  it("with an invalid TTL or id is rejected", async () => {
     for (const ttlMs of [999, 0, -1, 1.5, Infinity, 367 * 24 * 3_600_000]) {
       await expect(kv.leases.grant(ttlMs)).rejects.toMatchObject({ code: "DT_KV_LEASE_TTL" });
     }

@@ -22,7 +22,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-/** Resolves when so many stand in the queue. */
+/** Resolves when the queue has `count` entries. */
 async function queued(name: string, count: number): Promise<void> {
   const list = { op: "list", range: { prefix: `${name}@lock-` } } as const;
   await expect
@@ -46,7 +46,7 @@ function isSet(signal: AbortSignal): Promise<unknown> {
 }
 
 describe("a lock", () => {
-  it("goes from one to the next in the order in which they came, with rising tokens", async () => {
+  it("is granted in request order with increasing tokens", async () => {
     const order: number[] = [];
     const tokens: number[] = [];
     const first = await acquireLock(kv, "order");
@@ -69,7 +69,7 @@ describe("a lock", () => {
     await queued("order", 0);
   });
 
-  it("is had by one at a time", async () => {
+  it("has one holder at a time", async () => {
     let holders = 0;
     let most = 0;
     const work = async (): Promise<void> => {
@@ -85,7 +85,7 @@ describe("a lock", () => {
     expect(most).toBe(1);
   });
 
-  it("passes by those who do not wait any more", async () => {
+  it("skips waiters that cancelled", async () => {
     await using first = await acquireLock(kv, "left");
     const abort = new AbortController();
     const given = acquireLock(kv, "left", { signal: abort.signal });
@@ -99,7 +99,7 @@ describe("a lock", () => {
     await (await last).release();
   });
 
-  it("passes by those who are gone without a word", async () => {
+  it("skips waiters that disconnected", async () => {
     const first = await acquireLock(kv, "orphan");
     const raft = new RaftClient({ endpoints: cluster.addresses });
     const gone = acquireLock(new KvClient(raft, { groupId: GROUP_ID }), "orphan", { ttlMs: 1000 });
@@ -113,7 +113,7 @@ describe("a lock", () => {
     await queued("orphan", 0);
   });
 
-  it("stays with its holder while the history forgets everything", async () => {
+  it("stays with its holder across compactions", async () => {
     const first = await acquireLock(kv, "/forgotten");
     let second: KvLock | null = null;
     const waiting = acquireLock(kv, "forgotten").then((lock) => (second = lock));
@@ -126,7 +126,7 @@ describe("a lock", () => {
     await (await waiting).release();
   });
 
-  it("is no part of another one whose name begins alike, nor of other keys", async () => {
+  it("is independent of locks and keys with a similar name", async () => {
     await kv.put("alike@x", "");
     const locks = ["alike", "alike@y", "alike@1", "alik"].map((name) => tryLock(kv, name));
     for (const lock of await Promise.all(locks)) {
@@ -138,7 +138,7 @@ describe("a lock", () => {
     });
   });
 
-  it("that was deleted by hand is lost, however long its holder had waited for it", async () => {
+  it("is lost when its key is deleted, however long its holder waited", async () => {
     const first = await acquireLock(kv, "by-hand");
     const second = acquireLock(kv, "by-hand");
     await queued("by-hand", 2);
@@ -149,7 +149,7 @@ describe("a lock", () => {
     expect(await isSet(lock.signal)).toMatchObject({ code: "DT_KV_LOCK_LOST" });
   });
 
-  it("goes to whoever came later when one's place in the queue was deleted by hand", async () => {
+  it("goes to a later waiter when an earlier waiter's key is deleted", async () => {
     const order: string[] = [];
     const work = async (name: string): Promise<void> => {
       await using _lock = await acquireLock(kv, "place");
@@ -171,7 +171,7 @@ describe("a lock", () => {
     expect(order).toEqual(["third begins", "third ends", "second begins", "second ends"]);
   });
 
-  it("is free for others at once when a wait was given up before it had begun", async () => {
+  it("is immediately available after a wait is cancelled before it starts", async () => {
     for (let i = 0; i < 10; i++) {
       const giveUp = new AbortController();
       const given = acquireLock(kv, "given-up", { signal: giveUp.signal, ttlMs: 3_600_000 });
@@ -185,14 +185,14 @@ describe("a lock", () => {
     await (await acquireLock(kv, "given-up")).release();
   });
 
-  it("that is lost says so, and what its token guards is not changed any more", async () => {
+  it("signals its loss, and its token no longer permits guarded writes", async () => {
     const lock = await acquireLock(kv, "lost", { value: "me" });
     const write = async ({ guard }: KvLock, value: string): Promise<boolean> => {
       const put = { op: "put", key: "guarded", value } as const;
       return (await kv.txn({ compare: [guard], success: [put] })).isSuccess;
     };
     expect(await write(lock, "1")).toBe(true);
-    // As if nobody had heard of its holder for too long.
+    // Simulates the expiry of the holder's lease.
     await kv.delete(lock.key);
     await using next = await acquireLock(kv, "lost");
     expect(await write(lock, "late")).toBe(false);
@@ -204,7 +204,7 @@ describe("a lock", () => {
 });
 
 describe("an election", () => {
-  it("has one leader at a time, whom everybody sees", async () => {
+  it("has one leader at a time, visible to all observers", async () => {
     const election = new KvElection(kv, "boss");
     const seen: (string | null)[] = [];
     const abort = new AbortController();

@@ -1,7 +1,7 @@
 import { ByteWriter } from "@dt/codec";
 import type { Encode } from "@dt/rpc";
 
-/** The bytes that an encoder writes. */
+/** Returns the bytes that an encoder writes. */
 export function payload<A>(encode: Encode<A>, argument: A): Buffer {
   const writer = new ByteWriter(64);
   encode(writer, argument);

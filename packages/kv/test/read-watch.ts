@@ -1,6 +1,6 @@
 import type { KvChange, KvWatch } from "../src/index.ts";
 
-/** The next changes of a watch. */
+/** Reads the next changes of a watch. */
 export async function take(watch: KvWatch, count: number): Promise<KvChange[]> {
   const changes: KvChange[] = [];
   while (changes.length < count) {
@@ -13,7 +13,7 @@ export async function take(watch: KvWatch, count: number): Promise<KvChange[]> {
   return changes;
 }
 
-/** What a change says, in short: its revision, and `a=1`, `directory/` or `-deleted` for each event. */
+/** Summarizes a change as its revision and `a=1`, `directory/` or `-deleted` for each event. */
 export function shortly({ events, revision }: KvChange): readonly unknown[] {
   return [
     revision,

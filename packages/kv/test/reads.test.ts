@@ -24,7 +24,7 @@ function keysOf({ entries }: KvPage<{ readonly key: string }>): string[] {
 }
 
 describe("a read at a revision", () => {
-  it("has the state of then, also of what was deleted since", async () => {
+  it("returns the state at that revision, including keys deleted since", async () => {
     const revision = await kv.put("then/a", "1");
     await kv.put("then/a", "2");
     await kv.put("then/b", "3");
@@ -37,7 +37,7 @@ describe("a read at a revision", () => {
     expect(await kv.count("then")).toMatchObject({ count: 0 });
   });
 
-  it("gives pages of one state, whatever is written between them", async () => {
+  it("returns pages of one state despite concurrent writes", async () => {
     for (const name of ["a", "b", "c", "d", "e"]) {
       await kv.put(`pages/${name}`, name);
     }
@@ -57,7 +57,7 @@ describe("a read at a revision", () => {
     expect(keys).toEqual(["pages/a", "pages/b", "pages/c", "pages/d", "pages/e"]);
   });
 
-  it("that is to come, or was forgotten, is refused with what there is", async () => {
+  it("that is in the future or compacted is rejected with the available revision", async () => {
     const revision = await kv.put("forgotten", "1");
     const future = { revision: revision + 1000 };
     await expect(kv.get("forgotten", future)).rejects.toMatchObject({
@@ -95,7 +95,7 @@ describe("a range", () => {
     await kv.put("r/a", "z");
   });
 
-  it("is what begins with a prefix, lies between two keys, or is in a directory", async () => {
+  it("selects by prefix, key interval or directory", async () => {
     expect(await read({ prefix: "r/a" })).toBe("a ab ab/x ab/y");
     expect(await read({ prefix: "r/ab/" })).toBe("ab/x ab/y");
     expect(await read({ from: "r/ab/y", to: "r/c" })).toBe("ab/y b");
@@ -107,7 +107,7 @@ describe("a range", () => {
     expect(await kv.count({ from: "r/b", to: "r/c" })).toMatchObject({ count: 1 });
   });
 
-  it("is sorted by what is asked for, and cut after that", async () => {
+  it("is sorted before the limit is applied", async () => {
     const all: KeyRange = { directory: "r", recursive: true };
     expect(await read(all, { sortBy: "modRevision", descending: true, limit: 2 })).toBe("a c");
     expect(await read(all, { sortBy: "createRevision", limit: 1 })).toBe("a");
@@ -115,7 +115,7 @@ describe("a range", () => {
     expect(await read(all, { descending: true, startAfter: "r/ab/y" })).toBe("ab/x ab a");
   });
 
-  it("that makes no sense is refused", async () => {
+  it("that is invalid is rejected", async () => {
     const malformed = { code: "DT_KV_REQUEST_MALFORMED" };
     await expect(kv.list({ prefix: "a", from: "b" } as never)).rejects.toMatchObject(malformed);
     await expect(kv.list({} as never)).rejects.toMatchObject(malformed);
@@ -130,18 +130,18 @@ describe("a range", () => {
   });
 });
 
-it("a program reads its own writes at any replica", async () => {
+it("a client reads its own writes at any replica", async () => {
   for (let i = 0; i < 60; i++) {
     const minRevision = await kv.put("own", String(i));
     const node = await kv.get("own", { stale: true, minRevision });
     expect(node).toMatchObject({ value: Buffer.from(String(i)) });
-    // As the next page of a list that another replica has begun.
+    // Like the next page of a list that started on another replica.
     const revision = await kv.put("own", "later");
     expect(await kv.get("own", { stale: true, revision })).toMatchObject({ modRevision: revision });
   }
 });
 
-it("a client that says what it has seen never goes back, whichever replica answers", async () => {
+it("reads with minRevision are monotonic across replicas", async () => {
   const reader = new KvClient(cluster.client, { groupId: GROUP_ID });
   expect(reader.seenRevision).toBe(0);
   await using watch = await reader.watch("seen/a");
@@ -176,7 +176,7 @@ it("a client that says what it has seen never goes back, whichever replica answe
   }
 });
 
-it("reads tell of leases, and programs of before see what they always saw", async () => {
+it("reads report leases, and old clients get the old format", async () => {
   const lease = await kv.leases.grant(60_000);
   await kv.put("leased/a", "v", { lease });
   await kv.put("leased/b", "v");

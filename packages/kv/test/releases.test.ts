@@ -42,7 +42,7 @@ let kv: KvClient;
 beforeAll(async () => {
   cluster = await startKvCluster(3);
   kv = new KvClient(cluster.client, { groupId: GROUP_ID });
-  // Releases begin with the level that transactions need.
+  // Releases need the same feature level as transactions.
   await whenKnown(() => kv.txn({}));
 }, 60_000);
 
@@ -76,7 +76,7 @@ async function follow(namespace: string, instance: Partial<Instance> = {}): Prom
 }
 
 describe("settings", () => {
-  it("follow what is published, not what is edited, and go back", async () => {
+  it("follow publications and rollbacks, not drafts", async () => {
     const releases = new Releases(kv, "back");
     const settings = await follow("back");
     expect([settings.current.port, settings.releases.size]).toEqual([80, 0]);
@@ -105,7 +105,7 @@ describe("settings", () => {
     ]);
   });
 
-  it("of the local file say which release they are while the cluster is away", async () => {
+  it("from the local file report their release while the cluster is unavailable", async () => {
     const directory = mkdtempSync(join(tmpdir(), "dt-releases-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     const options = {
@@ -130,11 +130,11 @@ describe("settings", () => {
     expect(kept.releases).toEqual(settings.releases);
   });
 
-  it("of some instances get a release that the others do not have yet", async () => {
-    const releases = new Releases(kv, "gray");
+  it("of canary instances get a release before the others", async () => {
+    const releases = new Releases(kv, "canary");
     const [eu, us] = await Promise.all([
-      follow("gray", { id: "eu", labels: { zone: "eu" } }),
-      follow("gray", { id: "us", labels: { zone: "us" } }),
+      follow("canary", { id: "eu", labels: { zone: "eu" } }),
+      follow("canary", { id: "us", labels: { zone: "us" } }),
     ]);
     await publish(releases, portIs(1));
     expect(await publish(releases, portIs(2), { labels: { zone: "eu" } })).toBe(2);
@@ -150,21 +150,21 @@ describe("settings", () => {
       WAIT,
     );
 
-    // A correction goes on from what is tried, to the same instances.
+    // A fix builds on the canary release and goes to the same instances.
     await publish(releases, { op: "put", key: "more", value: "x" }, { labels: { zone: "eu" } });
     const seen = await releases.state();
     expect([...seen.values.keys()]).toEqual(["more", "port"]);
     expect(seen.current?.rules).toEqual([{ release: 3, labels: { zone: "eu" } }]);
     await releases.assign(seen, { release: 3, rules: [] }, { author: "ann" });
     await vi.waitFor(
-      () => expect([eu.releases.get("gray"), us.releases.get("gray")]).toEqual([3, 3]),
+      () => expect([eu.releases.get("canary"), us.releases.get("canary")]).toEqual([3, 3]),
       WAIT,
     );
     us.close();
     await vi.waitFor(async () => expect(await releases.instances()).toHaveLength(1), WAIT);
   });
 
-  it("that a release would break stay, and others see it", async () => {
+  it("stay unchanged if a release is invalid, and the instance reports the problem", async () => {
     const releases = new Releases(kv, "broken");
     await publish(releases, portIs(1));
     const settings = await follow("broken");
@@ -180,8 +180,8 @@ describe("settings", () => {
   });
 });
 
-describe("of two people at once", () => {
-  it("one publishes, and the other is told what has changed", async () => {
+describe("with two concurrent authors", () => {
+  it("one publishes, and the other gets a conflict that lists the changes", async () => {
     const releases = new Releases(kv, "race");
     await publish(releases, portIs(1));
     await releases.edit([portIs(2), { op: "put", key: "db/host", value: "secret" }], "ann");
@@ -208,7 +208,7 @@ describe("of two people at once", () => {
     expect(await releases.history()).toHaveLength(2);
   });
 
-  it("both edit, and nothing is lost; whoever has not seen it does not publish it", async () => {
+  it("no edit is lost, and an author cannot publish unseen edits", async () => {
     const releases = new Releases(kv, "edits");
     const seen = await releases.state();
     const edits = Array.from({ length: 20 }, (_, i) =>
@@ -226,7 +226,7 @@ describe("of two people at once", () => {
   });
 });
 
-it("namespaces are found, also below each other", async () => {
+it("namespaces are listed, including nested ones", async () => {
   await publish(new Releases(kv, "found"), portIs(1));
   expect(() => new Releases(kv, "found/history")).toThrow("DT_KV_REQUEST_MALFORMED");
   await new Releases(kv, "found/deep/er").edit([portIs(1)], "ann");
@@ -235,7 +235,7 @@ it("namespaces are found, also below each other", async () => {
 });
 
 describe("a release", () => {
-  it("has every value as it was, whatever is in it", async () => {
+  it("preserves arbitrary values", async () => {
     const releases = new Releases(kv, "odd");
     const values = new Map<string, Buffer | null>([
       ["__proto__/x", Buffer.from("y")],
@@ -250,7 +250,7 @@ describe("a release", () => {
     const made = await releases.replace(seen, values, { author: "\u001B[2J", comment: "ü" });
     expect(await releases.release(1)).toEqual(made);
     expect((await releases.release(1)).values).toEqual(values);
-    // The draft is for the next one.
+    // The draft is kept for the next release.
     expect((await releases.state()).values.get("port")?.toString()).toBe("1");
     const same = await releases.replace(await releases.state(), new Map([...values].toReversed()), {
       author: "ann",
@@ -258,7 +258,7 @@ describe("a release", () => {
     expect(same.hash).toBe(made.hash);
   });
 
-  it("that somebody has written to by hand is not taken", async () => {
+  it("that was modified directly is rejected", async () => {
     const releases = new Releases(kv, "damaged");
     await publish(releases, portIs(1));
     const key = "config/damaged/releases/0000000001";
@@ -270,7 +270,7 @@ describe("a release", () => {
     await expect(releases.state()).rejects.toMatchObject({ code: "DT_KV_RELEASE_DAMAGED" });
   });
 
-  it("has its other instances and changes listed when some of their records make no sense", async () => {
+  it("lists its valid instances and changes when some records are corrupt", async () => {
     const releases = new Releases(kv, "listed");
     await publish(releases, portIs(1));
     await follow("listed", { id: "here" });
@@ -299,7 +299,7 @@ describe("a release", () => {
     expect(await releases.history()).toMatchObject([damaged("history/9"), { change: 1 }]);
   });
 
-  it("that is not there is not assigned, and wrong arguments change nothing", async () => {
+  it("cannot be assigned if it does not exist, and invalid arguments change nothing", async () => {
     const releases = new Releases(kv, "wrong");
     const seen = await releases.state();
     const note = { author: "ann" };

@@ -39,9 +39,9 @@ describe("three replicas", () => {
     expect(new Set(digests).size).toBe(1);
   });
 
-  it("each serve a stale read, which the others refuse when it must not be stale", async () => {
+  it("all serve stale reads, and followers reject linearizable ones", async () => {
     await applied(await kv.put("stale/key", "value"));
-    let refusedCount = 0;
+    let rejectedCount = 0;
     for (const address of cluster.addresses) {
       const rpc = new RpcClient({ address });
       await rpc.connect();
@@ -49,14 +49,14 @@ describe("three replicas", () => {
       expect(await one.get("stale/key", { stale: true })).toMatchObject({ kind: "value" });
       await one.get("stale/key").catch((error: { remoteCode: string }) => {
         expect(error.remoteCode).toBe("DT_RAFT_NOT_LEADER");
-        refusedCount++;
+        rejectedCount++;
       });
       await rpc.close();
     }
-    expect(refusedCount).toBe(2);
+    expect(rejectedCount).toBe(2);
   });
 
-  it("each serve a linearizable read by way of the leader", async () => {
+  it("all serve linearizable reads through the leader", async () => {
     for (let i = 0; i < 20; i++) {
       const value = `value ${i}`;
       await kv.put("replica/key", value);
@@ -75,7 +75,7 @@ describe("three replicas", () => {
     }
   });
 
-  it("Q15 tell with a stale read how far they are and how old that is", async () => {
+  it("Q15 report their applied index and its age with a stale read", async () => {
     const revision = await kv.put("stale/age", "value");
     await applied(revision);
     for (const address of cluster.addresses) {
@@ -90,10 +90,10 @@ describe("three replicas", () => {
     }
   });
 
-  it("keep what was acknowledged when the leader goes away", async () => {
+  it("keep acknowledged writes when the leader stops", async () => {
     const acknowledged = await kv.put("kept", "before");
     await cluster.closeLeader();
-    // A read is repeated until somebody leads; a write that was certainly not carried out as well.
+    // Reads are retried until there is a leader, and so are writes that were certainly not applied.
     expect(await kv.get("kept")).toMatchObject({ modRevision: acknowledged });
     const after = await kv.put("kept", "after");
     expect(after).toBe(acknowledged + 1);

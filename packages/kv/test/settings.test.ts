@@ -24,7 +24,7 @@ interface Web {
   readonly password: string;
 }
 
-/** A validator as small as one can be. */
+/** A minimal validator. */
 const SCHEMA: SettingsSchema<Web> = {
   "~standard": {
     version: 1,
@@ -76,7 +76,7 @@ async function open(
   return { settings, problems };
 }
 
-/** A client of nodes that are not there. */
+/** Returns a client whose endpoints are unreachable. */
 async function lonely(): Promise<KvClient> {
   const [port = 0] = await freePorts(1);
   const raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
@@ -85,7 +85,7 @@ async function lonely(): Promise<KvClient> {
 }
 
 describe("settings", () => {
-  it("are typed by their schema, which also says what is a text", async () => {
+  it("are typed by their schema, which also decides what is a string", async () => {
     await kv.put("typed/port", "8080");
     await kv.put("typed/password", "007");
     await kv.put("typed/hosts/@0", "a");
@@ -100,7 +100,7 @@ describe("settings", () => {
     expect(settings.source).toBe("server");
   });
 
-  it("reach every listener, also behind one that throws, and are no problem of the server", async () => {
+  it("reach every listener even if one throws, without reporting a problem", async () => {
     await kv.put("throws/port", "1");
     const { settings, problems } = await open({ namespace: "throws" });
     const thrown: unknown[] = [];
@@ -118,13 +118,13 @@ describe("settings", () => {
     expect(problems).toEqual([]);
   });
 
-  it("are found with a slash before their namespace, too", async () => {
+  it("are found when the namespace has a leading slash", async () => {
     await kv.put("slash/port", "8080");
     const { settings } = await open({ namespace: "/slash" });
     expect([settings.source, settings.current.port]).toEqual(["server", 8080]);
   });
 
-  it("follow the server, and tell what they were before", async () => {
+  it("follow the server and pass the previous values to listeners", async () => {
     await kv.put("hot/port", "1");
     const { settings } = await open({ namespace: "hot" });
     const changed = new Promise((resolve) => {
@@ -134,7 +134,7 @@ describe("settings", () => {
     expect(await changed).toEqual([1, 2, 2]);
   });
 
-  it("stay as they are when a new value is invalid, which is reported once", async () => {
+  it("stay unchanged when a new value is invalid, which is reported once", async () => {
     await kv.put("bad/port", "1");
     const { settings, problems } = await open({ namespace: "bad" });
     await kv.put("bad/port", "many");
@@ -148,7 +148,7 @@ describe("settings", () => {
     await vi.waitFor(() => expect(settings.current.port).toBe(3), 30_000);
   });
 
-  it("come from several namespaces, the last one first", async () => {
+  it("merge several namespaces, and the last one wins", async () => {
     await kv.put("common/port", "1");
     await kv.put("common/tls", "true");
     await kv.put("own/port", "2");
@@ -158,7 +158,7 @@ describe("settings", () => {
     await vi.waitFor(() => expect(settings.current.port).toBe(1), 30_000);
   });
 
-  it("that are invalid from the start are refused", async () => {
+  it("that are invalid at the start are rejected", async () => {
     await kv.put("wrong/tls", "perhaps");
     await expect(open({ namespace: "wrong" })).rejects.toMatchObject({
       code: "DT_KV_SETTINGS_INVALID",
@@ -167,7 +167,7 @@ describe("settings", () => {
 });
 
 describe("without the cluster", () => {
-  it("the settings are those of the local file, which only its owner may read", async () => {
+  it("the settings come from the local file, which only its owner can read", async () => {
     const file = join(directory, "kept.json");
     await kv.put("kept/port", "7");
     await open({ namespace: "kept", file });
@@ -181,7 +181,7 @@ describe("without the cluster", () => {
     expect(problems.map(({ code }) => code)).toEqual(["DT_KV_SETTINGS_LOCAL"]);
   });
 
-  it("a file that was changed is not taken", async () => {
+  it("a modified file is ignored", async () => {
     const file = join(directory, "changed.json");
     await kv.put("changed/port", "7");
     await open({ namespace: "changed", file });
@@ -199,7 +199,7 @@ describe("without the cluster", () => {
     ]);
   });
 
-  it("they become those of the server as soon as it answers", async () => {
+  it("the settings switch to the server's as soon as it responds", async () => {
     const [port = 0] = await freePorts(1);
     const node = { nodeId: 1, host: "127.0.0.1", port };
     const raft = new RaftClient({ endpoints: [node] });

@@ -62,7 +62,7 @@ function wholeOf(machine: KvStateMachine): Buffer {
 }
 
 describe("a snapshot of the tree", () => {
-  test("holds exactly what was there when it was taken, whatever is written while it is read", async () => {
+  test("holds exactly the state at its creation despite concurrent writes", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(operation, { maxLength: 60 }),
@@ -92,7 +92,7 @@ describe("a snapshot of the tree", () => {
     );
   });
 
-  test("is read in steps of the size that is asked for, however much is written meanwhile", async () => {
+  test("is read in steps of the requested size despite concurrent writes", async () => {
     const machine = new KvStateMachine();
     const value = Buffer.alloc(50);
     const fill = (prefix: string): void => {
@@ -112,7 +112,7 @@ describe("a snapshot of the tree", () => {
       parts.push(Buffer.from(part));
     }
     source.close();
-    // 4000 nodes that are passed over, and 2000 that are held.
+    // 4000 nodes are skipped and 2000 are included.
     expect(parts.length).toBeGreaterThan(400);
     expect((await restored(Buffer.concat(parts))).digest()).toBe(digest);
   });
@@ -139,18 +139,18 @@ describe("a snapshot of the tree", () => {
       createdMs: 10,
       updatedMs: 12,
     });
-    // What follows goes on with the next revision, on both alike.
+    // Both trees continue with the same revision.
     expect(copy.tree.create(toByteKey("n"), large, 0, 1, 13)).toBe(6);
     tree.create(toByteKey("n"), large, 0, 1, 13);
     expect(copy.digest()).toBe(machine.digest());
   });
 
-  test("of an empty tree is one, too", async () => {
+  test("can be empty", async () => {
     const machine = new KvStateMachine();
     expect((await restored(wholeOf(machine))).digest()).toBe(machine.digest());
   });
 
-  test("that is cut short, changed or none at all is refused and changes nothing", async () => {
+  test("that is truncated, modified or invalid is rejected and changes nothing", async () => {
     const machine = new KvStateMachine();
     for (const [i, name] of NAMES.entries()) {
       machine.tree.create(toByteKey(`d/${name}`), Buffer.from("value"), 0, 5, i);
@@ -173,7 +173,7 @@ describe("a snapshot of the tree", () => {
     expect(target.digest()).toBe(machine.digest());
   });
 
-  test("with a wrong byte is refused by its code, or is another tree", async () => {
+  test("with a corrupt byte is rejected with a code or restores a valid tree", async () => {
     const machine = new KvStateMachine();
     for (const [i, name] of ["d/a", "d/b", "e"].entries()) {
       machine.tree.create(toByteKey(name), Buffer.from("v"), 0, 1, i);
@@ -189,13 +189,13 @@ describe("a snapshot of the tree", () => {
         expect(error).toMatchObject({ name: "KvError", code: "DT_KV_BAD_SNAPSHOT" });
         expect(target.digest()).toBe(digest);
       } else {
-        // Whoever restores it can pass on all of it.
+        // The restored tree must produce a complete snapshot.
         expect((await restored(wholeOf(target))).digest()).toBe(target.digest());
       }
     }
   });
 
-  test("that has a node twice, one that is newer than itself, or a directory with a value is refused", async () => {
+  test("with a duplicate node, a future revision or a directory value is rejected", async () => {
     const machine = new KvStateMachine();
     machine.tree.create(toByteKey("k"), Buffer.from("v"), 0, 1, 1);
     const whole = wholeOf(machine);
@@ -211,7 +211,7 @@ describe("a snapshot of the tree", () => {
     }
   });
 
-  test("that is being read ends when another state takes its place", async () => {
+  test("that is being read fails when the state is replaced", async () => {
     const machine = new KvStateMachine();
     machine.tree.create(toByteKey("k"), Buffer.from("v"), 0, 1, 1);
     const whole = wholeOf(machine);

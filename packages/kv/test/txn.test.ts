@@ -22,7 +22,7 @@ afterAll(() => cluster.close());
 const put = (key: string, value = "v"): TxnOperation => ({ op: "put", key, value });
 
 describe("a transaction", () => {
-  it("changes all of its keys with one revision, and lets its reads see that", async () => {
+  it("changes all keys in one revision, and its reads see its writes", async () => {
     await kv.put("t/stock", "1");
     const before = await kv.put("t/orders/1", "open");
     const txn: Txn = {
@@ -56,7 +56,7 @@ describe("a transaction", () => {
     });
   });
 
-  it("tells how many a limited list leaves out, when that is asked", async () => {
+  it("reports the total count of a limited list on request", async () => {
     await kv.txn({ success: [put("c/1"), put("c/2"), put("c/3")] });
     const list = { op: "list", range: { directory: "c" }, limit: 1 } as const;
     const { results } = await kv.txn({ success: [{ ...list, counted: true }, list] });
@@ -66,7 +66,7 @@ describe("a transaction", () => {
     ]);
   });
 
-  it("is refused when it cannot read as much as it names: there is no next page of the same moment", async () => {
+  it("is rejected if a list's limit cannot be met, since there is no next page", async () => {
     const keys = Array.from({ length: 10_001 }, (_, at) => `many/${at}`);
     for (let at = 0; at < keys.length; at += 1000) {
       await kv.batchPut(keys.slice(at, at + 1000).map((key) => ({ key, value: "x" })));
@@ -80,7 +80,7 @@ describe("a transaction", () => {
     expect(await read(20_000)).toMatchObject({ results: [{ hasMore: false }] });
   });
 
-  it("is refused when it is to tell of more than an answer holds, and deletes nothing then", async () => {
+  it("is rejected and deletes nothing if its response would be too large", async () => {
     const value = Buffer.alloc(1 << 20);
     for (const key of ["large/a", "large/b", "large/c", "large/d", "large/e"]) {
       await kv.put(key, value);
@@ -90,18 +90,18 @@ describe("a transaction", () => {
     expect(await kv.count("large")).toMatchObject({ count: 5 });
   });
 
-  it("that is refused leaves everything as it was, and says why by the code of the call alone", async () => {
+  it("that is rejected changes nothing and has the same code as the single call", async () => {
     await kv.put("r/value", "1");
     const before = await kv.count("", { recursive: true });
-    const refused = kv.txn({ success: [put("r/new"), put("r/value/below")] });
-    await expect(refused).rejects.toMatchObject({
+    const rejected = kv.txn({ success: [put("r/new"), put("r/value/below")] });
+    await expect(rejected).rejects.toMatchObject({
       code: "DT_KV_PARENT_IS_VALUE",
       mayHaveExecuted: false,
     });
     expect(await kv.count("", { recursive: true })).toEqual(before);
   });
 
-  it("of a batch is carried out, or refused, on its own", async () => {
+  it("in a batch succeeds or fails independently", async () => {
     const results = await kv.batch([
       { success: [put("b/a")] },
       { success: [put("b/a/below")] },
@@ -118,7 +118,7 @@ describe("a transaction", () => {
     ]);
   });
 
-  it("in a session is answered with its first result, however often it arrives", async () => {
+  it("in a session returns its first result on every retry", async () => {
     const inSession = new KvClient(cluster.client, { groupId: GROUP_ID, session: true });
     const { revision } = await inSession.txn({ success: [put("s/a")] });
     expect(await inSession.txn({ success: [{ op: "get", key: "s/a" }] })).toMatchObject({
@@ -128,7 +128,7 @@ describe("a transaction", () => {
   });
 });
 
-it("a put only where nothing is stores once", async () => {
+it("a put with ifAbsent stores only once", async () => {
   const first = await kv.put("once", "1", { ifAbsent: true });
   expect(first).toBeGreaterThan(0);
   expect(await kv.put("once", "2", { ifAbsent: true })).toBe(0);
@@ -138,7 +138,7 @@ it("a put only where nothing is stores once", async () => {
 const many = (count: number): TxnOperation[] =>
   Array.from({ length: count }, (_, i) => ({ op: "get", key: `k${i}` }));
 
-it("a put or delete tells what it found, when that is asked", async () => {
+it("a put or delete returns the previous value on request", async () => {
   const first = await kv.put("found/a/b", "1", { previous: true });
   expect(first).toEqual({ revision: (await kv.list("")).revision, previous: null });
   const second = await kv.put("found/a/b", "2", { previous: true });
@@ -160,7 +160,7 @@ it("a put or delete tells what it found, when that is asked", async () => {
   expect(await kv.delete("found/a", { previous: true })).toEqual({ revision: 0, previous: [] });
 });
 
-describe("a bad transaction is refused by the client as by the server, and changes nothing:", () => {
+describe("client and server both reject an invalid transaction and change nothing:", () => {
   const wrong: readonly (readonly [string, string, Txn])[] = [
     ["an empty segment", "DT_KV_KEY_EMPTY_SEGMENT", { success: [put("x"), put("a//b")] }],
     [
@@ -208,7 +208,7 @@ describe("a bad transaction is refused by the client as by the server, and chang
     expect(tree.revision).toBe(revision);
   });
 
-  it("what is no transaction at all", async () => {
+  it("a value that is not a transaction", async () => {
     const malformed = { code: "DT_KV_REQUEST_MALFORMED" };
     await expect(kv.txn({ success: [{ op: "put" }] } as never)).rejects.toMatchObject(malformed);
     await expect(kv.txn(null as never)).rejects.toMatchObject(malformed);

@@ -4,7 +4,7 @@ import { KvClient, type KvChange } from "../src/index.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { take } from "./read-watch.ts";
 
-/** More than one turn looks at: the write is sent in many parts. */
+/** More than one turn scans, so the write is sent in many parts. */
 const KEYS = 20_000;
 
 let cluster: KvCluster;
@@ -13,13 +13,13 @@ let kv: KvClient;
 beforeAll(async () => {
   cluster = await startKvCluster(1);
   kv = new KvClient(cluster.client, { groupId: GROUP_ID });
-  // Then there is a history.
+  // A successful watch shows that the history is enabled.
   (await kv.watch("")).close();
 });
 
 afterAll(() => cluster.close());
 
-/** A client whose server waits for it after each part. */
+/** Returns a client with a window so small that the server waits after each part. */
 function narrowClient(): KvClient {
   const endpoints = cluster.addresses.map(({ host, port }) => ({ host, port }));
   const rpc = { streamWindowBytes: 1024, streamWindowMessages: 2 };
@@ -38,7 +38,7 @@ async function clear(directory: string): Promise<number> {
   return kv.delete(directory, { recursive: true });
 }
 
-it("a write that comes in parts is whole, whatever else its client begins meanwhile", async () => {
+it("a write that is sent in parts arrives whole while the client starts other watches", async () => {
   const revision = await clear("long");
   const narrow = narrowClient();
   await using watch = await narrow.watch("long", { recursive: true, from: revision });
@@ -56,12 +56,12 @@ it("a write that comes in parts is whole, whatever else its client begins meanwh
   expect([change.revision, change.events.length]).toEqual([revision, KEYS + 1]);
 });
 
-it("a write that is forgotten while it comes in parts does not come at all", async () => {
+it("a write that is compacted while it is sent in parts is not delivered", async () => {
   const revision = await clear("lost");
   const narrow = narrowClient();
   await using watch = await narrow.watch("lost", { recursive: true, from: revision });
   const read = take(watch, 1);
-  // Its answer follows the first part.
+  // Its response follows the first part.
   (await narrow.watch("other", { from: revision + 1000 })).close();
   for (const { tree } of cluster.stateMachines) {
     tree.history.forgetBelow(revision + 1);

@@ -19,8 +19,8 @@ async function revisionNow(): Promise<number> {
   return (await kv.list("")).revision;
 }
 
-describe("what a watch is about", () => {
-  it("is a key: what is written to it after the watch has begun", async () => {
+describe("a watch's selection", () => {
+  it("is a key, with the writes after the watch started", async () => {
     await kv.put("one/a", "0");
     await using watch = await kv.watch("one/a");
     await kv.put("one/b", "x");
@@ -32,7 +32,7 @@ describe("what a watch is about", () => {
     ]);
   });
 
-  it("is a directory with everything below it", async () => {
+  it("is a directory with all descendants", async () => {
     await using watch = await kv.watch("dir", { recursive: true });
     const revision = await kv.put("dir/a/b", "1");
     await kv.put("dirt", "x");
@@ -43,7 +43,7 @@ describe("what a watch is about", () => {
     ]);
   });
 
-  it("is every key that begins with a text, also in the middle of a name", async () => {
+  it("is a prefix, which can end within a name", async () => {
     await using watch = await kv.watch("pre/ab", { prefix: true });
     const revision = await kv.put("pre/abc", "1");
     await kv.put("pre/a", "x");
@@ -54,7 +54,7 @@ describe("what a watch is about", () => {
     ]);
   });
 
-  it("is what is stored, or what is deleted", async () => {
+  it("can be limited to puts or deletes", async () => {
     await using puts = await kv.watch("only", { recursive: true, only: "puts" });
     await using deletes = await kv.watch("only", { recursive: true, only: "deletes" });
     await kv.mkdir("only");
@@ -68,7 +68,7 @@ describe("what a watch is about", () => {
     expect((await take(deletes, 1)).map(shortly)).toEqual([[revision + 1, "-only/a"]]);
   });
 
-  it("can come with what was there before, for those who ask", async () => {
+  it("includes previous values on request", async () => {
     await kv.put("was/a", "1");
     await using watch = await kv.watch("was/a", { previous: true });
     await using other = await kv.watch("was/a");
@@ -85,8 +85,8 @@ describe("what a watch is about", () => {
   });
 });
 
-describe("where a watch begins", () => {
-  it("with the state, and then what follows it", async () => {
+describe("a watch starts", () => {
+  it("with the state, followed by changes", async () => {
     await kv.put("two/a", "1");
     const revision = await kv.put("two/b/c", "2");
     await using watch = await kv.watch("two", { recursive: true, initial: true });
@@ -99,7 +99,7 @@ describe("where a watch begins", () => {
     ]);
   });
 
-  it("with a large state that is as it was at one moment, while it goes on changing", async () => {
+  it("with a consistent large state despite concurrent writes", async () => {
     const keys = Array.from({ length: 2000 }, (_, i) => `many/${i % 20}/${i}`);
     const value = "x".repeat(200);
     await kv.batchPut(keys.slice(0, 1000).map((key) => ({ key, value })));
@@ -144,7 +144,7 @@ describe("where a watch begins", () => {
     expect(tree).toEqual(listed);
   });
 
-  it("at a revision of the past", async () => {
+  it("at a past revision", async () => {
     const first = await kv.put("past/a", "1");
     await kv.put("past/b", "2");
     await kv.put("past/a", "3");
@@ -157,7 +157,7 @@ describe("where a watch begins", () => {
     ]);
   });
 
-  it("at a revision of the future: nothing old and nothing early", async () => {
+  it("at a future revision, without earlier changes", async () => {
     const revision = await kv.put("next/a", "0");
     await using watch = await kv.watch("next/a", { from: revision + 3 });
     for (const value of ["1", "2", "3", "4"]) {
@@ -169,7 +169,7 @@ describe("where a watch begins", () => {
     ]);
   });
 
-  it("not below the history that is kept: the error says where that begins", async () => {
+  it("not before the history's floor, which the error reports", async () => {
     const revision = await kv.put("floor/a", "1");
     await kv.put("floor/a", "2");
     for (const { tree } of cluster.stateMachines) {
@@ -183,7 +183,7 @@ describe("where a watch begins", () => {
     expect((await take(watch, 1)).map(shortly)).toEqual([[revision + 1, "floor/a=2"]]);
   });
 
-  it("with the oldest change that is kept, also when that deletes the key", async () => {
+  it("with the oldest retained change, even if it is a delete", async () => {
     await kv.put("oldest/a", "1");
     const revision = await kv.delete("oldest/a");
     await kv.compact(revision);
@@ -193,8 +193,8 @@ describe("where a watch begins", () => {
   });
 });
 
-describe("a reader that is slow", () => {
-  it("misses nothing, and holds up no other watch", async () => {
+describe("a slow reader", () => {
+  it("misses nothing and does not delay other watches", async () => {
     const value = "x".repeat(100_000);
     await using slow = await kv.watch("slow", { recursive: true });
     await using quick = await kv.watch("slow/last");
@@ -209,7 +209,7 @@ describe("a reader that is slow", () => {
     expect((await take(slow, 1)).map(shortly)).toEqual([[revisions.at(-1), "slow/last=2"]]);
   });
 
-  it("hears why its watch ends when the history has passed it", async () => {
+  it("gets DT_KV_COMPACTED when its position is compacted", async () => {
     const value = "x".repeat(1_000_000);
     await using slow = await kv.watch("lost", { recursive: true });
     for (let i = 0; i < 10; i++) {
@@ -229,7 +229,7 @@ describe("a reader that is slow", () => {
 });
 
 describe("a watch of the latest state", () => {
-  it("brings each key once, as it is now", async () => {
+  it("delivers each key once with its current value", async () => {
     await kv.put("latest/a", "1");
     await using watch = await kv.watch("latest", { recursive: true, latest: true });
     expect((await take(watch, 1)).map(shortly)[0]).toContain("latest/a=1");
@@ -243,7 +243,7 @@ describe("a watch of the latest state", () => {
   });
 });
 
-it("is not needed by a program that has a replica: it is told when something in a directory has changed", async () => {
+it("is not needed on a replica, where onChange reports changes in a directory", async () => {
   const told = cluster.stateMachines.map(({ tree }) => {
     const { promise, resolve } = Promise.withResolvers<number>();
     const stop = onChange(tree, "near", () => {
@@ -259,7 +259,7 @@ it("is not needed by a program that has a replica: it is told when something in 
   }
 });
 
-it("goes on after a break, also when the history has forgotten when something was last seen", async () => {
+it("resumes after a disconnect even if its last event was compacted", async () => {
   const other = await startKvCluster(3);
   onTestFinished(() => other.close());
   const client = new KvClient(other.client, { groupId: GROUP_ID });
@@ -283,7 +283,7 @@ it("goes on after a break, also when the history has forgotten when something wa
   expect(change && shortly(change)).toEqual([last, "idle=1"]);
 });
 
-it("that begins in the future has no bookmarks before", async () => {
+it("that starts in the future gets no earlier bookmarks", async () => {
   const client = new KvClient(cluster.client, { groupId: GROUP_ID });
   const from = (await client.put("future", "0")) + 3;
   await using watch = await client.watch("future", { from, bookmarks: true });
@@ -296,7 +296,7 @@ it("that begins in the future has no bookmarks before", async () => {
   expect(change?.revision).toBeGreaterThanOrEqual(from - 1);
 });
 
-it("of the latest state goes on with what differs when the history has passed it", async () => {
+it("of the latest state resumes with the differences after a compaction", async () => {
   const own = await startKvCluster(1);
   const narrow = new RaftClient({
     endpoints: [...own.addresses],
@@ -313,7 +313,7 @@ it("of the latest state goes on with what differs when the history has passed it
   const late = new KvClient(narrow, { groupId: GROUP_ID });
   await using watch = await late.watch("late", { recursive: true, latest: true });
   expect((await take(watch, 1))[0]?.events).toHaveLength(4);
-  // It takes a while to come.
+  // This value takes a while to arrive.
   await client.put("late/changed", "x".repeat(1_000_000));
   await client.delete("late/gone");
   await client.put("late/changed", "2");
@@ -334,7 +334,7 @@ it("of the latest state goes on with what differs when the history has passed it
   );
 });
 
-it("goes on after a compaction and a break, though nothing has come for it", async () => {
+it("resumes after a compaction and a disconnect without having received an event", async () => {
   const other = await startKvCluster(3);
   onTestFinished(() => other.close());
   const client = new KvClient(other.client, { groupId: GROUP_ID });
@@ -356,11 +356,11 @@ it("goes on after a compaction and a break, though nothing has come for it", asy
   expect(change && shortly(change)).toEqual([last, "idle=1"]);
 });
 
-it("goes back as far as all replicas are told to keep the history, and each limit by itself", async () => {
+it("can go back as far as the replicated history limits allow, each set independently", async () => {
   const own = await startKvCluster(3);
   onTestFinished(() => own.close());
   const client = new KvClient(own.client, { groupId: GROUP_ID });
-  // What was written before all nodes know of a history is not in it.
+  // Writes are in the history only once all nodes support it.
   const before = await whenKnown(() => client.keepHistory());
   expect(before).toEqual({ oldestRevision: 1, revisions: 10_000, ageMs: 300_000, bytes: 1 << 26 });
   await client.keepHistory({ revisions: 3 });
@@ -383,7 +383,7 @@ it("goes back as far as all replicas are told to keep the history, and each limi
   }
 });
 
-it("is refused while a member may be older than watches", async () => {
+it("is rejected while a member may not support watches", async () => {
   const old = await startKvCluster(1, { maxLevel: 0 });
   onTestFinished(() => old.close());
   const client = new KvClient(old.client, { groupId: GROUP_ID });
@@ -393,7 +393,7 @@ it("is refused while a member may be older than watches", async () => {
   });
 });
 
-it("takes messages of any size through a small window", async () => {
+it("receives messages of any size through a small window", async () => {
   const [{ host, port } = { host: "", port: 0 }] = cluster.addresses;
   await using raft = new RaftClient({
     endpoints: [{ host, port }],
@@ -410,7 +410,7 @@ it("takes messages of any size through a small window", async () => {
   expect(event?.previous?.kind === "value" && event.previous.value.toString()).toBe(value);
 });
 
-it("ends by its signal, and when it is closed", async () => {
+it("ends on its signal or when it is closed", async () => {
   const abort = new AbortController();
   const watch = await kv.watch("end", { signal: abort.signal });
   const next = watch.next();
@@ -422,7 +422,7 @@ it("ends by its signal, and when it is closed", async () => {
   expect(await last).toEqual({ done: true, value: undefined });
 });
 
-it("gives its changes to a listener, and says how it has ended", async () => {
+it("passes changes to a listener and reports how it ended", async () => {
   const watch = await kv.watch("told", { recursive: true });
   const seen: unknown[] = [];
   const end = new Promise((resolve) => {
@@ -440,7 +440,7 @@ it("gives its changes to a listener, and says how it has ended", async () => {
   expect(seen).toEqual(["told/a=1", "told/a=2"]);
 });
 
-it("is refused where a node has as many as it may have, until one of them ends", async () => {
+it("is rejected at maxWatches until another watch ends", async () => {
   const small = await startKvCluster(1, {}, { maxWatches: 2 });
   onTestFinished(() => small.close());
   const client = new KvClient(small.client, { groupId: GROUP_ID });

@@ -1,4 +1,4 @@
-/** Repeats a first call until the group has reached the level that it needs. */
+/** Retries a first call until the group has reached the required feature level. */
 export async function whenKnown<T>(call: () => Promise<T>): Promise<T> {
   for (;;) {
     try {

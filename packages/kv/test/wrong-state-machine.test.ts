@@ -12,29 +12,29 @@ async function startServer(): Promise<RaftServer> {
   return server;
 }
 
-const REFUSED = expect.objectContaining({ code: "DT_KV_OPTIONS" });
+const REJECTED = expect.objectContaining({ code: "DT_KV_OPTIONS" });
 
-test("a state machine other than the group's is refused: reads would find nothing", async () => {
+test("a state machine other than the group's is rejected, since reads would find nothing", async () => {
   const server = await startServer();
   const stateMachine = new KvStateMachine();
   const group = await server.addGroup({ groupId: 1, stateMachine, log: new MemoryLog() });
   const table = server.commands(1);
-  expect(() => addKvCommands(table, group, new KvStateMachine())).toThrow(REFUSED);
+  expect(() => addKvCommands(table, group, new KvStateMachine())).toThrow(REJECTED);
   addKvCommands(table, group, stateMachine);
 });
 
-test("a state machine in two groups is refused, unless one of them has stopped", async () => {
+test("a state machine in two groups is rejected unless one has stopped", async () => {
   const server = await startServer();
   const stateMachine = new KvStateMachine();
   const first = await server.addGroup({ groupId: 1, stateMachine, log: new MemoryLog() });
   const second = await server.addGroup({ groupId: 2, stateMachine, log: new MemoryLog() });
   addKvCommands(server.commands(1), first, stateMachine);
-  expect(() => addKvCommands(server.commands(2), second, stateMachine)).toThrow(REFUSED);
+  expect(() => addKvCommands(server.commands(2), second, stateMachine)).toThrow(REJECTED);
   await first.close();
   addKvCommands(server.commands(2), second, stateMachine);
 });
 
-test("a group may apply to the store by way of a state machine of the program", async () => {
+test("a group can apply to the store through the application's state machine", async () => {
   const server = await startServer();
   const tree = new KvStateMachine();
   let count = 0;
@@ -59,7 +59,7 @@ test("a group may apply to the store by way of a state machine of the program", 
   expect(count).toBe(1);
 });
 
-test("a state machine may have several handles that do not say what they apply to", () => {
+test("a state machine can have several handles that do not expose their state machine", () => {
   const stateMachine = new KvStateMachine();
   const handle = (): GroupHandle => ({
     propose() {},

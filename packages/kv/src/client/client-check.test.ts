@@ -20,7 +20,7 @@ const largeValue = Buffer.alloc(MAX_VALUE_BYTES + 1);
 const largestValue = Buffer.alloc(MAX_VALUE_BYTES);
 const manyKeys = Array.from({ length: 1025 }, () => "k");
 
-describe("what cannot be right", () => {
+describe("an invalid call", () => {
   it.each([
     ["a long key", () => kv.put(longKey, ""), "DT_KV_KEY_TOO_LONG"],
     ["a long key to get", () => kv.get(longKey), "DT_KV_KEY_TOO_LONG"],
@@ -85,13 +85,13 @@ describe("what cannot be right", () => {
       "DT_KV_REQUEST_MALFORMED",
     ],
     ["a long key of a directory", () => kv.count(longKey), "DT_KV_KEY_TOO_LONG"],
-  ])("is refused without a call: %s", async (_name, call, code) => {
+  ])("is rejected without a request: %s", async (_name, call, code) => {
     await expect(call()).rejects.toMatchObject({ name: "KvError", code, mayHaveExecuted: false });
   });
 });
 
-describe("the error of a wrong argument", () => {
-  it("names the key, the item of a batch, and the line that made the call", async () => {
+describe("the error for an invalid argument", () => {
+  it("names the key, the batch item and the calling line", async () => {
     const error = await kv.put("app/port", 8080 as never).catch((reason: Error) => reason);
     expect(error).toMatchObject({
       message:
@@ -108,13 +108,13 @@ describe("the error of a wrong argument", () => {
     [{ groupId: "1" }, "groupId"],
     [{ groupId: 1, timeoutMs: -1 }, "timeoutMs"],
     [undefined, "groupId"],
-  ])("is that of the options of a client: %o", (options, name) => {
+  ])("covers invalid client options: %o", (options, name) => {
     const make = () => new KvClient(unreachable, options as never);
     expect(make).toThrow(expect.objectContaining({ code: "DT_KV_OPTIONS" }));
     expect(make).toThrow(name);
   });
 
-  it("is that of a client without a channel", () => {
+  it("covers a client without a channel", () => {
     expect(() => new KvClient(undefined as never, { groupId: 1 })).toThrow("DT_KV_OPTIONS");
   });
 });
@@ -124,7 +124,7 @@ describe("a call", () => {
   const noting: KvChannel = {
     call: (_command, _groupId, _encode, _argument, _decode, options) => {
       retries.push(options?.idempotent);
-      return Promise.reject(new Error("not answered"));
+      return Promise.reject(new Error("no response"));
     },
   };
   const client = new KvClient(noting, { groupId: 1 });
@@ -140,13 +140,13 @@ describe("a call", () => {
     ["list", () => client.list(""), true],
     ["listKeys", () => client.listKeys(""), true],
     ["count", () => client.count(""), true],
-  ])("may be repeated after a lost answer only when it reads: %s", async (_name, call, isRead) => {
-    await expect(call()).rejects.toThrow("not answered");
+  ])("is retried after a lost response only if it is a read: %s", async (_name, call, isRead) => {
+    await expect(call()).rejects.toThrow("no response");
     expect(retries.splice(0)).toEqual([isRead]);
   });
 });
 
-describe("options that are no wrong ones", () => {
+describe("harmless options", () => {
   const sent: unknown[] = [];
   const channel: KvChannel = {
     call: (_command, _groupId, _encode, argument) => {
@@ -156,7 +156,7 @@ describe("options that are no wrong ones", () => {
   };
   const client = new KvClient(channel, { groupId: 1 });
 
-  it("are null, and the index that map passes to a method", async () => {
+  it("include null and the index that map passes to a method", async () => {
     const none = null as never;
     const calls: Promise<unknown>[] = [
       client.get("a", none),
@@ -183,14 +183,14 @@ describe("options that are no wrong ones", () => {
   });
 });
 
-describe("an answer to many keys", () => {
+describe("a batch get response", () => {
   it.each([
     ["of none of them", []],
     ["of more than were asked for", [null, null]],
-  ])("%s makes no sense, and is not asked for without end", async (_name, outcomes) => {
+  ])("%s is invalid and is not retried forever", async (_name, outcomes) => {
     const reply = payload(encodeBatchGetReply, { revision: 1, outcomes, hasLeases: true });
     let calls = 0;
-    const answering: KvChannel = {
+    const responding: KvChannel = {
       call: async (_command, _groupId, _encode, _argument, decode) => {
         calls++;
         if (calls > 3) {
@@ -199,13 +199,13 @@ describe("an answer to many keys", () => {
         return decode(reply, 0, reply.length);
       },
     };
-    await expect(new KvClient(answering, { groupId: 1 }).batchGet(["k"])).rejects.toMatchObject({
+    await expect(new KvClient(responding, { groupId: 1 }).batchGet(["k"])).rejects.toMatchObject({
       code: "DT_KV_BAD_REPLY",
     });
   });
 });
 
-describe("an answer with an error", () => {
+describe("an error response", () => {
   const remote = {
     code: "DT_RPC_REMOTE",
     status: Status.invalid,
@@ -213,7 +213,7 @@ describe("an answer with an error", () => {
     detail: null,
   } as const;
 
-  it("of the store becomes an error of this package, with what the store said", () => {
+  it("from the store becomes a KvError with the store's message", () => {
     const cause = new RpcError({ ...remote, remoteCode: "DT_KV_IS_DIRECTORY" });
     const error = toKvError(cause);
     expect(error).toMatchObject({
@@ -224,7 +224,7 @@ describe("an answer with an error", () => {
     });
   });
 
-  it("of anybody else stays what it is", () => {
+  it("from another layer is passed through", () => {
     for (const remoteCode of [null, "DT_RAFT_NOT_LEADER", "DT_KV_FROM_THE_FUTURE"]) {
       const error = new RpcError({ ...remote, remoteCode });
       expect(toKvError(error)).toBe(error);

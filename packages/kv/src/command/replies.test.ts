@@ -32,13 +32,13 @@ function decoded<T>(
   body: Buffer,
   end = body.length,
 ): T {
-  // In the middle of other bytes, as a reply lies in the receive buffer.
+  // Surrounded by other bytes, as in the receive buffer.
   const buf = Buffer.concat([Buffer.alloc(3, 1), body.subarray(0, end), Buffer.alloc(9, 1)]);
   return decode(buf, 3, 3 + end);
 }
 
 describe("a reply", () => {
-  it("has the bytes it always had", () => {
+  it("keeps its wire format", () => {
     expect(payload(encodeRevision, 258).toString("hex")).toBe("0000000000000102");
     expect(payload(encodeGetReply, null).toString("hex")).toBe("00");
     const times = "000001a3185c5000".repeat(2);
@@ -53,20 +53,20 @@ describe("a reply", () => {
     );
   });
 
-  it("of a get is a value, a directory or nothing", () => {
+  it("to a get is a value, a directory or null", () => {
     expect(decoded(decodeGetReply, payload(encodeGetReply, value))).toStrictEqual(readValue);
     expect(decoded(decodeGetReply, payload(encodeGetReply, directory))).toEqual(readDirectory);
     expect(decoded(decodeGetReply, payload(encodeGetReply, null))).toBeNull();
   });
 
-  it("of a get keeps no part of the receive buffer", () => {
+  it("to a get does not alias the receive buffer", () => {
     const body = payload(encodeGetReply, value);
     const read = decodeGetReply(body, 0, body.length);
     body.fill(0);
     expect(read).toEqual(readValue);
   });
 
-  it("of a cas tells what was found or written", () => {
+  it("to a cas reports the revision found or written", () => {
     for (const result of [
       { isSwapped: true, revision: 9 },
       { isSwapped: false, modRevision: 8 },
@@ -75,7 +75,7 @@ describe("a reply", () => {
     }
   });
 
-  it("of a batch of puts has an outcome per key", () => {
+  it("to a batch put has an outcome per key", () => {
     const outcomes = [4, Rejection.parentIsValue, 5];
     expect(decoded(decodeBatchPutReply, payload(encodeBatchPutReply, outcomes))).toEqual([
       { isOk: true, revision: 4 },
@@ -84,7 +84,7 @@ describe("a reply", () => {
     ]);
   });
 
-  it("of a batch of gets has an outcome per key", () => {
+  it("to a batch get has an outcome per key", () => {
     const outcomes = [value, null, Rejection.keyEmptySegment, directory];
     const body = payload(encodeBatchGetReply, { revision: 7, outcomes, hasLeases: true });
     expect(decoded(decodeBatchGetReply, body)).toEqual({
@@ -98,7 +98,7 @@ describe("a reply", () => {
     });
   });
 
-  it("of a list has nodes with their keys, or the keys only", () => {
+  it("to a list has nodes with their keys, or only keys", () => {
     const page = { nodes: [directory, value], hasMore: true };
     const whole = payload(encodeListReply, {
       revision: 7,
@@ -125,15 +125,15 @@ describe("a reply", () => {
     });
   });
 
-  it("of a count is a number", () => {
-    const answer = { revision: 7, count: 12 };
-    expect(decoded(decodeCountReply, payload(encodeCountReply, answer))).toEqual(answer);
+  it("to a count is a number", () => {
+    const response = { revision: 7, count: 12 };
+    expect(decoded(decodeCountReply, payload(encodeCountReply, response))).toEqual(response);
   });
 });
 
 const page = { nodes: [directory, value], hasMore: false };
 
-describe("a reply that is cut or too long", () => {
+describe("a truncated or oversized reply", () => {
   it.each([
     ["put", decodeRevision, payload(encodeRevision, 1)],
     ["cas", decodeCasReply, payload(encodeCasReply, { isSwapped: true, revision: 1 })],
@@ -154,7 +154,7 @@ describe("a reply that is cut or too long", () => {
       payload(encodeListReply, { revision: 1, page, isKeysOnly: true, hasLeases: true }),
     ],
     ["count", decodeCountReply, payload(encodeCountReply, { revision: 1, count: 1 })],
-  ])("is refused: %s", (_name, decode, body) => {
+  ])("is rejected: %s", (_name, decode, body) => {
     const bad = expect.objectContaining({ code: "DT_KV_BAD_REPLY", mayHaveExecuted: true });
     for (let end = 0; end < body.length; end++) {
       expect(() => decoded<unknown>(decode, body, end)).toThrow(bad);
@@ -163,7 +163,7 @@ describe("a reply that is cut or too long", () => {
     expect(() => decoded<unknown>(decode, longer)).toThrow(bad);
   });
 
-  it("is refused: get", () => {
+  it("is rejected: get", () => {
     const body = payload(encodeGetReply, value);
     const bad = expect.objectContaining({ code: "DT_KV_BAD_REPLY" });
     for (let end = 0; end <= 40; end++) {
@@ -174,7 +174,7 @@ describe("a reply that is cut or too long", () => {
     expect(() => decoded(decodeGetReply, body)).toThrow(bad);
   });
 
-  it("is refused: an outcome that this version does not know", () => {
+  it("is rejected: unknown outcome", () => {
     const body = payload(encodeBatchPutReply, [1]);
     body[2] = 250;
     const bad = expect.objectContaining({ code: "DT_KV_BAD_REPLY" });

@@ -29,7 +29,7 @@ const LIST: ListRequest = {
   flags: 0,
 };
 
-/** The layouts are on the wire and in logs: these bytes never change. */
+/** These layouts are on the wire and in logs, so they must never change. */
 const VECTORS: readonly (readonly [name: string, actual: Buffer, hex: string])[] = [
   ["put", payload(encodePut, { key: "a/ä", value: Buffer.from([1, 2]) }), "0004 612fc3a4 0102"],
   ["put of text", payload(encodePut, { key: "a", value: "ä" }), "0001 61 c3a4"],
@@ -88,7 +88,7 @@ const VECTORS: readonly (readonly [name: string, actual: Buffer, hex: string])[]
 ];
 
 describe("a request", () => {
-  it.each(VECTORS)("is laid out as it always was: %s", (_name, actual, hex) => {
+  it.each(VECTORS)("keeps its wire format: %s", (_name, actual, hex) => {
     expect(actual.toString("hex")).toBe(hex.replaceAll(" ", ""));
   });
 });
@@ -120,8 +120,8 @@ const SOUND: readonly (readonly [keyof typeof CHECKS, Buffer])[] = [
   ["list", payload(encodeList, LIST)],
 ];
 
-describe("the check of a request", () => {
-  it.each(SOUND)("accepts what a client sends, wherever it lies in a buffer: %s", (name, body) => {
+describe("request validation", () => {
+  it.each(SOUND)("accepts a client's request at any buffer offset: %s", (name, body) => {
     const buf = Buffer.concat([Buffer.from("//"), body, Buffer.from("//")]);
     expect(CHECKS[name]?.(buf, 2, 2 + body.length)).toBe(0);
   });
@@ -129,10 +129,10 @@ describe("the check of a request", () => {
   it("never reads beyond the body", () => {
     for (const [name, body] of SOUND) {
       for (let length = 0; length < body.length; length++) {
-        // The bytes that would make it whole do follow, but belong to something else.
+        // The missing bytes follow in the buffer, but are not part of the body.
         const outcome = CHECKS[name]?.(body, 0, length);
-        const alone = CHECKS[name]?.(Buffer.from(body.subarray(0, length)), 0, length);
-        expect([name, length, outcome]).toEqual([name, length, alone]);
+        const separate = CHECKS[name]?.(Buffer.from(body.subarray(0, length)), 0, length);
+        expect([name, length, outcome]).toEqual([name, length, separate]);
       }
     }
   });
@@ -159,7 +159,7 @@ describe("the check of a request", () => {
     ["list", "00 00000000 0002 61"],
     ["list", "00 00000000 0001 61 62"],
     ["list", "00 00000000 0001 61 61"],
-  ])("refuses a malformed %s: %s", (name, hex) => {
+  ])("rejects a malformed %s: %s", (name, hex) => {
     const body = Buffer.from(hex.replaceAll(" ", ""), "hex");
     expect(CHECKS[name]?.(body, 0, body.length)).toBe(Rejection.requestMalformed);
   });
@@ -171,7 +171,7 @@ describe("the check of a request", () => {
     ["cas", payload(encodeCas, { key: "a//b", expected: { revision: 0 }, value: "" })],
     ["list", payload(encodeList, { ...LIST, directory: "a//b" })],
     ["list", payload(encodeList, { ...LIST, startAfter: "d//b" })],
-  ])("refuses the key of a %s", (name, body) => {
+  ])("rejects an invalid key in a %s", (name, body) => {
     expect(CHECKS[name]?.(body, 0, body.length)).toBe(Rejection.keyEmptySegment);
   });
 
@@ -207,7 +207,7 @@ describe("the check of a request", () => {
     expect(CHECKS["batchPut"]?.(most, 0, most.length)).toBe(0);
   });
 
-  it("leaves what is wrong with one key of a batch to that key", () => {
+  it("leaves an invalid key in a batch to that item's outcome", () => {
     const body = payload(encodeBatchPut, [{ key: "a//b", value: "" }]);
     expect(new BatchPutWalk(body, 0, body.length).check()).toBe(0);
     const keys = payload(encodeBatchGet, { keys: ["a//b"], flags: 0 });
@@ -215,8 +215,8 @@ describe("the check of a request", () => {
   });
 });
 
-describe("the fields of a request", () => {
-  it("of a cas are found", () => {
+describe("request fields", () => {
+  it("are parsed from a cas", () => {
     const body = payload(encodeCas, { key: "/a", expected: { value: "xy" }, value: "v" });
     expect(readCas(body, 0, body.length)).toEqual({
       keyStart: 4,
@@ -233,7 +233,7 @@ describe("the fields of a request", () => {
     expect(readCas(large, 0, large.length)).toMatchObject({ revision: Number.MAX_SAFE_INTEGER });
   });
 
-  it("of a list are normalised", () => {
+  it("are normalized in a list", () => {
     const body = payload(encodeList, { ...LIST, startAfter: "/d/a" });
     expect(readList(body, 0, body.length)).toMatchObject({
       directory: "d",
@@ -242,7 +242,7 @@ describe("the fields of a request", () => {
     });
   });
 
-  it("of a batch of gets are found in order", () => {
+  it("are parsed in order from a batch get", () => {
     const body = payload(encodeBatchGet, { keys: ["a", "", "bc"], flags: 0 });
     const keys: string[] = [];
     forEachBatchKey(body, 0, (start, end) => keys.push(body.toString("utf8", start, end)));
@@ -250,7 +250,7 @@ describe("the fields of a request", () => {
   });
 });
 
-it.each([999, 366 * 86_400_000 + 1])("a server refuses a lease of %d ms itself", (ttlMs) => {
+it.each([999, 366 * 86_400_000 + 1])("the server rejects a lease of %d ms", (ttlMs) => {
   const body = payload(encodeGrant, { id: 1n, ttlMs });
   expect(readLease(body, 0, body.length, TREE_KEYS)).toBe(Rejection.leaseTtl);
 });

@@ -30,7 +30,7 @@ function remove(key: string): void {
   apply(EntryKind.delete, payload(encodeDelete, { key, isRecursive: true }));
 }
 
-/** What was counted, as a quota of nothing is exceeded by everything. */
+/** Returns the counted usage, which a zero quota reports in its error. */
 async function usageOf(prefix: string, by: QuotaManager = manager): Promise<string> {
   const quotas = [{ prefix, maxKeys: 0, maxBytes: null }];
   const probe = toByteKey(prefix === "" ? "new key" : `${prefix}/new key`);
@@ -44,7 +44,7 @@ async function usageOf(prefix: string, by: QuotaManager = manager): Promise<stri
   }
 }
 
-it("counts values below the directory, those that were there before too", async () => {
+it("counts the values below the directory, including existing ones", async () => {
   for (const key of ["app/a", "app/b/c", "app2", "other"]) {
     put(key, "12");
   }
@@ -53,7 +53,7 @@ it("counts values below the directory, those that were there before too", async 
   expect(await usageOf("none")).toBe("0 keys, 0 bytes");
 });
 
-it("counts many, while others are written, and follows what changes", async () => {
+it("counts many keys during concurrent writes and tracks later changes", async () => {
   for (let i = 0; i < 5000; i++) {
     put(`app/${i % 7}/${i}`, "12345");
   }
@@ -65,7 +65,7 @@ it("counts many, while others are written, and follows what changes", async () =
   expect(await counting).toBe(await usageOf("app", new QuotaManager(stateMachine.tree)));
 });
 
-it("lets through what makes nothing larger, and what fits", async () => {
+it("allows writes that fit or do not increase usage", async () => {
   put("app/a", "12345");
   const quotas = [
     { ...NONE, prefix: "app", maxBytes: 20 },
@@ -89,7 +89,7 @@ it("lets through what makes nothing larger, and what fits", async () => {
   expect(exceeded("other", 0, "more", 0)).toBe("");
   expect(exceeded("other", 0, "other", 5)).toBeNull();
   expect(exceeded("app/a", 1, "app/b", 9)).toBeNull();
-  // A transaction may not make the first one smaller after all.
+  // A transaction may skip the write that shrinks the first value.
   manager.begin(quotas);
   manager.plan(toByteKey("app/a"), 1, false);
   manager.plan(toByteKey("app/b"), 9, false);

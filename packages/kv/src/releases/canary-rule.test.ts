@@ -21,7 +21,7 @@ function hitBy(percent: number, namespace?: string): number[] {
 }
 
 describe("a rule", () => {
-  it("hits instances for which everything holds that it says", () => {
+  it("matches instances that satisfy all of its selectors", () => {
     expect(isHit({ labels: { zone: "eu" } })).toBe(true);
     expect(isHit({ labels: { zone: "us" } })).toBe(false);
     expect(isHit({ labels: { constructor: "x" } })).toBe(false);
@@ -31,7 +31,7 @@ describe("a rule", () => {
     expect(isHit({ percent: 100 })).toBe(true);
   });
 
-  it("hits so many percent, and the same ones when it grows", () => {
+  it("matches the given percentage, and keeps its instances when the percentage grows", () => {
     const few = hitBy(10);
     expect(few.length).toBeGreaterThan(140);
     expect(few.length).toBeLessThan(260);
@@ -41,7 +41,7 @@ describe("a rule", () => {
     expect(hitBy(10, "other")).not.toEqual(few);
   });
 
-  it("counts before those behind it", () => {
+  it("takes precedence over later rules", () => {
     const rules = [
       { release: 3, labels: { zone: "us" } },
       { release: 4, labels: { zone: "eu" } },
@@ -50,7 +50,7 @@ describe("a rule", () => {
     expect(resolveRelease("app", { release: 1, rules }, web)).toBe(4);
   });
 
-  it("that says nothing, or nonsense, is refused", () => {
+  it("is rejected if it is empty or invalid", () => {
     const wrong: CanaryTarget[] = [
       {},
       { labels: {} },
@@ -66,7 +66,7 @@ describe("a rule", () => {
   });
 });
 
-it("an instance is known by its host unless it says otherwise", () => {
+it("an instance is identified by its host name by default", () => {
   expect(thisInstance().id).not.toBe("");
   expect(thisInstance({ id: "a", addresses: [] })).toEqual({ id: "a", addresses: [], labels: {} });
 });

@@ -24,7 +24,7 @@ function draftOf(...edits: DraftEdit[]): DraftEntry[] {
 const BASE = valuesOf({ "db/host": "a", "db/port": "1", dbx: "near", log: null });
 
 describe("a draft", () => {
-  it("changes keys, and whatever is in their way", () => {
+  it("changes keys and replaces conflicting ones", () => {
     const draft = draftOf(
       { op: "put", key: "/db", value: "url" },
       { op: "put", key: "log/level", value: "info" },
@@ -36,7 +36,7 @@ describe("a draft", () => {
     );
   });
 
-  it("is carried out in the order of its edits, and forgets those that have no effect any more", () => {
+  it("applies edits in order and drops superseded ones", () => {
     const draft = draftOf(
       { op: "put", key: "db/host", value: "b" },
       { op: "delete", key: "db" },
@@ -46,14 +46,14 @@ describe("a draft", () => {
     expect(applyDraft(BASE, draft)).toEqual(valuesOf({ "db/name": "c", dbx: "near", log: null }));
   });
 
-  it("has no key that a tree could not have", () => {
+  it("rejects keys that are invalid in a tree", () => {
     for (const key of ["", "/", "a//b", "a/", "\uD800", 7]) {
       expect(() => checkedKey(key)).toThrow(/^DT_KV_/u);
     }
   });
 });
 
-it("a difference has what came, went and changed, in the order of the tree", () => {
+it("a diff lists added, removed and changed keys in tree order", () => {
   const after = valuesOf({ "db/host": "b", "db/port": "1", "db-2": "new", log: null });
   expect(diffValues(BASE, after)).toEqual([
     { key: "db/host", before: Buffer.from("a"), after: Buffer.from("b") },

@@ -8,7 +8,7 @@ import type { KvQuota } from "../quota/quota.ts";
 import type { KvGuard, KvPermission } from "./guard.ts";
 import { addKvCommands } from "./kv-commands.ts";
 
-/** Allows what is below `open`, and notes what it is asked. */
+/** Allows keys below `open` and records every check. */
 class OneDirectory implements KvGuard {
   isOn = true;
   readonly onChange: Set<() => void> = new Set();
@@ -62,7 +62,7 @@ const calls = [
 
 describe("a guard", () => {
   it.each(calls)(
-    "is asked for the keys of %s, and nothing is done without a yes",
+    "checks the keys of %s, and a denial prevents the operation",
     async (_name, call, asked) => {
       await expect(call()).rejects.toMatchObject({ code: "DT_KV_DENIED", mayHaveExecuted: false });
       expect(guard.asked).toEqual(asked);
@@ -70,7 +70,7 @@ describe("a guard", () => {
     },
   );
 
-  it("is asked for every key of a store without directories", async () => {
+  it("checks every key of a flat store", async () => {
     const flat = new HeldGroup(KvStateMachine.flat());
     const other = await openLink(2);
     onTestFinished(() => other.close());
@@ -85,32 +85,32 @@ describe("a guard", () => {
     expect(flat.heldCount).toBe(0);
   });
 
-  it("is not asked while it is off", async () => {
+  it("is not called while it is disabled", async () => {
     guard.isOn = false;
     expect(await kv.get("a")).toBeNull();
     expect(guard.asked).toEqual([]);
   });
 
-  it("leaves what is malformed to the command", async () => {
+  it("leaves malformed requests to the command", async () => {
     await expect(kv.put("open//a", "")).rejects.toMatchObject({ code: "DT_KV_KEY_EMPTY_SEGMENT" });
   });
 });
 
 describe("a quota", () => {
-  /** Carries out a write at once; rejects when it is refused. */
+  /** Commits a write immediately. Rejects if the write is rejected. */
   async function committed<T>(write: Promise<T>): Promise<T> {
     await Promise.race([group.holds(1), write]);
     group.commit();
     return write;
   }
 
-  it("holds for every way to write, and leaves room for what makes nothing larger", async () => {
+  it("applies to every kind of write and allows writes that do not increase usage", async () => {
     guard.isOn = false;
     await committed(kv.put("app/a", "1234"));
     await committed(kv.put("app/b", "1234"));
     guard.limit({ prefix: "app", maxKeys: 2, maxBytes: 30 });
     const full = { code: "DT_KV_QUOTA", mayHaveExecuted: false };
-    // It counts first, and this stores nothing.
+    // Wait for the initial count. This cas stores nothing.
     await vi.waitFor(async () => {
       const swap = committed(kv.cas("app/c", { revision: 99 }, ""));
       await expect(swap).rejects.toMatchObject(full);

@@ -21,14 +21,14 @@ beforeEach(async () => {
 
 afterEach(() => link.close());
 
-/** Carries out one write at once. */
+/** Commits one write immediately. */
 async function committed<T>(write: Promise<T>): Promise<T> {
   await group.holds(1);
   group.commit();
   return write;
 }
 
-/** Sends a body as it is. */
+/** Sends a raw body. */
 function send(command: number, body: string | Buffer): Promise<Buffer> {
   return link.channel.rpc.call(
     command,
@@ -41,15 +41,15 @@ function send(command: number, body: string | Buffer): Promise<Buffer> {
 }
 
 describe("a write", () => {
-  it("is answered when it is applied, not when it is proposed", async () => {
-    let isAnswered = false;
+  it("gets its response when it is applied, not when it is proposed", async () => {
+    let isSettled = false;
     const write = kv.put("a", "x").finally(() => {
-      isAnswered = true;
+      isSettled = true;
     });
     await group.holds(1);
-    // A read that came later is answered: the write's answer would have come before it.
+    // A later read has completed, so an early response to the write would have arrived.
     expect(await kv.get("a")).toBeNull();
-    expect(isAnswered).toBe(false);
+    expect(isSettled).toBe(false);
     group.commit();
     expect(await write).toBe(1);
   });
@@ -61,13 +61,13 @@ describe("a write", () => {
     ["cas", () => kv.cas("a//b", { revision: 0 }, "x"), "DT_KV_KEY_EMPTY_SEGMENT"],
     ["put", () => kv.put("漢".repeat(4000), "x"), "DT_KV_KEY_TOO_LONG"],
     ["put", () => kv.put("a", "漢".repeat(600_000)), "DT_KV_VALUE_TOO_LARGE"],
-  ])("with a key or value that no tree takes is not proposed: %s", async (_name, write, code) => {
+  ])("with an invalid key or value is not proposed: %s", async (_name, write, code) => {
     await expect(write()).rejects.toMatchObject({ name: "KvError", code, mayHaveExecuted: false });
     expect(group.heldCount).toBe(0);
   });
 
   it.each(Object.entries(KvCommand).filter(([name]) => name !== "mkdir" && name !== "watch"))(
-    "or read without a body is refused: %s",
+    "or read without a body is rejected: %s",
     async (_name, command) => {
       const error = await send(command, "").catch((reason: unknown) => reason);
       expect(error).toBeInstanceOf(RpcError);
@@ -79,8 +79,8 @@ describe("a write", () => {
     },
   );
 
-  it("is answered with the leader's address where nobody leads", async () => {
-    group.refuseAll({
+  it("on a follower is rejected with the leader's address", async () => {
+    group.rejectAll({
       code: "DT_RAFT_NOT_LEADER",
       leader: { nodeId: 2, host: "h", port: 5 },
     });
@@ -93,17 +93,17 @@ describe("a write", () => {
     expect(error instanceof RpcError && error.detail?.includes("h")).toBe(true);
   });
 
-  it("may have been carried out when leadership is lost while it waits", async () => {
+  it("may have been applied if leadership is lost while it is pending", async () => {
     const write = kv.put("a", "x");
     await group.holds(1);
-    group.refuseAll({ code: "DT_RAFT_LEADERSHIP_LOST", term: 4 });
+    group.rejectAll({ code: "DT_RAFT_LEADERSHIP_LOST", term: 4 });
     await expect(write).rejects.toMatchObject({
       remoteCode: "DT_RAFT_LEADERSHIP_LOST",
       mayHaveExecuted: true,
     });
   });
 
-  it("is answered with the refusal of the tree", async () => {
+  it("returns the tree's rejection", async () => {
     await committed(kv.put("a/b", "x"));
     const cases = [
       [kv.put("a", "x"), "DT_KV_IS_DIRECTORY"],
@@ -117,14 +117,14 @@ describe("a write", () => {
     await group.holds(cases.length);
     group.commit();
     expect(
-      (await responses).map((answer) => answer.status === "rejected" && answer.reason.code),
+      (await responses).map((response) => response.status === "rejected" && response.reason.code),
     ).toEqual(cases.map(([, code]) => code));
     expect(group.stateMachine.tree.revision).toBe(1);
   });
 });
 
 describe("a read", () => {
-  it("waits without a lease, and sees what was committed meanwhile", async () => {
+  it("waits without a leader lease and sees what was committed meanwhile", async () => {
     group.hasLease = false;
     const reads = Promise.all([kv.get("a"), kv.batchGet(["a"]), kv.list(""), kv.count("")]);
     await group.holds(4);
@@ -140,10 +140,10 @@ describe("a read", () => {
     expect(await write).toBe(1);
   });
 
-  it("that may be stale does not wait, whoever leads", async () => {
+  it("that allows stale data does not wait for a leader", async () => {
     await committed(kv.put("a", "x"));
     group.hasLease = false;
-    group.refuseAll({ code: "DT_RAFT_NOT_LEADER", leader: null });
+    group.rejectAll({ code: "DT_RAFT_NOT_LEADER", leader: null });
     const stale = { stale: true };
     expect(await kv.get("a", stale)).toMatchObject({ modRevision: 1 });
     expect(await kv.batchGet(["a", "b"], stale)).toMatchObject([{ isOk: true }, { isOk: true }]);
@@ -156,13 +156,13 @@ describe("a read", () => {
     ["get", () => kv.get("a")],
     ["batchGet", () => kv.batchGet(["a"])],
     ["list", () => kv.list("")],
-  ])("is refused where nobody leads: %s", async (_name, read) => {
+  ])("is rejected without a leader: %s", async (_name, read) => {
     group.hasLease = false;
-    group.refuseAll({ code: "DT_RAFT_NOT_LEADER", leader: null });
+    group.rejectAll({ code: "DT_RAFT_NOT_LEADER", leader: null });
     await expect(read()).rejects.toMatchObject({ status: Status.notLeader });
   });
 
-  it("of an ill-formed key is refused and not just absent", async () => {
+  it("of a malformed key is rejected instead of returning null", async () => {
     await expect(kv.get("a//b")).rejects.toMatchObject({ code: "DT_KV_KEY_EMPTY_SEGMENT" });
     await expect(kv.list("a/")).rejects.toMatchObject({ code: "DT_KV_KEY_EMPTY_SEGMENT" });
     await expect(send(KvCommand.get, Buffer.from([0, 0x80]))).rejects.toMatchObject({
@@ -170,7 +170,7 @@ describe("a read", () => {
     });
   });
 
-  it("of many values comes in as many replies as it takes", async () => {
+  it("of many values is split across replies", async () => {
     const puts = ["a", "b", "c", "d"].map((key) => ({ key, value: key.repeat(4000) }));
     await committed(kv.batchPut(puts));
     const results = await kv.batchGet(["a", "b", "x//y", "c", "none", "d"]);
@@ -207,7 +207,7 @@ describe("a list", () => {
     return keys;
   }
 
-  it("is read page by page, each no longer than client and server want", async () => {
+  it("is paged within the client's and the server's limits", async () => {
     const children = ["d/a", "d/b", "d/c", "d/d", "d/e"];
     expect(await keysOf("d", false)).toEqual(children);
     expect(await keysOf("/d", false, 2)).toEqual(children);
@@ -215,7 +215,7 @@ describe("a list", () => {
     expect(await keysOf("", true)).toEqual(["d", ...children, "d/e/f"]);
   });
 
-  it("has values and fields, or keys only", async () => {
+  it("returns values and metadata, or only keys", async () => {
     const page = await kv.list("d", { limit: 1 });
     expect(page).toMatchObject({
       revision: 5,
@@ -236,14 +236,14 @@ describe("a list", () => {
     expect(await kv.count("", { recursive: true })).toEqual({ revision: 5, count: 7 });
   });
 
-  it("of what is not there is empty, of a value it is refused", async () => {
+  it("of a missing key is empty, and of a value is rejected", async () => {
     expect(await kv.list("none")).toEqual({ revision: 5, entries: [], hasMore: false });
     expect((await kv.count("none", { recursive: true })).count).toBe(0);
     await expect(kv.list("d/a")).rejects.toMatchObject({ code: "DT_KV_NOT_DIRECTORY" });
     await expect(kv.count("d/a")).rejects.toMatchObject({ code: "DT_KV_NOT_DIRECTORY" });
   });
 
-  it("starts only behind a key that could be in it", async () => {
+  it("rejects a startAfter key outside the directory", async () => {
     await expect(kv.list("d", { startAfter: "c" })).rejects.toMatchObject({
       code: "DT_KV_REQUEST_MALFORMED",
     });
@@ -251,7 +251,7 @@ describe("a list", () => {
 });
 
 describe("the options", () => {
-  it("are refused with everything that is wrong with them", () => {
+  it("are rejected with a list of all problems", () => {
     const options = { maxListEntries: 0, maxReplyBytes: 1.5, maxKeys: 3 };
     expect(() => addKvCommands(link.table, group, group.stateMachine, options)).toThrow(
       expect.objectContaining({

@@ -11,7 +11,7 @@ const ID = 7n;
 const TTL_MS = 10_000;
 const LONG_MS = 600_000;
 
-/** A group that leads in `term`, 0 for one that does not, and applies what is committed at level 1. */
+/** A group that leads in `term` (0 means follower) and applies entries at feature level 1. */
 class LeadingGroup extends HeldGroup {
   term = 1;
   options = { maxEntryBytes: 2 << 20 };
@@ -43,7 +43,7 @@ function lease(): Lease | null {
   return group.stateMachine.tree.leases.find(ID);
 }
 
-/** Time goes by with a look at every half second, and everything that is asked for is done. */
+/** Advances time with a tick every 500 ms, and completes all pending reads and proposals. */
 function pass(ms: number): void {
   for (const endMs = nowMs + ms; nowMs < endMs;) {
     nowMs += Math.min(500, endMs - nowMs);
@@ -53,7 +53,7 @@ function pass(ms: number): void {
   }
 }
 
-/** The leader has asked the log to end a lease, and the log has not done it yet. */
+/** Advances time until the leader has proposed an expiry, which stays uncommitted. */
 function passUntilEnding(): void {
   while (group.heldCount === 0) {
     nowMs += 500;
@@ -63,19 +63,19 @@ function passUntilEnding(): void {
 }
 
 function renew(sinceMs: number = nowMs): readonly number[] | null {
-  let answer: readonly number[] | null = null;
+  let response: readonly number[] | null = null;
   manager.renew([ID, 8n], sinceMs, {
     succeed: (remaining) => {
-      answer = remaining;
+      response = remaining;
     },
     fail: () => {},
   });
   group.commitIn(TXN_LEVEL, group.term);
-  return answer;
+  return response;
 }
 
 describe("a lease", () => {
-  it("ends when it was not renewed for its time, and not before", () => {
+  it("expires after its TTL without renewal, and not earlier", () => {
     grant();
     pass(TTL_MS);
     expect(lease()).not.toBeNull();
@@ -83,7 +83,7 @@ describe("a lease", () => {
     expect(lease()).toBeNull();
   });
 
-  it("expires together with many others in entries that the group accepts", () => {
+  it("expires with many others in entries that fit the group's limit", () => {
     group.options = { maxEntryBytes: 1024 };
     const propose = vi.spyOn(group, "propose");
     for (let id = 1n; id <= 100n; id++) {
@@ -95,7 +95,7 @@ describe("a lease", () => {
     expect(Math.max(...sizes)).toBeLessThanOrEqual(1024);
   });
 
-  it("lives as long as it is renewed, counted from when the renewal came", () => {
+  it("stays alive while it is renewed, counted from each renewal's arrival", () => {
     grant();
     pass(1000);
     for (let i = 0; i < 5; i++) {
@@ -111,7 +111,7 @@ describe("a lease", () => {
     expect(lease()).toBeNull();
   });
 
-  it("gets its whole time from a new leader, who may not know of its renewals", () => {
+  it("gets its full TTL from a new leader, which may have missed renewals", () => {
     grant();
     pass(TTL_MS - 1000);
     group.term = 0;
@@ -124,7 +124,7 @@ describe("a lease", () => {
     expect(lease()).toBeNull();
   });
 
-  it("that is long and silent ends in spite of new leaders, by what the log has noted", () => {
+  it("with a long TTL expires across leader changes, based on its checkpoints", () => {
     grant(LONG_MS);
     let passedMs = 0;
     for (; lease() !== null && passedMs < 3 * LONG_MS; passedMs += LONG_MS * 0.7) {
@@ -135,7 +135,7 @@ describe("a lease", () => {
     expect(passedMs).toBeGreaterThan(LONG_MS);
   });
 
-  it("that is renewed after a note has its whole time at the next leader, too", () => {
+  it("that is renewed after a checkpoint has its full TTL at the next leader", () => {
     grant(LONG_MS);
     pass(LONG_MS * 0.9);
     expect(lease()?.remainingMs).toBeLessThan(LONG_MS / 2);
@@ -146,7 +146,7 @@ describe("a lease", () => {
     expect(lease()).not.toBeNull();
   });
 
-  it("that is renewed while a note is on its way has its whole time at the next leader, too", () => {
+  it("that is renewed while a checkpoint is in flight has its full TTL at the next leader", () => {
     grant(LONG_MS);
     while (group.heldCount === 0) {
       nowMs += 500;
@@ -158,7 +158,7 @@ describe("a lease", () => {
     expect(lease()?.remainingMs).toBe(LONG_MS);
   });
 
-  it("that is renewed while its own note and that of another one are on their way has its whole time", () => {
+  it("that is renewed while several checkpoints are in flight has its full TTL", () => {
     const other = 9n;
     grant(LONG_MS);
     pass(1000);
@@ -167,16 +167,16 @@ describe("a lease", () => {
       nowMs += 500;
       manager.look();
     }
-    let hasAnswer = false;
-    const done = { succeed: () => (hasAnswer = true), fail: () => {} };
+    let hasResponse = false;
+    const done = { succeed: () => (hasResponse = true), fail: () => {} };
     manager.renew([other], nowMs, done);
-    while (!hasAnswer) {
+    while (!hasResponse) {
       group.commitIn(TXN_LEVEL, group.term);
     }
     expect(group.stateMachine.tree.leases.find(other)?.remainingMs).toBe(LONG_MS);
   });
 
-  it("ends when it was there before its keeper, as after a restart", () => {
+  it("expires if it predates the lease manager, as after a restart", () => {
     grant();
     vi.useFakeTimers();
     try {
@@ -193,7 +193,7 @@ describe("a lease", () => {
     }
   });
 
-  it("does not end because its leader stood still", () => {
+  it("does not expire because the leader stalled", () => {
     grant();
     pass(1000);
     nowMs += TTL_MS * 2;
@@ -204,14 +204,14 @@ describe("a lease", () => {
     expect(lease()).not.toBeNull();
   });
 
-  it("is not ended by an entry of a leader that was deposed meanwhile", () => {
+  it("is not expired by an entry from a deposed leader", () => {
     grant();
     passUntilEnding();
     group.commitIn(TXN_LEVEL, group.term + 1);
     expect(lease()).not.toBeNull();
   });
 
-  it("that came back under its id is not ended in place of the one before", () => {
+  it("that reuses an id is not expired in place of its predecessor", () => {
     grant();
     passUntilEnding();
     expect(apply(EntryKind.lease, payload(encodeRevoke, { id: ID }))).toBe(0);
@@ -220,15 +220,15 @@ describe("a lease", () => {
     expect(lease()).not.toBeNull();
   });
 
-  it("that is ending cannot be renewed any more", () => {
+  it("cannot be renewed once its expiry is proposed", () => {
     grant();
     passUntilEnding();
-    let answer: readonly number[] = [];
-    manager.renew([ID], nowMs, { succeed: (remaining) => void (answer = remaining), fail() {} });
-    expect(answer).toEqual([0]);
+    let response: readonly number[] = [];
+    manager.renew([ID], nowMs, { succeed: (remaining) => void (response = remaining), fail() {} });
+    expect(response).toEqual([0]);
   });
 
-  it("takes all that goes with it, directories with what is in them, as one write", () => {
+  it("deletes its keys, including directory contents, in one revision", () => {
     const { tree } = group.stateMachine;
     grant();
     const value = Buffer.from("v");

@@ -5,7 +5,7 @@ import { KvStateMachine } from "../state-machine.ts";
 import { DEFAULT_LIMITS } from "../store/history/history-limits.ts";
 import { moveRevisions, surveyTree } from "./revisions.ts";
 
-/** 7 revisions; what else there is stays. */
+/** Sets 7 revisions and leaves the other limits unchanged. */
 const LIMITS = Buffer.from("0100000000000000070000", "hex");
 
 function machineWith(keys: readonly string[]): KvStateMachine {
@@ -20,7 +20,7 @@ function machineWith(keys: readonly string[]): KvStateMachine {
   return machine;
 }
 
-/** In pieces that end anywhere. */
+/** Yields the snapshot in chunks with arbitrary boundaries. */
 async function* snapshotOf(machine: KvStateMachine, pieceBytes: number): AsyncGenerator<Buffer> {
   const source = machine.takeSnapshot();
   for (let bytes = source.next(100); bytes !== null; bytes = source.next(100)) {
@@ -31,7 +31,7 @@ async function* snapshotOf(machine: KvStateMachine, pieceBytes: number): AsyncGe
   source.close();
 }
 
-test("a moved tree has the same values, and every revision higher by the distance", async () => {
+test("a moved tree has the same values, with all revisions shifted", async () => {
   const machine = machineWith(["a/b", "a/c", "d", "a/b"]);
   for (const pieceBytes of [1, 7, 1000]) {
     const moved = new KvStateMachine();
@@ -56,7 +56,7 @@ async function partsOf(chunks: AsyncIterable<Buffer>): Promise<Buffer[]> {
   return parts;
 }
 
-test("a snapshot that is cut is refused by either", async () => {
+test("both functions reject a truncated snapshot", async () => {
   async function* cut(): AsyncGenerator<Buffer> {
     const parts = await partsOf(snapshotOf(machineWith(["a", "b"]), 1000));
     yield Buffer.concat(parts).subarray(0, -3);
@@ -65,7 +65,7 @@ test("a snapshot that is cut is refused by either", async () => {
   await assert.rejects(partsOf(moveRevisions(cut(), 1)), { code: "DT_KV_BAD_SNAPSHOT" });
 });
 
-test("a moved tree keeps as much history as before", async () => {
+test("a moved tree keeps its history limits", async () => {
   const machine = machineWith(["a", "b"]);
   machine.apply(EntryKind.keep, LIMITS, 0, LIMITS.length, 1000, TXN_LEVEL);
   async function* snapshot(): AsyncGenerator<Buffer> {

@@ -14,7 +14,7 @@ import {
 } from "./byte-key.ts";
 
 function check(bytes: Buffer): Rejection | 0 {
-  // In the middle of other bytes, as a key lies in a request.
+  // Surrounded by other bytes, as in a request.
   const buf = Buffer.concat([Buffer.from("//\xff"), bytes, Buffer.from("/\xff/")]);
   const end = 4 + bytes.length;
   return checkKey(buf, keyStart(buf, 4, end), end);
@@ -45,7 +45,7 @@ const CASES: readonly (readonly [name: string, key: string | Buffer, outcome: Re
 ];
 
 describe("a key in a request", () => {
-  it.each(CASES)("is judged: %s", (_name, key, outcome) => {
+  it.each(CASES)("is validated: %s", (_name, key, outcome) => {
     expect(check(Buffer.from(key))).toBe(outcome);
   });
 
@@ -70,7 +70,7 @@ describe("a key in a request", () => {
 });
 
 describe("a byte key", () => {
-  it("is the same with and without a leading slash, and gives the text back", () => {
+  it("ignores a leading slash and converts back to its string", () => {
     expect(toByteKey("/ä/漢")).toBe(toByteKey("ä/漢"));
     expect(keyText(toByteKey("/ä/漢/🙂"))).toBe("ä/漢/🙂");
   });
@@ -80,19 +80,19 @@ describe("a byte key", () => {
     expect(readKey(Buffer.from("ä"), 0, 2)).toBe(toByteKey("ä"));
   });
 
-  it("sorts by bytes, also where UTF-16 sorts otherwise", () => {
+  it("sorts by bytes, even where UTF-16 order differs", () => {
     const texts = ["🙂", "\uf000"];
     expect(texts.toSorted()).toEqual(["🙂", "\uf000"]);
     expect(texts.map(toByteKey).toSorted().map(keyText)).toEqual(["\uf000", "🙂"]);
   });
 
-  it("knows its parent", () => {
+  it("has a parent key", () => {
     expect(parentKey(toByteKey("a/b/c"))).toBe("a/b");
     expect(parentKey(toByteKey("a"))).toBe("");
     expect(parentKey(toByteKey(""))).toBe("");
   });
 
-  it("knows what lies below it, and the way there", () => {
+  it("identifies descendants and the child on the path to them", () => {
     const [a, ab, abc] = [toByteKey("a"), toByteKey("a/b"), toByteKey("a/b/c")];
     expect(isBelow(abc, a)).toBe(true);
     expect(isBelow(ab, a)).toBe(true);

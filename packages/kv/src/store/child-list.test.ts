@@ -27,7 +27,7 @@ function listOf(names: readonly string[]): ChildList<Node> {
 
 const numbered = Array.from({ length: 3000 }, (_, i) => `d/${String(i).padStart(5, "0")}`);
 
-describe("a list of children", () => {
+describe("a child list", () => {
   it.each([
     ["ascending", numbered],
     ["descending", numbered.toReversed()],
@@ -35,13 +35,13 @@ describe("a list of children", () => {
       "from both ends",
       numbered.map((_, i) => numbered[i % 2 === 0 ? i / 2 : 2999 - (i >> 1)] ?? ""),
     ],
-  ])("is in order over many leaves when filled %s", (_order, names) => {
+  ])("stays sorted across many leaves when filled %s", (_order, names) => {
     const list = listOf(names);
     expect(list.count).toBe(3000);
     expect(keysOf(list, null)).toEqual(numbered);
   });
 
-  it("starts behind any key, there or not", () => {
+  it("starts after any key, present or not", () => {
     const list = listOf(numbered);
     expect(keysOf(list, toByteKey("d/01499"))[0]).toBe("d/01500");
     expect(keysOf(list, toByteKey("d/01499x"))[0]).toBe("d/01500");
@@ -49,12 +49,12 @@ describe("a list of children", () => {
     expect(keysOf(list, toByteKey("d/02999"))).toEqual([]);
   });
 
-  it("has an end when it is empty", () => {
+  it("yields nothing when it is empty", () => {
     expect(keysOf(new ChildList<Node>(), null)).toEqual([]);
     expect(keysOf(new ChildList<Node>(), toByteKey("a"))).toEqual([]);
   });
 
-  it("stays what a sorted array would be", () => {
+  it("matches a sorted array", () => {
     const name = fc.string({ unit: fc.constantFrom("a", "b", "ä", "🙂", "\uf000"), minLength: 1 });
     const step = fc.record({ name, isInsert: fc.boolean() });
     fc.assert(
@@ -83,7 +83,7 @@ describe("a list of children", () => {
     );
   });
 
-  it("stays in order when whole leaves between others are emptied", () => {
+  it("stays sorted when inner leaves are emptied", () => {
     const nodes = numbered.map(nodeOf);
     const list = new ChildList<Node>();
     for (const node of nodes) {

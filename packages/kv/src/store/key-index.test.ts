@@ -8,8 +8,8 @@ function nodeOf(key: string): ValueNode {
   return new ValueNode(key as ByteKey);
 }
 
-describe("an index by key", () => {
-  it("finds a key anywhere in a buffer and nothing else", () => {
+describe("the key index", () => {
+  it("finds exactly the given key at any buffer offset", () => {
     const index = new KeyIndex();
     const node = nodeOf("a/b");
     index.add(node);
@@ -33,8 +33,8 @@ describe("an index by key", () => {
     expect(index.find(Buffer.alloc(9000, "k"), 0, 9000)).toBeNull();
   });
 
-  it("keeps what is left findable, whatever is removed", () => {
-    // Keys of a few bytes in a table that is two thirds full: long runs of occupied slots.
+  it("finds the remaining keys after any removals", () => {
+    // Short keys in a table that is two thirds full produce long probe sequences.
     const key = fc.string({ unit: fc.constantFrom("a", "b", "c"), maxLength: 4 });
     const step = fc.record({ key, isAdd: fc.boolean() });
     fc.assert(
@@ -60,7 +60,7 @@ describe("an index by key", () => {
     );
   });
 
-  it("holds many nodes and lets them go again", () => {
+  it("adds and removes many nodes", () => {
     const index = new KeyIndex();
     const nodes = Array.from({ length: 20_000 }, (_, i) => nodeOf(`dir/${i}`));
     for (const node of nodes) {

@@ -24,7 +24,7 @@ function partsOf(tree: Tree): PartDigest[] {
 
 const KEYS = Array.from({ length: 40 }, (_, i) => `${"abc"[i % 3]}/${i}`);
 
-test("equal trees have equal parts, also when one of them has gone on", () => {
+test("equal trees have equal parts, even after one has advanced", () => {
   const parts = partsOf(treeOf(KEYS));
   expect(parts.length).toBeGreaterThan(3);
   expect(parts.reduce((sum, { count }) => sum + count, 0)).toBe(KEYS.length + 3);
@@ -34,7 +34,7 @@ test("equal trees have equal parts, also when one of them has gone on", () => {
   expect(parts.map((part) => digestPart(other, part))).toEqual(parts);
 });
 
-test("what differs is in one part: a bit of a value, a key that is missing, one that is too many", () => {
+test("a difference affects one part: a flipped bit, a missing key or an extra key", () => {
   const parts = partsOf(treeOf(KEYS));
   const flipped = treeOf(KEYS);
   const node = flipped.find(toByteKey("b/19"));
@@ -50,7 +50,7 @@ test("what differs is in one part: a bit of a value, a key that is missing, one 
   expect(differing(shorter).length).toBeGreaterThan(0);
 });
 
-test("a revision that is forgotten, or to come, has no digest", () => {
+test("a compacted or future revision has no digest", () => {
   const tree = treeOf(KEYS);
   const part = digestNext(tree, "", PART_BYTES);
   expect(digestPart(treeOf(KEYS.slice(0, 9)), part)).toBeNull();

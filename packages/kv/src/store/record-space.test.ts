@@ -6,7 +6,7 @@ import { classBytes, classOf, NO_RECORD, RecordSpace } from "./record-space.ts";
 import { readLease, RECORD_HEAD_BYTES } from "./record.ts";
 
 const MAX_PLACE_BYTES = 4096;
-/** The largest value whose record has a place in a slab. */
+/** The largest value whose record fits in a slab. */
 const MAX_PLACED_VALUE: number = MAX_PLACE_BYTES - RECORD_HEAD_BYTES;
 
 function newNode(): ValueNode {
@@ -37,7 +37,7 @@ interface Kept {
 }
 
 describe("a size class", () => {
-  it("fits every record it is for, with at most an eighth or 15 bytes to spare", () => {
+  it("fits its records and wastes at most an eighth or 15 bytes", () => {
     for (let length = 1; length <= MAX_PLACE_BYTES; length++) {
       const bytes = classBytes(classOf(length));
       expect(bytes).toBeGreaterThanOrEqual(length);
@@ -45,7 +45,7 @@ describe("a size class", () => {
     }
   });
 
-  it("is the same for the sizes up to its own, and another one beyond", () => {
+  it("covers all sizes up to its own and none beyond", () => {
     for (let length = 1; length < MAX_PLACE_BYTES; length++) {
       const isLast = classBytes(classOf(length)) === length;
       expect(classOf(length + 1) === classOf(length)).toBe(!isLast);
@@ -57,7 +57,7 @@ describe("a size class", () => {
 const SIZES = [0, 1, 16, 48, 49, 255, MAX_PLACED_VALUE, MAX_PLACED_VALUE + 1, 100_000];
 
 describe.each(SIZES)("the record of a value of %i bytes", (size) => {
-  it("has a copy of its range and says that it is new", () => {
+  it("copies its range and has initial metadata", () => {
     const source = Buffer.concat([Buffer.from("before"), bytesOf(size), Buffer.from("after")]);
     const node = newNode();
     new RecordSpace().create(node, 3, 1_800_000_000_000, source, 6, 6 + size);
@@ -68,7 +68,7 @@ describe.each(SIZES)("the record of a value of %i bytes", (size) => {
     expect([node.createdMs, node.updatedMs]).toEqual([1_800_000_000_000, 1_800_000_000_000]);
   });
 
-  it.each(SIZES)("notes a write that leaves it with %i bytes", (newSize) => {
+  it.each(SIZES)("records an update to %i bytes", (newSize) => {
     const space = new RecordSpace();
     const node = createdNode(space, bytesOf(size));
     const large = Number.MAX_SAFE_INTEGER;
@@ -78,7 +78,7 @@ describe.each(SIZES)("the record of a value of %i bytes", (size) => {
     expect([node.createdMs, node.updatedMs]).toEqual([1000, large]);
   });
 
-  it("holds its bytes and no others", () => {
+  it("compares equal only to its own bytes", () => {
     const other = Buffer.concat([bytesOf(size), Buffer.from([0])]);
     const node = createdNode(new RecordSpace(), bytesOf(size));
     expect(node.holds(other, 0, size)).toBe(true);
@@ -91,8 +91,8 @@ describe.each(SIZES)("the record of a value of %i bytes", (size) => {
   });
 });
 
-describe("the space of records", () => {
-  it("gives a freed place to the next record of the class", () => {
+describe("the record space", () => {
+  it("reuses a freed slot for the next record of its class", () => {
     const space = new RecordSpace();
     const node = createdNode(space, bytesOf(250));
     const { recordBuf, recordStart } = node;
@@ -102,7 +102,7 @@ describe("the space of records", () => {
     expect(next.recordStart).toBe(recordStart);
   });
 
-  it("keeps a large record in memory of just its size, and lets it go", () => {
+  it("allocates a large record at its exact size and releases it", () => {
     const space = new RecordSpace();
     const node = createdNode(space, bytesOf(5000));
     expect(node.recordBuf.buffer.byteLength).toBe(5000 + RECORD_HEAD_BYTES);
@@ -112,7 +112,7 @@ describe("the space of records", () => {
     expect(node.recordBuf.buffer.byteLength).toBe(0);
   });
 
-  it("leaves a record that is replaced as it is until it is released", () => {
+  it("keeps a replaced record intact until it is released", () => {
     const space = new RecordSpace();
     const node = createdNode(space, bytesOf(250));
     const { recordBuf, recordStart, recordEnd } = node;
@@ -126,7 +126,7 @@ describe("the space of records", () => {
     expect([next.recordBuf, next.recordStart]).toEqual([recordBuf, recordStart]);
   });
 
-  it("never gives two records the same bytes", () => {
+  it("never overlaps two records", () => {
     const step = fc.record({
       at: fc.nat({ max: 19 }),
       size: fc.oneof(fc.nat({ max: 60 }), fc.nat({ max: 300 }), fc.constantFrom(4000, 4056, 4057)),
@@ -163,7 +163,7 @@ describe("the space of records", () => {
     );
   });
 
-  it("goes on to further slabs, each twice as large up to a MiB", () => {
+  it("doubles the slab size up to 1 MiB", () => {
     const space = new RecordSpace();
     const values = Array.from({ length: 900 }, (_, i) => Buffer.alloc(4000, i));
     const nodes = values.map((value) => createdNode(space, value));

@@ -21,7 +21,7 @@ function find(key: string) {
 }
 
 describe("creating", () => {
-  it("makes the directories on the way with the same revision", () => {
+  it("creates parent directories at the same revision", () => {
     expect(create("a/b/c", 5)).toBe(1);
     expect(tree.nodeCount).toBe(3);
     for (const key of ["a", "a/b"]) {
@@ -32,7 +32,7 @@ describe("creating", () => {
     expect(find("a/b/c")).toBeInstanceOf(ValueNode);
   });
 
-  it("leaves the fields of existing directories alone", () => {
+  it("does not change existing directories", () => {
     create("a/b", 1);
     create("a/c", 2);
     expect(find("a")).toMatchObject({
@@ -43,7 +43,7 @@ describe("creating", () => {
     });
   });
 
-  it("refuses a key below a value, however deep, and changes nothing", () => {
+  it("rejects a key at any depth below a value and changes nothing", () => {
     create("a");
     expect(create("a/b")).toBe(Rejection.parentIsValue);
     expect(create("a/b/c/d")).toBe(Rejection.parentIsValue);
@@ -52,7 +52,7 @@ describe("creating", () => {
     expect(tree.revision).toBe(1);
   });
 
-  it("refuses what would make it too large, and leaves no half of a path behind", () => {
+  it("rejects a write above the node limit and leaves no partial path", () => {
     tree = new Tree(3);
     expect(create("a/b")).toBe(1);
     expect(create("c/d")).toBe(Rejection.storeFull);
@@ -64,7 +64,7 @@ describe("creating", () => {
 });
 
 describe("updating", () => {
-  it("counts versions and keeps what belongs to the creation", () => {
+  it("increments the version and keeps the creation metadata", () => {
     create("a", 10);
     const node = find("a");
     if (!(node instanceof ValueNode)) {
@@ -83,7 +83,7 @@ describe("updating", () => {
 });
 
 describe("a directory", () => {
-  it("is made with those above it, once", () => {
+  it("is created once, with its parents", () => {
     expect(tree.makeDirectory(toByteKey("a/b"), 1)).toBe(1);
     expect(tree.makeDirectory(toByteKey("a/b"), 2)).toBe(0);
     expect(tree.makeDirectory(toByteKey(""), 2)).toBe(0);
@@ -91,14 +91,14 @@ describe("a directory", () => {
     expect(tree.nodeCount).toBe(2);
   });
 
-  it("is not made where a value is", () => {
+  it("cannot replace a value", () => {
     create("a");
     expect(tree.makeDirectory(toByteKey("a"), 1)).toBe(Rejection.notDirectory);
   });
 });
 
 describe("removing", () => {
-  it("takes a revision for what is there and none for what is not", () => {
+  it("takes a revision only if the key exists", () => {
     create("a/b");
     expect(tree.remove(toByteKey("a/b"), false, 1000)).toBe(2);
     expect(tree.remove(toByteKey("a/b"), false, 1000)).toBe(0);
@@ -106,7 +106,7 @@ describe("removing", () => {
     expect(tree.revision).toBe(2);
   });
 
-  it("leaves the directory in which it was", () => {
+  it("keeps the parent directory", () => {
     create("a/b");
     tree.remove(toByteKey("a/b"), false, 1000);
     expect(find("a")).toBeInstanceOf(DirectoryNode);
@@ -114,7 +114,7 @@ describe("removing", () => {
     expect(tree.nodeCount).toBe(0);
   });
 
-  it("takes a directory that is not empty only when told to, and then all of it at once", () => {
+  it("deletes a non-empty directory only if recursive, and then atomically", () => {
     for (const key of ["a/b/c", "a/b/d", "a/e", "ab"]) {
       create(key);
     }
@@ -126,7 +126,7 @@ describe("removing", () => {
     expect(find("ab")).toBeInstanceOf(ValueNode);
   });
 
-  it("frees the memory of all that it takes", () => {
+  it("frees the records of all deleted nodes", () => {
     create("a/b");
     create("a/c");
     const places = ["a", "a/b", "a/c"].map((key) => find(key)?.recordStart);
@@ -138,7 +138,7 @@ describe("removing", () => {
     expect(new Set(taken)).toEqual(new Set(places));
   });
 
-  it("never takes the root", () => {
+  it("never deletes the root", () => {
     create("a");
     expect(tree.remove(toByteKey(""), true, 1000)).toBe(Rejection.isRoot);
     expect(tree.nodeCount).toBe(1);
@@ -163,8 +163,8 @@ it("a key of thousands of segments is created and removed", () => {
   expect(tree.nodeCount).toBe(0);
 });
 
-describe("a node that a read found", () => {
-  it("is what the key holds, also when it was written, removed, or made anew since", () => {
+describe("a cached node", () => {
+  it("resolves to the key's current node after an update, a delete or a re-creation", () => {
     create("a");
     const node = find("a")!;
     const { era } = tree;
@@ -176,7 +176,7 @@ describe("a node that a read found", () => {
     expect(tree.findAgain(node, era)).toBe(find("a"));
   });
 
-  it("is looked for again when the tree has become another one", () => {
+  it("is looked up again after the tree is replaced", () => {
     create("a");
     const node = find("a")!;
     const { era } = tree;

@@ -12,7 +12,7 @@ function find(index: WatchIndex<number>, key: string): number[] {
   return found.toSorted((a, b) => a - b);
 }
 
-it("finds those who want a key, whatever others have come and gone", () => {
+it("finds the watchers of a key after any additions and removals", () => {
   fc.assert(
     fc.property(fc.array(entry), fc.array(fc.nat()), fc.array(text), (entries, leaving, keys) => {
       const index = new WatchIndex<number>();

@@ -8,7 +8,7 @@ import { EntryKind } from "../../src/command/numbers.ts";
 import { encodePut, type PutRequest } from "../../src/command/write/put.ts";
 import { payload } from "../payload.ts";
 
-/** One write as a client asks for it. */
+/** One client write. */
 export type Write =
   | { readonly kind: "put"; readonly key: string; readonly value: string }
   | { readonly kind: "delete"; readonly key: string; readonly isRecursive: boolean }
@@ -23,7 +23,7 @@ export type Write =
 
 export const leaseArbitrary: fc.Arbitrary<bigint> = fc.constantFrom(1n, 2n ** 63n);
 
-/** What is done to a lease: by clients, or by a leader that has seen this generation of it in this term. */
+/** A lease operation by a client, or by a leader that saw this generation of the lease in this term. */
 export type LeaseWrite = { readonly id: bigint } & (
   | { readonly kind: "grant" | "revoke" }
   | { readonly kind: "expire" | "note"; readonly generation: number; readonly term: number }
@@ -72,7 +72,7 @@ export interface Entry {
   readonly payload: Buffer;
 }
 
-// Few names, so that keys meet: as values, as directories, and one below the other.
+// Few names, so that keys collide as values, directories and ancestors.
 const name = fc.constantFrom("a", "b", "a-b", "ä", "🙂");
 export const keyArbitrary: fc.Arbitrary<string> = fc
   .tuple(fc.boolean(), fc.array(name, { maxLength: 4 }))

@@ -12,7 +12,7 @@ function applyAll(stateMachine: KvStateMachine, entries: readonly Entry[]): KvRe
   );
 }
 
-/** Good commands, commands that are cut or changed somewhere, and plain noise. */
+/** Valid commands, truncated or mutated commands, and random bytes. */
 const entryArbitrary: fc.Arbitrary<Entry> = fc.oneof(
   { weight: 5, arbitrary: writeArbitrary.map(entryOf) },
   fc
@@ -35,7 +35,7 @@ function damage(entry: Entry, at: number, byte: number, isCut: boolean): Entry {
 }
 
 describe("two state machines", () => {
-  it("that are fed the same entries, sound or not, answer and end the same", () => {
+  it("return the same results and reach the same state for any entries", () => {
     fc.assert(
       fc.property(fc.array(entryArbitrary, { maxLength: 80 }), (entries) => {
         const [one, other] = [new KvStateMachine(), new KvStateMachine()];
@@ -68,7 +68,7 @@ describe("two state machines", () => {
     expect(new Set(digests).size).toBe(digests.length);
   });
 
-  it("differ in their digest when the entries were stamped differently", () => {
+  it("differ in their digest when the entries' timestamps differ", () => {
     const body = payload(encodePut, { key: "a", value: "x" });
     const [one, other] = [new KvStateMachine(), new KvStateMachine()];
     one.apply(EntryKind.put, body, 0, body.length, 1);

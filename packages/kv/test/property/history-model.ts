@@ -2,7 +2,7 @@ import { DirectoryNode, ValueNode, type Node } from "../../src/store/node.ts";
 import { readLease } from "../../src/store/record.ts";
 import type { MapModel, ModelNode } from "./map-model.ts";
 
-/** One change as the history has to tell it; `null` for what is not there. */
+/** One change as the history must report it. `null` means absent. */
 export interface ModelChange {
   readonly revision: number;
   readonly key: string;
@@ -10,11 +10,11 @@ export interface ModelChange {
   readonly after: ModelNode | null;
 }
 
-/** Keeps every state there ever was, whole. */
+/** Keeps a full copy of every state. */
 export class HistoryModel {
   readonly #states: ReadonlyMap<string, ModelNode>[] = [new Map()];
 
-  /** Notes what `model` holds after its last write or writes, one state for each revision that they took. */
+  /** Records the state of `model` at its current revision. */
   note(model: MapModel): void {
     this.#states[model.revision] = new Map(model.nodes);
   }
@@ -50,7 +50,7 @@ export function describeNode(node: Node): ModelNode {
   return lease === null ? plain : { ...plain, lease };
 }
 
-/** The version of a key that lies in buf[start, end). */
+/** Describes the record in buf[start, end). */
 export function describeRecord(
   isDirectory: boolean,
   buf: Buffer,

@@ -62,7 +62,7 @@ async function* chunksOf(machine: KvStateMachine): AsyncGenerator<Buffer> {
   source.close();
 }
 
-/** Everything that a reader of the tree can see, in tree order. */
+/** Returns everything that a reader can see, in tree order. */
 function contentOf(reader: TreeReader): [string, ModelNode][] {
   const root = reader.find(toByteKey(""));
   const walk = new TreeWalk(reader, root as never, null, true);
@@ -114,7 +114,7 @@ function checkHistory({ tree }: KvStateMachine, model: HistoryModel): void {
   expect(cursor === null || tree.history.next(cursor)).toBe(false);
 }
 
-it("a history has every state and every change since its floor, over compactions and snapshots", async () => {
+it("a history has every state and change since its floor, across compactions and snapshots", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(stepArbitrary, { maxLength: 40 }), async (steps) => {
       let machine = new KvStateMachine();
@@ -170,7 +170,7 @@ it("a history has every state and every change since its floor, over compactions
           const kept = decodeKept(result as Buffer, 0, (result as Buffer).length);
           expect([kept, limits]).toEqual([{ oldestRevision: floor, ...limits }, step.limits]);
           expect(bytes).toBeLessThanOrEqual(limits.bytes);
-          // Whatever is older than both limits is gone.
+          // Changes beyond both limits are dropped.
           const isOld = limits.ageMs === 0 && limits.bytes > 5000;
           expect(revision + 1 - floor).toBeLessThanOrEqual(isOld ? limits.revisions + 1 : Infinity);
         } else if (step.kind === "pin") {

@@ -4,7 +4,7 @@ import type { LeaseWrite, Write } from "./commands.ts";
 import type { PutRequest } from "../../src/command/write/put.ts";
 import { Rejection } from "../../src/rejection.ts";
 
-/** What the model knows of a node; `value` is null for a directory. */
+/** A node in the model. `value` is null for a directory. */
 export interface ModelNode {
   readonly value: string | null;
   readonly createRevision: number;
@@ -12,14 +12,14 @@ export interface ModelNode {
   readonly version: number;
   readonly createdMs: number;
   readonly updatedMs: number;
-  /** Left out for none. */
+  /** Omitted without a lease. */
   readonly lease?: bigint;
 }
 
-/** The store as one flat Map, written to be obviously right and nothing else. Keys are without a leading slash. */
+/** The store as one flat Map, written for clarity. Keys have no leading slash. */
 export class MapModel {
   readonly nodes = new Map<string, ModelNode>();
-  /** With their generations. */
+  /** Maps lease ids to generations. */
   readonly leases = new Map<bigint, number>();
   generation = 0;
   revision = 0;
@@ -111,14 +111,14 @@ export class MapModel {
     return puts.map(({ key, value }) => this.put(plain(key), String(value), nowMs));
   }
 
-  /** `term` is that of the entry. */
+  /** `term` is the entry's term. */
   lease(write: LeaseWrite, term: number): number {
     const { id } = write;
     if (!("term" in write)) {
       return this[write.kind](id);
     }
     if (write.term !== term || write.generation !== this.leases.get(id)) {
-      // Something has happened since the leader saw it.
+      // The lease changed after the leader saw it.
       return 0;
     }
     if (write.kind === "expire") {
@@ -147,12 +147,12 @@ export class MapModel {
     return keys.length > 0 ? this.revision : 0;
   }
 
-  /** The key, which was written just now, goes with a lease. */
+  /** Attaches the key that was just written to a lease. */
   lend(key: string, lease: bigint): void {
     this.nodes.set(key, { ...(this.nodes.get(key) as ModelNode), lease });
   }
 
-  /** Keys in a directory or everywhere below it, in tree order. */
+  /** Returns a directory's children or descendants, in tree order. */
   below(key: string, isRecursive: boolean): string[] {
     const prefix = key === "" ? "" : `${key}/`;
     return [...this.nodes.keys()]

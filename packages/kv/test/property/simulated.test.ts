@@ -32,20 +32,20 @@ interface Applied {
   readonly result: KvResult;
 }
 
-/** What all members together have applied, by index. */
-class Book {
+/** The entries applied by any member, by index. */
+class AppliedLog {
   readonly applied: Applied[] = [];
   last: KvStateMachine | null = null;
 }
 
 class NotedMachine extends KvStateMachine {
-  readonly #book: Book;
+  readonly #appliedLog: AppliedLog;
   #entries: EntryCursor | null = null;
 
-  constructor(book: Book) {
+  constructor(appliedLog: AppliedLog) {
     super();
-    this.#book = book;
-    book.last = this;
+    this.#appliedLog = appliedLog;
+    appliedLog.last = this;
   }
 
   override applyBatch(entries: EntryCursor, results: KvResult[]): void {
@@ -57,7 +57,7 @@ class NotedMachine extends KvStateMachine {
     const [kind, buf, start, end, timestampMs, level = 0, term = 0] = entry;
     const command = `${kind} ${buf.toString("hex", start, end)}`;
     const result = super.apply(...entry);
-    this.#book.applied[this.#entries?.index ?? 0] = {
+    this.#appliedLog.applied[this.#entries?.index ?? 0] = {
       command,
       timestampMs,
       level,
@@ -93,7 +93,7 @@ function stepEntry(step: Step): Entry {
     : { kind: EntryKind.compact, payload: payload(encodeRevision, step.floor) };
 }
 
-/** Applies a step to the model, and checks what the store has answered. */
+/** Applies a step to the model and checks the store's result. */
 function check(model: MapModel, step: Step, { result, term, timestampMs }: Applied): void {
   if ("write" in step) {
     expect(result).toEqual(model.apply(step.write, timestampMs));
@@ -103,24 +103,24 @@ function check(model: MapModel, step: Step, { result, term, timestampMs }: Appli
     if (writesTwice(step.txn)) {
       expect(result).toBe(Rejection.keyWrittenTwice);
     } else {
-      const answer = result as Buffer;
+      const response = result as Buffer;
       const expected = [applyTxn(model, step.txn, timestampMs)];
-      expect(decodeTxns(answer, 0, answer.length)).toEqual(expected);
+      expect(decodeTxns(response, 0, response.length)).toEqual(expected);
     }
   } else {
     expect(result).toBeLessThanOrEqual(model.revision + 1);
   }
 }
 
-it("answers and ends as the model, through crashes, other leaders and snapshots", async () => {
+it("matches the model across crashes, leader changes and snapshots", async () => {
   let restores = 0;
   const kinds = new Set<string | undefined>();
   for (let seed = 1; seed <= 3; seed++) {
     const steps = fc.sample(stepArbitrary, { seed, numRuns: 1000 });
     const written = new Map<string, Step>();
-    const book = new Book();
+    const appliedLog = new AppliedLog();
     const report = await simulateStateMachine(seed, {
-      create: () => new NotedMachine(book),
+      create: () => new NotedMachine(appliedLog),
       command: (random) => {
         const step = random.pick(steps);
         const { kind, payload: body } = stepEntry(step);
@@ -132,7 +132,7 @@ it("answers and ends as the model, through crashes, other leaders and snapshots"
     restores += report.restores;
 
     const model = new MapModel();
-    for (const applied of book.applied.filter(Boolean)) {
+    for (const applied of appliedLog.applied.filter(Boolean)) {
       const step = written.get(applied.command) as Step;
       if ("write" in step || applied.level >= TXN_LEVEL) {
         check(model, step, applied);
@@ -141,7 +141,7 @@ it("answers and ends as the model, through crashes, other leaders and snapshots"
         expect(applied.result).toBe(Rejection.unknownCommand);
       }
     }
-    const tree = book.last?.tree;
+    const tree = appliedLog.last?.tree;
     expect([tree?.revision, tree?.nodeCount]).toEqual([model.revision, model.nodes.size]);
     for (const [key, expected] of model.nodes) {
       const node = tree?.find(toByteKey(key)) ?? null;

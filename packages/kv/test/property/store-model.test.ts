@@ -23,7 +23,7 @@ function applyAll(writes: readonly Write[]): { stateMachine: KvStateMachine; mod
 
 const writesArbitrary = fc.array(writeArbitrary, { maxLength: 60 });
 
-it("every write has the outcome, and leaves the nodes, of the model", () => {
+it("every write has the same result and effect as in the model", () => {
   fc.assert(
     fc.property(writesArbitrary, (writes) => {
       const { stateMachine, model } = applyAll(writes);
@@ -39,7 +39,7 @@ it("every write has the outcome, and leaves the nodes, of the model", () => {
   );
 });
 
-it("every list and count is that of the model, page by page", () => {
+it("every list page and count matches the model", () => {
   const pageArbitrary = fc.record({
     directory: keyArbitrary.map(plain),
     isRecursive: fc.boolean(),

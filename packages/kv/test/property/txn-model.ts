@@ -6,17 +6,17 @@ import { compareInTreeOrder, plain, type MapModel, type ModelNode } from "./map-
 
 type Entry = readonly [string, ModelNode];
 
-/** Thrown to leave a transaction. */
-class Refused extends Error {
+/** Thrown to abort a transaction. */
+class Rejected extends Error {
   readonly rejection: Rejection;
 
   constructor(rejection: Rejection) {
-    super("refused");
+    super("rejected");
     this.rejection = rejection;
   }
 }
 
-/** What a transaction does to the model, and what it answers; entries are as `nodeOf` gives them. */
+/** Applies a transaction to the model and returns its result. Entries have the form that `nodeOf` returns. */
 export function applyTxn(model: MapModel, txn: Txn, nowMs: number): BatchResult {
   const before = new Map(model.nodes);
   const { revision } = model;
@@ -26,7 +26,7 @@ export function applyTxn(model: MapModel, txn: Txn, nowMs: number): BatchResult 
     model.revision = written.size > 0 ? revision + 1 : revision;
     return { isOk: true, isSuccess, revision: model.revision, results };
   } catch (error) {
-    if (!(error instanceof Refused)) {
+    if (!(error instanceof Rejected)) {
       throw error;
     }
     model.nodes.clear();
@@ -54,7 +54,7 @@ function carryOut(
     for (const key of new Set([...before.keys(), ...model.nodes.keys()])) {
       if (before.get(key) !== model.nodes.get(key)) {
         if (written.has(key)) {
-          throw new Refused(Rejection.keyWrittenTwice);
+          throw new Rejected(Rejection.keyWrittenTwice);
         }
         written.add(key);
       }
@@ -194,7 +194,7 @@ function holdsOf(node: ModelNode | null, compare: TxnCompare): boolean {
   return matches(Number((node?.lease ?? 0n) - compare.lease));
 }
 
-/** Whether it names a key twice where both operations may be carried out: that is refused whatever the tree holds. */
+/** Whether two operations that can both run write the same key. Such a transaction is always rejected. */
 export function writesTwice(txn: Txn): boolean {
   try {
     checkWrites(txn);
@@ -217,7 +217,7 @@ function checkWrites({ success = [], failure = [] }: Txn): Set<string> {
             : [];
       for (const key of keys) {
         if (seen.has(key)) {
-          throw new Refused(Rejection.keyWrittenTwice);
+          throw new Rejected(Rejection.keyWrittenTwice);
         }
         seen.add(key);
         all.add(key);
@@ -239,7 +239,7 @@ function lend(model: MapModel, key: string, lease: bigint | undefined): void {
 
 function checked(outcome: number): number {
   if (outcome < 0) {
-    throw new Refused(outcome as Rejection);
+    throw new Rejected(outcome as Rejection);
   }
   return outcome;
 }
@@ -258,7 +258,7 @@ function entryOf([key, node]: Entry): { key: string; node: never } {
   return { key, node: nodeOf(node) as never };
 }
 
-/** As `decodeTxns` gives it. */
+/** Returns a node in the form that `decodeTxns` produces. */
 function nodeOf(node: ModelNode | null): never {
   if (node === null) {
     return null as never;

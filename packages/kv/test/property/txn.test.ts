@@ -14,7 +14,7 @@ import { txnArbitrary } from "./txns.ts";
 
 const START_MS = 1_800_000_000_000;
 
-it("transactions answer, and leave the tree, as the model says", () => {
+it("transactions have the same results and effects as in the model", () => {
   const step = fc.oneof(
     writeArbitrary.map((write) => ({ write })),
     leaseWriteArbitrary.map((lease) => ({ lease })),
@@ -45,7 +45,7 @@ it("transactions answer, and leave the tree, as the model says", () => {
         const before = machine.digest();
         const result = machine.apply(EntryKind.txn, body, 0, body.length, nowMs, TXN_LEVEL);
         if (typeof result === "number") {
-          // What is wrong in itself is refused with everything beside it.
+          // An invalid transaction rejects its whole batch.
           expect(result).toBe(Rejection.keyWrittenTwice);
           expect(each.txns.some(writesTwice)).toBe(true);
           expect(machine.digest()).toBe(before);

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn/txn-request.ts";
 import { keyArbitrary, leaseArbitrary, valueArbitrary } from "./commands.ts";
 
-// Versions and revisions that keys of a short test really have.
+// Versions and revisions that occur in a short test.
 const number = fc.nat({ max: 6 });
 const is = fc.constantFrom("=", "!=", "<", ">" as const);
 const prefixArbitrary = fc.constantFrom("", "a", "a/", "a-", "a/b", "ä/");
@@ -26,7 +26,7 @@ export const compareArbitrary: fc.Arbitrary<TxnCompare> = fc
   )
   .map((parts) => Object.assign({}, ...parts) as TxnCompare);
 
-/** Most keys go with none. */
+/** Most keys have no lease. */
 const lease = fc.oneof({ weight: 5, arbitrary: fc.constant(undefined) }, leaseArbitrary);
 
 const range = fc.oneof(

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { KvClient, type KvChange, type KvWatch, type WatchOptions } from "../../src/index.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "../kv-cluster.ts";
 
-/** More than a turn gives to everybody at once: such a write goes through the history of each stream. */
+/** More than one turn broadcasts, so each stream reads such a write from the history. */
 const MANY_KEYS = 1100;
 
 let cluster: KvCluster;
@@ -13,7 +13,7 @@ let kv: KvClient;
 beforeAll(async () => {
   cluster = await startKvCluster(1);
   kv = new KvClient(cluster.client, { groupId: GROUP_ID });
-  // Then there is a history.
+  // A successful watch shows that the history is enabled.
   (await kv.watch("")).close();
 });
 
@@ -46,7 +46,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("state" as const), directory }) },
 );
 
-/** A long write behind small ones that a full client could not take. */
+/** A large write after small ones that a blocked client could not receive. */
 const PUT_OFF: Step[] = [
   { kind: "fill", directory: "b" },
   { kind: "watch", directory: "a", back: 0 },
@@ -83,7 +83,7 @@ function within(changes: readonly KvChange[], where: string): KvChange[] {
   });
 }
 
-/** The values that a state and the changes behind it leave. */
+/** Returns the values that result from a state and the changes after it. */
 function treeOf(changes: readonly KvChange[]): Map<string, number> {
   const tree = new Map<string, number>();
   for (const { key, node } of changes.flatMap(({ events }) => events)) {
@@ -95,7 +95,7 @@ function treeOf(changes: readonly KvChange[]): Map<string, number> {
   return tree;
 }
 
-it("watches see what was written, through whatever window, and wherever they begin", async () => {
+it("watches see every write for any window size and start revision", async () => {
   const [{ host, port } = { host: "", port: 0 }] = cluster.addresses;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {

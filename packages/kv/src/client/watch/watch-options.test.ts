@@ -11,6 +11,6 @@ it.each<WatchOptions>([
   { recursive: true, prefix: true },
   { only: "both" as never },
   { timeoutMs: 0 },
-])("a watch with %j is refused before anything is sent", (options) => {
+])("a watch with %j is rejected before anything is sent", (options) => {
   expect(badWatch("a", options)).toMatchObject({ code: "DT_KV_REQUEST_MALFORMED" });
 });

@@ -21,7 +21,7 @@ test.for([0, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 1_800_000_000_123, Number.MAX_SAFE_I
   },
 );
 
-test("changes come and go at both ends, over the borders of pages", () => {
+test("changes are added and dropped at both ends across page boundaries", () => {
   const log = new ChangeLog();
   const expected: number[] = [];
   for (let round = 0, revision = 1; round < 12; round++) {

@@ -22,7 +22,7 @@ function put(tree: Tree, key: string, value: string, nowMs: number = NOW): numbe
     : tree.create(toByteKey(key), bytes, 0, bytes.length, nowMs);
 }
 
-/** One line for each change that is left. */
+/** Returns one line for each remaining change. */
 function drain(history: History, cursor: ChangeCursor): string[] {
   const lines: string[] = [];
   while (history.next(cursor)) {
@@ -47,7 +47,7 @@ function readFrom(tree: Tree, revision: number): string[] {
 }
 
 describe("a history", () => {
-  it("has every change with what was there before, in the order of the revisions", () => {
+  it("records every change with its previous value, in revision order", () => {
     const tree = treeWithHistory();
     put(tree, "a/b", "1");
     put(tree, "a/b", "22");
@@ -70,7 +70,7 @@ describe("a history", () => {
     expect(readFrom(tree, 6)).toEqual([]);
   });
 
-  it("lets a reader go on where it stopped, also within a revision", () => {
+  it("lets a reader resume, even within a revision", () => {
     const tree = treeWithHistory();
     put(tree, "a/b", "1");
     const cursor = tree.history.from(1) as ChangeCursor;
@@ -81,7 +81,7 @@ describe("a history", () => {
     expect(drain(tree.history, cursor)).toEqual(['3. a/b "2">"3"']);
   });
 
-  it("gives a reader that waits for a later revision nothing of before", () => {
+  it("returns no earlier changes to a reader that waits for a future revision", () => {
     const tree = treeWithHistory();
     const cursor = tree.history.from(3) as ChangeCursor;
     put(tree, "a", "1");
@@ -91,7 +91,7 @@ describe("a history", () => {
     expect(drain(tree.history, cursor)).toEqual(['3. a "2">"3"']);
   });
 
-  it("has nothing of writes that were made without it", () => {
+  it("omits writes made while it was disabled", () => {
     const tree = new Tree();
     put(tree, "a", "1");
     expect(tree.history.floor).toBe(2);
@@ -102,7 +102,7 @@ describe("a history", () => {
     expect(readFrom(tree, 2)).toEqual(['2. a "1">"2"']);
   });
 
-  it("keeps the last revisions however old they are, and what is young however much it is", () => {
+  it("keeps the latest revisions regardless of age, and recent ones regardless of count", () => {
     const tree = treeWithHistory();
     for (let i = 0; i < DEFAULT_LIMITS.revisions + 500; i++) {
       put(tree, `key-${i % 10}`, String(i), NOW);
@@ -113,7 +113,7 @@ describe("a history", () => {
     expect(readFrom(tree, tree.history.floor)).toHaveLength(DEFAULT_LIMITS.revisions);
   });
 
-  it("never keeps more than its bytes, and tells a reader that was too slow", () => {
+  it("stays within its byte limit and marks a slow reader as lost", () => {
     const tree = treeWithHistory();
     put(tree, "a", "first");
     const cursor = tree.history.from(1) as ChangeCursor;
@@ -127,7 +127,7 @@ describe("a history", () => {
     expect(cursor.isLost).toBe(true);
   });
 
-  it("keeps as much as it is told to from then on", () => {
+  it("applies new limits from then on", () => {
     const tree = treeWithHistory();
     for (let i = 0; i < 20; i++) {
       put(tree, "a", String(i), NOW + i);
@@ -143,7 +143,7 @@ describe("a history", () => {
     expect(tree.history.floor).toBe(21);
   });
 
-  it("is told to forget up to a revision, and at most up to the next one", () => {
+  it("compacts up to a revision, and at most up to the next one", () => {
     const tree = treeWithHistory();
     put(tree, "a", "1");
     put(tree, "a", "2");

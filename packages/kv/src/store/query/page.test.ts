@@ -37,12 +37,12 @@ function keys(directory: string, request: Partial<PageRequest>): string[] {
 }
 
 describe("a list", () => {
-  it("shows the children of the root, and of a directory", () => {
+  it("returns the children of the root or of a directory", () => {
     expect(keys("", {})).toEqual(["a", "a-b", "z", "ä"]);
     expect(keys("a", {})).toEqual(["a/b", "a/e"]);
   });
 
-  it("shows all below, what is in a directory right behind it", () => {
+  it("returns all descendants, each directory followed by its contents", () => {
     expect(keys("", { isRecursive: true })).toEqual([
       "a",
       "a/b",
@@ -74,13 +74,13 @@ describe("a list", () => {
     }
   });
 
-  it("says that there is more exactly when there is", () => {
+  it("sets hasMore exactly when more entries follow", () => {
     expect(page("", { limit: 3 }).hasMore).toBe(true);
     expect(page("", { limit: 4 }).hasMore).toBe(false);
     expect(page("a/b", { isRecursive: true, limit: 1 }).hasMore).toBe(true);
   });
 
-  it("goes on behind a key that is not there any more", () => {
+  it("continues after a key that no longer exists", () => {
     expect(keys("", { startAfter: toByteKey("b") })).toEqual(["z", "ä"]);
     expect(keys("", { isRecursive: true, startAfter: toByteKey("a/b/cc") })).toEqual([
       "a/b/d",
@@ -94,11 +94,11 @@ describe("a list", () => {
     expect(keys("", { isRecursive: true, startAfter: toByteKey("z/gone") })[0]).toBe("ä");
   });
 
-  it("without recursion goes on behind the child on the way to a deeper key", () => {
+  it("without recursion continues after the ancestor of a deeper key", () => {
     expect(keys("", { startAfter: toByteKey("a/b") })).toEqual(["a-b", "z", "ä"]);
   });
 
-  it("ends a page with the node that makes it large enough", () => {
+  it("ends a page with the node that reaches the byte limit", () => {
     expect(keys("a/b", { maxBytes: 1 })).toEqual(["a/b/c"]);
     expect(page("a/b", { maxBytes: 1 }).hasMore).toBe(true);
     expect(keys("a/b", { maxBytes: 15 })).toEqual(["a/b/c"]);
@@ -119,7 +119,7 @@ describe("a list", () => {
 });
 
 describe("a count", () => {
-  it("is of children, or of everything below", () => {
+  it("covers children or all descendants", () => {
     expect(countNodes(tree, tree.root, false)).toBe(4);
     expect(countNodes(tree, tree.root, true)).toBe(9);
     expect(countNodes(tree, tree.root, true)).toBe(tree.nodeCount);
