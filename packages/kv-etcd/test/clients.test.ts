@@ -6,7 +6,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
-test("the npm package etcd3 elects one, and the next one when that resigns", async () => {
+test("the npm package etcd3 elects a leader, and the next candidate after it resigns", async () => {
   const addresses = await startStore(3);
   const elections = addresses.map((address) => {
     const client = new Etcd3({ hosts: `http://${address}` });
@@ -38,7 +38,7 @@ test("the npm package etcd3 elects one, and the next one when that resigns", asy
   await two.resign();
 });
 
-test("the npm package etcd3 runs a transaction of its own again when somebody else was faster", async () => {
+test("the npm package etcd3 retries an STM transaction after a conflict", async () => {
   const addresses = await startStore();
   const client = new Etcd3({ hosts: `http://${addresses[0]}` });
   onTestFinished(() => client.close());
@@ -65,7 +65,7 @@ interface HttpResponse {
   readonly kv?: { readonly value: string };
 }
 
-test("locks and elections are services, too", async () => {
+test("serves the lock and election services", async () => {
   const addresses = await startStore();
   const encode = (text: string): string => Buffer.from(text).toString("base64");
   const post = async (path: string, body: object): Promise<HttpResponse> => {
@@ -82,13 +82,13 @@ test("locks and elections are services, too", async () => {
   const first = await post("lock/lock", { name, lease: "16" });
   expect(first.key).toBe(encode("job/10"));
   let isLocked = false;
-  const second = post("lock/lock", { name, lease: "17" }).then((answer) => {
+  const second = post("lock/lock", { name, lease: "17" }).then((reply) => {
     isLocked = true;
-    return answer;
+    return reply;
   });
-  const standing = { key: encode("job/"), range_end: encode("job0") };
+  const queue = { key: encode("job/"), range_end: encode("job0") };
   await waitFor("the second", async () =>
-    (await post("kv/range", standing)).count === "2" ? true : null,
+    (await post("kv/range", queue)).count === "2" ? true : null,
   );
   expect(isLocked).toBe(false);
   await post("lock/unlock", { key: first.key });
@@ -116,7 +116,7 @@ test("locks and elections are services, too", async () => {
 });
 
 test.each(["nothing else", "a watch"])(
-  "a call is answered when its client closes the connection behind it, with %s open",
+  "completes a call whose client closes the connection right after it, with %s open",
   async (other) => {
     const addresses = await startStore();
     const session = connect(`http://${addresses[0]}`);
@@ -146,7 +146,7 @@ test.each(["nothing else", "a watch"])(
       call.once("error", reject).resume();
     });
     call.end(Buffer.from("00000000060a0161120100", "hex"));
-    // Its GOAWAY is sent before the call.
+    // The GOAWAY is sent before the call.
     session.close();
     expect(await status).toBe("0");
     watch?.close(constants.NGHTTP2_CANCEL);
@@ -154,7 +154,7 @@ test.each(["nothing else", "a watch"])(
   },
 );
 
-test("clients that give up in the middle, or send nonsense, hurt nobody", async () => {
+test("aborted calls and malformed messages do not affect other clients", async () => {
   const addresses = await startStore();
   const url = `http://${addresses[0]}`;
   const range = Buffer.from("00000000060a0161120100", "hex");
@@ -189,7 +189,7 @@ test("clients that give up in the middle, or send nonsense, hurt nobody", async 
   expect(await client.get("a").string()).toBe("1");
 });
 
-test("a watch that is read late holds up nobody, and has every change", async () => {
+test("a slow watcher blocks no other client and receives every change", async () => {
   const addresses = await startStore();
   const client = new Etcd3({ hosts: `http://${addresses[0]}` });
   onTestFinished(() => client.close());
@@ -200,7 +200,7 @@ test("a watch that is read late holds up nobody, and has every change", async ()
     signal: end.signal,
   });
   const count = 50;
-  // More than the buffers on the way hold.
+  // More than the socket buffers hold.
   for (let at = 1; at <= count; at++) {
     await client.put("big").value("x".repeat(200_000));
   }
@@ -210,7 +210,7 @@ test("a watch that is read late holds up nobody, and has every change", async ()
   for await (const chunk of watched.body ?? []) {
     chunks.push(Buffer.from(chunk));
     lines += chunk.filter((byte: number) => byte === 10).length;
-    // The first one says that the watch has begun.
+    // The first line confirms the creation of the watch.
     if (lines > count) {
       break;
     }
@@ -221,7 +221,7 @@ test("a watch that is read late holds up nobody, and has every change", async ()
   end.abort();
 });
 
-test("the gateway takes and gives JSON", async () => {
+test("the gateway accepts and returns JSON", async () => {
   const addresses = await startStore();
   const url = `http://${addresses[0]}`;
   const encode = (text: string): string => Buffer.from(text).toString("base64");
@@ -259,8 +259,8 @@ test("the gateway takes and gives JSON", async () => {
     error: "etcdserver: key is not provided",
   });
   expect((await post("nothing", {}))[0]).toBe(404);
-  const refused = "etcdserver: not supported; back up the cluster with: dt backup save FILE";
-  expect(await post("maintenance/snapshot", {})).toMatchObject([501, { error: refused }]);
+  const rejection = "etcdserver: not supported; back up the cluster with: dt backup save FILE";
+  expect(await post("maintenance/snapshot", {})).toMatchObject([501, { error: rejection }]);
 
   const end = new AbortController();
   const watched = await fetch(`${url}/v3/watch`, {
@@ -275,7 +275,7 @@ test("the gateway takes and gives JSON", async () => {
     }
   })().catch(() => {});
   await waitFor("the begin", () => (lines.length === 1 ? true : null));
-  // Patroni decides by the lease who leads.
+  // Patroni identifies the leader by the lease.
   await post("lease/grant", { ID: "78", TTL: "60" });
   await post("kv/put", { key: encode("a"), lease: "78" });
   await waitFor("the lease", () => (lines.length === 2 ? true : null));

@@ -12,7 +12,7 @@ const run = promisify(execFile);
 
 const PATIENT = ["--dial-timeout", "60s", "--command-timeout", "60s"];
 
-/** What etcdctl prints and ends with. */
+/** Returns the output and exit code of etcdctl. */
 async function etcdctl(
   address: string,
   args: readonly string[],
@@ -26,7 +26,7 @@ async function etcdctl(
     (done) => ({ ...done, code: 0 }),
     (error: { stdout: string; stderr: string; code: number }) => error,
   );
-  // Newer ones write errors as JSON, with the address in it.
+  // Newer versions log errors as JSON that includes the address.
   const error = /"error":"(?<text>.*?)"\}|Error: (?<plain>.*)/u.exec(stderr)?.groups ?? {};
   return `${stdout}${error["text"] ?? error["plain"] ?? ""}[${code}]`;
 }
@@ -67,7 +67,7 @@ const COMMANDS: readonly (readonly [args: readonly string[], input?: string])[] 
   [["defrag"]],
 ];
 
-test("etcdctl prints the same as with etcd", async (context) => {
+test("etcdctl prints the same output as with etcd", async (context) => {
   needPrograms(context, "etcd", "etcdctl");
   const etcd = await startEtcd(context);
   const addresses = await startStore();
@@ -85,7 +85,7 @@ test("etcdctl prints the same as with etcd", async (context) => {
   }
 });
 
-/** What etcdctl prints until `lines` are there, and what it ends with when it is interrupted then. */
+/** Interrupts etcdctl after `lines` lines of output. Returns the output and exit code. */
 async function interrupted(
   address: string,
   args: readonly string[],
@@ -123,7 +123,7 @@ test("etcdctl watches, elects and holds a lease as with etcd", async (context) =
     await etcdctl(address, ["del", "k"]);
     const texts = [
       await interrupted(address, ["watch", "k", "--rev", "2", "--prev-kv"], 13),
-      // Puts until the watch has begun.
+      // Repeats the put until the watch has started.
       await interrupted(address, ["watch", "k"], 3, () => etcdctl(address, ["put", "k", "v"])),
       await interrupted(address, ["elect", "head", "me"], 2),
       await interrupted(address, ["lease", "keep-alive", lease], 1),
@@ -141,15 +141,15 @@ test("etcdctl watches, elects and holds a lease as with etcd", async (context) =
   expect(mine.slice(0, 5)).toEqual(theirs.slice(0, 5));
   const without = (fields: readonly number[], text = ""): string[] =>
     text.split(", ").map((field, at) => (fields.includes(at) ? "OWN" : field));
-  // Id, version, size; term, index, applied index.
+  // ID, version, size, term, index and applied index.
   const ofStatus = [1, 2, 3, 6, 7, 8];
   expect(without(ofStatus, mine[5])).toEqual(without(ofStatus, theirs[5]));
   expect(mine[5]?.split(", ")[3]).toMatch(/^[1-9][\d.]* [kM]B$/u);
-  // Id, name, address for members.
+  // ID, name and peer address.
   expect(without([0, 2, 3], mine[6])).toEqual(without([0, 2, 3], theirs[6]));
 });
 
-test("etcdctl moves the leader", async (context) => {
+test("etcdctl transfers leadership", async (context) => {
   needPrograms(context, "etcdctl");
   const addresses = await startStore(3);
   const all = addresses.join(",");
@@ -160,7 +160,7 @@ test("etcdctl moves the leader", async (context) => {
     return ((await response.json()) as { readonly leader: string }).leader;
   };
   expect(await etcdctl(all, ["put", "a", "1"])).toBe("OK\n[0]");
-  // A busy machine may take too long for one of them.
+  // A transfer may time out on a busy machine.
   await waitFor("a move", async () => {
     const from = await leaderOf();
     const to = from === "3" ? "1" : "3";
@@ -171,7 +171,7 @@ test("etcdctl moves the leader", async (context) => {
   expect(await etcdctl(all, ["move-leader", "9"])).toContain("bad leader transferee");
 });
 
-test("etcdctl brings the keys of an etcd along, and the changes after that", async (context) => {
+test("etcdctl make-mirror copies the keys of an etcd and its later changes", async (context) => {
   needPrograms(context, "etcd", "etcdctl");
   const etcd = await startEtcd(context);
   const addresses = await startStore();

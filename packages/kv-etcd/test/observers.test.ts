@@ -8,7 +8,7 @@ vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const encode = (text: string): string => Buffer.from(text).toString("base64");
 const name = encode("head");
 
-/** What an observer hears over gRPC, as it is on the wire. */
+/** Collects the raw bytes that an observer receives over gRPC. */
 function observeGrpc(address: string): () => string {
   const session = connect(`http://${address}`);
   onTestFinished(() => session.destroy());
@@ -38,7 +38,7 @@ function observeJson(address: string): () => string {
   return () => heard;
 }
 
-test("who observes an election hears of each leader, and of what that proclaims, in gRPC and JSON", async () => {
+test("an election observer receives each leader and each proclaimed value, over gRPC and JSON", async () => {
   const addresses = await startStore();
   const [address = ""] = addresses;
   const post = async (path: string, body: object): Promise<{ readonly leader?: object }> => {

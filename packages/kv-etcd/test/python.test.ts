@@ -6,7 +6,7 @@ import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
-/** Prints what each call gives. */
+/** Prints the result of each call. */
 const PROGRAM = `
 import sys, threading
 import etcd3
@@ -46,7 +46,7 @@ except etcd3.exceptions.RevisionCompactedError as error:
 
 lease = etcd.lease(60, 77)
 etcd.put("/lease", "1", lease=lease)
-tell(lease.granted_ttl, list(lease.keys), [answer.TTL for answer in lease.refresh()])
+tell(lease.granted_ttl, list(lease.keys), [reply.TTL for reply in lease.refresh()])
 lease.revoke()
 tell(plain(etcd.get("/lease")))
 
@@ -60,7 +60,7 @@ except Exception as error:
 tell([alarm for alarm in etcd.list_alarms()], len(list(etcd.members)), etcd.status().version[0])
 `;
 
-test("the client of Python gets the same as from etcd", async (context) => {
+test("the Python client gets the same results as from etcd", async (context) => {
   const python = await findPython("etcd3");
   if (python === null) {
     context.skip("etcd3 of Python is not installed");

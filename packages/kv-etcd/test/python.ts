@@ -4,10 +4,10 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** One that somebody works with may come first, and has not what the system's packages install. */
+/** The first Python on the PATH may be a virtual environment without the system's packages. */
 const PYTHONS = ["python3", "/usr/bin/python3"];
 
-/** A Python that has a module; null where there is none. */
+/** Returns a Python that has the module, or null. */
 export async function findPython(module: string): Promise<string | null> {
   for (const python of PYTHONS) {
     const isThere = await run(python, ["-c", `import ${module}`]).then(
@@ -21,7 +21,7 @@ export async function findPython(module: string): Promise<string | null> {
   return null;
 }
 
-/** Runs a program, which goes on when `onLine` has dealt with each of its lines. Rejects with what it says when it fails. */
+/** Runs a program, which waits after each line until `onLine` has completed. Rejects with its stderr if it fails. */
 export async function runPython(
   python: string,
   program: string,
@@ -40,6 +40,6 @@ export async function runPython(
   }
   const code = await ended;
   if (code !== 0) {
-    throw new Error(`${python} ended with ${code}: ${errors}`);
+    throw new Error(`${python} exited with ${code}: ${errors}`);
   }
 }

@@ -7,7 +7,7 @@ import { onTestFinished, type TestContext } from "vitest";
 import { needPrograms } from "./need-programs.ts";
 import { waitFor } from "./wait-for.ts";
 
-/** The real etcd, to be compared with. The test is skipped where that is not installed. */
+/** Starts a real etcd for comparison. Skips the test if etcd is not installed. */
 export async function startEtcd(context: TestContext): Promise<string> {
   needPrograms(context, "etcd");
   const [client = 0, peer = 0] = await freePorts(2);

@@ -16,25 +16,25 @@ interface HttpResponse {
   readonly header: { readonly revision: string };
 }
 
-/** The next answer, without what each server has of its own. Rejects when the stream ends with an error. */
+/** Returns the next response without server-specific fields. Rejects if the stream fails. */
 async function nextOf(stream: object): Promise<object> {
-  const [{ header, ...answer }] = (await once(stream as EventEmitter, "data")) as [HttpResponse];
-  return { ...answer, revision: header.revision };
+  const [{ header, ...reply }] = (await once(stream as EventEmitter, "data")) as [HttpResponse];
+  return { ...reply, revision: header.revision };
 }
 
-/** One answer to each request, which is sent when the one before it has been answered. */
+/** Sends the requests one at a time and returns the response to each. */
 async function converse<T>(stream: Stream<T>, requests: readonly T[]): Promise<object[]> {
   onTestFinished(() => stream.cancel());
-  const answers: object[] = [];
+  const responses: object[] = [];
   for (const request of requests) {
-    const answer = nextOf(stream);
+    const reply = nextOf(stream);
     stream.write(request);
-    answers.push(await answer);
+    responses.push(await reply);
   }
-  return answers;
+  return responses;
 }
 
-/** What `talk` hears from this server and from the real etcd. */
+/** Checks that `talk` gets the same results from this server and from a real etcd. */
 async function compare(
   context: TestContext,
   talk: (client: Etcd3) => Promise<unknown>,
@@ -51,7 +51,7 @@ async function compare(
   expect(mine).toEqual(theirs);
 }
 
-test("a watch that cannot be is refused as by etcd, and the others of its stream go on", async (context) => {
+test("rejects an invalid watch like etcd, and the other watches of the stream continue", async (context) => {
   const key = (text: string): Buffer => Buffer.from(text);
   const creations = [
     { key: key("a"), watch_id: 7 },
@@ -64,22 +64,22 @@ test("a watch that cannot be is refused as by etcd, and the others of its stream
   ];
   await compare(context, async (client) => {
     const stream = await client.watchClient.watch();
-    const answers = await converse(
+    const responses = await converse(
       stream,
       creations.map((create_request) => ({ create_request })),
     );
     const event = nextOf(stream);
     await client.put("a").value("1");
-    return [...answers, Object.keys(await event)];
+    return [...responses, Object.keys(await event)];
   });
 });
 
-test("a watch of a quiet key has come as far as the store when it tells its progress, as with etcd", async (context) => {
+test("reports the store's revision as the progress of an idle watch, like etcd", async (context) => {
   const key = Buffer.from("quiet");
   await compare(context, async (client) => {
     const stream = await client.watchClient.watch();
     const created = await converse(stream, [{ create_request: { key } }]);
-    // At first the store tells after each doubling.
+    // At first, the store sends a bookmark each time the revision doubles.
     for (let count = 0; count < 20; count++) {
       await client.put("other").value("1");
     }
@@ -87,7 +87,7 @@ test("a watch of a quiet key has come as far as the store when it tells its prog
   });
 });
 
-test("a lease that cannot be is gone, as with etcd, and others are renewed on the same stream", async (context) => {
+test("reports an invalid lease as expired like etcd, and renews the others on the stream", async (context) => {
   await compare(context, async (client) => {
     await client.leaseClient.leaseGrant({ ID: 5, TTL: 600 });
     const stream = await client.leaseClient.leaseKeepAlive();
@@ -99,7 +99,7 @@ test("a lease that cannot be is gone, as with etcd, and others are renewed on th
   });
 });
 
-test("progress is never told behind an event that was sent", async () => {
+test("never reports progress before the revision of a sent event", async () => {
   const addresses = await startStore();
   const client = new Etcd3({ hosts: `http://${addresses[0]}` });
   onTestFinished(() => client.close());
@@ -107,13 +107,13 @@ test("progress is never told behind an event that was sent", async () => {
   const keys = ["busy", "quiet"].map((key) => ({ create_request: { key: Buffer.from(key) } }));
   await converse(stream, keys);
   const revisions: number[] = [];
-  stream.on("data", (answer) => revisions.push(Number((answer as HttpResponse).header.revision)));
+  stream.on("data", (reply) => revisions.push(Number((reply as HttpResponse).header.revision)));
   for (let round = 0; round < 10; round++) {
     await client.put("other").value("1");
     stream.write({ progress_request: {} });
     await client.put("busy").value("1");
   }
-  // An event for each round, and as much progress.
-  await waitFor("all answers", () => (revisions.length >= 20 ? true : null));
+  // One event and one progress response per round.
+  await waitFor("all responses", () => (revisions.length >= 20 ? true : null));
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
 });

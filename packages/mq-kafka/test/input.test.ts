@@ -11,13 +11,13 @@ const ends: (() => void | Promise<void>)[] = [];
 const atEnd: AtEnd = (end) => void ends.unshift(end);
 
 let port = 0;
-/** Of a topic, as it is stored. */
+/** A batch as the topic stores it. */
 let batch: Buffer;
-/** Somebody who does nothing wrong. */
+/** A well-behaved client. */
 let other: Frames;
 
 const VERSIONS = request(18, 0);
-/** Who commits: no generation, no id, and the time that this is kept. */
+/** The committer: no generation, no member ID, and the retention time. */
 const NO_MEMBER = Buffer.concat([int32(-1), text(""), Buffer.alloc(8, 255)]);
 
 function open(): Frames {
@@ -31,7 +31,7 @@ function produce(records: Buffer): Buffer {
   return request(0, 3, acks, int32(1), text("orders"), int32(1), int32(0), blob(records));
 }
 
-/** The batch, as the first or a later one of an idempotent producer. */
+/** Returns the batch with the fields of an idempotent producer. */
 function batchOf(producerId: number, epoch: number, sequence: number): Buffer {
   const bytes = Buffer.from(batch);
   bytes.writeBigInt64BE(BigInt(producerId), 43);
@@ -41,10 +41,10 @@ function batchOf(producerId: number, epoch: number, sequence: number): Buffer {
   return bytes;
 }
 
-/** Behind the correlation: the topic, two counts, the number of the partition. */
+/** The error code follows the correlation ID, the topic, two counts and the partition index. */
 const CODE_AT = 4 + 4 + 2 + "orders".length + 4 + 4;
 
-/** The code that a batch is answered with. */
+/** Produces a batch and returns the error code. */
 async function codeFor(client: Frames, records: Buffer): Promise<number | undefined> {
   client.send(produce(records));
   return (await client.next())?.readInt16BE(CODE_AT);
@@ -52,9 +52,9 @@ async function codeFor(client: Frames, records: Buffer): Promise<number | undefi
 
 function fetchFrom(offset: bigint, maxWaitMs: number, minBytes: number): Buffer {
   const limits = [int32(-1), int32(maxWaitMs), int32(minBytes), int32(1 << 20), Buffer.alloc(1)];
-  const place = Buffer.alloc(8);
-  place.writeBigInt64BE(offset);
-  const partition = [int32(1), int32(0), place, int32(1 << 20)];
+  const position = Buffer.alloc(8);
+  position.writeBigInt64BE(offset);
+  const partition = [int32(1), int32(0), position, int32(1 << 20)];
   return request(1, 4, ...limits, int32(1), text("orders"), ...partition);
 }
 
@@ -79,13 +79,13 @@ afterAll(async () => {
   }
 });
 
-test("a version that is too new is answered with those that there are", async () => {
+test("responds to an unsupported ApiVersions version with the supported versions", async () => {
   const client = open();
   client.send(request(18, 99));
-  const answer = await client.next();
-  expect(answer?.readInt16BE(4)).toBe(35);
-  // The list begins with Produce, from 0 to 7.
-  expect(answer?.subarray(10, 16).toString("hex")).toBe("000000000007");
+  const reply = await client.next();
+  expect(reply?.readInt16BE(4)).toBe(35);
+  // The list starts with Produce, versions 0 to 7.
+  expect(reply?.subarray(10, 16).toString("hex")).toBe("000000000007");
   client.send(VERSIONS);
   expect((await client.next())?.readInt16BE(4)).toBe(0);
 });
@@ -93,16 +93,16 @@ test("a version that is too new is answered with those that there are", async ()
 test.each([
   ["an unknown request", request(99, 0)],
   ["an unknown version", request(3, 99)],
-  ["a request that ends too early", request(3, 1, int16(1))],
-  ["an array that lies about its length", request(3, 1, int32(0x7fff_ffff))],
-  ["a request without a head", Buffer.from("x")],
-])("%s ends its connection", async (_name, message) => {
+  ["a truncated request", request(3, 1, int16(1))],
+  ["an impossible array length", request(3, 1, int32(0x7fff_ffff))],
+  ["a request without a header", Buffer.from("x")],
+])("%s closes its connection", async (_name, message) => {
   const client = open();
   client.send(message);
   expect(await client.next()).toBeNull();
 });
 
-test("a frame that lies about its length ends its connection", async () => {
+test("a frame with an invalid length closes its connection", async () => {
   for (const length of [-1, 0x7fff_ffff]) {
     const client = open();
     client.socket.write(int32(length));
@@ -110,17 +110,17 @@ test("a frame that lies about its length ends its connection", async () => {
   }
 });
 
-test("a damaged batch is refused, and the next one is taken", async () => {
+test("rejects a corrupt batch and accepts the next one", async () => {
   const client = open();
-  const damaged = Buffer.from(batch);
-  damaged[damaged.length - 3] = 1 ^ (damaged.at(-3) ?? 0);
-  expect(await codeFor(client, damaged)).toBe(2);
+  const corrupt = Buffer.from(batch);
+  corrupt[corrupt.length - 3] = 1 ^ (corrupt.at(-3) ?? 0);
+  expect(await codeFor(client, corrupt)).toBe(2);
   expect(await codeFor(client, batch.subarray(0, 30))).toBe(2);
   expect(await codeFor(client, Buffer.alloc(0))).toBe(2);
   expect(await codeFor(client, batch)).toBe(0);
 });
 
-test("a gap in a producer's sequence is refused, and so is an old epoch", async () => {
+test("rejects a sequence gap and an old producer epoch", async () => {
   const client = open();
   expect(await codeFor(client, batchOf(1, 1, 0))).toBe(0);
   expect(await codeFor(client, batchOf(1, 1, 2))).toBe(45);
@@ -128,32 +128,32 @@ test("a gap in a producer's sequence is refused, and so is an old epoch", async 
   expect(await codeFor(client, batchOf(1, 1, 1))).toBe(0);
 });
 
-test.each(["", "a topic", "x".repeat(250)])("no topic can be named %j", async (name) => {
+test.each(["", "a topic", "x".repeat(250)])("rejects the topic name %j", async (name) => {
   const client = open();
   client.send(request(3, 0, int32(1), text(name)));
-  const answer = (await client.next()) ?? Buffer.alloc(0);
-  // The last things are the topic's code, its name, and how many partitions it has.
-  expect(answer.readInt16BE(answer.length - 4 - name.length - 2 - 2)).toBe(17);
+  const reply = (await client.next()) ?? Buffer.alloc(0);
+  // The response ends with the topic's error code, name and partition count.
+  expect(reply.readInt16BE(reply.length - 4 - name.length - 2 - 2)).toBe(17);
 });
 
-test("a commit to an unknown topic is refused, and not the one beside it", async () => {
+test("rejects a commit to an unknown topic and accepts the other one in the request", async () => {
   const client = open();
-  const place = Buffer.concat([int32(1), int32(0), Buffer.alloc(8), text("")]);
-  const topics = Buffer.concat([int32(2), text("nothing"), place, text("orders"), place]);
+  const position = Buffer.concat([int32(1), int32(0), Buffer.alloc(8), text("")]);
+  const topics = Buffer.concat([int32(2), text("nothing"), position, text("orders"), position]);
   client.send(request(8, 2, text("reports"), NO_MEMBER, topics));
-  const answer = await client.next();
+  const reply = await client.next();
   const codeAt = 4 + 4 + 2 + "nothing".length + 4 + 4;
-  expect(answer?.readInt16BE(codeAt)).toBe(3);
-  expect(answer?.readInt16BE(codeAt + 2 + 2 + "orders".length + 4 + 4)).toBe(0);
+  expect(reply?.readInt16BE(codeAt)).toBe(3);
+  expect(reply?.readInt16BE(codeAt + 2 + 2 + "orders".length + 4 + 4)).toBe(0);
 });
 
-test("a commit without metadata comes back with an empty one", async () => {
+test("returns empty metadata for a commit without metadata", async () => {
   const client = open();
   const partition = Buffer.concat([int32(1), text("orders"), int32(1), int32(0)]);
   client.send(request(8, 2, text("notes"), NO_MEMBER, partition, Buffer.alloc(8), int16(-1)));
   expect((await client.next())?.readInt16BE(CODE_AT)).toBe(0);
   client.send(request(9, 1, text("notes"), partition));
-  // The last things are the offset, the length of the metadata, and the code.
+  // The response ends with the offset, the metadata length and the error code.
   expect((await client.next())?.subarray(-12)).toEqual(Buffer.alloc(12));
 });
 
@@ -172,21 +172,21 @@ function joinRequest(group: string, memberId: string, sessionTimeoutMs: number):
 
 async function join(client: Frames, group: string, id: string): Promise<Joined> {
   client.send(joinRequest(group, id, 30_000));
-  const answer = (await client.next()) ?? Buffer.alloc(0);
-  expect(answer.readInt16BE(4)).toBe(0);
-  // Behind the generation: the protocol, the leader, who this is, and everybody.
+  const reply = (await client.next()) ?? Buffer.alloc(0);
+  expect(reply.readInt16BE(4)).toBe(0);
+  // The generation is followed by the protocol, the leader, the member ID and the members.
   let at = 10;
   const [protocol, leaderId = "", memberId = ""] = Array.from({ length: 3 }, () => {
     const begin = at + 2;
-    at = begin + answer.readInt16BE(at);
-    return answer.toString("utf8", begin, at);
+    at = begin + reply.readInt16BE(at);
+    return reply.toString("utf8", begin, at);
   });
   expect(protocol).toBe("range");
-  return { generation: answer.readInt32BE(6), leaderId, memberId, members: answer.readInt32BE(at) };
+  return { generation: reply.readInt32BE(6), leaderId, memberId, members: reply.readInt32BE(at) };
 }
 
 test.each(["before", "after"])(
-  "a member that vanishes %s it has joined holds up nobody",
+  "a member that disconnects %s it has joined does not block the group",
   async (when) => {
     const [first, second] = [open(), open()];
     first.send(joinRequest(when, "", 1000));
@@ -196,7 +196,7 @@ test.each(["before", "after"])(
     first.socket.end();
     let joined = await join(second, when, "");
     while (joined.leaderId !== joined.memberId) {
-      // It waits for what the leader shares out, and hears that everybody has to join again.
+      // The member waits for the leader's assignment and gets REBALANCE_IN_PROGRESS.
       const { generation, memberId } = joined;
       second.send(request(14, 0, text(when), int32(generation), text(memberId), int32(0)));
       expect((await second.next())?.readInt16BE(4)).toBe(27);
@@ -206,24 +206,24 @@ test.each(["before", "after"])(
   },
 );
 
-test("a fetch waits for as many bytes as it wants, until its time is over", async () => {
+test("a fetch waits for its minimum bytes until its timeout", async () => {
   const [producer, reader] = [open(), open()];
   producer.send(produce(batch));
   const offset = (await producer.next())?.readBigInt64BE(CODE_AT + 2) ?? 0n;
   reader.send(fetchFrom(offset, 60_000, 3 * batch.length));
   expect(await codeFor(producer, batch)).toBe(0);
   expect(await codeFor(producer, batch)).toBe(0);
-  const answer = (await reader.next()) ?? Buffer.alloc(0);
-  // The batches are the last thing in it.
-  const places = [3, 2, 1].map((back) =>
-    answer.readBigInt64BE(answer.length - back * batch.length),
+  const reply = (await reader.next()) ?? Buffer.alloc(0);
+  // The response ends with the batches.
+  const positions = [3, 2, 1].map((back) =>
+    reply.readBigInt64BE(reply.length - back * batch.length),
   );
-  expect(places).toEqual([offset, offset + 1n, offset + 2n]);
+  expect(positions).toEqual([offset, offset + 1n, offset + 2n]);
   reader.send(fetchFrom(offset, 50, 4 * batch.length));
-  expect((await reader.next())?.length).toBe(answer.length);
+  expect((await reader.next())?.length).toBe(reply.length);
 });
 
-test("a client that reads late holds up nobody, and gets every answer", async () => {
+test("a slow reader blocks no other client and receives every response", async () => {
   const fetch = fetchFrom(1n, 0, 1);
   const count = 100;
   const late = open();
@@ -234,12 +234,12 @@ test("a client that reads late holds up nobody, and gets every answer", async ()
     expect((await other.next())?.readInt16BE(4)).toBe(0);
   }
   late.socket.resume();
-  for (let answers = 0; answers < count; answers++) {
+  for (let responses = 0; responses < count; responses++) {
     expect((await late.next())?.length).toBeGreaterThan(500_000);
   }
 });
 
-test("nobody else is hurt", async () => {
+test("other clients are unaffected", async () => {
   other.send(VERSIONS);
   expect((await other.next())?.readInt16BE(4)).toBe(0);
 });

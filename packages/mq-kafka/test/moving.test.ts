@@ -43,7 +43,7 @@ async function copy(from: Kafka, to: Kafka): Promise<void> {
   });
 }
 
-test("kafkajs brings messages along from another Kafka, with keys, headers and times", async () => {
+test("kafkajs copies messages from another Kafka with their keys, headers and timestamps", async () => {
   const [from, to] = [await startKafka(), await startKafka()];
   const producer = from.producer();
   await producer.connect();

@@ -6,7 +6,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
-/** Each line that a program prints is a moment for another leader. */
+/** Each line that a program prints triggers a leadership transfer. */
 const PROGRAMS = {
   confluent_kafka: `
 import sys
@@ -43,15 +43,15 @@ for values in seen.values():
     assert values == [value for value in sent if value in set(values)], values
 consumer.commit(asynchronous=False)
 consumer.close()
-places = Consumer({**servers, "group.id": "billing"}).committed([TopicPartition("orders", at) for at in range(2)], 60)
-assert sum(max(0, place.offset) for place in places) == len(sent), places
+positions = Consumer({**servers, "group.id": "billing"}).committed([TopicPartition("orders", at) for at in range(2)], 60)
+assert sum(max(0, position.offset) for position in positions) == len(sent), positions
 
 reader = Consumer({**servers, "group.id": "seeking"})
 ends = [reader.get_watermark_offsets(TopicPartition("orders", at), 60)[1] for at in range(2)]
-place, end = max(enumerate(ends), key=lambda each: each[1])
-reader.assign([TopicPartition("orders", place, end - 1)])
+position, end = max(enumerate(ends), key=lambda each: each[1])
+reader.assign([TopicPartition("orders", position, end - 1)])
 assert reader.poll(60).offset() == end - 1
-assert reader.offsets_for_times([TopicPartition("orders", place, 1)], 60)[0].offset == 0
+assert reader.offsets_for_times([TopicPartition("orders", position, 1)], 60)[0].offset == 0
 reader.close()
 
 done(admin.create_partitions([NewPartitions("orders", 3)]))
@@ -84,17 +84,17 @@ for codec in [None, "gzip"]:
         future.get(60)
     sys.stdin.readline()
 
-places = [TopicPartition("orders", at) for at in range(2)]
+positions = [TopicPartition("orders", at) for at in range(2)]
 reader = KafkaConsumer(bootstrap_servers=servers)
-reader.assign(places)
-ends = reader.end_offsets(places)
+reader.assign(positions)
+ends = reader.end_offsets(positions)
 assert sum(ends.values()) >= len(sent), ends
-place = max(places, key=lambda each: ends[each])
-for each in places:
-    reader.seek(each, ends[each] - (each == place))
+position = max(positions, key=lambda each: ends[each])
+for each in positions:
+    reader.seek(each, ends[each] - (each == position))
 [[last]] = reader.poll(60000).values()
-assert last.offset == ends[place] - 1, last
-assert reader.offsets_for_times({place: 1})[place].offset == 0
+assert last.offset == ends[position] - 1, last
+assert reader.offsets_for_times({position: 1})[position].offset == 0
 reader.close()
 
 # Whoever joins waits for the others to join again: each has its own thread.
@@ -120,7 +120,7 @@ for thread in threads:
     thread.join()
 assert seen == set(sent), seen ^ set(sent)
 assert [group for group, _ in admin.list_consumer_groups()] == ["billing"]
-assert sum(place.offset for place in admin.list_consumer_group_offsets("billing").values()) >= len(sent)
+assert sum(position.offset for position in admin.list_consumer_group_offsets("billing").values()) >= len(sent)
 admin.delete_consumer_groups(["billing"])
 assert admin.list_consumer_groups() == []
 admin.create_partitions({"orders": NewPartitions(3)})
@@ -129,7 +129,7 @@ admin.delete_topics(["orders"])
 } as const;
 
 test.for(Object.entries(PROGRAMS))(
-  "%s of Python sends and reads under changes of the leader, and administers",
+  "the Python client %s produces, consumes and administers across leader changes",
   async ([module, program], context) => {
     const python = await findPython(module);
     if (python === null) {

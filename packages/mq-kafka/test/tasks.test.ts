@@ -18,15 +18,15 @@ const run = promisify(execFile);
 const ends: (() => void | Promise<void>)[] = [];
 const atEnd: AtEnd = (end) => void ends.unshift(end);
 
-/** What people do with a client, each as this one has it. */
+/** Common tasks, implemented with each client library. */
 interface Client {
   topics(): Promise<readonly string[]>;
-  /** As an idempotent producer. */
+  /** Uses an idempotent producer. */
   send(topic: string, values: readonly string[]): Promise<unknown>;
-  /** So many messages from an offset on. */
+  /** Reads `count` messages from an offset. */
   read(topic: string, offset: number, count: number): Promise<readonly string[]>;
   readInGroup(topic: string, group: string, count: number): Promise<readonly string[]>;
-  /** Of the first message that is not older. */
+  /** Returns the offset of the first message at or after the timestamp. */
   findOffset(topic: string, timestampMs: number): Promise<number>;
 }
 
@@ -201,7 +201,7 @@ test.for([
   ["platformatic", platformatic],
   ["kcat", kcat],
 ] as const)(
-  "%s lists, sends, and reads by offset, by time and in a group",
+  "%s lists topics, produces, and consumes by offset, by time and in a group",
   async ([name, open], context) => {
     const isThere = name !== "kcat" || (await run("kcat", ["-V"]).catch(() => null)) !== null;
     if (!isThere) {
@@ -220,7 +220,7 @@ test.for([
   },
 );
 
-test("platformatic administers, and is told what is not kept", async () => {
+test("platformatic administers topics and gets errors for unsupported features", async () => {
   const admin = new Admin({ clientId: "admin", bootstrapBrokers: [broker], retries: 0 });
   atEnd(() => admin.close());
   await admin.createTopics({ topics: ["managed"], partitions: 2, replicas: 1 });
@@ -231,10 +231,10 @@ test("platformatic administers, and is told what is not kept", async () => {
   const [made] = await admin.createTopics({ topics: ["assigned"], assignments });
   expect(made).toMatchObject({ partitions: 1, replicas: 1 });
   const strange = { name: "managed", count: 3, assignments: [{ brokerIds: [99] }] };
-  const refused = await admin
+  const rejection = await admin
     .createPartitions({ topics: [strange] })
     .catch((error: unknown) => inspect(error, { depth: 9 }));
-  expect(refused).toContain("INVALID_REPLICA_ASSIGNMENT");
+  expect(rejection).toContain("INVALID_REPLICA_ASSIGNMENT");
   await admin.createPartitions({ topics: [{ name: "managed", count: 3, assignments: [] }] });
   const { topics } = await admin.metadata({ topics: ["managed"] });
   expect(topics.get("managed")?.partitionsCount).toBe(3);
@@ -263,34 +263,34 @@ test("platformatic administers, and is told what is not kept", async () => {
     expect(told).toContain("UNSUPPORTED_VERSION");
   }
   await consumer.close(true);
-  // Whoever has left is in nobody's way.
+  // A member that has left does not block the deletion.
   await admin.deleteGroups({ groups: ["managed"] });
   await admin.deleteTopics({ topics: ["managed"] });
   expect(await admin.listTopics()).not.toContain("managed");
 });
 
-// These two run together: each change of offsets by kafkajs waits for a fetch of 5 seconds.
-test.concurrent("a group begins anew where an administrator says, as soon as its members have left", async () => {
+// These two tests run concurrently, because each offset change by kafkajs waits for a fetch of 5 seconds.
+test.concurrent("an administrator can reset a group's offsets once its members have left", async () => {
   const kafka = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING });
   const admin = kafka.admin();
   atEnd(() => admin.disconnect());
   await admin.connect();
   const [groupId, topic] = ["resetting", "dated"];
   expect(await kafkajs().readInGroup(topic, groupId, VALUES.length)).toEqual(VALUES);
-  const places: readonly (readonly [string, () => Promise<unknown>])[] = [
+  const positions: readonly (readonly [string, () => Promise<unknown>])[] = [
     ["4", () => admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: "4" }] })],
-    // These numbers stand for the beginning and the end, and clients know them again.
+    // Clients recognize these special offsets for the start and the end.
     ["-2", () => admin.resetOffsets({ groupId, topic, earliest: true })],
     ["-1", () => admin.resetOffsets({ groupId, topic, earliest: false })],
   ];
-  for (const [offset, set] of places) {
+  for (const [offset, set] of positions) {
     await set();
     const [found] = await admin.fetchOffsets({ groupId, topics: [topic] });
     expect(found?.partitions).toMatchObject([{ partition: 0, offset }]);
   }
 });
 
-test.concurrent("a group knows nothing of a topic that had the same name before", async () => {
+test.concurrent("a group has no offsets for a recreated topic", async () => {
   const kafka = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING });
   const admin = kafka.admin();
   atEnd(() => admin.disconnect());
@@ -308,7 +308,7 @@ test.concurrent("a group knows nothing of a topic that had the same name before"
   expect(await admin.fetchOffsets({ groupId })).toEqual([]);
 });
 
-test("topics that are created at the same time do not get in each other's way", async () => {
+test("creates topics concurrently", async () => {
   const admin = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING }).admin();
   atEnd(() => admin.disconnect());
   await admin.connect();
@@ -317,7 +317,7 @@ test("topics that are created at the same time do not get in each other's way", 
   expect(await Promise.all(created)).toEqual(names.map(() => true));
 });
 
-test("a transactional producer is refused", async () => {
+test("rejects a transactional producer", async () => {
   const kafka = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING, retry: { retries: 0 } });
   const producer = kafka.producer({ transactionalId: "one", maxInFlightRequests: 1 });
   atEnd(() => producer.disconnect());
@@ -327,7 +327,7 @@ test("a transactional producer is refused", async () => {
   });
 });
 
-test("@platformatic/kafka, with newer requests, reads in a group what it has sent", async () => {
+test("@platformatic/kafka produces and consumes in a group with newer request versions", async () => {
   const bootstrapBrokers = [broker];
   const producer = new Producer({
     clientId: "test",

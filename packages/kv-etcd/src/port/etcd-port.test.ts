@@ -12,7 +12,7 @@ import { EtcdPort, type EtcdPortOptions } from "./etcd-port.ts";
 
 const CHANGES = 100;
 
-/** A host whose store has many large changes at once for whoever watches. */
+/** A host whose store delivers many large changes to every watch. */
 class BusyHost {
   readonly clusterId = "busy";
   readonly nodeId = 1;
@@ -78,23 +78,23 @@ function request(session: ClientHttp2Session, path: string, frame: string): Clie
   return stream;
 }
 
-it("a connection above the limit is closed, and the others are served", async () => {
+it("closes a connection above the limit and serves the others", async () => {
   const port = await listen(new BusyHost(), { maxConnections: 1 });
   const first = openSocket(port);
   await once(first, "connect");
   await once(openSocket(port), "close");
   first.write("GET /version HTTP/1.1\r\nhost: localhost\r\n\r\n");
-  const [answer] = (await once(first, "data")) as [Buffer];
-  expect(answer.toString()).toContain("200 OK");
+  const [reply] = (await once(first, "data")) as [Buffer];
+  expect(reply.toString()).toContain("200 OK");
 });
 
-it("a client is told how many streams it may open", async () => {
+it("advertises the maximum number of streams", async () => {
   const session = openSession(await listen(new BusyHost()));
   await once(session, "remoteSettings");
   expect(session.remoteSettings.maxConcurrentStreams).toBe(10_000);
 });
 
-it("of a watch that nobody reads little is kept in memory, and others are served", async () => {
+it("buffers little for an unread watch and serves other calls", async () => {
   const host = new BusyHost();
   const port = await listen(host);
   const session = openSession(port);

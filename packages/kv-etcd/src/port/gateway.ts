@@ -122,8 +122,8 @@ function beginStream(
   };
 }
 
-function originOf({ socket, headers }: IncomingMessage, answer: ServerResponse): EtcdOrigin {
-  return { socket, token: headers.authorization ?? "", answer };
+function originOf({ socket, headers }: IncomingMessage, response: ServerResponse): EtcdOrigin {
+  return { socket, token: headers.authorization ?? "", response };
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {

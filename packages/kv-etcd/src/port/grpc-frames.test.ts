@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { GrpcFrames, MAX_REQUEST_BYTES, toFrame } from "./grpc-frames.ts";
 
-it("messages are found however their bytes arrive", () => {
+it("reassembles messages from chunks of any size", () => {
   const messages = ["", "a", "b".repeat(300)].map((text) => Buffer.from(text));
   const bytes = Buffer.concat(messages.map(toFrame));
   for (const size of [1, 2, 7, bytes.length]) {
@@ -16,7 +16,7 @@ it("messages are found however their bytes arrive", () => {
   }
 });
 
-it("a message that is too large, or compressed, is refused by its head", () => {
+it("rejects an oversized or compressed message by its prefix", () => {
   const head = Buffer.alloc(5);
   head.writeUInt32BE(MAX_REQUEST_BYTES + 1, 1);
   expect(() => [...new GrpcFrames().add(head)]).toThrow("too large");

@@ -64,7 +64,7 @@ export async function serveGrpc(
     if (headers["hasleader"] === "true") {
       await onlyWithLeader(store, stream);
     }
-    await answer(store, stream, path, { socket, token: String(token), answer: stream });
+    await route(store, stream, path, { socket, token: String(token), response: stream });
     finish(stream, 0, "");
   } catch (error) {
     const { status, message } = toEtcdError(error);
@@ -87,7 +87,7 @@ async function onlyWithLeader(store: EtcdStore, stream: ServerHttp2Stream): Prom
   }
 }
 
-async function answer(
+async function route(
   store: EtcdStore,
   stream: ServerHttp2Stream,
   path: string,
@@ -142,8 +142,8 @@ async function run(
   message: Buffer,
   origin: EtcdOrigin,
 ): Promise<Uint8Array> {
-  const answered = await call(method, store, decode(method.request, message), origin);
-  return encodeMessage(method.response, answered);
+  const response = await call(method, store, decode(method.request, message), origin);
+  return encodeMessage(method.response, response);
 }
 
 function decode(type: Method["request"], message: Buffer): Plain {

@@ -5,15 +5,15 @@ it.each([
   ["a lost connection", { code: "DT_RPC_CONNECTION_LOST" }, 14, "request timed out"],
   ["an unknown outcome", { code: "DT_RAFT_OUTCOME_UNKNOWN" }, 14, "request timed out"],
   ["no leader", { code: "DT_RAFT_NO_LEADER" }, 14, "no leader"],
-  ["a login that the cluster refuses", { code: "DT_RPC_DENIED" }, 14, "why"],
-  ["what nobody expected", {}, 14, "why"],
+  ["a login that the cluster rejects", { code: "DT_RPC_DENIED" }, 14, "why"],
+  ["an unexpected error", {}, 14, "why"],
   [
-    "a refusal by the leader",
+    "a rejection by the leader",
     { code: "DT_RPC_REFUSED", fault: { remoteCode: "DT_RAFT_TRANSFER_TARGET" } },
     9,
     "bad leader transferee",
   ],
-])("tells %s by the texts that clients know", (_, facts, status, text) => {
+])("reports %s with etcd's error text", (_, facts, status, text) => {
   const error = toEtcdError(Object.assign(new Error("why"), facts));
   expect([error.status, error.message]).toEqual([status, `etcdserver: ${text}`]);
 });

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { readJson, writeJson } from "./json.ts";
 import { decodeMessage, encodeMessage, messageType } from "./messages.ts";
 
-it("a message is the same in both encodings", () => {
+it("round-trips a message through JSON and protobuf", () => {
   const type = messageType("TxnRequest");
   const json = {
     compare: [{ result: "NOT_EQUAL", target: "LEASE", key: "YQ==", lease: "9223372036854775807" }],
@@ -13,7 +13,7 @@ it("a message is the same in both encodings", () => {
   expect(writeJson(type, decodeMessage(type, bytes))).toEqual(json);
 });
 
-it("both spellings and the numbers of enums are read, and null and unknown fields are nothing", () => {
+it("accepts both field spellings and numeric enums, and ignores null and unknown fields", () => {
   expect(
     readJson(messageType("RangeRequest"), {
       rangeEnd: "Yg==",
@@ -25,7 +25,7 @@ it("both spellings and the numbers of enums are read, and null and unknown field
   ).toEqual({ range_end: Buffer.from("b"), sort_order: "DESCEND", limit: "5" });
 });
 
-it("what has its default is left out", () => {
+it("omits default values", () => {
   const type = messageType("RangeResponse");
   const message = { header: { revision: 0 }, kvs: [], more: false, count: 0 };
   expect(writeJson(type, message)).toEqual({ header: {} });
@@ -38,6 +38,6 @@ it.each([
   [{ keys_only: "yes" }, 'keys_only: expected bool, but got "yes"'],
   [{ sort_order: "UP" }, 'sort_order: expected SortOrder, but got "UP"'],
   [[], "RangeRequest must be an object"],
-])("%j is refused", (json, reason) => {
+])("rejects %j", (json, reason) => {
   expect(() => readJson(messageType("RangeRequest"), json)).toThrow(reason);
 });

@@ -11,16 +11,16 @@ export interface EtcdOrigin {
   /** Empty if the request has no token. */
   readonly token: string;
   /** The response stream. */
-  readonly answer: Writable;
+  readonly response: Writable;
 }
 
 /** Returns a signal that is aborted when the response stream closes. */
-export function endOf({ answer }: EtcdOrigin): AbortSignal {
+export function endOf({ response }: EtcdOrigin): AbortSignal {
   const end = new AbortController();
-  if (answer.destroyed) {
+  if (response.destroyed) {
     end.abort();
   }
-  answer.once("close", () => end.abort());
+  response.once("close", () => end.abort());
   return end.signal;
 }
 

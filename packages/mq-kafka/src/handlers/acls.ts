@@ -3,7 +3,7 @@ import type { KafkaHost } from "../kafka-host.ts";
 
 /** Responds like a Kafka broker without an authorizer. */
 const REJECTION = {
-  errorCode: ErrorCode.aclsRefused,
+  errorCode: ErrorCode.securityDisabled,
   errorMessage: "Kafka ACLs are not supported; grant permissions with: dt auth grant",
 } as const;
 

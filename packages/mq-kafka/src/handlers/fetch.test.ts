@@ -8,7 +8,7 @@ interface Asked {
   readonly parts: readonly { readonly groupId: number }[];
 }
 
-it("asks a leader for no more partitions at once than it takes", async () => {
+it("splits a fetch at the leader's partition limit", async () => {
   const count = MAX_FETCH_PARTS + 10;
   const groupIds = Array.from({ length: count }, (_, at) => at + 10);
   const asked: number[] = [];

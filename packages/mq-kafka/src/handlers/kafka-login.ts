@@ -39,7 +39,7 @@ export class KafkaLogin {
   }
 
   /** Why the connection closes after the response, or null. */
-  get refusal(): string | null {
+  get rejection(): string | null {
     return this.#rejection;
   }
 

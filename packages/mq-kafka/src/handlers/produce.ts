@@ -36,7 +36,7 @@ export async function produce(
   const isRejected = typeof request.transactionalId === "string";
   const responses = await eachPartition(request.topics, async (topic, { index, records }) => {
     if (isRejected) {
-      return failed(index, ErrorCode.transactionsRefused);
+      return failed(index, ErrorCode.transactionsDenied);
     }
     return host.access.allows(peer, "write", topic)
       ? store(host, topic, index, records, request.timeoutMs)

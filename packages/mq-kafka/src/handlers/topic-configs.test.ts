@@ -5,7 +5,7 @@ import { changeTopicConfigs, readTopicConfigs } from "./topic-configs.ts";
 const read = (...configs: [string, string | null][]): ReturnType<typeof readTopicConfigs> =>
   readTopicConfigs(configs.map(([name, value]) => ({ name, value })));
 
-it("reads what there is here, too, and leaves out the rest", () => {
+it("reads supported configs and ignores the others", () => {
   expect(read()).toEqual({});
   expect(
     read(
@@ -20,13 +20,13 @@ it("reads what there is here, too, and leaves out the rest", () => {
   ).toEqual({ retentionMs: 60_000, retentionBytes: null, maxBatchBytes: 2_097_152 });
 });
 
-it("refuses what would lose messages, and what is no number", () => {
+it("rejects compaction and non-numeric values", () => {
   expect(read(["cleanup.policy", "compact"])).toContain("compact is not supported");
   expect(read(["cleanup.policy", "compact,delete"])).toContain("is not supported");
   expect(read(["retention.ms", "a week"])).toContain("a week is not an integer");
 });
 
-it("changes what is named, and sets the rest back where all settings are given", () => {
+it("changes the named configs, and resets the others in a full replacement", () => {
   const bytes = { name: "retention.bytes", value: "2097152" };
   expect(changeTopicConfigs([{ ...bytes, operation: 0 }])).toEqual({ retentionBytes: 2_097_152 });
   expect(changeTopicConfigs([{ ...bytes, operation: 1 }])).toEqual({ retentionBytes: null });
@@ -36,7 +36,7 @@ it("changes what is named, and sets the rest back where all settings are given",
   });
 });
 
-it("refuses changes that would have no effect", () => {
+it("rejects changes that would have no effect", () => {
   const change = { name: "min.insync.replicas", value: "2", operation: 0 };
   expect(changeTopicConfigs([change])).toContain("min.insync.replicas: unsupported topic config");
   expect(changeTopicConfigs([{ ...change, name: "retention.ms", operation: 2 }])).toContain(

@@ -261,7 +261,7 @@ export function initProducerId(
   { transactionalId }: { readonly transactionalId: string | null },
 ): object {
   if (transactionalId !== null) {
-    return { errorCode: ErrorCode.transactionsRefused, producerId: -1, producerEpoch: -1 };
+    return { errorCode: ErrorCode.transactionsDenied, producerId: -1, producerEpoch: -1 };
   }
   const bytes = randomBytes(8);
   const producerId = (bytes.readUInt32BE(0) >>> 11) * 0x1_0000_0000 + bytes.readUInt32BE(4);

@@ -111,7 +111,7 @@ export class KafkaConnection {
             await whenRead(socket);
           }
         }
-        const { refusal: rejection } = this.#login;
+        const { rejection } = this.#login;
         if (rejection !== null && !this.#isOver) {
           this.#isOver = true;
           this.#onError(new ProtocolError(`authentication failed: ${rejection}`));

@@ -5,16 +5,16 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaPort, type KafkaPortOptions } from "./kafka-port.ts";
 
-/** A client, and the numbers of the requests that it has an answer to. */
+/** A client and the correlation IDs of the responses that it has received. */
 interface Client {
   readonly socket: Socket;
-  readonly answered: readonly number[];
+  readonly responded: readonly number[];
   send(key: number, version: number, correlation: number, body?: string): void;
 }
 
 const VERSIONS = 18;
 const PATIENCE_MS = 20_000;
-/** Of partition 0 of the topic "a", from its beginning: for a minute, until there is a byte. */
+/** Fetches partition 0 of topic "a" from the start, and waits up to a minute for one byte. */
 const FETCH_BODY =
   "ffffffff 0000ea60 00000001 00100000 00 00000001 0001 61 00000001 00000000 0000000000000000 00100000";
 
@@ -37,12 +37,12 @@ function open(port: number): Client {
   const socket = connect({ host: "127.0.0.1", port });
   onTestFinished(() => void socket.destroy());
   socket.on("error", () => {});
-  const answered: number[] = [];
+  const responded: number[] = [];
   let bytes = Buffer.alloc(0);
   socket.on("data", (chunk: Buffer) => {
     bytes = Buffer.concat([bytes, chunk]);
     while (bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0)) {
-      answered.push(bytes.readInt32BE(4));
+      responded.push(bytes.readInt32BE(4));
       bytes = bytes.subarray(4 + bytes.readInt32BE(0));
     }
   });
@@ -56,26 +56,26 @@ function open(port: number): Client {
     head.writeInt16BE(-1, 12);
     socket.write(Buffer.concat([head, rest]));
   };
-  return { socket, answered, send };
+  return { socket, responded, send };
 }
 
-it("closes connections over its limit, and serves the others on", async () => {
+it("closes a connection above the limit and serves the others", async () => {
   const openOne = await listen({}, { maxConnections: 1 });
   const first = openOne();
   first.send(VERSIONS, 0, 1);
-  await waitFor(() => expect(first.answered).toEqual([1]));
+  await waitFor(() => expect(first.responded).toEqual([1]));
   await once(openOne().socket, "close");
   first.send(VERSIONS, 0, 2);
-  await waitFor(() => expect(first.answered).toEqual([1, 2]));
+  await waitFor(() => expect(first.responded).toEqual([1, 2]));
 });
 
-it("waits for one fetch of a connection at a time, and serves afterwards what came meanwhile", async () => {
+it("lets one fetch per connection wait at a time, and then serves the later requests", async () => {
   const part = { groupId: 1, outcome: PartOutcome.ok, startOffset: 0, nextOffset: 0 };
   const found = (bytes: Buffer): Fetched => ({ nodeId: 1, parts: [{ ...part, bytes }] });
-  let looks = 0;
+  let polls = 0;
   const waiting: ((fetched: Fetched) => void)[] = [];
   const call = (...[, , , { waitMs }]: [number, number, unknown, { waitMs: number }]): unknown => {
-    looks++;
+    polls++;
     return waitMs === 0
       ? Promise.resolve(found(Buffer.alloc(0)))
       : new Promise<Fetched>((resolve) => waiting.push(resolve));
@@ -87,13 +87,13 @@ it("waits for one fetch of a connection at a time, and serves afterwards what ca
     client.send(1, 4, correlation, FETCH_BODY);
   }
   client.send(VERSIONS, 0, 3);
-  // Each has looked once, and the first one waits.
-  await waitFor(() => expect(looks).toBe(3));
+  // Each fetch has polled once, and the first one is waiting.
+  await waitFor(() => expect(polls).toBe(3));
   expect(waiting).toHaveLength(1);
-  expect(client.answered).toEqual([]);
+  expect(client.responded).toEqual([]);
   waiting.pop()?.(found(Buffer.alloc(100)));
   await waitFor(() => expect(waiting).toHaveLength(1));
-  await waitFor(() => expect(client.answered).toEqual([1]));
+  await waitFor(() => expect(client.responded).toEqual([1]));
   waiting.pop()?.(found(Buffer.alloc(100)));
-  await waitFor(() => expect(client.answered).toEqual([1, 2, 3]));
+  await waitFor(() => expect(client.responded).toEqual([1, 2, 3]));
 });

@@ -3,7 +3,7 @@ import { ReceivedBytes } from "./received-bytes.ts";
 
 const MAX_BYTES = 2_000_000;
 
-/** A request whose bytes tell where they belong, behind its length. */
+/** Returns a length-prefixed request whose bytes depend on their position. */
 function request(byteLength: number): Buffer {
   const bytes = Buffer.from(
     Uint8Array.from({ length: byteLength + 4 }, (_, at) => (at * 7 + (at >> 8)) & 0xff),
@@ -16,11 +16,11 @@ it.each([
   { chunk: 1, lengths: [4, 0, 3, 100] },
   { chunk: 100, lengths: [4, 100, 92, 300] },
   { chunk: 65_536, lengths: [10, 70_000, 300_000, 5, 1_500_000, 262_144] },
-])("puts requests together from chunks of $chunk bytes", ({ chunk, lengths }) => {
+])("reassembles requests from chunks of $chunk bytes", ({ chunk, lengths }) => {
   const requests = lengths.map(request);
   const all = Buffer.concat(requests);
   const received = new ReceivedBytes();
-  // As a socket reads: always into the same memory.
+  // Reuses one buffer, as a socket does.
   const memory = Buffer.alloc(chunk);
   for (let at = 0; at < all.length; at += chunk) {
     received.push(memory, all.copy(memory, 0, at), MAX_BYTES);
@@ -33,7 +33,7 @@ it.each([
   expect(received.next()).toBeNull();
 });
 
-it("keeps a request as it was until it is released", () => {
+it("keeps a request intact until it is released", () => {
   const received = new ReceivedBytes();
   const bytes = [1, 2].map((value) => {
     const sent = Buffer.alloc(100_004, value);
@@ -47,7 +47,7 @@ it("keeps a request as it was until it is released", () => {
   ]);
 });
 
-it.each([-1, MAX_BYTES + 1])("refuses a request of %i bytes by its length", (byteLength) => {
+it.each([-1, MAX_BYTES + 1])("rejects a request of %i bytes by its length prefix", (byteLength) => {
   const length = Buffer.alloc(4);
   length.writeInt32BE(byteLength, 0);
   expect(() => new ReceivedBytes().push(length, 4, MAX_BYTES)).toThrow("DT_KAFKA_PROTOCOL");

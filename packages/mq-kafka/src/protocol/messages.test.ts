@@ -4,7 +4,7 @@ import { MessageReader } from "./message-reader.ts";
 import { MessageWriter } from "./message-writer.ts";
 import { parseFields, type Field } from "./schema.ts";
 
-/** A value for each field that a version has. */
+/** Returns a value for each field of a version. */
 function sample(fields: readonly Field[], version: number): Record<string, unknown> {
   const there = fields.filter(({ first, last }) => version >= first && version <= last);
   return Object.fromEntries(
@@ -38,7 +38,7 @@ function bytesOf(fields: readonly Field[], version: number, isFlexible: boolean)
 describe.each(Object.values(Apis) as Api[])(
   "$name",
   ({ first, last, flexible, request, response }) => {
-    test("is read as it was written, in each version", () => {
+    test("round-trips in every version", () => {
       for (let version = first; version <= last; version++) {
         for (const fields of [request, response]) {
           const bytes = bytesOf(fields, version, version >= flexible);
@@ -48,7 +48,7 @@ describe.each(Object.values(Apis) as Api[])(
       }
     });
 
-    test("that ends too early is refused", () => {
+    test("is rejected when truncated", () => {
       const bytes = bytesOf(request, last, last >= flexible);
       for (let length = 0; length < Math.min(bytes.length, 200); length++) {
         const reader = new MessageReader(bytes, 0, length, last, last >= flexible);
@@ -58,14 +58,14 @@ describe.each(Object.values(Apis) as Api[])(
   },
 );
 
-test("an array that lies about its length costs nothing", () => {
+test("rejects an impossible array length before allocating", () => {
   const bytes = Buffer.from([0x7f, 0xff, 0xff, 0xff, 0, 0]);
   const fields = parseFields("names: [string]");
   const reader = new MessageReader(bytes, 0, bytes.length, 0, false);
   expect(() => reader.message(fields)).toThrow("an array of 2147483647 elements");
 });
 
-test("a notation that makes no sense is refused", () => {
+test("rejects an invalid schema notation", () => {
   expect(() => parseFields("name string")).toThrow("invalid field definition: name string");
   expect(() => parseFields("name: text")).toThrow("unknown field type: name: text");
   expect(() => parseFields("a: int8\n]\nb: int8")).toThrow(

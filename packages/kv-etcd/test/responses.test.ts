@@ -10,10 +10,10 @@ type Json = string | number | boolean | null | readonly Json[] | { readonly [nam
 type Call = readonly [path: string, body: Json];
 
 const IN_BASE64: ReadonlySet<string> = new Set(["key", "range_end", "value"]);
-/** Each server has its own. */
+/** Fields that differ between servers. */
 const OWN: ReadonlySet<string> = new Set(["cluster_id", "member_id", "raft_term"]);
 
-/** Keys and values are written as text here. */
+/** Converts keys and values, which the tables give as text, to base64. */
 function toWire(body: Json, name = ""): Json {
   if (typeof body === "string") {
     return IN_BASE64.has(name) ? Buffer.from(body).toString("base64") : body;
@@ -159,7 +159,7 @@ const CALLS: readonly Call[] = [
   ["lease/revoke", { ID: "5" }],
   ["kv/range", { key: "l", range_end: "n" }],
 
-  // As kube-apiserver has them: create, update, delete, and its compaction.
+  // The create, update, delete and compaction requests of kube-apiserver.
   [
     "kv/txn",
     {
@@ -195,7 +195,7 @@ const CALLS: readonly Call[] = [
   ["kv/range", { kee: "a" }],
 ];
 
-/** With how many events each begins; the one without any is too late. */
+/** Each watch with its number of initial events. The one without events starts at a compacted revision. */
 const WATCHES: readonly (readonly [create: Json, events: number])[] = [
   [{ ...ALL, start_revision: "6" }, 140],
   [{ key: "t", range_end: "v", start_revision: "5", prev_kv: true }, 4],
@@ -209,7 +209,7 @@ interface Watched {
   readonly result: { readonly canceled?: boolean; readonly events?: readonly Json[] };
 }
 
-/** The first answer to a watch, then its events, or why there are none. Old events may come together. */
+/** Returns a watch's first response, then its events or its cancellation. Past events may arrive batched. */
 async function watch(address: string, create: Json, count: number): Promise<readonly unknown[]> {
   const end = new AbortController();
   const response = await fetch(`http://${address}/v3/watch`, {
@@ -236,7 +236,7 @@ async function watch(address: string, create: Json, count: number): Promise<read
   return found;
 }
 
-test("the gateway answers as that of etcd", async (context) => {
+test("the gateway responds like etcd's", async (context) => {
   const etcd = await startEtcd(context);
   const addresses = await startStore();
   const [own = ""] = addresses;
