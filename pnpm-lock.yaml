@@ -557,6 +557,9 @@ importers:
       '@dt/kv':
         specifier: workspace:^
         version: link:../kv
+      '@dt/rpc':
+        specifier: workspace:^
+        version: link:../rpc
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
@@ -570,6 +573,9 @@ importers:
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
@@ -626,6 +632,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4

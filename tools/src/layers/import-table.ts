@@ -42,6 +42,6 @@ export const IMPORT_TABLE: ImportTable = {
     imports: ["codec", "rpc", "raft", "kv", "cluster"],
     importsOnlyFrom: { kv: ["topic", "broker"], cluster: ["topic", "broker"] },
   },
-  "kv-etcd": { imports: ["kv"] },
+  "kv-etcd": { imports: ["rpc", "kv"] },
   "mq-kafka": { imports: ["codec", "rpc", "raft", "mq"] },
 };
