@@ -3,24 +3,24 @@ import { DataDirectory } from "../src/directory/data-directory.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
 import { type Member, pathOf, statusOf, stoppedCluster, until, write } from "./cluster-member.ts";
 
-/** Whether a member takes part: it leads, or hears the one that does. */
+/** Whether a member participates: it is the leader or knows the leader. */
 function takesPart(member: Member): boolean {
   const status = statusOf(member, 1);
   return status.role === "leader" || status.leaderId > 0;
 }
 
-/** Connections of other members that this one has turned down. */
+/** The number of peer connections that this member has rejected. */
 function refusals(member: Member): number {
   return member.server?.rpc.counters.handshakesFailed ?? 0;
 }
 
-describe("a member that comes back without its data", () => {
-  test("B2 as a follower is refused and has no vote; the others go on, and it never acknowledges", async () => {
+describe("a member that restarts without its data", () => {
+  test("B2 is rejected as a follower and never votes or acknowledges, while the others continue", async () => {
     const members = await stoppedCluster([1]);
     const [a, b, c] = members as [Member, Member, Member];
     c.disk = new FaultyDisk();
     await Promise.all([a.start(members, [1]), c.start(members, [1])]);
-    // With it there would be a majority: it must not be one.
+    // This member would complete a majority, so it must not count.
     await until(() => refusals(a) >= 6);
     expect(takesPart(c)).toBe(false);
     expect(statusOf(a, 1).role).not.toBe("leader");
@@ -30,7 +30,7 @@ describe("a member that comes back without its data", () => {
     expect(statusOf(c, 1)).toMatchObject({ lastIndex: 0, commitIndex: 0 });
   });
 
-  test("B3 as the leader neither votes nor wins; the others elect one of them, with all data", async () => {
+  test("B3 neither votes nor wins as the former leader, and the others elect a leader with all data", async () => {
     const members = await stoppedCluster([1]);
     const started = members.map((member) => member.start(members, [1]));
     await Promise.all(started);
@@ -46,7 +46,7 @@ describe("a member that comes back without its data", () => {
     expect(statusOf(leader, 1).lastIndex).toBe(0);
   });
 
-  test("and with an old copy of it is refused, however often it starts; nothing acknowledged is lost", async () => {
+  test("is rejected on every start from an old copy, and no acknowledged write is lost", async () => {
     const members = await stoppedCluster([1]);
     const [a, b, c] = members as [Member, Member, Member];
     const old = c.disk.clone();
@@ -67,7 +67,7 @@ describe("a member that comes back without its data", () => {
     await until(() => [a, b].every((each) => statusOf(each, 1).commitIndex >= index));
   });
 
-  test("and with a copy that was made while it ran gets the rest again from the same leader", async () => {
+  test("catches up from the same leader after a start from a copy taken while it ran", async () => {
     const members = await stoppedCluster([1]);
     await Promise.all(members.map((member) => member.start(members, [1])));
     const first = await write(members, 1, 3);
@@ -86,7 +86,7 @@ describe("a member that comes back without its data", () => {
     expect(statusOf(follower, 1).term).toBe(term);
   });
 
-  test("B3 the stores of the others are remembered on the disk, under a checksum", async () => {
+  test("B3 the store ids of peers are persisted with a checksum", async () => {
     const members = await stoppedCluster([1]);
     const [a] = members as [Member];
     const open = (): Promise<DataDirectory> =>

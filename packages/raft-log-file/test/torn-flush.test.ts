@@ -13,7 +13,7 @@ import {
 
 const HARD_STATE = { term: 1, vote: 1, commitIndex: 0 };
 
-/** Two flushes that are acknowledged, then one that meets a power cut after so many bytes. */
+/** Two acknowledged flushes, then a third that a power failure interrupts after `bytes` bytes. */
 function tornAfter(bytes: number, maker = new EntryMaker()): Script {
   return async (disk, model) => {
     const { log } = await openOn(disk);
@@ -24,11 +24,11 @@ function tornAfter(bytes: number, maker = new EntryMaker()): Script {
   };
 }
 
-/** Bytes of the flush that `tornAfter` tears: the frame and three records. */
+/** The size of the flush that `tornAfter` tears: the frame and three records. */
 const FLUSH_BYTES = 32 + 3 * 248;
 
-describe("a flush of three records that a power cut tears", () => {
-  test("D1 after every byte, leaves a prefix of its records behind the acknowledged ones", async () => {
+describe("a flush of three records that a power failure tears", () => {
+  test("D1 leaves a prefix of its records after the acknowledged ones, at any byte", async () => {
     const lengths = new Set<number>();
     for (let bytes = 0; bytes <= FLUSH_BYTES; bytes++) {
       const disk = newDisk();
@@ -42,7 +42,7 @@ describe("a flush of three records that a power cut tears", () => {
     expect(lengths).toEqual(new Set([3, 4, 5, 6]));
   });
 
-  test("D2 with every subset of its sectors on the platter, leaves such a prefix", async () => {
+  test("D2 leaves a prefix of its records, whichever sectors reach the disk", async () => {
     for (let subset = 0; subset < 8; subset++) {
       const disk = newDisk();
       const model = new LogModel();
@@ -59,7 +59,7 @@ describe("a flush of three records that a power cut tears", () => {
     }
   });
 
-  test("D6b what it left is cut off and kept beside the segment", async () => {
+  test("D6b is truncated, and its bytes are saved beside the segment", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     await run(tornAfter(32 + 248 + 100, maker), disk, new LogModel());
@@ -78,7 +78,7 @@ describe("a flush of three records that a power cut tears", () => {
     expect(again.state.lastIndex).toBe(4);
   });
 
-  test("D6b the kept bytes are those of the first look, also when recovery was interrupted", async () => {
+  test("D6b keeps the originally saved bytes, even if recovery was interrupted", async () => {
     const disk = newDisk();
     await run(tornAfter(32 + 248 + 100), disk, new LogModel());
     const copy = disk.afterKill();
@@ -97,7 +97,7 @@ describe("a flush of three records that a power cut tears", () => {
     await log.close();
   });
 
-  test("at most eight such files are kept", async () => {
+  test("leaves at most eight files of saved bytes", async () => {
     let disk = newDisk();
     const maker = new EntryMaker();
     for (let round = 0; round < 12; round++) {
@@ -115,7 +115,7 @@ describe("a flush of three records that a power cut tears", () => {
   });
 });
 
-describe("a write over the end of a segment", () => {
+describe("a write that spans a segment boundary", () => {
   const spanning: Script = async (disk, model) => {
     const maker = new EntryMaker();
     const { log } = await openOn(disk);
@@ -124,7 +124,7 @@ describe("a write over the end of a segment", () => {
     disk.cutPower();
   };
 
-  test("D3 is there after a power cut right behind its acknowledgement", async () => {
+  test("D3 survives a power failure right after its acknowledgement", async () => {
     const disk = newDisk();
     const model = new LogModel();
     await run(spanning, disk, model);
@@ -136,7 +136,7 @@ describe("a write over the end of a segment", () => {
     expect(await model.check(log, state)).toEqual(model.acked);
   });
 
-  test("D25 nothing is acknowledged before the sync that covers it has ended", async () => {
+  test("D25 nothing is acknowledged before the sync that covers it completes", async () => {
     const random = new SimRandom(25);
     let disk = newDisk();
     const maker = new EntryMaker();
@@ -150,7 +150,7 @@ describe("a write over the end of a segment", () => {
   });
 });
 
-describe("bytes of an earlier life of the space", () => {
+describe("stale bytes in reused space", () => {
   async function logWithStaleBytes(): Promise<{ disk: FaultyDisk; maker: EntryMaker }> {
     const disk = newDisk();
     const maker = new EntryMaker();
@@ -160,11 +160,11 @@ describe("bytes of an earlier life of the space", () => {
     return { disk, maker };
   }
 
-  test("D17 valid records of a flush behind the end are not read as entries", async () => {
+  test("D17 valid records of an old flush after the end are not read as entries", async () => {
     const { disk, maker } = await logWithStaleBytes();
     const content = disk.contentOf(segmentPath(1));
     const end = 4096 + 32 + 2 * 240;
-    // The first flush again, with its frame, right behind the last one: its numbers are too low.
+    // Copy the first flush with its frame right after the last one. Its numbers are too low.
     disk.damage(segmentPath(1), (bytes) => {
       content.copy(bytes, end, 4096, end);
     });
@@ -175,14 +175,14 @@ describe("bytes of an earlier life of the space", () => {
     expect((await openOn(disk)).state.lastIndex).toBe(3);
   });
 
-  test("D17 entries that a truncation dropped do not come back when the one before them does", async () => {
+  test("D17 truncated entries do not reappear when the entry before them is rewritten", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const { log } = await openOn(disk);
     const entries = maker.filled(1, 6, 200);
     await store(log, maker.write(entries, 0, HARD_STATE));
     await store(log, maker.write([], maker.cutFrom(4)));
-    // Entry 4 again, byte for byte: the dropped entry 5 would continue its chain.
+    // Rewrite entry 4 byte for byte, so that the truncated entry 5 would continue its chain.
     const again = maker.filled(1, 1, 200);
     await store(log, maker.write(again));
     const found = await openOn(disk.crash(EVERYTHING_SURVIVES));
@@ -190,7 +190,7 @@ describe("bytes of an earlier life of the space", () => {
     expect(await readRecords(found.log, 4)).toEqual(maker.records);
   });
 
-  test("D18 a truncation over two segments holds before and after its files are removed", async () => {
+  test("D18 a truncation across two segments holds before and after their files are removed", async () => {
     for (const survives of [0, 1, 2, 3]) {
       const disk = newDisk();
       const model = new LogModel();

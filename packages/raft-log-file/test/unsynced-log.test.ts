@@ -16,7 +16,7 @@ import { codesOf, failOnce, HARD_STATE } from "./faulty-log.ts";
 
 const UNSYNCED: FileLogOptions = { ...SMALL, durability: "os", dropDelayMs: 0 };
 
-test("a log that runs without syncs ends at its first hole, whatever stands behind it", async () => {
+test("a log without syncs ends at its first hole, whatever follows it", async () => {
   const disk = newDisk();
   const maker = new EntryMaker();
   const { log } = await openOn(disk, UNSYNCED);
@@ -32,14 +32,14 @@ test("a log that runs without syncs ends at its first hole, whatever stands behi
   expect(found.log.recovery?.tornBytes).toBeGreaterThan(600);
 });
 
-describe("a log that runs without syncs opens after a power cut at any moment", () => {
+describe("a log without syncs opens after a power failure at any point", () => {
   interface Written {
-    /** Every record that index i ever had at i - 1. */
+    /** Every record that index i ever had, at position i - 1. */
     readonly records: string[][];
     term: number;
   }
 
-  /** Appends over the ends of segments, votes, cuts, drops the head. */
+  /** Appends across segment boundaries, votes, truncates and compacts. */
   async function life(disk: FaultyDisk, written: Written): Promise<void> {
     const maker = new EntryMaker();
     const { log } = await openOn(disk, UNSYNCED);
@@ -78,19 +78,19 @@ describe("a log that runs without syncs opens after a power cut at any moment", 
     }
   }
 
-  test("where nothing survives that was not synced", () => sweep(() => NOTHING_SURVIVES));
-  test("where everything survives that was written", () => sweep(() => EVERYTHING_SURVIVES));
-  test.each([1, 2])("where anything survives, draw %i", (draw) =>
+  test("if no unsynced data survives", () => sweep(() => NOTHING_SURVIVES));
+  test("if all written data survives", () => sweep(() => EVERYTHING_SURVIVES));
+  test.each([1, 2])("if random data survives (draw %i)", (draw) =>
     sweep((moment) => randomCrash(new SimRandom(draw * 100_000 + moment))),
   );
 });
 
-test("a log that runs without syncs stops when its segment cannot be made whole for the next one", async () => {
+test("a log without syncs stops if it cannot sync a segment before starting the next", async () => {
   const disk = newDisk();
   const maker = new EntryMaker();
   const { log } = await openOn(disk, UNSYNCED);
   await store(log, maker.write(maker.filled(1, 3, 3500), 0, HARD_STATE));
-  // Of the data, not of the zeros ahead of it: the system has dropped what it could not store.
+  // Fail the sync of the data, not of the preallocation. The OS has dropped what it could not store.
   failOnce(disk, "ENOSPC", ({ kind, path }) => kind === "sync" && path === segmentPath(1));
   const codes = [];
   for (let i = 0; i < 2; i++) {
@@ -99,8 +99,8 @@ test("a log that runs without syncs stops when its segment cannot be made whole 
   expect(codes).toEqual(["DT_LOG_POISONED", "DT_LOG_POISONED"]);
 });
 
-describe("a log that is opened with another durability", () => {
-  /** A log with an entry of each, and four more of the second. */
+describe("a log that is reopened with a different durability", () => {
+  /** A log with one entry in each durability mode, and four more in the second. */
   async function changed(first: FileLogOptions, second: FileLogOptions): Promise<FaultyDisk> {
     const disk = newDisk();
     const maker = new EntryMaker();
@@ -114,10 +114,10 @@ describe("a log that is opened with another durability", () => {
     return disk;
   }
 
-  /** In the payload of the third entry, which is the second of a segment that begins at index 2. */
+  /** A position in the payload of entry 3, the second entry of a segment that starts at index 2. */
   const IN_THIRD = 4096 + 32 + 640 + 32 + 300;
 
-  test("with syncs now, tells damage to what it acknowledged from a torn end", async () => {
+  test("distinguishes corruption of acknowledged entries from a torn tail once syncs are on", async () => {
     const disk = (await changed(UNSYNCED, SMALL)).crash(NOTHING_SURVIVES);
     disk.flipBit(segmentPath(2), IN_THIRD * 8);
     const { state } = await openOn(disk);
@@ -125,7 +125,7 @@ describe("a log that is opened with another durability", () => {
     expect(state.lastIndex).toBe(5);
   });
 
-  test("without syncs now, ends at a hole that a power cut left", async () => {
+  test("ends at a hole from a power failure once syncs are off", async () => {
     const disk = await changed(SMALL, UNSYNCED);
     const hole = Math.floor(IN_THIRD / SECTOR_BYTES);
     const after = disk.crash({ sectors: (sector) => sector !== hole, names: (count) => count });
@@ -134,7 +134,7 @@ describe("a log that is opened with another durability", () => {
     expect(state.lastIndex).toBe(2);
   });
 
-  test("begins where it did, when the power went before its status told so", async () => {
+  test("keeps its first index if the power failed before the status recorded it", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const { log } = await openOn(disk);
@@ -153,7 +153,7 @@ describe("a log that is opened with another durability", () => {
     expect((await openOn(after, UNSYNCED)).state).toMatchObject({ firstIndex: 51, lastIndex: 51 });
   });
 
-  test("and cut, goes on all the same", async () => {
+  test("can be truncated and appended to", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const before = await openOn(disk, UNSYNCED);

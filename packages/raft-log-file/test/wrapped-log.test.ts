@@ -65,7 +65,7 @@ test("wrappers around the logs of many busy groups see each entry before it is a
     );
   }
 
-  /** Resolves with the number of wrappers that had the entry when it was acknowledged; null if it was not. */
+  /** Resolves to the number of wrappers that had the entry when it was acknowledged, or null if it was not. */
   const write = (replicas: readonly Replica[]): Promise<number | null> =>
     new Promise((resolve) => {
       const leader = replicas.find(({ group }) => group.status().role === "leader");

@@ -4,7 +4,7 @@ import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 import { codesOf, failOnce, fixture, HARD_STATE, isLogFile } from "./faulty-log.ts";
 import { NOTHING_SURVIVES } from "../src/testing/index.ts";
 
-test("an `onFlush` that throws holds up no write: what it throws is an uncaught exception", async () => {
+test("an `onFlush` that throws blocks no write, and causes an uncaught exception", async () => {
   const disk = newDisk();
   const thrown: unknown[] = [];
   const handlers = process.listeners("uncaughtException");
@@ -48,7 +48,7 @@ describe("a sync that fails", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("D13 is never repeated: no sync of that file follows it", async () => {
+  test("D13 is never retried: no sync of that file follows it", async () => {
     const { disk, maker, log } = await fixture();
     failOnce(disk, "EIO", (operation) => operation.kind === "sync" && isLogFile(operation));
     const from = disk.operations.length;
@@ -61,14 +61,14 @@ describe("a sync that fails", () => {
     expect(syncs).toHaveLength(1);
   });
 
-  test("D13 what the cache shows of it after a restart is written again before it counts", async () => {
+  test("D13 leaves cached data that a restart rewrites before relying on it", async () => {
     const { disk, maker, log } = await fixture();
     failOnce(disk, "EIO", (operation) => operation.kind === "sync" && isLogFile(operation));
     await expect(store(log, maker.write(maker.filled(1, 1, 300)))).rejects.toMatchObject({
       code: "DT_LOG_POISONED",
     });
     const restarted = disk.afterKill();
-    // The system has given the pages up: they are clean in its cache, and not on the disk.
+    // The OS has dropped the writes: the pages are clean in its cache, but not on the disk.
     restarted.forgetDirtySectors();
     const { state } = await openOn(restarted);
     const after = await openOn(restarted.crash(NOTHING_SURVIVES));
@@ -78,7 +78,7 @@ describe("a sync that fails", () => {
     );
   });
 
-  test("of the status poisons the log too, and the write is not acknowledged", async () => {
+  test("on the status file also poisons the log, and the write is not acknowledged", async () => {
     const { disk, maker, log } = await fixture();
     failOnce(disk, "EIO", ({ kind, path }) => kind === "sync" && path.startsWith(STATUS_PATH));
     const hardState = { term: 2, vote: 3, commitIndex: 0 };
@@ -87,7 +87,7 @@ describe("a sync that fails", () => {
     await log.close();
   });
 
-  test("of zeros ahead of use poisons the log", async () => {
+  test("during preallocation poisons the log", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     failOnce(
@@ -112,7 +112,7 @@ test.each([
   ["made", 1],
   ["opened for its flushes", 2],
   ["opened for its zeros", 3],
-])("a segment that cannot be %s ahead of its use stops nothing", async (_what, number) => {
+])("a segment that cannot be %s in advance does not stop the log", async (_what, number) => {
   const { disk, maker, log } = await fixture();
   let opens = 0;
   disk.fault = ({ kind, path }) =>
@@ -128,7 +128,7 @@ test.each([
 });
 
 describe("a write that fails", () => {
-  test("with anything but lack of space poisons the log", async () => {
+  test("with any error but a full disk poisons the log", async () => {
     const { disk, maker, log } = await fixture();
     failOnce(disk, "EIO", (operation) => operation.kind === "write" && isLogFile(operation));
     const writes = [1, 2].map(() => maker.write(maker.filled(1, 1, 100)));
@@ -136,7 +136,7 @@ describe("a write that fails", () => {
     await log.close();
   });
 
-  test("D16 a short write goes on until everything is there", async () => {
+  test("D16 a short write is continued until it is complete", async () => {
     const { disk, maker, log } = await fixture();
     disk.fault = ({ kind, bytes }) => (kind === "write" && bytes > 100 ? { shortTo: 100 } : null);
     await store(log, maker.write(maker.filled(1, 5, 777)));
@@ -147,7 +147,7 @@ describe("a write that fails", () => {
     expect(await readRecords(found, state.lastIndex)).toEqual(maker.records);
   });
 
-  test("D16 a large flush of several buffers that is written in pieces is whole", async () => {
+  test("D16 a large flush of several buffers is intact after short writes", async () => {
     const options = { segmentBytes: 4 << 20 };
     const disk = newDisk();
     const maker = new EntryMaker();

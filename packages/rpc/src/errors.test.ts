@@ -8,7 +8,7 @@ function remote(status: Status, remoteCode: string | null = null): RpcError {
 }
 
 describe("RpcError", () => {
-  test("repeats the answer of the peer", () => {
+  test("exposes the peer's error response", () => {
     const detail = Buffer.from("d");
     const error = new RpcError({
       code: "DT_RPC_REMOTE",
@@ -27,7 +27,7 @@ describe("RpcError", () => {
     expect(error.message).toContain("notLeader DT_RAFT_NOT_LEADER: ask node 3");
   });
 
-  test("says that the request may have been executed unless it is sure that it was not", () => {
+  test("reports that the request may have been executed, unless it certainly was not", () => {
     const executed = Object.values(Status).filter((status) => remote(status).mayHaveExecuted);
     expect(executed).toEqual([Status.timeout, Status.internal]);
     expect(remote(Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE").mayHaveExecuted).toBe(true);
@@ -49,7 +49,7 @@ describe("RpcError", () => {
     expect(new RpcError({ code: "DT_RPC_ENCODE" }, { cause }).cause).toBe(cause);
   });
 
-  test("can do without a stack, and leaves the stacks of others alone", () => {
+  test("can omit its stack without affecting other errors", () => {
     const limit = Error.stackTraceLimit;
     const error = withoutStack({ code: "DT_RPC_ENCODE" });
     expect(error.stack).not.toContain("    at ");

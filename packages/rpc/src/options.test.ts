@@ -24,7 +24,7 @@ function problems(resolve: () => unknown): readonly string[] {
 }
 
 describe("options", () => {
-  test("are the defaults where nothing is given", () => {
+  test("use the defaults if none are given", () => {
     const { identity, address: _, ...client } = resolveClientOptions({ address });
     const { maxConnections, maxHandshakes, ...forClients } = DEFAULTS;
     expect(client).toEqual({ ...forClients, lookup: null, auth: null, tls: null });
@@ -38,21 +38,21 @@ describe("options", () => {
     });
   });
 
-  test("have the same process id all over the process", () => {
+  test("share one process id within the process", () => {
     expect(resolveServerOptions({}).identity.processId).toMatch(/^[0-9a-f]{32}$/);
     expect(resolveServerOptions({}).identity.processId).toBe(
       resolveClientOptions({ address }).identity.processId,
     );
   });
 
-  test("are frozen, and the input is left as it was", () => {
+  test("are frozen, and the input is not modified", () => {
     const input: ServerOptions = { maxFrameBytes: 2048 };
     const resolved = resolveServerOptions(input);
     expect(Object.isFrozen(resolved) && Object.isFrozen(resolved.identity)).toBe(true);
     expect(input).toEqual({ maxFrameBytes: 2048 });
   });
 
-  test("report all problems at once", () => {
+  test("report all problems together", () => {
     const input = {
       address: { host: "127.0.0.1", port: 0 },
       maxFrameBytes: 12,
@@ -98,12 +98,12 @@ describe("options", () => {
     { path: "" },
     null,
     "127.0.0.1:1",
-  ])("refuse the address %j", (wrong) => {
+  ])("reject the address %j", (wrong) => {
     const input = { address: wrong } as unknown as ClientOptions;
     expect(problems(() => resolveClientOptions(input))).toHaveLength(1);
   });
 
-  test("take a unix socket", () => {
+  test("accept a Unix socket", () => {
     expect(resolveClientOptions({ address: { path: "/run/x" } }).address).toEqual({
       path: "/run/x",
     });
@@ -113,7 +113,7 @@ describe("options", () => {
     [{ host: "10.0.0.1", port: 7001 }, "10.0.0.1:7001"],
     [{ host: "::1", port: 7001 }, "[::1]:7001"],
     [{ path: "/run/x" }, "/run/x"],
-  ])("messages name the address %j", (given, name) => {
+  ])("format the address %j for messages", (given, name) => {
     expect(describeAddress(given)).toBe(name);
   });
 });

@@ -12,7 +12,7 @@ import { outcome, testFunctions, type Fn, type Row } from "./support/own-functio
 
 const startTokens: Fn = (context) => tokens.start(context);
 
-/** A row for a function of the client's credentials. */
+/** A row for a callback of the client's credentials. */
 function credentialsRow(hook: "start" | keyof ClientExchange, right: Fn): Row {
   return {
     name: `ClientCredentials ${hook}`,
@@ -50,7 +50,7 @@ function credentialsRow(hook: "start" | keyof ClientExchange, right: Fn): Row {
   };
 }
 
-/** A row for what a server asks to know its clients. */
+/** A row for a callback of the server's authentication mechanism. */
 function mechanismRow(name: string, right: Fn, mechanismOf: (fn: Fn) => ServerMechanism): Row {
   return {
     name,

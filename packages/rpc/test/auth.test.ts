@@ -41,11 +41,11 @@ const UNAUTHENTICATED = {
   mayHaveExecuted: false,
 };
 
-describe("a client that proves who it is", () => {
+describe("a client that authenticates", () => {
   test.each([
     ["scram", alice, { kind: "scram", name: "alice" }],
     ["a token", ci, { kind: "token", name: "ci" }],
-  ])("by %s is known by it to the server", async (_name, auth, identity) => {
+  ])("with %s has that identity on the server", async (_name, auth, identity) => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram, tokens] } });
     const client = await startClient({ address, auth });
     expect(await client.call(ECHO, 0, 5000, writeText, "hi", readText)).toBe("hi");
@@ -53,7 +53,7 @@ describe("a client that proves who it is", () => {
     expect(connection?.peer.identity).toEqual(identity);
   });
 
-  test("and one that does not are both served where both may", async () => {
+  test("is served alongside an anonymous client if both are allowed", async () => {
     const auth = { mechanisms: [scram, anonymousAuth()] };
     const { server, address } = await startServer({ auth });
     await startClient({ address });
@@ -65,7 +65,7 @@ describe("a client that proves who it is", () => {
     ]);
   });
 
-  test("does it again with each connection", async () => {
+  test("authenticates again on each connection", async () => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram] } });
     const client = await startClient({ address, auth: alice, ...QUICK });
     for (let round = 0; round < 3; round++) {
@@ -76,7 +76,7 @@ describe("a client that proves who it is", () => {
     }
   });
 
-  test("may do so by a mechanism of one's own, with challenges and promises", async () => {
+  test("can use a custom asynchronous mechanism with challenges", async () => {
     const mechanism: ServerMechanism = {
       name: "SUM",
       start() {
@@ -114,14 +114,14 @@ describe("a client that proves who it is", () => {
   });
 });
 
-describe("a server that wants to know", () => {
+describe("a server that requires authentication", () => {
   test.each([
     ["no credentials", undefined],
     ["a wrong password", scramCredentials("alice", "wonderlanD")],
     ["an unknown user", scramCredentials("mallory", "wonderland")],
     ["an unknown token", tokenCredentials("t0kem", { allowPlaintext: true })],
     ["a mechanism that it does not offer", { ...ci, name: "PLAIN" }],
-  ])("refuses a client with %s", async (_name, auth) => {
+  ])("rejects a client with %s", async (_name, auth) => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram, tokens] } });
     const reasons: RpcError[] = [];
     server.onRefused((error) => reasons.push(error));
@@ -130,7 +130,7 @@ describe("a server that wants to know", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("tells a wrong password and an unknown user apart to its own log only", async () => {
+  test("distinguishes a wrong password from an unknown user only in its own log", async () => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram] } });
     const reasons: string[] = [];
     server.onRefused((error) => reasons.push(error.message));
@@ -140,13 +140,13 @@ describe("a server that wants to know", () => {
     expect(reasons[1]).toContain("mallory");
   });
 
-  test("does not take a certificate where there is none", async () => {
+  test("rejects certificate authentication without a certificate", async () => {
     const { address } = await startServer({ auth: { mechanisms: [certificateAuth()] } });
     const auth = { ...ci, name: "EXTERNAL" };
     expect(await refusalOf(address, auth)).toMatchObject(UNAUTHENTICATED);
   });
 
-  test("serves no request of a client that it has not accepted", async () => {
+  test("serves no request before the client is authenticated", async () => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram] } });
     let served = 0;
     server.commands.on(NOTE, () => served++);
@@ -164,7 +164,7 @@ describe("a server that wants to know", () => {
     ["the name of no mechanism", [offer("\u0000\uffff", "x")]],
     ["a name only", [offer("SCRAM-SHA-256", "")]],
     ["64 KiB in a message", [offer("SCRAM-SHA-256", "n".repeat(65_000))]],
-  ])("refuses %s", async (_name, frames) => {
+  ])("rejects %s", async (_name, frames) => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram] } });
     const peer = await rawConnect(address);
     peer.sendBytes(Buffer.concat(frames));
@@ -173,7 +173,7 @@ describe("a server that wants to know", () => {
     await until(() => server.counters.handshakesFailed === 1, "the count");
   });
 
-  test("reads no more than 64 KiB of a peer, however many frames it takes", async () => {
+  test("reads at most 64 KiB from a peer, across any number of frames", async () => {
     const mechanism: ServerMechanism = {
       name: "ENDLESS",
       start: () => ({ step: () => ({ kind: "challenge", data: Buffer.alloc(0) }) }),
@@ -190,7 +190,7 @@ describe("a server that wants to know", () => {
     expect(server.counters.handshakesFailed).toBe(1);
   });
 
-  test("takes a client's refusal for one, whatever its bytes are", async () => {
+  test("treats a client's malformed rejection as a rejection", async () => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram] } });
     const codes: string[] = [];
     server.onRefused(({ code }) => codes.push(code));
@@ -202,7 +202,7 @@ describe("a server that wants to know", () => {
     expect(codes).toEqual(["DT_RPC_REFUSED"]);
   });
 
-  test("gives the whole exchange no more than the time for the handshake", async () => {
+  test("limits the whole exchange to the handshake timeout", async () => {
     const auth = { mechanisms: [scram] };
     const { server, address } = await startServer({ auth, handshakeTimeoutMs: 50 });
     const codes: string[] = [];
@@ -221,14 +221,14 @@ describe("a server that wants to know", () => {
         throw new Error("a bug");
       },
     ],
-  ])("takes a look-up of users that %s for a no", async (_name, users) => {
+  ])("rejects the client if the user lookup %s", async (_name, users) => {
     const { address } = await startServer({ auth: { mechanisms: [scramAuth(users)] } });
     expect(await refusalOf(address, alice)).toMatchObject(UNAUTHENTICATED);
   });
 });
 
-describe("a client that wants to be known", () => {
-  /** Answers an offer as a server without authentication does, or one that lies. */
+describe("a client with credentials", () => {
+  /** Responds to an offer like a server without authentication, or like an impostor. */
   async function skipping(answer: Buffer): Promise<RpcError> {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address, auth: alice });
@@ -255,18 +255,18 @@ describe("a client that wants to be known", () => {
       "names another mechanism",
       encodeAcceptance(1, RAW_IDENTITY, RAW_LIMITS, { mechanism: "TOKEN", data: Buffer.alloc(0) }),
     ],
-  ])("does not talk to a server that %s", async (_name, answer) => {
+  ])("rejects a server that %s", async (_name, answer) => {
     const error = await skipping(answer);
     expect(error).toMatchObject({ code: "DT_RPC_UNAUTHENTICATED", mayHaveExecuted: false });
   });
 
-  test("does not talk to a real server that has no authentication", async () => {
+  test("rejects a real server without authentication", async () => {
     const { server, address } = await startServer();
     expect((await refusalOf(address, alice)).code).toBe("DT_RPC_UNAUTHENTICATED");
     await until(() => server.connections.size === 0, "the end of the connection");
   });
 
-  test("does not talk to a server that does not know the password", async () => {
+  test("rejects a server that does not know the password", async () => {
     const impostor = parseScramSecret(await makeScramSecret("guess", { iterations: 4096 }));
     const blind: ServerMechanism = {
       name: "SCRAM-SHA-256",
@@ -301,7 +301,7 @@ describe("a client that wants to be known", () => {
   });
 });
 
-test("bad options of an authentication are all listed", async () => {
+test("lists all invalid authentication options", async () => {
   const { RpcServer } = await import("../src/index.ts");
   const auth = { mechanisms: [tokens, tokens], maxLoginFailures: -1, what: 1 };
   expect(() => new RpcServer({ auth })).toThrow(

@@ -49,7 +49,7 @@ describe("authorize", () => {
     ]);
   });
 
-  test("that throws is a no, and the connection goes on", async () => {
+  test("denies the request if it throws, and the connection stays open", async () => {
     let calls = 0;
     const { server, address } = await startServer({
       authorize() {
@@ -67,7 +67,7 @@ describe("authorize", () => {
     expect(server.counters.handlerErrors).toBe(1);
   });
 
-  test("that is async decides as well, and requests and one-ways keep their order", async () => {
+  test("can be async, and requests and one-ways keep their order", async () => {
     const waiting: ((verdict: boolean) => void)[] = [];
     const { server, address } = await startServer({
       authorize: (_identity, command) =>
@@ -96,7 +96,7 @@ describe("authorize", () => {
     expect([...server.connections][0]?.inFlightRequests).toBe(0);
   });
 
-  test("that is async is not waited for by callers who have given up", async () => {
+  test("drops requests that are cancelled or expire while it is pending", async () => {
     const waiting: ((verdict: boolean) => void)[] = [];
     const { server, address } = await startServer({
       authorize: () => new Promise((resolve) => waiting.push(resolve)),
@@ -117,7 +117,7 @@ describe("authorize", () => {
     expect([...server.connections][0]?.inFlightRequests).toBe(0);
   });
 
-  test("that is async keeps no request from being cancelled that waits for its turn", async () => {
+  test("does not prevent the cancellation of a request queued after a pending decision", async () => {
     const waiting: ((verdict: boolean) => void)[] = [];
     const { server, address } = await startServer({
       authorize: () => new Promise((resolve) => waiting.push(resolve)),
@@ -141,7 +141,7 @@ describe("authorize", () => {
     expect(server.counters.cancelledBeforeHandling).toBe(1);
   });
 
-  test("says no in words of its own by a ServiceError", async () => {
+  test("can deny with a custom code by throwing a ServiceError", async () => {
     const { server, address } = await startServer({
       authorize() {
         throw new ServiceError(Status.unauthenticated, "LOGIN_ENDED", "log in again");

@@ -34,7 +34,7 @@ function registryOf(metrics: RpcMetrics): Registry {
 }
 
 describe("metrics", () => {
-  test("are scraped by a registry of prom-client", async () => {
+  test("can be scraped by a prom-client registry", async () => {
     const metrics = new RpcMetrics({ commandName: (command) => `c${command}` });
     const registry = registryOf(metrics);
     const { server, client } = await startBoth([metrics], [metrics]);
@@ -77,7 +77,7 @@ describe("metrics", () => {
     expect(await registry.metrics()).not.toContain(`{command="c${ECHO}"`);
   });
 
-  test("are scraped as OpenMetrics", async () => {
+  test("can be scraped as OpenMetrics", async () => {
     const metrics = new RpcMetrics();
     const registry = registryOf(metrics);
     registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE as never);
@@ -92,7 +92,7 @@ describe("metrics", () => {
     }
   });
 
-  test("are reset while a request is under way, which stays so", async () => {
+  test("keep counting a request in flight across a reset", async () => {
     const metrics = new RpcMetrics();
     const registry = registryOf(metrics);
     const { server, client } = await startBoth([metrics], [metrics]);
@@ -118,7 +118,7 @@ describe("metrics", () => {
 });
 
 describe("logging", () => {
-  test("writes one line for each request and call, a warning for what went wrong here", async () => {
+  test("writes one line per request and call, and a warning for local failures", async () => {
     const lines: [string, string, object][] = [];
     const write = (level: string) => (facts: object, message: string) => {
       lines.push([level, message, facts]);
@@ -143,7 +143,7 @@ describe("logging", () => {
 });
 
 describe("tracing", () => {
-  test("joins a call, its request and the calls made in its name to one trace", async () => {
+  test("links a call, its request and their child calls in one trace", async () => {
     const spans: Span[] = [];
     const tracer = tracing({ onSpan: (span) => spans.push(span) });
     const { server, client } = await startBoth([tracer], [tracer]);
@@ -172,7 +172,7 @@ describe("tracing", () => {
     expect(new Set(spans.map(({ traceId }) => traceId)).size).toBe(2);
   });
 
-  test("keeps what the first has decided about sampling", async () => {
+  test("keeps the sampling decision of the root span", async () => {
     const spans: Span[] = [];
     const seen: (string | null)[] = [];
     const silent = tracing({ sample: () => false, onSpan: (span) => spans.push(span) });
@@ -189,7 +189,7 @@ describe("tracing", () => {
     expect(spans).toEqual([]);
   });
 
-  test("goes through a side that has no interceptors", async () => {
+  test("propagates through a peer without interceptors", async () => {
     const { server, client } = await startBoth([]);
     const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
     const seen: (string | null)[] = [];
@@ -215,7 +215,7 @@ describe("tracing", () => {
     ["one that is no ASCII", `030037${"ff".repeat(55)}`],
     ["a field that ends outside of the block", "03ffff 00"],
     ["half a field", "03"],
-  ])("of %s is dropped, and the request goes on", async (_what, block) => {
+  ])("drops a traceparent with %s, and serves the request", async (_what, block) => {
     const { server, address } = await startBoth([tracing()]);
     const seen: (string | null)[] = [];
     server.commands.on(300, (request) => {
@@ -234,7 +234,7 @@ describe("tracing", () => {
   });
 });
 
-test("typed methods have their names in logs, metrics and spans of both sides", async () => {
+test("typed methods are named in the logs, metrics and spans of both sides", async () => {
   const { lines, logger } = keepLines();
   const spans: Span[] = [];
   const metrics = new RpcMetrics();

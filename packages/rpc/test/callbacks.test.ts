@@ -24,10 +24,10 @@ import {
 } from "./support/own-functions.ts";
 import { until } from "./support/until.ts";
 
-/** The command whose handler a test brings. */
+/** The command whose handler each test provides. */
 const OWN = 300;
 
-/** A row for an interceptor, whose failure harms nothing. */
+/** A row for an interceptor hook whose failure does not affect the call. */
 function interceptorRow(hook: "onReply" | "onCall" | "onOutcome"): Row {
   return {
     name: `Interceptor.${hook}`,
@@ -115,7 +115,7 @@ testFunctions([
       const { server, client, call } = await start({});
       server.commands.on(OWN, (request) => request.reply(fn, null));
       const ended = await outcome(client.call(OWN, 0, 5000, writeText, "", readText));
-      // What an async one writes later is in no other frame.
+      // Whatever an async function writes later must not end up in another frame.
       expect(await call()).toBe("ok");
       return ended;
     },
@@ -274,7 +274,7 @@ testFunctions([
     name: "sample of tracing",
     ...OK,
     right: () => true,
-    // Whether a trace is sampled must be known at once, so a promise counts as no.
+    // The sampling decision must be synchronous, so a promise counts as false.
     counter: null,
     async run(fn, start) {
       const { call } = await start({ clientDeps: { interceptors: [tracing({ sample: fn })] } });

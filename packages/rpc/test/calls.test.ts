@@ -15,19 +15,19 @@ function writeBig(writer: ByteWriter, byteCount: number): void {
 }
 
 describe("a call", () => {
-  test("gets the reply of the handler, over TCP", async () => {
+  test("receives the handler's reply over TCP", async () => {
     const { client } = await startPair();
     expect(await client.call(ECHO, 0, 5000, writeText, "hello", readText)).toBe("hello");
   });
 
-  test("gets the reply of the handler, over a unix socket", async () => {
+  test("receives the handler's reply over a Unix socket", async () => {
     const path = join(tmpdir(), `dt-rpc-${process.pid}-${performance.now()}.sock`);
     const { client, far } = await startPair({}, {}, { path });
     expect(await client.call(ECHO, 0, 5000, writeText, "hello", readText)).toBe("hello");
     expect(far.peer.address).toBe("unix");
   });
 
-  test("carries bodies from nothing to megabytes", async () => {
+  test("carries bodies from zero bytes to megabytes", async () => {
     const { client } = await startPair();
     const sizes = [0, 1, 1000, 65_535, 65_536, 65_537, 1_000_000, 10_000_000];
     const lengths = await Promise.all(
@@ -36,14 +36,14 @@ describe("a call", () => {
     expect(lengths).toEqual(sizes);
   });
 
-  test("is answered 10,000 times at once, each with its own reply", async () => {
+  test("receives its own reply among 10,000 concurrent calls", async () => {
     const { client } = await startPair();
     const texts = Array.from({ length: 10_000 }, (_, index) => `call ${index}`);
     const calls = texts.map((text) => client.call(ECHO, 0, 20_000, writeText, text, readText));
     expect(await Promise.all(calls)).toEqual(texts);
   });
 
-  test("may be answered later, in any order", async () => {
+  test("can receive its reply later, in any order", async () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const replies = [0, 1, 2].map(() => client.call(257, 0, 5000, writeText, "", readText));
@@ -63,7 +63,7 @@ describe("a call", () => {
     });
   });
 
-  test("whose handler throws fails with INTERNAL, and the connection goes on", async () => {
+  test("whose handler throws fails with INTERNAL, and the connection stays open", async () => {
     const { server, client } = await startPair();
     server.commands.on(FAIL, () => {
       throw new Error("broken on purpose");
@@ -88,7 +88,7 @@ describe("a call", () => {
     expect(error).toMatchObject({ status: Status.invalid, remoteCode: "DT_RPC_BAD_REQUEST" });
   });
 
-  test("gets status, code, message and detail of a failure", async () => {
+  test("receives the status, code, message and detail of a failure", async () => {
     const { server, client } = await startPair();
     server.commands.on(FAIL, (request) => {
       request.failWith(Status.notLeader, "DT_X_NOT_LEADER", "ask ⓷", writeText, "node 3");
@@ -111,7 +111,7 @@ describe("a call", () => {
     expect(error).toMatchObject({ status: Status.denied, remoteCode: "DT_X", detail: null });
   });
 
-  test("fails with its status even when the answer is larger than the caller takes", async () => {
+  test("fails with its status even when the response exceeds the caller's frame limit", async () => {
     const { server, client } = await startPair({}, { maxFrameBytes: 1024 });
     server.commands.on(FAIL, (request) => {
       request.failWith(Status.denied, "DT_X", "m", writeBytes, Buffer.alloc(1024));
@@ -126,7 +126,7 @@ describe("a call", () => {
     expect(client.isConnected).toBe(true);
   });
 
-  test("whose argument cannot be encoded fails alone", async () => {
+  test("whose argument cannot be encoded fails without affecting others", async () => {
     const { client } = await startPair();
     const broken = (writer: ByteWriter): void => {
       writer.utf8("half a body");
@@ -141,7 +141,7 @@ describe("a call", () => {
     expect(error.mayHaveExecuted).toBe(false);
   });
 
-  test("whose reply cannot be decoded fails alone", async () => {
+  test("whose reply cannot be decoded fails without affecting others", async () => {
     const { client } = await startPair();
     const broken = (): never => {
       throw new Error("broken on purpose");
@@ -154,7 +154,7 @@ describe("a call", () => {
     expect(other).toBe("other");
   });
 
-  test("larger than the peer takes fails before it is sent", async () => {
+  test("that exceeds the peer's frame limit fails before it is sent", async () => {
     const { client, far } = await startPair({ maxFrameBytes: 2048 });
     const error = await failureOf(client.call(ECHO, 0, 5000, writeBig, 2048, readLength));
     expect(error).toMatchObject({ code: "DT_RPC_TOO_LARGE", mayHaveExecuted: false });
@@ -162,7 +162,7 @@ describe("a call", () => {
     expect(far.isOpen).toBe(true);
   });
 
-  test("whose reply is larger than the caller takes fails with TOO_LARGE", async () => {
+  test("whose reply exceeds the caller's frame limit fails with TOO_LARGE", async () => {
     const { server, client } = await startPair({}, { maxFrameBytes: 2048 });
     server.commands.on(FAIL, (request) => {
       request.reply(writeBig, 2048);
@@ -175,7 +175,7 @@ describe("a call", () => {
     });
   });
 
-  test("whose completion throws harms no other call", async () => {
+  test("whose completion throws does not affect other calls", async () => {
     const { client } = await startPair();
     client.start(ECHO, 0, 5000, writeText, "x", {
       onReply() {
@@ -191,7 +191,7 @@ describe("a call", () => {
 });
 
 describe("an asynchronous handler", () => {
-  test("replies with what it resolves to, from a body that is its own", async () => {
+  test("replies with its resolved value, and owns the request body", async () => {
     const { server, client } = await startPair();
     server.commands.on(
       FAIL,
@@ -221,8 +221,8 @@ describe("an asynchronous handler", () => {
   });
 });
 
-describe("an answer", () => {
-  test("is given once", async () => {
+describe("a response", () => {
+  test("can be sent only once", async () => {
     const { server, client } = await startPair();
     const thrown: unknown[] = [];
     server.commands.on(FAIL, (request) => {
@@ -266,7 +266,7 @@ describe("an answer", () => {
 });
 
 describe("an encode function", () => {
-  test("may not use the connection it encodes for", async () => {
+  test("cannot use the connection that it encodes for", async () => {
     const { client } = await startPair();
     const nested = (): void => {
       client.oneWay(NOTE, 0, writeText, "inner");

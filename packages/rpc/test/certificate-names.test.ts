@@ -10,7 +10,7 @@ const CA = { ca: authority.cert };
 test.each([
   ["Doe\\, John", "Doe, John"],
   ["Zoë \\<z@example\\>", "Zoë <z@example>"],
-])("a certificate with the subject CN=%s makes its holder known as %s", async (written, name) => {
+])("a certificate with the subject CN=%s has the identity %s", async (written, name) => {
   const certificate = await authority.issue(written);
   expect(new X509Certificate(certificate.cert).subject).toBe(`CN=${written}`);
   const { server, address } = await startServer({

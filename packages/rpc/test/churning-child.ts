@@ -1,5 +1,5 @@
-// One of several processes that call each other's groups, while each removes and adds its own. Its parent tells it where the
-// others are, and gets what it has handled when it says that all have their answers.
+// One of several processes that call each other's groups while each removes and adds its own. The parent sends
+// the addresses of the others, and collects the handled messages once all calls have completed.
 import {
   CommandTable,
   RpcClient,
@@ -30,7 +30,7 @@ function register(groupId: number): void {
   server.groups.register(groupId, new CommandTable().on(ECHO, handlerOf(groupId)));
 }
 
-/** Each group in turn is drained or cut off, and comes back a moment later. */
+/** Drains or unregisters each group in turn, and registers it again shortly after. */
 async function churn(): Promise<never> {
   for (let round = 0; ; round++) {
     const groupId = GROUP_IDS[1 + (round % (GROUP_IDS.length - 1))] ?? 0;
@@ -44,7 +44,10 @@ async function churn(): Promise<never> {
   }
 }
 
-/** Every message arrives once: only what was certainly not handled is sent again. Resolves with how often that was. */
+/**
+ * Delivers each message once, by retrying only calls that were certainly not handled. Resolves to
+ * the number of retries.
+ */
 async function send(client: RpcClient, target: string, groupId: number): Promise<number> {
   let refused = 0;
   for (let serial = 0; serial < CALLS; serial++) {

@@ -10,7 +10,7 @@ import { rawClient } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
 
 describe("closing a server", () => {
-  test("with time to drain answers what is under way and refuses the rest", async () => {
+  test("with a drain time completes requests in flight and rejects new ones", async () => {
     const { server, client, near } = await startPair(
       {},
       { reconnectMinMs: 60_000, reconnectMaxMs: 60_000 },
@@ -33,7 +33,7 @@ describe("closing a server", () => {
     await until(() => client.counters.connectionsClosed === 1, "the client's end");
   });
 
-  test("refuses requests that cross the goodbye with STOPPING", async () => {
+  test("rejects requests that race with the goaway with STOPPING", async () => {
     const { server, address } = await startServer();
     const held = holdOn(server.commands);
     const peer = await rawClient(address);
@@ -50,7 +50,7 @@ describe("closing a server", () => {
     await peer.closed();
   });
 
-  test("refuses requests that cross the goodbye when nothing else is under way", async () => {
+  test("rejects requests that race with the goaway when no other request is in flight", async () => {
     const { server, address } = await startServer();
     const peer = await rawClient(address);
     const closed = server.close({ drainMs: 60_000 });
@@ -63,7 +63,7 @@ describe("closing a server", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("is over at once when both sides leave at the same time", async () => {
+  test("completes immediately when both sides close at the same time", async () => {
     const { server, client } = await startPair();
     const ends: unknown[] = [];
     for (const connection of server.connections) {
@@ -73,7 +73,7 @@ describe("closing a server", () => {
     expect(ends).toEqual([null]);
   });
 
-  test("without time to drain fails the calls under way", async () => {
+  test("without a drain time fails the calls in flight", async () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const call = failureOf(client.call(HOLD, 0, 0, writeText, "", readText));
@@ -84,7 +84,7 @@ describe("closing a server", () => {
     expect(server.counters.droppedReplies).toBe(1);
   });
 
-  test("sends what was answered before", async () => {
+  test("flushes earlier responses", async () => {
     const { server, client } = await startPair();
     const size = 5_000_000;
     server.commands.on(300, (request) => {
@@ -95,7 +95,7 @@ describe("closing a server", () => {
     expect(length).toBe(size);
   });
 
-  test("ends after the time to drain, whatever is under way", async () => {
+  test("completes after the drain time, even with requests in flight", async () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const call = failureOf(client.call(HOLD, 0, 0, writeText, "", readText));
@@ -104,7 +104,7 @@ describe("closing a server", () => {
     expect((await call).code).toBe("DT_RPC_CONNECTION_LOST");
   });
 
-  test("ends although a peer never reads and never closes", async () => {
+  test("completes even if a peer neither reads nor closes", async () => {
     const { server, address } = await startServer();
     server.commands.on(300, (request) => request.replyBytes(Buffer.alloc(20_000_000)));
     const peer = await rawClient(address);
@@ -115,13 +115,13 @@ describe("closing a server", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("may be asked for twice, and before it listens", async () => {
+  test("can be done twice, and before it listens", async () => {
     const server = new RpcServer();
     await Promise.all([server.close(), server.close()]);
     await server.close();
   });
 
-  test("lets another server have the port", async () => {
+  test("releases the port", async () => {
     const { server, address } = await startServer();
     await server.close();
     const other = await startServer({}, {}, address);
@@ -138,7 +138,7 @@ test("a port in use is reported with its code", async () => {
 });
 
 describe("closing a client", () => {
-  test("with time to drain waits for its calls", async () => {
+  test("with a drain time waits for its calls", async () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const call = client.call(HOLD, 0, 0, writeText, "", readText);
@@ -152,7 +152,7 @@ describe("closing a client", () => {
     await closed;
   });
 
-  test("without time to drain fails its calls", async () => {
+  test("without a drain time fails its calls", async () => {
     const { server, client } = await startPair({}, { maxInFlightRequests: 2 });
     holdOn(server.commands);
     const tally = new Tally();
@@ -169,7 +169,7 @@ describe("closing a client", () => {
     ]);
   });
 
-  test("is good order for the server", async () => {
+  test("is a clean close for the server", async () => {
     const { client, far } = await startPair();
     const ends: unknown[] = [];
     far.onClose((error) => ends.push(error));
@@ -180,7 +180,7 @@ describe("closing a client", () => {
 });
 
 describe("closing before there is a connection", () => {
-  test("ends the attempt of a server to listen", async () => {
+  test("cancels a server's pending listen", async () => {
     const server = new RpcServer();
     const listening = failureOf(server.listen(LOOPBACK));
     await server.close();
@@ -189,7 +189,7 @@ describe("closing before there is a connection", () => {
     expect(await failureOf(server.listen(LOOPBACK))).toMatchObject(isCancelled);
   });
 
-  test("ends also when the judge of the handshake closes its client and lets the peer in", async () => {
+  test("completes if onHandshake closes its client and then accepts the peer", async () => {
     const { server, address } = await startServer();
     const closings: Promise<void>[] = [];
     const connections: unknown[] = [];
@@ -211,8 +211,8 @@ describe("closing before there is a connection", () => {
   });
 });
 
-describe("a time to drain", () => {
-  test("of NaN milliseconds is refused, and nothing is closed", async () => {
+describe("a drain time", () => {
+  test("of NaN is rejected, and nothing is closed", async () => {
     const { server, client, near, far } = await startPair();
     expect(() => server.close({ drainMs: NaN })).toThrow(RangeError);
     expect(() => client.close({ drainMs: NaN })).toThrow(RangeError);
@@ -222,7 +222,7 @@ describe("a time to drain", () => {
     await client.close();
   });
 
-  test("without end waits for what is under way", async () => {
+  test("of Infinity waits for the requests in flight", async () => {
     const { server, client, near } = await startPair();
     const held = holdOn(server.commands);
     const call = client.call(HOLD, 0, 0, writeText, "", readText);
@@ -240,7 +240,7 @@ describe("a time to drain", () => {
   });
 });
 
-test("a process whose server and client are closed has nothing left to wait for", async () => {
+test("a process exits once its server and client are closed", async () => {
   const program = fileURLToPath(new URL("./support/open-and-close.js", import.meta.url));
   const child = spawn(process.execPath, [program], { stdio: ["ignore", "pipe", "inherit"] });
   const output: Buffer[] = [];

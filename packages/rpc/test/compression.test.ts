@@ -25,7 +25,7 @@ function hex(value: number, digits: number): string {
   return value.toString(16).padStart(digits, "0");
 }
 
-/** A frame of a compressed body that says it is of `byteCount` bytes. */
+/** A frame with a compressed body whose declared size is `byteCount`. */
 function compressedFrame(
   kind: "11" | "12" | "13",
   command: number,
@@ -40,7 +40,7 @@ function compressedFrame(
 }
 
 describe("compression", () => {
-  test("shortens requests, replies and one-ways above the threshold, and nothing else", async () => {
+  test("applies only to requests, replies and one-ways above the threshold", async () => {
     const { server, client, near, far } = await startPair(ON, ON);
     const notes: string[] = [];
     server.commands.on(NOTE, (_request, body, start, end) => {
@@ -60,7 +60,7 @@ describe("compression", () => {
     expect([near.pendingCalls, far.inFlightRequests]).toEqual([0, 0]);
   });
 
-  test("goes with groups, traces, interceptors and error answers", async () => {
+  test("works with groups, traces, interceptors and error responses", async () => {
     const seen: string[] = [];
     const watch = {
       onRequest: ({ body, start, end }: RequestContext) => {
@@ -83,7 +83,7 @@ describe("compression", () => {
     expect(error.message).toContain(LONG.slice(0, 2048));
   });
 
-  test("shortens the messages of streams, whose credit counts them as they were", async () => {
+  test("applies to stream messages, whose credit counts the uncompressed size", async () => {
     const { server, near, far } = await startPair(ON, ON);
     const takes = takeStreams({ messages: 10, bytes: 3 * LONG.length });
     server.commands.on(300, takes.handler);
@@ -98,7 +98,7 @@ describe("compression", () => {
     await until(() => far.streams.count === 0, "the end of the stream");
   });
 
-  test("leaves alone what does not get smaller, and what is over 256 KiB", async () => {
+  test("skips incompressible bodies and bodies over 256 KiB", async () => {
     const { client } = await startPair(ON, ON);
     const random = crypto.getRandomValues(new Uint8Array(5000));
     await client.call(ECHO, 0, 5000, writeBytes, random, readText);
@@ -108,7 +108,7 @@ describe("compression", () => {
     expect(client.counters.compressedFramesOut).toBe(1);
   });
 
-  test("is not used with a side that has it off", async () => {
+  test("is not used if either side disables it", async () => {
     for (const [serverSide, clientSide] of [
       [ON, {}],
       [{}, ON],
@@ -120,7 +120,7 @@ describe("compression", () => {
     }
   });
 
-  test.runIf(HAS_ZSTD)("is zstd between two that have it, gzip with one that has not", async () => {
+  test.runIf(HAS_ZSTD)("uses zstd if both sides support it, and gzip otherwise", async () => {
     const { address, peers } = await rawServer();
     for (const [capabilities, algorithm] of [
       [["compression:gzip", "compression:zstd"], "02"],
@@ -161,7 +161,7 @@ describe("a compressed body from a peer", () => {
   const text = Buffer.from(LONG);
   const bomb = gzipSync(Buffer.alloc(200 * 1024 * 1024));
 
-  test("of gzip is read byte for byte", async () => {
+  test("is decompressed exactly with gzip", async () => {
     const { peer } = await rawPair();
     peer.send(compressedFrame("11", ECHO, 9, text.length, gzipSync(text)));
     const frame = await peer.frame();
@@ -238,7 +238,7 @@ describe("a compressed body from a peer", () => {
     refusals.push(["a bomb of zstd", 2000, zstdBomb, 2, "DT_RPC_BAD_COMPRESSION", Status.invalid]);
   }
 
-  test.each(refusals)("%s is refused, and the connection goes on", async (...refusal) => {
+  test.each(refusals)("%s is rejected, and the connection stays open", async (...refusal) => {
     const [, byteCount, compressed, algorithm, code, status] = refusal;
     const { peer, server, connection } = await rawPair();
     peer.send(compressedFrame("11", ECHO, 9, byteCount, compressed, algorithm));
@@ -254,7 +254,7 @@ describe("a compressed body from a peer", () => {
     expect(connection.inFlightRequests).toBe(0);
   });
 
-  test("that is too short for its own header is refused", async () => {
+  test("is rejected if it is shorter than its header", async () => {
     const { peer } = await rawPair();
     peer.send(`00000010 1104 ${hex(ECHO, 4)} 00000009 00000000 01000000`);
     expect(Buffer.from(await peer.frame(), "hex").toString("latin1")).toContain(
@@ -262,7 +262,7 @@ describe("a compressed body from a peer", () => {
     );
   });
 
-  test("that is bad in a one-way comes back as a nack", async () => {
+  test("is nacked if it is invalid in a one-way", async () => {
     const { peer } = await rawPair();
     peer.send(compressedFrame("13", NOTE, 0, 10, Buffer.from("garbage")));
     expect(await peer.frame()).toBe(
@@ -270,7 +270,7 @@ describe("a compressed body from a peer", () => {
     );
   });
 
-  test("that is bad in a stream ends the stream", async () => {
+  test("fails the stream if it is invalid in a stream", async () => {
     const { peer, server } = await rawPair();
     const takes = takeStreams();
     server.commands.on(300, takes.handler);
@@ -283,14 +283,14 @@ describe("a compressed body from a peer", () => {
     expect(log.error?.fault).toMatchObject({ violation: "DT_RPC_STREAM_MESSAGE" });
   });
 
-  test("ends the connection when this side has it off, as any flag that was not agreed", async () => {
+  test("closes the connection if compression is disabled, like any flag that was not negotiated", async () => {
     const { peer } = await rawPair({ compressAboveBytes: 0 });
     peer.send(compressedFrame("11", ECHO, 9, text.length, gzipSync(text)));
     expect(Buffer.from(await peer.frame(), "hex").toString("latin1")).toContain("UNKNOWN_FLAG");
     await peer.closed();
   });
 
-  test("that is bad in a reply fails its call alone", async () => {
+  test("fails only its call if it is invalid in a reply", async () => {
     const { address, peers } = await rawServer();
     const connected = startClient({ address, ...ON });
     const peer = await rawAccept(peers, RAW_LIMITS, GZIP);

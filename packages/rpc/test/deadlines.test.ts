@@ -9,7 +9,7 @@ import { rawAccept, rawClient, rawServer } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
 
 describe("a deadline", () => {
-  test("ends a call that has no answer, which may have been executed", async () => {
+  test("fails a call without a response, which may have been executed", async () => {
     const { server, client } = await startPair();
     holdOn(server.commands);
     const startMs = performance.now();
@@ -24,7 +24,7 @@ describe("a deadline", () => {
     expect(client.counters.callsTimedOut).toBe(1);
   });
 
-  test("of 0 never ends a call", async () => {
+  test("of 0 never expires", async () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const call = client.call(HOLD, 0, 0, writeText, "", readText);
@@ -36,7 +36,7 @@ describe("a deadline", () => {
     expect(await call).toBe("late");
   });
 
-  test("reaches the handler as the time that is left", async () => {
+  test("reaches the handler as the remaining time", async () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const sentMs = performance.now();
@@ -48,7 +48,7 @@ describe("a deadline", () => {
     await call;
   });
 
-  test("that is over drops the reply, which reaches no other call", async () => {
+  test("that has expired drops the reply, which reaches no other call", async () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     await failureOf(client.call(HOLD, 0, 20, writeText, "", readText));
@@ -60,7 +60,7 @@ describe("a deadline", () => {
     expect(client.counters.lateResponses).toBe(0);
   });
 
-  test("that falls due while the event loop is blocked gives way to an answer that is there", async () => {
+  test("that expires while the event loop is blocked yields to a response that has arrived", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
     const call = client.call(ECHO, 0, 50, writeText, "", readText);
@@ -68,12 +68,12 @@ describe("a deadline", () => {
     peer.send("0000000d 12 00 0100 00000001 00000000 78");
     const endMs = performance.now() + 150;
     while (performance.now() < endMs) {
-      // Blocked: neither timers nor sockets are looked at.
+      // Block the event loop, so that neither timers nor sockets are polled.
     }
     expect(await call).toBe("x");
   });
 
-  test("gives way to an answer that arrives while the loop is blocked just before others fall due", async () => {
+  test("yields to a response that arrives while the loop is blocked just before other deadlines expire", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
     const call = client.call(ECHO, 0, 1500, writeText, "", readText);
@@ -83,17 +83,17 @@ describe("a deadline", () => {
     while (!processWheel.isDue) {
       await nextTurn();
     }
-    // The sockets are read for the last time before the other call ends.
+    // The sockets are polled for the last time before the other call times out.
     await nextTurn();
     peer.send("0000000d 12 00 0100 00000001 00000000 78");
     while (performance.now() < endMs) {
-      // Blocked.
+      // Block the event loop.
     }
     expect(await call).toBe("x");
     expect(await other).toMatchObject({ code: "DT_RPC_TIMEOUT" });
   });
 
-  test("that is over here but not at the server makes the response a late one", async () => {
+  test("that has expired only on the client makes the response count as late", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
     await failureOf(client.call(ECHO, 0, 20, writeText, "", readText));
@@ -105,7 +105,7 @@ describe("a deadline", () => {
     expect(client.counters.lateResponses).toBe(1);
   });
 
-  test("that ends a call while it waits for a permit says that it was not sent", async () => {
+  test("that expires while a call waits for a permit reports that it was not sent", async () => {
     const { server, client } = await startPair({}, { maxInFlightRequests: 1 });
     const held = holdOn(server.commands);
     const first = client.call(HOLD, 0, 0, writeText, "", readText);
@@ -117,7 +117,7 @@ describe("a deadline", () => {
     expect(held).toHaveLength(1);
   });
 
-  test("in the race with the answer gives each call exactly one outcome", async () => {
+  test("that races with the response gives each call exactly one outcome", async () => {
     const { server, client } = await startPair();
     server.commands.on(300, (request) => {
       const untilMs = request.deadlineMs - 280 + (request.seq % 320);
@@ -145,7 +145,7 @@ describe("a deadline", () => {
     expect(client.counters.callsTimedOut).toBe(timeouts.length);
   });
 
-  test("that is over before the handler could run drops the request", async () => {
+  test("that expires before the handler runs drops the request", async () => {
     const { server, address } = await startPair({ maxSendBufferBytes: 1024 });
     let handled = 0;
     server.commands.on(300, (request) => {
@@ -154,7 +154,7 @@ describe("a deadline", () => {
     });
     const peer = await rawClient(address);
     peer.socket.pause();
-    // The first reply fills the send buffer, so the second request is put aside; it has 20 ms.
+    // The first reply fills the send buffer, so the second request is queued. Its timeout is 20 ms.
     peer.send("0000000c 11 00 012c 00000001 00000000 0000000c 11 00 012c 00000002 00004e20");
     await until(() => handled === 1, "the first request");
     const putAsideMs = performance.now();
@@ -164,14 +164,14 @@ describe("a deadline", () => {
     expect(handled).toBe(1);
   });
 
-  test("that is over at the start ends the call, and nothing is sent", async () => {
+  test("that has already expired fails the call without sending it", async () => {
     const { client, near } = await startPair();
     const error = await failureOf(client.call(ECHO, 0, -0.5, writeText, "", readText));
     expect(error).toMatchObject({ code: "DT_RPC_TIMEOUT", mayHaveExecuted: false });
     expect([client.counters.framesOut, near.pendingCalls]).toEqual([0, 0]);
   });
 
-  test("of any length is taken, but not NaN", async () => {
+  test("can have any length, but not NaN", async () => {
     const { client } = await startPair();
     for (const timeoutMs of [0.001 + 5000, 2 ** 31, 1e15, Infinity]) {
       expect(await client.call(ECHO, 0, timeoutMs, writeText, "x", readText)).toBe("x");
@@ -179,7 +179,7 @@ describe("a deadline", () => {
     expect(() => client.call(ECHO, 0, NaN, writeText, "", readText)).toThrow(RangeError);
   });
 
-  test("may be a refusal of the handler's own", async () => {
+  test("can be reported by the handler itself", async () => {
     const { server, client } = await startPair();
     server.commands.on(300, (request) => request.fail(Status.timeout, "DT_X_LATE", ""));
     const error = await failureOf(client.call(300, 0, 5000, writeText, "", readText));

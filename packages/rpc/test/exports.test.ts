@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import * as rpc from "../src/index.ts";
 
-test("the package exports these values and no others", () => {
+test("exports these names and no others", () => {
   expect(Object.keys(rpc).sort()).toEqual([
     "ASKS_NOTE",
     "AuthFailure",

@@ -6,7 +6,7 @@ import { rawClient } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
 
 describe("the sender's permits", () => {
-  test("let calls wait beyond the number the peer takes, in order", async () => {
+  test("queue calls in order beyond the peer's request limit", async () => {
     const { server, client, near } = await startPair({ maxInFlightRequests: 3 });
     const held = holdOn(server.commands);
     const calls = Array.from({ length: 10 }, (_, index) =>
@@ -24,7 +24,7 @@ describe("the sender's permits", () => {
     expect(near.pendingCalls).toBe(0);
   });
 
-  test("let calls wait beyond the bytes the peer takes", async () => {
+  test("queue calls beyond the peer's byte limit", async () => {
     const { server, client } = await startPair({ maxInFlightBytes: 10_000 });
     const held = holdOn(server.commands);
     const body = Buffer.alloc(4000);
@@ -40,7 +40,7 @@ describe("the sender's permits", () => {
     expect(server.counters.flowControlRefusals).toBe(0);
   });
 
-  test("refuse at once what may not wait", async () => {
+  test("reject a call immediately if it cannot be queued", async () => {
     const { server, client } = await startPair({ maxInFlightRequests: 2 }, { maxWaitingCalls: 0 });
     const held = holdOn(server.commands);
     const calls = [1, 2].map(() => client.call(HOLD, 0, 20_000, writeText, "", readText));
@@ -57,7 +57,7 @@ describe("the sender's permits", () => {
     expect(await client.call(ECHO, 0, 5000, writeText, "again", readText)).toBe("again");
   });
 
-  test("bound how many calls wait", async () => {
+  test("limit the number of waiting calls", async () => {
     const { server, client } = await startPair({ maxInFlightRequests: 1 }, { maxWaitingCalls: 5 });
     const held = holdOn(server.commands);
     const calls = Array.from({ length: 6 }, () =>
@@ -72,7 +72,7 @@ describe("the sender's permits", () => {
     await Promise.all(calls);
   });
 
-  test("are given back by calls that time out", async () => {
+  test("are released by calls that time out", async () => {
     const { server, client } = await startPair({}, { maxInFlightRequests: 2 });
     holdOn(server.commands);
     await Promise.all(
@@ -83,7 +83,7 @@ describe("the sender's permits", () => {
 });
 
 describe("the receiver's limits", () => {
-  test("answer FLOW_CONTROL to the requests beyond their number", async () => {
+  test("respond with FLOW_CONTROL beyond the request limit", async () => {
     const { server, address } = await startPair({ maxInFlightRequests: 2 });
     const held = holdOn(server.commands);
     const peer = await rawClient(address);
@@ -99,7 +99,7 @@ describe("the receiver's limits", () => {
     await until(() => held.length === 3, "a request that is taken again");
   });
 
-  test("answer FLOW_CONTROL to the requests beyond their bytes", async () => {
+  test("respond with FLOW_CONTROL beyond the byte limit", async () => {
     const { server, address } = await startPair({ maxInFlightBytes: 1024 });
     const held = holdOn(server.commands);
     const peer = await rawClient(address);

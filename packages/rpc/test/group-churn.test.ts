@@ -11,14 +11,14 @@ import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
 
-/** Some of them equal in their low bits, some of 32 bits. */
+/** Some ids share their low bits, and some use all 32 bits. */
 const GROUP_IDS = [1, 2, 3, 17, 18, 33, 0x10000, 0x10001, 0x8000_0001, 0xffff_fff1];
 const CALLS_PER_GROUP = 100;
 const ROUNDS = 30;
 
-/** What became of every message, by its name. */
+/** The outcome of every message, by name. */
 class Ledger {
-  /** How often a handler got it. */
+  /** How often a handler received each message. */
   readonly handled = new Map<string, number>();
   /** The outcomes at the caller. */
   readonly outcomes = new Map<string, (string | RpcError)[]>();
@@ -60,7 +60,7 @@ class Call implements CallCompletion {
   }
 }
 
-/** Registers the group anew; it answers some requests at once and some a turn later. */
+/** Registers the group. It responds to some requests immediately, and to others a turn later. */
 function register(server: RpcServer, groupId: number, ledger: Ledger): void {
   let count = 0;
   const table = new CommandTable()
@@ -79,7 +79,7 @@ function register(server: RpcServer, groupId: number, ledger: Ledger): void {
   server.groups.register(groupId, table);
 }
 
-/** In each round one group is drained and removed, one that was removed comes back. */
+/** Each round drains and removes one group, and registers a removed one again. */
 async function churn(server: RpcServer, ledger: Ledger, isOver: () => boolean): Promise<number> {
   let changes = 0;
   while (!isOver()) {
@@ -119,7 +119,7 @@ async function sendRound(
   return notes;
 }
 
-test("groups come and go under traffic, and each message has one outcome, of its own group", async () => {
+test("each message has one outcome from its own group while groups are added and removed", async () => {
   const { server, address } = await startServer();
   const ledger = new Ledger();
   for (const groupId of GROUP_IDS) {
@@ -150,7 +150,7 @@ test("groups come and go under traffic, and each message has one outcome, of its
   expect(refused).toBeLessThan(ledger.outcomes.size);
 });
 
-/** A reply stands for one handling, a refusal for none. Returns how many were refused. */
+/** Checks that a reply means one execution and a rejection means none. Returns the number of rejections. */
 function checkOutcomes(ledger: Ledger): number {
   let refused = 0;
   for (const [name, outcomes] of ledger.outcomes) {

@@ -5,10 +5,10 @@ import { expect, onTestFinished, test } from "vitest";
 
 const CHILD = fileURLToPath(new URL("churning-child.js", import.meta.url));
 const NAMES = ["a", "b", "c"];
-/** To each of the others: 100 to each of 10 groups, and 100 with the short header. */
+/** Each process sends each other one 100 messages to each of 10 groups, and 100 with the short header. */
 const MESSAGES = NAMES.length * (NAMES.length - 1) * 11 * 100;
 
-test("three processes call each other's groups while these come and go: nothing is lost, doubled or misrouted", async () => {
+test("three processes call each other's changing groups, and nothing is lost, duplicated or misrouted", async () => {
   const children = NAMES.map((name) => fork(CHILD, [name]));
   onTestFinished(() => children.forEach((child) => child.kill("SIGKILL")));
   const next = <T>(): Promise<T[]> =>
@@ -25,13 +25,13 @@ test("three processes call each other's groups while these come and go: nothing 
   const handled = (await reports).flat();
   expect(handled).toHaveLength(MESSAGES);
   expect(new Set(handled).size).toBe(MESSAGES);
-  // By the group that it was sent to.
+  // Each message was handled by the group that it was sent to.
   expect(handled.filter((line) => !isAtHome(line))).toEqual([]);
-  // Some came while their group was away.
+  // Some messages arrived while their group was removed.
   expect(Math.max(...refused)).toBeGreaterThan(0);
 });
 
-/** "a/17 a/17 from b, 5": the first part is the group that has handled it, the second the one it was for. */
+/** In "a/17 a/17 from b, 5", the first part is the group that handled the message, and the second is its target. */
 function isAtHome(line: string): boolean {
   const [by, to] = line.split(" ");
   return by === to;

@@ -6,7 +6,7 @@ import { echo, holdOn, startPair } from "./support/pair.ts";
 import { until } from "./support/until.ts";
 
 describe("groups", () => {
-  test("have command tables of their own", async () => {
+  test("have their own command tables", async () => {
     const { server, client } = await startPair();
     for (const groupId of [1, 2, 0xffff_ffff]) {
       const answer = (request: IncomingRequest): void => {
@@ -26,7 +26,7 @@ describe("groups", () => {
     ]);
   });
 
-  test("that are unknown are refused, also right after they were used", async () => {
+  test("that are unknown are rejected, even right after they were used", async () => {
     const { server, client } = await startPair();
     server.groups.register(7, new CommandTable().on(ECHO, echo));
     expect(await client.call(ECHO, 7, 5000, writeText, "a", readText)).toBe("a");
@@ -44,14 +44,14 @@ describe("groups", () => {
     expect(await client.call(ECHO, 7, 5000, writeText, "c", readText)).toBe("");
   });
 
-  test("refuse commands they do not have", async () => {
+  test("reject unknown commands", async () => {
     const { server, client } = await startPair();
     server.groups.register(7, new CommandTable());
     const error = await failureOf(client.call(ECHO, 7, 5000, writeText, "", readText));
     expect(error.status).toBe(Status.notSupported);
   });
 
-  test("note when they were last used", async () => {
+  test("record their last activity", async () => {
     const { server, client } = await startPair();
     server.groups.register(7, new CommandTable().on(ECHO, echo));
     const registeredMs = server.groups.lastActivityMs(7);
@@ -60,7 +60,7 @@ describe("groups", () => {
     expect(server.groups.lastActivityMs(7)).toBeGreaterThan(registeredMs);
   });
 
-  test("that drain answer what they have taken and refuse the rest, under traffic", async () => {
+  test("that are draining complete accepted requests and reject new ones, under load", async () => {
     const { server, client } = await startPair();
     const table = new CommandTable();
     const held = holdOn(table);

@@ -16,7 +16,7 @@ import { until } from "./support/until.ts";
 
 const OFFER = encodeOffer(RAW_IDENTITY, RAW_LIMITS);
 
-/** Hexadecimal digits of a text, as it stands in a refusal. */
+/** A string in hexadecimal, as it appears in a rejection frame. */
 function hex(text: string): string {
   return Buffer.from(text).toString("hex");
 }
@@ -28,7 +28,7 @@ function patchedOffer(at: number, digits: string): Buffer {
 }
 
 describe("the handshake", () => {
-  test("tells each side who the other is", async () => {
+  test("exchanges the identities and limits of both sides", async () => {
     const serverIdentity = {
       processId: "0123456789abcdef0123456789abcdef",
       nodeId: 2 ** 53 - 1,
@@ -52,7 +52,7 @@ describe("the handshake", () => {
     expect(far.peer.address).toMatch(/^127\.0\.0\.1:\d+$/);
   });
 
-  test("lets the server turn a peer down, with status, code and message", async () => {
+  test("lets the server reject a peer with a status, code and message", async () => {
     const seen: PeerInfo[] = [];
     const { server, address } = await startServer(
       {},
@@ -77,7 +77,7 @@ describe("the handshake", () => {
     expect(server.counters.handshakesFailed).toBe(1);
   });
 
-  test("lets the client turn the server down", async () => {
+  test("lets the client reject the server", async () => {
     const { server, address } = await startServer({ identity: { nodeId: 4 } });
     const client = new RpcClient(
       { address },
@@ -128,7 +128,7 @@ describe("the handshake", () => {
       "DT_RPC_FIRST_FRAME",
     ],
     ["no message", patchedOffer(16, "ffffff"), "00000001", "DT_RPC_FIRST_FRAME"],
-  ])("refuses %s with a code and closes", async (_name, bytes, status, code) => {
+  ])("rejects %s with a code and closes", async (_name, bytes, status, code) => {
     const { server, address } = await startServer();
     const peer = await rawConnect(address);
     peer.sendBytes(bytes);
@@ -141,7 +141,7 @@ describe("the handshake", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("cut off at any byte ends with the connection, and the server goes on", async () => {
+  test("closes the connection if it is truncated at any byte, and the server keeps serving", async () => {
     const { server, address } = await startServer();
     for (let length = 0; length < OFFER.length; length++) {
       const peer = await rawConnect(address);
@@ -156,7 +156,7 @@ describe("the handshake", () => {
     expect(await client.call(ECHO, 0, 5000, writeText, "on", readText)).toBe("on");
   });
 
-  test("may come byte by byte", async () => {
+  test("can arrive byte by byte", async () => {
     const { address } = await startServer();
     const peer = await rawConnect(address);
     for (const byte of OFFER) {
@@ -168,7 +168,7 @@ describe("the handshake", () => {
     expect((await peer.frame()).slice(8, 16)).toBe("12000001");
   });
 
-  test("that is not finished in time is given up by the server", async () => {
+  test("times out on the server", async () => {
     const { server, address } = await startServer({ handshakeTimeoutMs: 20 });
     const silent = await rawConnect(address);
     const slow = await rawConnect(address);
@@ -180,7 +180,7 @@ describe("the handshake", () => {
     expect(server.counters.handshakesFailed).toBe(2);
   });
 
-  test("that has taken longest is given up when there are too many, and a quick one gets through", async () => {
+  test("that is oldest is evicted at the limit, so that a fast one succeeds", async () => {
     const { server, address } = await startServer({ maxHandshakes: 2 });
     const first = await rawConnect(address);
     first.sendBytes(OFFER.subarray(0, 30));
@@ -195,14 +195,14 @@ describe("the handshake", () => {
     expect(server.counters.handshakesFailed).toBe(1);
   });
 
-  test("that is not finished in time is given up by the client", async () => {
+  test("times out on the client", async () => {
     const { address } = await rawServer();
     const client = new RpcClient({ address, handshakeTimeoutMs: 20 });
     expect((await failureOf(client.connect())).code).toBe("DT_RPC_HANDSHAKE_TIMEOUT");
     await client.close();
   });
 
-  test("and the connection together have the client's time to connect", async () => {
+  test("counts toward the client's connect timeout", async () => {
     const { address } = await rawServer();
     const client = new RpcClient({ address, connectTimeoutMs: 20 });
     const error = await failureOf(client.connect());
@@ -214,7 +214,7 @@ describe("the handshake", () => {
     ["garbage", Buffer.from("ffffffffffffffff", "hex")],
     ["a request", encodeOffer(RAW_IDENTITY, RAW_LIMITS)],
     ["another version", Buffer.from("0000000c220000010000000100000000", "hex")],
-  ])("answered with %s makes the client close", async (_name, bytes) => {
+  ])("makes the client close if the response is %s", async (_name, bytes) => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address });
     const connecting = failureOf(client.connect());
@@ -225,7 +225,7 @@ describe("the handshake", () => {
     await peers[0]!.closed();
   });
 
-  test("turned down with a code that is no text is turned down all the same", async () => {
+  test("treats a rejection whose code is not UTF-8 as a rejection", async () => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address });
     const connecting = failureOf(client.connect());
@@ -235,7 +235,7 @@ describe("the handshake", () => {
     await client.close();
   });
 
-  test("is over before anything else is answered", async () => {
+  test("completes before any call is accepted", async () => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address });
     const connecting = client.connect();
@@ -250,7 +250,7 @@ describe("the handshake", () => {
     await client.close();
   });
 
-  test("is refused beyond the number of connections a server takes", async () => {
+  test("is rejected beyond the server's connection limit", async () => {
     const { server, address } = await startServer({ maxConnections: 2 });
     await startClient({ address });
     await startClient({ address });
@@ -270,7 +270,7 @@ test.each<[string, (peer: RawPeer) => void]>([
   ["ends", (peer) => void peer.socket.end()],
   ["resets", (peer) => void peer.socket.resetAndDestroy()],
 ])(
-  "a server that %s the connection in the handshake is DT_RPC_CONNECT for connect",
+  "connect fails with DT_RPC_CONNECT if the server %s the connection during the handshake",
   async (_name, leave) => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address, reconnectMinMs: 60_000, reconnectMaxMs: 60_000 });

@@ -23,7 +23,7 @@ function arriveOnly(address: Address, partBytes: number, onEnd: () => void): Pro
   });
 }
 
-test("10,000 connections that never finish the handshake cost a bounded number of places", async () => {
+test("10,000 connections that never finish the handshake use bounded resources", async () => {
   const { server, address } = await startServer({ handshakeTimeoutMs: 2000 });
   const bystander = new Bystander(new RpcClient({ address }));
   await bystander.start();
@@ -45,7 +45,7 @@ test("10,000 connections that never finish the handshake cost a bounded number o
   const calls = await bystander.stop();
   expect(server.counters.handshakesFailed).toBe(CONNECTIONS);
   expect(calls).toBeGreaterThan(100);
-  // Both ends of some 1100 connections.
+  // Both ends of about 1,100 connections.
   expect(peak).toBeLessThan(16 * MIB);
   expect((await usedBytes()) - before).toBeLessThan(4 * MIB);
 }, 600_000);

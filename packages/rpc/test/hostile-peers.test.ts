@@ -19,7 +19,7 @@ function hex(text: string): string {
   return Buffer.from(text).toString("hex");
 }
 
-/** Calls again and again until told to stop; throws when a call fails or gets another's reply. */
+/** Calls repeatedly until `isOver`. Throws if a call fails or receives another call's reply. */
 async function keepCalling(client: RpcClient, isOver: () => boolean): Promise<number> {
   let count = 0;
   while (!isOver()) {
@@ -30,7 +30,7 @@ async function keepCalling(client: RpcClient, isOver: () => boolean): Promise<nu
   return count;
 }
 
-/** Sends the bytes one at a time, one in each turn, for as long as the peer takes them. */
+/** Sends one byte per turn, until the connection closes. */
 async function trickle(peer: RawPeer, bytes: Uint8Array): Promise<void> {
   for (const byte of bytes) {
     if (peer.isClosed) {
@@ -44,12 +44,12 @@ async function trickle(peer: RawPeer, bytes: Uint8Array): Promise<void> {
 }
 
 describe("a peer that sends one byte at a time", () => {
-  test("has the time of the handshake and no more, and is told so", async () => {
+  test("is rejected at the handshake timeout", async () => {
     const { server, address } = await startServer({ handshakeTimeoutMs: 50 });
     const client = await startClient({ address });
     let isOver = false;
     const calling = keepCalling(client, () => isOver);
-    // A first frame of 64 KiB that will not be finished in time, whatever the machine.
+    // A first frame of 64 KiB that no machine can finish in time.
     const endless = new Uint8Array(60_000);
     endless.set([0, 0, 0xff, 0xff]);
     const peers = await Promise.all(Array.from({ length: 5 }, () => rawConnect(address)));
@@ -64,13 +64,13 @@ describe("a peer that sends one byte at a time", () => {
     expect(server.counters.handshakesFailed).toBe(5);
   });
 
-  test("is no sign of life once it is connected, and is given up", async () => {
+  test("does not count as active once connected, and is dropped", async () => {
     const { server, address } = await startServer({ pingIntervalMs: 20, peerTimeoutMs: 60 });
     const peer = await rawClient(address);
     const ends: unknown[] = [];
     const [connection] = server.connections;
     connection?.onClose((error) => ends.push(error?.code));
-    // A request of 1 MiB that is never finished: a byte where a pong would be due.
+    // A request of 1 MiB that never completes. The peer sends one byte instead of each pong.
     peer.send("00100000 11 00 0100 00000001 00000000");
     while (ends.length === 0 && !peer.isClosed) {
       await peer.frame().catch(() => "closed");
@@ -80,7 +80,7 @@ describe("a peer that sends one byte at a time", () => {
     expect(ends).toEqual(["DT_RPC_PEER_SILENT"]);
   });
 
-  test("is served when the bytes make frames", async () => {
+  test("is served if the bytes form frames", async () => {
     const { address } = await startServer({ pingIntervalMs: 20, peerTimeoutMs: 60_000 });
     const peer = await rawConnect(address);
     await trickle(peer, OFFER);
@@ -103,7 +103,7 @@ describe("a long frame", () => {
     connection?.onClose((error) => ends.push(error?.code));
     const request = Buffer.alloc(MIB + 4);
     Buffer.from("00100000110001000000000100000000", "hex").copy(request);
-    // As much as a slow line brings between two pings.
+    // As much as a slow link delivers between two pings.
     for (let at = 0; at < 30 * 8192; at += 8192) {
       peer.sendBytes(request.subarray(at, at + 8192));
       if (at % (3 * 8192) === 0) {
@@ -121,7 +121,7 @@ describe("a long frame", () => {
 });
 
 describe("peers that never finish the handshake", () => {
-  test("are closed in time, cost a bounded number of places, and stop nobody else", async () => {
+  test("are closed in time, use bounded resources, and block no other client", async () => {
     const { server, address } = await startServer({ handshakeTimeoutMs: 1000, maxHandshakes: 50 });
     const client = await startClient({ address });
     let isOver = false;
@@ -129,7 +129,7 @@ describe("peers that never finish the handshake", () => {
     const peers: RawPeer[] = [];
     for (let count = 0; count < 300; count++) {
       const peer = await rawConnect(address);
-      // Nothing at all, a part of the first frame, or a bit of another protocol.
+      // Send nothing, or a part of the first frame.
       peer.sendBytes(
         [OFFER.subarray(0, 0), OFFER.subarray(0, 20), OFFER.subarray(0, 3)][count % 3]!,
       );

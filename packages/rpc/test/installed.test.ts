@@ -18,7 +18,7 @@ await client.close();
 await server.close();
 `;
 
-test("the packed package runs with nothing but what it depends on", async () => {
+test("the packed package runs with only its declared dependencies", async () => {
   const directory = mkdtempSync(join(tmpdir(), "dt-rpc-installed-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   expect(await install("rpc", directory)).toEqual(["@dt/codec"]);

@@ -20,7 +20,7 @@ function text(context: RequestContext | CallContext): string {
   return readText(context.body, context.start, context.end);
 }
 
-/** Writes down everything it is told. */
+/** An interceptor that logs every hook call. */
 function watcher(name: string): Seen {
   const log: string[] = [];
   return {
@@ -53,7 +53,7 @@ async function startWatched(
 }
 
 describe("interceptors", () => {
-  test("see each request and its reply with their bodies, nested in the order of the list", async () => {
+  test("see each request and reply with their bodies, nested in list order", async () => {
     const log: string[] = [];
     const outer = { ...watcher("outer") };
     const inner = { ...watcher("inner") };
@@ -77,7 +77,7 @@ describe("interceptors", () => {
     ]);
   });
 
-  test("see every error answer with its status and code", async () => {
+  test("see every error response with its status and code", async () => {
     const { log, interceptor } = watcher("s");
     const { server, client } = await startWatched([interceptor]);
     server.commands.on(FAIL, (request) => request.fail(Status.denied, "NO", "no"));
@@ -102,7 +102,7 @@ describe("interceptors", () => {
     ]);
   });
 
-  test("see nothing of a call that is refused by a throw", async () => {
+  test("do not see a call that throws synchronously", async () => {
     const seen: string[] = [];
     const { server, address } = await startServer();
     const client = await startClient(
@@ -118,7 +118,7 @@ describe("interceptors", () => {
     expect(server.connections.size).toBe(1);
   });
 
-  test("are told of an answer that could not be sent, once", async () => {
+  test("are notified once of a response that could not be sent", async () => {
     const { log, interceptor } = watcher("s");
     const { server, client } = await startWatched([interceptor]);
     const held = holdOn(server.commands);
@@ -131,7 +131,7 @@ describe("interceptors", () => {
     expect(log.slice(1)).toEqual(["s reply 0 null false "]);
   });
 
-  test("may answer in place of the handler", async () => {
+  test("can respond instead of the handler", async () => {
     const { log, interceptor } = watcher("later");
     const gate: Interceptor = {
       onRequest({ request }) {
@@ -149,7 +149,7 @@ describe("interceptors", () => {
     expect(log).toEqual([`later reply ${Status.denied} CLOSED_TODAY true `]);
   });
 
-  test("may take their time: the handler waits for an async one, and so do the requests behind it", async () => {
+  test("can be async: the handler and later requests wait for them", async () => {
     const log: string[] = [];
     let open = (): void => {};
     const gate = new Promise<void>((resolve) => {
@@ -185,7 +185,7 @@ describe("interceptors", () => {
     expect(seen).toContain(`later request ${HOLD} ${HOLD}`);
   });
 
-  test("keep no request from being cancelled, nor does one that waits for its turn", async () => {
+  test("do not prevent the cancellation of a pending or queued request", async () => {
     const gates: (() => void)[] = [];
     const slow: Interceptor = {
       onRequest: () => new Promise<void>((resolve) => gates.push(resolve)),
@@ -212,7 +212,7 @@ describe("interceptors", () => {
     expect(server.counters).toMatchObject({ cancelledBeforeHandling: 2, lateStreamFrames: 0 });
   });
 
-  test("see one-ways, which have no answer", async () => {
+  test("see one-ways, which have no response", async () => {
     const { log, interceptor } = watcher("s");
     const { server, client } = await startWatched([interceptor]);
     const notes: string[] = [];
@@ -224,7 +224,7 @@ describe("interceptors", () => {
     expect(log).toEqual([`s request ${NOTE} a note`]);
   });
 
-  test("see calls and their outcomes, of the server's side too", async () => {
+  test("see calls and their outcomes, including calls from the server", async () => {
     const near = watcher("client");
     const far = watcher("server");
     const { server, client } = await startWatched([far.interceptor], [near.interceptor]);
@@ -258,7 +258,7 @@ describe("interceptors", () => {
     ]);
   });
 
-  test("harm nothing when they throw, but for the request they throw for", async () => {
+  test("that throw affect only their own request", async () => {
     const { server, client } = await startWatched(
       [
         {
@@ -292,8 +292,8 @@ describe("interceptors", () => {
   });
 });
 
-describe("a call in the name of a request", () => {
-  test("has no more time than the request has left", async () => {
+describe("a call on behalf of a request", () => {
+  test("is limited to the request's remaining time", async () => {
     const { server, client } = await startWatched([]);
     const timeLeft: number[] = [];
     client.commands.on(300, (request) => {
@@ -311,7 +311,7 @@ describe("a call in the name of a request", () => {
     expect(timeLeft[1]).toBeLessThan(0);
   });
 
-  test("is not sent when the request has no time left", async () => {
+  test("is not sent if the request has expired", async () => {
     const { client } = await startWatched([]);
     const parent = { deadlineMs: performance.now() - 1, traceparent: null };
     const call = client.call(ECHO, 0, 5000, writeText, "", readText, parent);
@@ -320,7 +320,7 @@ describe("a call in the name of a request", () => {
 });
 
 describe("interceptors that only count", () => {
-  test("hear of each request before the handler and after the answer, also of what others refuse", async () => {
+  test("see each request before the handler and after the response, even if another interceptor rejects it", async () => {
     const REFUSED = 300;
     const log: string[] = [];
     const counting: Interceptor = {
@@ -352,7 +352,7 @@ describe("interceptors that only count", () => {
     ]);
   });
 
-  test("that fail are counted, and the request is answered", async () => {
+  test("that fail are counted, and the request is served", async () => {
     const failing = (): never => {
       throw new Error("it cannot count");
     };

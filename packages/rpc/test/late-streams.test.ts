@@ -8,8 +8,8 @@ import type { IncomingRequest, RpcError } from "../src/index.ts";
 
 const STREAM = 300;
 
-describe("streams that are first asked for after the end of the connection", () => {
-  test("take up no request, and tell those that listen for its cancellation", async () => {
+describe("streams that are first accessed after the connection has closed", () => {
+  test("accept no request, and notify cancellation listeners", async () => {
     const { server, near, far } = await startPair();
     const held: IncomingRequest[] = [];
     server.commands.on(STREAM, (request) => {
@@ -30,7 +30,7 @@ describe("streams that are first asked for after the end of the connection", () 
     expect(outcome.count).toBe(1);
   });
 
-  test("open none", async () => {
+  test("cannot be opened", async () => {
     const { near } = await startPair();
     await near.close();
     const outcome = new Tally();

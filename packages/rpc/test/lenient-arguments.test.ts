@@ -5,10 +5,10 @@ import { ChatDefinition, plain } from "./support/chat.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 
-// Programs in JavaScript pass these, and they work.
+// JavaScript programs pass these arguments, and they must keep working.
 
 describe("a logger", () => {
-  test("may leave out levels, and be a function that has them", async () => {
+  test("can omit levels, and can be a function with level methods", async () => {
     const messages: string[] = [];
     const error = (_facts: object, message: string): void => void messages.push(message);
     for (const some of [{ error }, Object.assign(() => {}, { error })]) {
@@ -30,7 +30,7 @@ describe("a logger", () => {
   });
 });
 
-test("a class may serve and intercept with its static methods", async () => {
+test("a class can serve and intercept with its static methods", async () => {
   class Rooms {
     static rooms = plain.rooms;
     static join = plain.join;
@@ -50,7 +50,7 @@ test("a class may serve and intercept with its static methods", async () => {
   expect(Count.onRequests).toBe(1);
 });
 
-test("an interceptor may have names of its own that are like those of its methods", async () => {
+test("an interceptor can have properties whose names resemble its hooks", async () => {
   class Counting {
     onRequests = 0;
     onRequest(_context: RequestContext): void {
@@ -64,10 +64,10 @@ test("an interceptor may have names of its own that are like those of its method
   expect(counting.onRequests).toBe(1);
 });
 
-test("connect and close may be given to what calls them with arguments of its own", async () => {
+test("connect and close can be used as callbacks that receive other arguments", async () => {
   const { server, address } = await startServer();
   const client = await startClient({ address });
-  // As `process.on("SIGTERM", ...)` and a library for retries do.
+  // As `process.on("SIGTERM", ...)` and retry libraries do.
   const call = (fn: unknown, ...args: unknown[]) =>
     (fn as (...any: unknown[]) => Promise<void>)(...args);
   await call(client.connect.bind(client), 1);

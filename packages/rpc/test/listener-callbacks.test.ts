@@ -19,7 +19,7 @@ import { until } from "./support/until.ts";
 const OWN = 300;
 const LOST = "DT_RPC_CONNECTION_LOST";
 
-/** A row for a listener whose failure ends the connection. */
+/** A row for a listener whose failure closes the connection. */
 function connectionRow(name: string, listen: (world: World, fn: Fn) => Promise<void>): Row {
   return {
     name,
@@ -48,7 +48,7 @@ function connectionRow(name: string, listen: (world: World, fn: Fn) => Promise<v
   };
 }
 
-/** A row for a listener of something that is over already. */
+/** A row for a listener of an event that has already completed. */
 function listenerRow(name: string, listen: (world: World, fn: Fn) => Promise<void>): Row {
   return {
     name,
@@ -71,7 +71,7 @@ function listenerRow(name: string, listen: (world: World, fn: Fn) => Promise<voi
 const WINDOW = { messages: 2, bytes: 1024 };
 const silent: StreamConsumer = { onMessage() {}, onEnd() {}, onWritable() {}, onAbort() {} };
 
-/** A row for a function of a stream's consumer at the accepting side. */
+/** A row for a hook of a stream consumer on the accepting side. */
 function consumerRow(
   hook: keyof StreamConsumer,
   outcomes: Outcomes,
@@ -93,7 +93,7 @@ function consumerRow(
         const consumer = { ...silent, [hook]: heard };
         const accepted = request.connection.streams.accept(request, WINDOW, consumer);
         if (hook === "onWritable") {
-          // The opener has granted one message: the second has to wait.
+          // The opener has granted credit for one message, so the second must wait.
           accepted?.stream.send(writeText, "a");
           accepted?.stream.send(writeText, "b");
         }

@@ -7,7 +7,7 @@ import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
 
-test("a listener that throws ends its connection with DT_RPC_LISTENER, and is logged", async () => {
+test("a listener that throws closes its connection with DT_RPC_LISTENER, and is logged", async () => {
   const script = fileURLToPath(new URL("support/throwing-listener.js", import.meta.url));
   const { stdout } = await promisify(execFile)(process.execPath, [script]);
   const lines = stdout.trim().split("\n").sort();
@@ -23,7 +23,7 @@ test("a listener that throws ends its connection with DT_RPC_LISTENER, and is lo
   ]);
 });
 
-test("a logger that fails stops nothing, is counted, and is a warning of the process", async () => {
+test("a failing logger stops nothing, is counted, and causes a process warning", async () => {
   const warnings: Error[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning);
   process.on("warning", onWarning);

@@ -12,8 +12,8 @@ import { ALICE, alice, ci, refusalOf, scram, tokens } from "./support/credential
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 
-describe("guessing", () => {
-  test("is slowed down after a few failures, and 1000 of them leave nothing behind", async () => {
+describe("password guessing", () => {
+  test("is throttled after a few failures, and 1000 attempts leak nothing", async () => {
     const auth: ServerAuthOptions = {
       mechanisms: [scram],
       maxLoginFailures: 5,
@@ -32,13 +32,13 @@ describe("guessing", () => {
       DT_RPC_UNAUTHENTICATED: 5,
       DT_RPC_LOGIN_LIMIT: 995,
     });
-    // The right password does not help before the time is over: it could have been the next guess.
+    // Even the correct password is rejected during the wait, because it could be the next guess.
     expect((await refusalOf(address, alice)).remoteCode).toBe("DT_RPC_LOGIN_LIMIT");
     expect(server.connections.size).toBe(0);
     expect(server.counters.handshakesFailed).toBe(1001);
   });
 
-  test("a password locks out nobody else at the address, and neither certificates nor tokens", async () => {
+  test("does not lock out other users, certificates or tokens at the same address", async () => {
     const bob = scramAuth(() => ALICE);
     const auth = { mechanisms: [bob, tokens], maxLoginFailures: 1, loginFailureMs: 3_600_000 };
     const { address } = await startServer({ auth });
@@ -52,7 +52,7 @@ describe("guessing", () => {
     await startClient({ address, auth: ci });
   });
 
-  test("at a mechanism that names no user is slowed down for the whole address", async () => {
+  test("is throttled for the whole address if the mechanism has no user names", async () => {
     const pin: ServerMechanism = {
       name: "PIN",
       start: () => ({
@@ -73,7 +73,7 @@ describe("guessing", () => {
     await startClient({ address, auth: alice });
   });
 
-  test("does not keep those out who are in", async () => {
+  test("does not affect authenticated connections", async () => {
     const auth = { mechanisms: [scram], maxLoginFailures: 1, loginFailureMs: 3_600_000 };
     const { address } = await startServer({ auth });
     const client = await startClient({ address, auth: alice });
@@ -81,7 +81,7 @@ describe("guessing", () => {
     expect(await client.call(ECHO, 0, 5000, writeText, "on", readText)).toBe("on");
   });
 
-  test("by a client's own attempts goes on with the longest pauses", async () => {
+  test("by a client's own reconnects uses the longest delay", async () => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram] } });
     const client = new RpcClient({
       address,
@@ -93,7 +93,7 @@ describe("guessing", () => {
     client.onAttemptFailed(({ code }) => failures.push(code));
     const refusal = await failureOf(client.connect());
     expect(await failureOf(client.connect())).toBe(refusal);
-    // Attempts that went on after a millisecond would be there before another client is.
+    // Retries after a millisecond would arrive before these clients have connected.
     for (let round = 0; round < 20; round++) {
       await startClient({ address, auth: alice });
     }

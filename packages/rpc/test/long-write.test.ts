@@ -12,7 +12,7 @@ const ours = await Authority.create("ours");
 const certificate = await ours.issue("server");
 const FRAME_BYTES = 32 * 1024 * 1024;
 
-test.each(["TCP", "TLS"])("how far a long write has come is seen over %s", async (transport) => {
+test.each(["TCP", "TLS"])("the progress of a long write is visible over %s", async (transport) => {
   const accepted: Socket[] = [];
   const isTls = transport === "TLS";
   const server = isTls

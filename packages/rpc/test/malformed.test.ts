@@ -74,13 +74,13 @@ describe("after the handshake", () => {
     ["a frame over the limit", "00000801", "0000000c", "DT_RPC_FRAME_TOO_LARGE"],
     ["a frame of 4 GiB", "ffffffff", "0000000c", "DT_RPC_FRAME_TOO_LARGE"],
   ])(
-    "%s is refused with a code, counted, and ends the connection",
+    "%s is rejected with a code, is counted, and closes the connection",
     async (_name, frame, status, code) => {
       const { server, address } = await startServer({ maxFrameBytes: 2048 });
       const peer = await rawClient(address);
       peer.send(frame);
       const refusal = await peer.frame();
-      // A response to seq 0, which no call has: it refuses the connection.
+      // A response to seq 0, which no call uses, rejects the connection.
       expect(refusal.slice(8, 32)).toBe(`12020001${"00000000"}${status}`);
       expect(refusal).toContain(hex(code));
       await peer.closed();
@@ -89,7 +89,7 @@ describe("after the handshake", () => {
     },
   );
 
-  test("frames before the malformed one are answered, those behind it are not", async () => {
+  test("frames before a malformed frame are served, and frames after it are not", async () => {
     const { server, address } = await startServer();
     let handled = 0;
     server.commands.on(300, (request) => {
@@ -108,7 +108,7 @@ describe("after the handshake", () => {
     expect(handled).toBe(1);
   });
 
-  test("a refusal arrives although the peer goes on sending", async () => {
+  test("a rejection arrives even if the peer keeps sending", async () => {
     const { address } = await startServer({ maxFrameBytes: 2048 });
     const peer = await rawClient(address);
     peer.send("ffffffff");
@@ -120,7 +120,7 @@ describe("after the handshake", () => {
     await peer.closed();
   });
 
-  test("a refusal of the connection ends the calls of the client", async () => {
+  test("a rejection of the connection fails the client's calls", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
     const call = failureOf(client.call(ECHO, 0, 5000, writeText, "", readText));
@@ -136,7 +136,7 @@ describe("after the handshake", () => {
     await client.close();
   });
 
-  test("an error answer that cannot be read ends the connection, and its call", async () => {
+  test("an unreadable error response closes the connection and fails its call", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
     const call = failureOf(client.call(ECHO, 0, 0, writeText, "", readText));
@@ -148,7 +148,7 @@ describe("after the handshake", () => {
     await client.close();
   });
 
-  test("N6 a frame cut off at any byte ends with the connection, and the server goes on", async () => {
+  test("N6 a frame truncated at any byte ends with its connection, and the server keeps serving", async () => {
     const { server, address } = await startServer();
     const request = Buffer.from("0000001411030100000000010000000000000005" + "00026869", "hex");
     for (let length = 1; length < request.length; length++) {
@@ -162,7 +162,7 @@ describe("after the handshake", () => {
     expect(await client.call(ECHO, 0, 5000, writeText, "on", readText)).toBe("on");
   });
 
-  test("N6 a large frame that never comes does not take its memory", async () => {
+  test("N6 a large frame that never arrives does not allocate its declared size", async () => {
     const { server, address } = await startServer();
     const before = process.memoryUsage().arrayBuffers;
     const peers = await Promise.all(Array.from({ length: 20 }, () => rawClient(address)));
@@ -174,7 +174,7 @@ describe("after the handshake", () => {
   });
 });
 
-test("N6 no bytes whatever stop the server from serving others", async () => {
+test("N6 arbitrary bytes do not stop the server from serving others", async () => {
   const { server, address } = await startServer();
   const good = await startClient({ address });
   const offer = encodeOffer(RAW_IDENTITY, RAW_LIMITS);

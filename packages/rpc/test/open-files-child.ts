@@ -1,4 +1,4 @@
-// A server that tells its port, then opens files or a connection to itself when it is told to.
+// A server that prints its port, and then opens files or a connection to itself on command.
 import { open } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { RpcClient, RpcServer } from "../src/index.ts";

@@ -11,7 +11,7 @@ const LIMIT = 100;
 const CHILD = fileURLToPath(new URL("open-files-child.js", import.meta.url));
 
 test.skipIf(process.platform === "win32")(
-  "idle connections up to the limit of open files leave the process some files to open",
+  "idle connections at the open file limit leave the process some file descriptors",
   async () => {
     const script = `ulimit -n ${LIMIT}; exec "$0" "$@"`;
     const child = spawn("bash", ["-c", script, process.execPath, CHILD], {
@@ -44,7 +44,10 @@ test.skipIf(process.platform === "win32")(
   },
 );
 
-/** What a new connection is told. Some are dropped while those before them still read why they are refused. */
+/**
+ * The rejection that a new connection receives. Some connections are dropped while earlier ones are
+ * still reading their rejections.
+ */
 async function refusalAt(port: number): Promise<string> {
   for (;;) {
     const client = new RpcClient({ address: { host: "127.0.0.1", port } });

@@ -5,7 +5,7 @@ import type { ByteWriter } from "@dt/codec";
 
 const KIB = 1024;
 
-/** Writes the body piece by piece, so that the writer outgrows its memory on the way. */
+/** Writes the body in pieces, so that the writer outgrows its slab midway. */
 function writePieces(writer: ByteWriter, pieces: readonly Buffer[]): void {
   for (const piece of pieces) {
     writer.bytes(piece);
@@ -16,7 +16,7 @@ function readCopy(body: Buffer, start: number, end: number): Buffer {
   return Buffer.from(body.subarray(start, end));
 }
 
-test("frames of all sizes arrive as they were sent, side by side, in memory that is used again", async () => {
+test("concurrent frames of all sizes arrive intact while memory is reused", async () => {
   const { client } = await startPair();
   for (let round = 1; round <= 3; round++) {
     const bodies = [1, 8, 300, 5, 1200, 40, 5000, 2].map((kib, at) =>

@@ -17,7 +17,7 @@ import { until } from "./support/until.ts";
 const WHO = 300;
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };
 
-/** Servers that answer with their number, and how often each was asked. */
+/** Servers that respond with their number, and their request counts. */
 async function startServers(
   count: number,
 ): Promise<{ servers: RpcServer[]; addresses: Address[]; asked: number[] }> {
@@ -48,7 +48,7 @@ function who(pool: RpcPool, timeoutMs = 60_000): Promise<string> {
 }
 
 describe("a pool", () => {
-  test("lets calls, one-ways and channels go round", async () => {
+  test("distributes calls, one-ways and channels round-robin", async () => {
     const { addresses, servers } = await startServers(3);
     const notes = [0, 0, 0];
     servers.forEach((server, index) => {
@@ -65,7 +65,7 @@ describe("a pool", () => {
     expect(connections.size).toBe(3);
   });
 
-  test("lets typed calls go round that may wait for a connection", async () => {
+  test("distributes typed calls round-robin when they can wait for a connection", async () => {
     const { addresses, servers } = await startServers(2);
     const asked = [0, 0];
     servers.forEach((server, index) => {
@@ -84,7 +84,7 @@ describe("a pool", () => {
     expect(asked).toEqual([2, 2]);
   });
 
-  test("connects when one of its servers can be reached, and finds the others later", async () => {
+  test("connects if one server is reachable, and connects to the others later", async () => {
     const gone = await startServer();
     await gone.server.close();
     const { addresses } = await startServers(1);
@@ -101,7 +101,7 @@ describe("a pool", () => {
     expect(events).toEqual([...addresses, gone.address]);
   });
 
-  test("says why when none can be reached", async () => {
+  test("reports the cause if no server is reachable", async () => {
     const gone = await startServer();
     await gone.server.close();
     const pool = new RpcPool({ addresses: [gone.address] });
@@ -112,7 +112,7 @@ describe("a pool", () => {
     expect([pool.connection, pool.isConnected]).toEqual([null, false]);
   });
 
-  test("loses no call while servers close in good order", async () => {
+  test("loses no call while servers close gracefully", async () => {
     const { addresses, servers } = await startServers(3);
     const pool = await startPool({ addresses });
     const losses: unknown[] = [];
@@ -133,7 +133,7 @@ describe("a pool", () => {
     await until(() => losses.length === 2, "the ends of the connections");
   });
 
-  test("sends on what was not sent, and repeats nothing that was", async () => {
+  test("reroutes unsent calls, and retries no call that was sent", async () => {
     const { addresses, servers } = await startServers(2);
     const held = servers.map((server) => holdOn(server.commands));
     const pool = await startPool({ addresses, maxInFlightRequests: 1 });
@@ -141,7 +141,7 @@ describe("a pool", () => {
       pool.call(HOLD, 0, 0, writeText, `${index}`, readText).catch((error: unknown) => error),
     );
     await until(() => held.every((requests) => requests.length === 1), "a request at each server");
-    // 1 is at the first server and 3 waits for its permit there.
+    // Call 1 is at the first server, and call 3 waits for a permit there.
     const [connection] = servers[0]?.connections ?? [];
     connection?.destroy(new RpcError({ code: "DT_RPC_SOCKET", errno: "TEST" }));
     expect(await outcomes[0]).toMatchObject({
@@ -163,7 +163,7 @@ describe("a pool", () => {
     expect(await Promise.all(outcomes.slice(2))).toEqual(["sent on", "sent on"]);
   });
 
-  test("leaves out a server that is there and does not serve, and tries it again", async () => {
+  test("skips a connected server that does not serve, and tries it again", async () => {
     const { addresses, servers, asked } = await startServers(2);
     let isReady = false;
     servers[0]?.commands.off(WHO);
@@ -183,7 +183,7 @@ describe("a pool", () => {
     expect(outcomes.filter((outcome) => outcome === "DT_RPC_REMOTE")).toHaveLength(3);
     expect(asked[0]).toBe(3);
     expect(pool.endpoints.map(({ isHealthy }) => isHealthy)).toEqual([false, true]);
-    // One that is left out is better than none.
+    // An unhealthy server is better than none.
     isReady = true;
     await servers[1]?.close();
     await until(() => pool.endpoints[1]?.isConnected === false, "the end of the other");
@@ -191,7 +191,7 @@ describe("a pool", () => {
     expect(pool.endpoints[0]?.isHealthy).toBe(true);
   });
 
-  test("gives a server its next chance when the time is over", async () => {
+  test("tries an unhealthy server again after unhealthyMs", async () => {
     const { addresses, asked, servers } = await startServers(2);
     const held = holdOn(servers[0]!.commands);
     const pool = await startPool({ addresses, unhealthyAfter: 1, unhealthyMs: 1 });
@@ -204,7 +204,7 @@ describe("a pool", () => {
     }, "calls at the first server again");
   });
 
-  test("does not take calls that had no time for a server that does not serve", async () => {
+  test("does not mark a server unhealthy for calls that had already expired", async () => {
     const { addresses } = await startServers(2);
     const pool = await startPool({ addresses, unhealthyAfter: 1 });
     const over = { deadlineMs: 1, traceparent: null };
@@ -215,7 +215,7 @@ describe("a pool", () => {
     expect(pool.endpoints.map(({ isHealthy }) => isHealthy)).toEqual([true, true]);
   });
 
-  test("takes no calls after its end", async () => {
+  test("rejects calls after it is closed", async () => {
     const { addresses } = await startServers(2);
     const pool = await startPool({ addresses });
     await pool.close();
@@ -228,7 +228,7 @@ describe("a pool", () => {
     [{ addresses: [{ path: "/a" }, { path: "/a" }] }, /contains a duplicate/u],
     [{ addresses: [{ path: "/a" }], unhealthyAfter: 0, unhealthyMs: 0 }, /After: 0.*Ms: 0/u],
     [{ addresses: [{ path: "/a" }], maxFrameBytes: 1 }, /maxFrameBytes/u],
-  ])("refuses options %#", (options, message) => {
+  ])("rejects invalid options (%#)", (options, message) => {
     expect(() => new RpcPool(options)).toThrow(message);
   });
 });

@@ -4,7 +4,7 @@ import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
 import { startPair } from "./support/pair.ts";
 import { until } from "./support/until.ts";
 
-test("the server calls the client as the client calls the server", async () => {
+test("the server can call the client", async () => {
   const { client, far } = await startPair();
   client.commands.on(300, (request, body, start, end) => {
     request.reply(writeText, `client got ${readText(body, start, end)}`);
@@ -41,7 +41,7 @@ test("one-ways flow both ways, in order", async () => {
   expect(atClient).toEqual(texts);
 });
 
-test("a handler may call back over the connection of its request", async () => {
+test("a handler can call back over the connection of its request", async () => {
   const { server, client } = await startPair();
   client.commands.on(300, (request) => request.reply(writeText, "from the client"));
   server.commands.on(301, (request) => {
@@ -59,7 +59,7 @@ test("a handler may call back over the connection of its request", async () => {
   );
 });
 
-test("each side may keep something on its connection", async () => {
+test("each side can attach a context to its connection", async () => {
   const { server, client, far } = await startPair();
   far.context = { user: "x" };
   server.commands.on(300, (request) => {

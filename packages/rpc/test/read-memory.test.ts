@@ -15,7 +15,7 @@ test("chunks are read into the same memory", async () => {
   expect(memory.size).toBe(1);
 });
 
-test("the bodies of handlers that take their time stay as they are", async () => {
+test("request bodies stay intact for async handlers", async () => {
   const { server, client } = await startPair();
   const release = Promise.withResolvers<void>();
   server.commands.on(HOLD, async (request, body, start, end) => {
@@ -26,14 +26,14 @@ test("the bodies of handlers that take their time stay as they are", async () =>
   const answers: Promise<Buffer>[] = [];
   for (const text of texts) {
     answers.push(client.request(HOLD, text));
-    // In a chunk of its own, which must not be written over the one before.
+    // This arrives in a separate chunk, which must not overwrite the previous one.
     await client.request(ECHO, "x".repeat(1000));
   }
   release.resolve();
   expect((await Promise.all(answers)).map(String)).toEqual(texts);
 });
 
-test("the answers that a caller reads later stay as they are", async () => {
+test("responses stay intact for async decoders", async () => {
   const { client } = await startPair();
   const release = Promise.withResolvers<void>();
   const late = async (body: Buffer, start: number, end: number): Promise<string> => {
@@ -47,7 +47,7 @@ test("the answers that a caller reads later stay as they are", async () => {
   expect(await Promise.all([first, second])).toEqual(["first", "second"]);
 });
 
-test("a large message arrives whole, in whatever pieces", async () => {
+test("a large message arrives intact, however it is split", async () => {
   const { client } = await startPair();
   const text = "0123456789".repeat(200_000);
   for (let i = 0; i < 3; i++) {

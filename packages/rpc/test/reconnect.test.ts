@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { RpcClient, RpcError, RpcServer } from "../src/index.ts";
 import { ECHO, HOLD, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
@@ -6,11 +6,11 @@ import { echo, holdOn, startClient, startPair, startServer } from "./support/pai
 import { rawAccept, rawServer } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
 
-/** Why the tests break connections. */
+/** The error with which the tests break connections. */
 const BROKEN = new RpcError({ code: "DT_RPC_SOCKET", errno: "TEST" });
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };
 
-test("a lost connection is made again, and the listeners hear of both", async () => {
+test("a lost connection is reestablished, and listeners are notified of both events", async () => {
   const { server, address } = await startServer();
   const client = new RpcClient({ address, ...QUICK });
   const events: string[] = [];
@@ -64,7 +64,7 @@ test("N8 a response of the old connection reaches no call of the new one", async
   expect(await call).toBe("new");
 });
 
-test("attempts go on until there is a server, each failure with its code", async () => {
+test("attempts continue until a server is available, and each failure has a code", async () => {
   const probe = await startServer();
   await probe.server.close();
   const client = new RpcClient({ address: probe.address, ...QUICK });
@@ -81,32 +81,45 @@ test("attempts go on until there is a server, each failure with its code", async
   await server.close();
 });
 
-test("the pauses between attempts start over with each connection that lasts", async () => {
+/**
+ * Breaks six connections, each after `lifetimeMs` on a clock that only this function advances. Returns the reconnect
+ * delays that the client chose.
+ */
+async function reconnectDelays(lifetimeMs: number): Promise<number[]> {
   const { server, address } = await startServer();
-  const client = await startClient({ address, reconnectMinMs: 1, reconnectMaxMs: 60_000 });
-  // Pauses that kept doubling would be longer than the test may take.
-  for (let round = 0; round < 17; round++) {
-    const old = client.connection;
-    const [connection] = server.connections;
-    const lastsMs = performance.now() + 5;
-    await until(() => performance.now() > lastsMs, "a while");
-    connection?.destroy(BROKEN);
-    await until(() => client.isConnected && client.connection !== old, "a new connection");
+  let nowMs = Math.ceil(performance.now());
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  try {
+    const options = { address, reconnectMinMs: 2, reconnectMaxMs: 60_000 };
+    // This jitter halves each delay.
+    const client = await startClient(options, { random: () => 0 });
+    const delays: number[] = [];
+    // The client starts its reconnect timer immediately before it notifies this listener.
+    client.onDisconnect(() => delays.push(timers.mock.lastCall?.[1] ?? NaN));
+    for (let round = 0; round < 6; round++) {
+      const old = client.connection;
+      nowMs += lifetimeMs;
+      server.connections.forEach((connection) => connection.destroy(BROKEN));
+      await until(() => client.isConnected && client.connection !== old, "a new connection");
+    }
+    expect(client.counters.attemptsFailed).toBe(0);
+    return [...delays];
+  } finally {
+    clock.mockRestore();
+    timers.mockRestore();
   }
+}
+
+test("a long-lived connection resets the reconnect delay", async () => {
+  expect(await reconnectDelays(5)).toEqual([1, 1, 1, 1, 1, 1]);
 });
 
-test("a server that accepts and closes is called ever more rarely", async () => {
-  const { server, address } = await startServer();
-  server.onConnection((connection) => connection.destroy(BROKEN));
-  const client = await startClient({ address, reconnectMinMs: 1, reconnectMaxMs: 60_000 });
-  const endMs = performance.now() + 300;
-  await until(() => performance.now() > endMs, "a while");
-  // Pauses of 1, 2, 4 ... 256 ms, of each half at least.
-  expect(server.counters.connectionsOpened).toBeLessThan(12);
-  expect(client.counters.attemptsFailed).toBe(0);
+test("the reconnect delay grows if a server accepts and then closes", async () => {
+  expect(await reconnectDelays(0)).toEqual([1, 2, 4, 8, 16, 32]);
 });
 
-test("connecting with a time goes on through attempts that fail", async () => {
+test("connect with a timeout continues through failed attempts", async () => {
   const probe = await startServer();
   await probe.server.close();
   const client = new RpcClient({ address: probe.address, ...QUICK });
@@ -125,7 +138,7 @@ test("connecting with a time goes on through attempts that fail", async () => {
   expect((await failureOf(client.connect({ timeoutMs: 5 }))).code).toBe("DT_RPC_CLOSED");
 });
 
-test("a client that is closed connects no more", async () => {
+test("a closed client does not reconnect", async () => {
   const { server, client, near } = await startPair({}, QUICK);
   await client.close();
   await client.close();
@@ -138,7 +151,7 @@ test("a client that is closed connects no more", async () => {
   await until(() => server.connections.size === 0, "the end of the connection");
 });
 
-test("closing ends an attempt that is under way", async () => {
+test("close cancels a connection attempt in progress", async () => {
   const { address, peers } = await rawServer();
   const client = new RpcClient({ address });
   const connecting = failureOf(client.connect());
@@ -148,7 +161,7 @@ test("closing ends an attempt that is under way", async () => {
   await peers[0]!.closed();
 });
 
-test("a goodbye of the server sends new calls to a new connection while old ones end", async () => {
+test("a goaway from the server moves new calls to a new connection while old calls complete", async () => {
   const { server, client, near, far } = await startPair({}, QUICK);
   const held = holdOn(server.commands);
   const old = client.call(HOLD, 0, 0, writeText, "", readText);
@@ -169,7 +182,7 @@ test("a goodbye of the server sends new calls to a new connection while old ones
   expect([client.connection, losses]).toEqual([current, []]);
 });
 
-test("N5 silence of a half-open connection ends it", async () => {
+test("N5 a silent half-open connection is closed", async () => {
   const { address, peers } = await rawServer();
   const connecting = startClient({ address, pingIntervalMs: 10, peerTimeoutMs: 40 });
   const peer = await rawAccept(peers);
@@ -182,7 +195,7 @@ test("N5 silence of a half-open connection ends it", async () => {
   await client.close();
 });
 
-test("a quiet connection whose peer answers pings stays", async () => {
+test("an idle connection stays open while its peer responds to pings", async () => {
   const { server, near, far } = await startPair(
     { pingIntervalMs: 10, peerTimeoutMs: 100 },
     { pingIntervalMs: 10, peerTimeoutMs: 100 },
@@ -194,7 +207,7 @@ test("a quiet connection whose peer answers pings stays", async () => {
   expect(server.counters.lateResponses).toBe(0);
 });
 
-test("a server that is gone without a word is noticed by its sockets' end", async () => {
+test("a server that disappears without a goaway is detected by the socket reset", async () => {
   const { address, peers } = await rawServer();
   const connecting = startClient({ address, ...QUICK });
   const peer = await rawAccept(peers);

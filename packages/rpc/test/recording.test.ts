@@ -49,7 +49,7 @@ async function talk(client: RpcClient): Promise<void> {
   await Promise.allSettled(calls);
 }
 
-/** A recording of 51 requests with their answers and one one-way. */
+/** A recording of 51 requests with their responses, and one one-way. */
 async function record(): Promise<string> {
   const file = newFile();
   const recorder = await TrafficRecorder.create(file);
@@ -73,7 +73,7 @@ async function readAll(file: string): Promise<{ records: RecordedFrame[]; unread
 }
 
 describe("a recording", () => {
-  test("has every request, one-way and answer, in their order", async () => {
+  test("contains every request, one-way and response in order", async () => {
     const { records, unreadBytes } = await readAll(await record());
     expect([records.length, unreadBytes]).toEqual([103, 0]);
     const requests = records.filter((frame) => frame.kind === 1);
@@ -94,7 +94,7 @@ describe("a recording", () => {
     expect(records.filter((frame) => frame.kind === 3).map(String)).toHaveLength(1);
   });
 
-  test("goes on behind answers with codes that cannot be sent", async () => {
+  test("continues after responses whose codes cannot be encoded", async () => {
     const file = newFile();
     const recorder = await TrafficRecorder.create(file);
     const { server, address } = await startServer({}, { interceptors: [recorder] });
@@ -118,7 +118,7 @@ describe("a recording", () => {
     expect(unreadBytes).toBe(0);
   });
 
-  test("cut off anywhere is read up to the last whole record", async () => {
+  test("that is truncated anywhere is read up to the last whole record", async () => {
     const file = await record();
     const bytes = await readFile(file);
     const { records } = await readAll(file);
@@ -132,7 +132,7 @@ describe("a recording", () => {
     }
   });
 
-  test("damaged anywhere is read up to the damage, and says how much is left out", async () => {
+  test("that is corrupt anywhere is read up to the corruption, and reports the unread bytes", async () => {
     const file = await record();
     const bytes = await readFile(file);
     const { records } = await readAll(file);
@@ -147,11 +147,11 @@ describe("a recording", () => {
     }
   });
 
-  test("with a damaged length is not read beyond that, however large it is", async () => {
+  test("stops at a corrupt length, however large the file is", async () => {
     const file = newFile();
     await (await TrafficRecorder.create(file)).close();
     await appendFile(file, Buffer.from("fffffff0", "hex"));
-    // Takes no room on the disk.
+    // A sparse file uses no disk space.
     await truncate(file, 2 ** 31);
     const reader = await RecordingReader.open(file);
     expect(await reader.next()).toBeNull();
@@ -159,7 +159,7 @@ describe("a recording", () => {
     await reader.close();
   });
 
-  test("that is none is refused, and one that is there is not written over", async () => {
+  test("rejects an invalid file, and does not overwrite an existing one", async () => {
     const file = newFile();
     await writeFile(file, "DTRECORD but nothing else");
     await expect(RecordingReader.open(file)).rejects.toMatchObject({ code: "DT_RPC_RECORDING" });
@@ -178,7 +178,7 @@ describe("a recording", () => {
 });
 
 describe("a replay", () => {
-  test("against the same code finds everything equal", async () => {
+  test("against the same code finds no differences", async () => {
     const file = await record();
     const { server, address } = await startServer();
     serve(server);
@@ -208,7 +208,7 @@ describe("a replay", () => {
     [{ speed: -1 }, /speed: -1/u],
     [{ maxInFlight: 0 }, /maxInFlight: 0/u],
     [{ maxInFlight: NaN, timeoutMs: NaN }, /maxInFlight: NaN.*timeoutMs: NaN/u],
-  ])("refuses options that make no sense, and sends nothing: %o", async (options, message) => {
+  ])("rejects invalid options and sends nothing: %o", async (options, message) => {
     const file = await record();
     const { server, address } = await startServer();
     const client = await startClient({ address });
@@ -216,7 +216,7 @@ describe("a replay", () => {
     expect(server.counters.framesIn).toBe(0);
   });
 
-  test("finds other bodies and other codes", async () => {
+  test("detects different bodies and codes", async () => {
     const file = await record();
     const { server, address } = await startServer();
     server.commands.off(ECHO);
@@ -245,7 +245,7 @@ describe("a replay", () => {
     ]);
   });
 
-  test("counts answers that do not come as missing", async () => {
+  test("counts lost responses as missing", async () => {
     const file = await record();
     const { server, address } = await startServer();
     serve(server);
@@ -259,7 +259,7 @@ describe("a replay", () => {
     ]);
   });
 
-  test("of requests without an answer, or whose caller was gone, compares nothing", async () => {
+  test("does not compare requests that got no response or whose caller had disconnected", async () => {
     const file = newFile();
     const recorder = await TrafficRecorder.create(file);
     const { server, address } = await startServer({}, { interceptors: [recorder] });
@@ -299,7 +299,7 @@ class MemorySink implements RecordingSink {
   }
 }
 
-test("a server that runs is recorded while that is switched on, each time anew", async () => {
+test("a running server is recorded while recording is on, with a new recording each time", async () => {
   const recording = new RecordingSwitch();
   const { server, address } = await startServer({}, { interceptors: [recording] });
   const held: IncomingRequest[] = [];
@@ -336,7 +336,7 @@ test("a server that runs is recorded while that is switched on, each time anew",
   }
 });
 
-/** Takes the first write and never ends it. */
+/** A sink whose first write never completes. */
 class StuckSink implements RecordingSink {
   release: () => void = () => {};
 
@@ -352,7 +352,7 @@ class StuckSink implements RecordingSink {
 }
 
 describe("a recorder", () => {
-  test("whose sink is stuck drops and counts, and holds nobody up", async () => {
+  test("with a stalled sink drops and counts records, and blocks no call", async () => {
     const sink = new StuckSink();
     const recorder = new TrafficRecorder(sink, { maxBufferBytes: 64 * 1024 });
     const { address } = await startServer({}, { interceptors: [recorder] });
@@ -367,7 +367,7 @@ describe("a recorder", () => {
     sink.release();
   });
 
-  test("whose sink fails says so, and calls go on", async () => {
+  test("reports a failing sink, and calls continue", async () => {
     const sink: RecordingSink = {
       write: () => Promise.reject(Object.assign(new Error("full"), { code: "ENOSPC" })),
       close: () => Promise.resolve(),

@@ -7,7 +7,7 @@ import { failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startPair, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
 
-test("a request sends bytes or a text and gets bytes, of its group, by client, connection and pool", async () => {
+test("a request sends bytes or a string to its group and returns bytes, on a client, connection or pool", async () => {
   const { server, client, near, address } = await startPair();
   server.groups.register(
     7,
@@ -24,7 +24,7 @@ test("a request sends bytes or a text and gets bytes, of its group, by client, c
   }
 });
 
-test("a request ends by its time, its signal and its parent's time, and with the peer's code", async () => {
+test("a request fails on its timeout, its signal, its parent's deadline or the peer's error", async () => {
   const { server, client } = await startPair();
   const held = holdOn(server.commands);
   server.commands.on(FAIL, (request) => request.fail(Status.denied, "NO", "no"));
@@ -33,7 +33,7 @@ test("a request ends by its time, its signal and its parent's time, and with the
   const late = failureOf(client.request(HOLD, "", { timeoutMs: 20 }));
   const parent = { deadlineMs: performance.now() + 20, traceparent: null };
   const orphan = failureOf(client.request(HOLD, "", { timeoutMs: 60_000, parent }));
-  // On a busy machine the others may be over before they arrive.
+  // On a busy machine, the other requests may expire before they arrive.
   await until(() => held.length > 0, "the request without a time");
   controller.abort();
   expect((await aborted).code).toBe("DT_RPC_CANCELLED");
@@ -41,7 +41,7 @@ test("a request ends by its time, its signal and its parent's time, and with the
   expect((await failureOf(client.request(FAIL))).remoteCode).toBe("NO");
 });
 
-test("calls that wait for a connection are made when there is one, of every kind", async () => {
+test("calls of every kind that wait for a connection are sent once it is established", async () => {
   const probe = await startServer();
   await probe.server.close();
   const options = { address: probe.address, reconnectMinMs: 1, reconnectMaxMs: 5 };
@@ -73,7 +73,7 @@ test("calls that wait for a connection are made when there is one, of every kind
   expect((await failureOf(chat.rooms({ prefix: "" }))).code).toBe("DT_RPC_CLOSED");
 });
 
-test("a stream without an end hears that the server is stopping, and ends in good order", async () => {
+test("an endless stream is notified that the server is stopping, and ends cleanly", async () => {
   const { server, client } = await startPair();
   server.addService(ChatDefinition, {
     ...plain,
@@ -95,7 +95,7 @@ test("a stream without an end hears that the server is stopping, and ends in goo
   await server.close();
 });
 
-test("pushes that were refused go on when the peer has read", async () => {
+test("rejected pushes can resume once the peer has read", async () => {
   const { client, far } = await startPair({ maxSendBufferBytes: 64 * 1024 });
   let got = 0;
   client.commands.on(NOTE, () => {

@@ -3,7 +3,7 @@ import { CommandTable, type IncomingRequest } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { startPair } from "./support/pair.ts";
 
-/** What an object's hidden class follows from: the names, order and kinds of its fields. */
+/** The properties that determine an object's hidden class: the names, order and types of its fields. */
 function shapeOf(value: object): string {
   return Object.entries(value)
     .map(([name, field]) => `${name}:${typeof field}`)

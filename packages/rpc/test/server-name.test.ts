@@ -18,7 +18,7 @@ test.each([
   ["no name for the same one in the options", "127.0.0.1", "127.0.0.1", false],
   ["no name for another IP address in the options", "localhost", "127.0.0.1", false],
   ["no name for one of IPv6", "127.0.0.1", "::1", false],
-])("a client asks the server for %s", async (_name, host, serverName, expected) => {
+])("a client sends as its server name %s", async (_name, host, serverName, expected) => {
   const asked: unknown[] = [];
   const anonymous = anonymousAuth();
   const mechanism: ServerMechanism = {
@@ -37,7 +37,7 @@ test.each([
 });
 
 test.each(["", "a b", "[::1]", "db.example:7001", 7])(
-  "%j is no name to ask the server at 127.0.0.1 for",
+  "%j is not a valid server name",
   (serverName) => {
     const address = { host: "127.0.0.1", port: 1 };
     const tls = { ...CA, serverName: serverName as string };
@@ -45,7 +45,7 @@ test.each(["", "a b", "[::1]", "db.example:7001", 7])(
   },
 );
 
-test("a certificate without the IP address in the options is refused", async () => {
+test("rejects a certificate that lacks the IP address given as serverName", async () => {
   const { address } = await startServer({ tls: named });
   const client = new RpcClient({ address, tls: { ...CA, serverName: "10.0.0.5" } });
   const reason = "ERR_TLS_CERT_ALTNAME_INVALID";

@@ -17,7 +17,7 @@ import { until } from "./support/until.ts";
 import type { Line } from "../examples/src/gen/chat.ts";
 
 describe("cancelling", () => {
-  /** Waits in every method; what each has seen of its end. */
+  /** A service whose methods all wait, and the errors that ended them. */
   function waiting(): { readonly chat: Chat; readonly ends: RpcError[]; started: () => number } {
     const ends: RpcError[] = [];
     let started = 0;
@@ -57,7 +57,7 @@ describe("cancelling", () => {
     (chat, options) => collect(chat.join(linesOf("x"), options)),
   ];
 
-  test.each(methods)("by a signal ends the call at both sides (%#)", async (call) => {
+  test.each(methods)("by a signal ends the call on both sides (%#)", async (call) => {
     const { chat: implementation, ends, started } = waiting();
     const { chat } = await startChat(implementation);
     const controller = new AbortController();
@@ -73,7 +73,7 @@ describe("cancelling", () => {
     expect(ends[0]?.code).toBe("DT_RPC_CANCELLED");
   });
 
-  test("ends the loop over the responses at once, whatever has arrived", async () => {
+  test("ends the response loop immediately, even with buffered messages", async () => {
     const { chat, near } = await startChat();
     const controller = new AbortController();
     const seen: string[] = [];
@@ -111,7 +111,7 @@ describe("cancelling", () => {
     expect([client.counters.framesOut, started()]).toEqual([sent, 0]);
   });
 
-  test.each(methods)("by the deadline ends the call at both sides (%#)", async (call) => {
+  test.each(methods)("by the deadline ends the call on both sides (%#)", async (call) => {
     const { chat: implementation, ends } = waiting();
     const { chat } = await startChat(implementation);
     expect((await failureOf(call(chat, { timeoutMs: 40 }))).code).toBe("DT_RPC_TIMEOUT");
@@ -119,7 +119,7 @@ describe("cancelling", () => {
     expect(ends[0]?.code).toBe("DT_RPC_TIMEOUT");
   });
 
-  test("by the end of the connection reaches calls that were given the same number", async () => {
+  test("by a closed connection reaches all calls that share a seq", async () => {
     const { chat: implementation, ends, started } = waiting();
     const { address, server } = await startChat(implementation);
     const peer = await rawClient(address);
@@ -131,7 +131,7 @@ describe("cancelling", () => {
     await until(() => server.connections.size === 1, "the end of the connection");
   });
 
-  test("is not needed by a one-way, which no method is called by", async () => {
+  test("is not needed for one-ways, which never invoke a method", async () => {
     const { chat: implementation, started } = waiting();
     const { client, server } = await startChat(implementation);
     for (const method of ["Rooms", "History", "Import", "Join"]) {
@@ -141,7 +141,7 @@ describe("cancelling", () => {
     expect(started()).toBe(0);
   });
 
-  test.each(methods)("by the end of the connection ends it at both sides (%#)", async (call) => {
+  test.each(methods)("by a closed connection ends the call on both sides (%#)", async (call) => {
     const { chat: implementation, ends, started } = waiting();
     const { chat, client, far } = await startChat(implementation);
     const failure = failureOf(call(chat, {}));
@@ -196,7 +196,7 @@ describe("cancelling", () => {
     await until(() => isStopped, "the end of the source");
   });
 
-  test("goes on to the calls made in its name, as deadlines and traces do", async () => {
+  test("propagates to child calls, as deadlines and traces do", async () => {
     const { chat: implementation, ends, started } = waiting();
     const contexts: ServiceContext[] = [];
     const { chat, client, far } = await startChat({
@@ -228,7 +228,7 @@ describe("cancelling", () => {
     await until(() => far.pendingCalls === 0, "the end of the server's call");
   });
 
-  test("by the iterable of the requests itself, while it makes one, ends the call and it", async () => {
+  test("from inside the request iterable ends both the call and the iterable", async () => {
     const { chat } = await startChat();
     const controller = new AbortController();
     const seen: string[] = [];
@@ -249,7 +249,7 @@ describe("cancelling", () => {
     expect(seen).toEqual(["aborted", "ended"]);
   });
 
-  test("ends the call also when the iterable of the requests throws at its own end", async () => {
+  test("ends the call even if the request iterable throws during cleanup", async () => {
     const { chat, far } = await startChat();
     const requests = function* (): Generator<Line> {
       try {
@@ -269,7 +269,7 @@ describe("cancelling", () => {
     expect((await failure).code).toBe("DT_RPC_CANCELLED");
   });
 
-  test("is not needed for requests that cannot be iterated: nothing is opened for them", async () => {
+  test("is not needed if the requests are not iterable, because no stream is opened", async () => {
     const { chat, near } = await startChat();
     const nothing = null as unknown as Line[];
     await expect(chat.import(nothing)).rejects.toThrow(TypeError);
@@ -277,7 +277,7 @@ describe("cancelling", () => {
     expect([near.streams.count, near.pendingCalls]).toEqual([0, 0]);
   });
 
-  test("one thousand calls of every kind at random moments leaves nothing", async () => {
+  test("1000 calls of every kind at random times leaks nothing", async () => {
     let seed = 7;
     const random = (below: number): number => {
       seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;

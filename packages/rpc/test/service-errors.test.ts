@@ -56,7 +56,7 @@ describe("an error of a method", () => {
     },
   );
 
-  test("that is none of the service's is INTERNAL", async () => {
+  test("that is not a ServiceError is INTERNAL", async () => {
     const { chat } = await startChat({
       rooms: () => Promise.reject(new Error("a bug")),
       history: () => null as unknown as AsyncIterable<Line>,
@@ -70,7 +70,7 @@ describe("an error of a method", () => {
     });
   });
 
-  test("is INTERNAL, and may have come late, when it is a CodecError of something else", async () => {
+  test("that is an unrelated CodecError is INTERNAL, and the call may have been executed", async () => {
     const fail = (): never => {
       throw new CodecError({ code: "DT_CODEC_TRUNCATED", wantedBytes: 4, leftBytes: 1 });
     };
@@ -84,7 +84,7 @@ describe("an error of a method", () => {
     }
   });
 
-  test("in a message that cannot be encoded ends its call alone, at either side", async () => {
+  test("from an unencodable message fails only its call, on either side", async () => {
     const broken = { room: 1, author: 2, text: 3 } as unknown as Line;
     const { chat } = await startChat({
       async *history() {
@@ -104,7 +104,7 @@ describe("an error of a method", () => {
     });
   });
 
-  test("of the requests' iterable gives the call up and says so, with the error as its cause", async () => {
+  test("from the request iterable cancels the call, with the error as its cause", async () => {
     const { chat } = await startChat();
     const source = async function* (): AsyncGenerator<Line> {
       yield line("one");
@@ -124,7 +124,7 @@ describe("an error of a method", () => {
   });
 });
 
-describe("what is no status of an error is INTERNAL", () => {
+describe("an invalid error status becomes INTERNAL", () => {
   test.each<unknown>([null, undefined, 0, 14, "denied", NaN])("%s", async (wrong) => {
     const status = wrong as Exclude<Status, 0>;
     const { chat, client, server } = await startChat({
@@ -168,7 +168,7 @@ describe("ServiceError.from", () => {
     ],
   ];
 
-  test.each(refusals)("passes on %s as it is", async (_name, rooms) => {
+  test.each(refusals)("forwards %s unchanged", async (_name, rooms) => {
     const behind = await startChat({ rooms });
     const front = await startChat({
       async rooms(request) {
@@ -192,7 +192,7 @@ describe("ServiceError.from", () => {
     [{ code: "DT_RPC_NOT_CONNECTED", address: "10.0.0.1:1" }, Status.notReady],
     [{ code: "DT_RPC_FLOW_CONTROL", waitingCalls: 1, limit: 1 }, Status.flowControl],
   ])(
-    "says of a call without an answer whether it may have been executed: %j",
+    "preserves whether a call without a response may have been executed: %j",
     async (fault, status) => {
       const upstream = new RpcError(fault);
       const { chat } = await startChat({
@@ -205,7 +205,7 @@ describe("ServiceError.from", () => {
     },
   );
 
-  test("throws on what is no error of a call", () => {
+  test("rethrows errors that do not come from a call", () => {
     const bug = new TypeError("a bug");
     expect(() => ServiceError.from(bug)).toThrow(bug);
     const own = new ServiceError(Status.denied, "NO", "no");

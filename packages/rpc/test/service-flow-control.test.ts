@@ -7,7 +7,7 @@ import { until } from "./support/until.ts";
 import type { Line } from "../examples/src/gen/chat.ts";
 
 describe("a slow reader", () => {
-  test("stops the other side's source, in both directions", async () => {
+  test("applies backpressure to the sender, in both directions", async () => {
     let produced = 0;
     const source = async function* (): AsyncGenerator<Line> {
       for (;;) {
@@ -24,7 +24,7 @@ describe("a slow reader", () => {
     for (let turn = 0; turn < 50; turn++) {
       await near.call(ECHO, 0, 0, writeText, "", readText);
     }
-    // What the client's window holds, and the one message that waits for credit.
+    // The client's window, plus one message that waits for credit.
     expect(produced).toBe(257);
     for (let count = 0; count < 300; count++) {
       await responses.next();

@@ -8,7 +8,7 @@ import { startPair } from "./support/pair.ts";
 import { until } from "./support/until.ts";
 
 describe("garbage", () => {
-  test("in place of a request is INVALID for that call only", async () => {
+  test("instead of a request is INVALID for that call only", async () => {
     const { chat, near } = await startChat();
     const garbage = Buffer.from("ffffffffffff", "hex");
     for (const method of ["Rooms", "History"]) {
@@ -24,7 +24,7 @@ describe("garbage", () => {
     expect((await chat.rooms({ prefix: "" })).rooms).toHaveLength(2);
   });
 
-  test("in a stream of requests is INVALID for that stream only", async () => {
+  test("in a request stream is INVALID for that stream only", async () => {
     const seen: unknown[] = [];
     const { server, near } = await startChat({
       async import(lines) {
@@ -50,7 +50,7 @@ describe("garbage", () => {
     expect(server.connections.size).toBe(1);
   });
 
-  test("in place of a response fails that call only", async () => {
+  test("instead of a response fails that call only", async () => {
     const { server, client } = await startPair();
     const commands = { rooms: 300, history: 301, import: 302, join: 303 };
     const garbage = Buffer.from("ffff", "hex");
@@ -69,7 +69,7 @@ describe("garbage", () => {
     expect(await client.call(ECHO, 0, 5000, writeText, "x", readText)).toBe("x");
   });
 
-  test("a call of the wrong kind is refused", async () => {
+  test("a call of the wrong kind is rejected", async () => {
     const { near } = await startChat();
     const { openStream } = await import("./support/stream-log.ts");
     const { outcome } = openStream(near, command("Rooms"));

@@ -21,7 +21,7 @@ import { failureOf } from "./support/failure.ts";
 import { startPair } from "./support/pair.ts";
 
 describe("a typed method", () => {
-  test("is called: unary, server, client and bidirectional streaming", async () => {
+  test("supports unary, server streaming, client streaming and bidirectional calls", async () => {
     const { chat } = await startChat();
     expect(await chat.rooms({ prefix: "x" })).toEqual({ rooms: ["x1", "x2"] });
     const history = await collect(chat.history({ room: "k" }));
@@ -33,7 +33,7 @@ describe("a typed method", () => {
     expect(await collect(chat.join([]))).toEqual([]);
   });
 
-  test("takes many calls at a time", async () => {
+  test("serves many concurrent calls", async () => {
     const { chat } = await startChat();
     const calls = Array.from({ length: 200 }, async (_, index) => {
       const texts = Array.from({ length: index % 7 }, (_unused, count) => `${index}-${count}`);
@@ -44,14 +44,14 @@ describe("a typed method", () => {
     await Promise.all(calls);
   });
 
-  test("keeps messages in order through a window of two", async () => {
+  test("keeps messages in order with a window of two", async () => {
     const { chat } = await startChat({}, { streamWindowMessages: 2 });
     const texts = Array.from({ length: 500 }, (_, index) => `t${index}`);
     const lines = await collect(chat.join(linesOf(...texts)));
     expect(lines.map(({ text }) => text)).toEqual(texts.map((text) => text.toUpperCase()));
   });
 
-  test("of a client is called by its server", async () => {
+  test("of a client can be called by its server", async () => {
     const { client, far } = await startChat();
     addService(client.commands, ChatDefinition, plain);
     const chat = createClient(ChatDefinition, far);
@@ -59,7 +59,7 @@ describe("a typed method", () => {
     expect(await collect(chat.join(linesOf("up")))).toMatchObject([{ text: "UP" }]);
   });
 
-  test("of a group is called with its id", async () => {
+  test("of a group is called with the group id", async () => {
     const { server, client } = await startPair();
     const table = new CommandTable();
     addService(table, ChatDefinition, plain);
@@ -73,7 +73,7 @@ describe("a typed method", () => {
 });
 
 describe("a service", () => {
-  test("is registered whole or not at all", async () => {
+  test("is registered atomically", async () => {
     const { server } = await startPair();
     const { rooms, history, join } = plain;
     expect(() => server.addService(ChatDefinition, { rooms, history, join } as Chat)).toThrow(
@@ -90,7 +90,7 @@ describe("a service", () => {
     expect(() => server.addService(ChatDefinition, plain)).toThrow(/already registered/);
   });
 
-  test("has the commands that both sides have chosen", async () => {
+  test("uses the commands that both sides configure", async () => {
     const { server, client } = await startPair();
     const commands = { rooms: 300, join: 301 };
     server.addService(ChatDefinition, plain, { commands });
@@ -101,7 +101,7 @@ describe("a service", () => {
   });
 });
 
-test("without a connection every kind of call says so", async () => {
+test("every kind of call fails with DT_RPC_NOT_CONNECTED without a connection", async () => {
   const client = new RpcClient({ address: { host: "127.0.0.1", port: 1 } });
   const chat = createClient(ChatDefinition, client);
   const errors = await Promise.all([
@@ -114,7 +114,7 @@ test("without a connection every kind of call says so", async () => {
   await client.close();
 });
 
-test("a connection's own channel is the connection", async () => {
+test("a connection can be used as a channel", async () => {
   const { server, near } = await startPair();
   server.addService(ChatDefinition, plain);
   const channel: Connection = near;

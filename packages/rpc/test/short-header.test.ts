@@ -12,10 +12,10 @@ import {
   rawServer,
 } from "./support/raw-peer.ts";
 
-// A peer that does not announce groups knows the 16 bytes of the short header and nothing else.
+// A peer that does not announce the groups capability supports only the 16-byte short header.
 
 describe("a peer without groups", () => {
-  test("that is called gets the short header, and nothing for a group", async () => {
+  test("receives calls with the short header, and no calls for a group", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([
       startClient({ address }),
@@ -31,7 +31,7 @@ describe("a peer without groups", () => {
     expect(await call).toBe("ok");
   });
 
-  test("that calls is served in group 0, and is pushed nothing of a group", async () => {
+  test("is served in group 0, and receives no pushes for a group", async () => {
     const { server, address } = await startServer();
     server.groups.register(5, new CommandTable().on(ECHO, echo));
     const peer = await rawClient(address, RAW_LIMITS, SHORT_HEADER_IDENTITY);
@@ -45,7 +45,7 @@ describe("a peer without groups", () => {
   });
 });
 
-test("a peer with groups is pushed frames with the id of their group", async () => {
+test("a peer with groups receives pushes with their group id", async () => {
   const { server, address } = await startServer();
   const peer = await rawClient(address, RAW_LIMITS, RAW_IDENTITY);
   const [connection] = server.connections;
@@ -55,7 +55,7 @@ test("a peer with groups is pushed frames with the id of their group", async () 
   );
 });
 
-test("this side announces groups, and what its user adds", async () => {
+test("announces the groups capability and any custom capabilities", async () => {
   const { server, address } = await startServer();
   const client = await startClient({ address, identity: { capabilities: ["mine", "groups"] } });
   const [far] = server.connections;

@@ -10,7 +10,7 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 const LIMIT = 256 * KIB;
 
-/** Lets the event loop turn until the value has stopped growing. */
+/** Runs the event loop until the value stops growing. */
 async function settled(value: () => number): Promise<number> {
   let last = -1;
   let equalTurns = 0;
@@ -43,7 +43,7 @@ describe("a peer that does not read", () => {
     expect(client.oneWay(NOTE, 0, writeBytes, body)).toBe(true);
   });
 
-  test("makes calls wait with bounded memory, and they go on when it reads", async () => {
+  test("makes calls wait with bounded memory, and they resume when it reads", async () => {
     const { address, peers } = await rawServer();
     const options = { address, maxSendBufferBytes: LIMIT, maxReplyBacklogBytes: LIMIT };
     const [client, peer] = await Promise.all([startClient(options), rawAccept(peers)]);
@@ -67,7 +67,7 @@ describe("a peer that does not read", () => {
     expect(tally.failures).toEqual([]);
   });
 
-  test("has its requests put aside, and they are answered in order when it reads", async () => {
+  test("has its requests queued, and served in order when it reads", async () => {
     const { server, address } = await startServer({
       maxSendBufferBytes: LIMIT,
       maxReplyBacklogBytes: LIMIT,
@@ -98,7 +98,7 @@ describe("a peer that does not read", () => {
     expect(connection?.inFlightRequests).toBe(0);
   });
 
-  test("may give up what was put aside: that is never handled", async () => {
+  test("can cancel a queued request, which is then never handled", async () => {
     const { server, address } = await startServer({ maxSendBufferBytes: MIB });
     const handled: number[] = [];
     server.commands.on(300, (request) => {
@@ -113,7 +113,7 @@ describe("a peer that does not read", () => {
     }
     await until(() => server.counters.framesIn === 200, "the requests");
     expect(await settled(() => handled.length)).toBeLessThan(199);
-    // A cancel frame for the last but one, twice, then one for a request that there is not.
+    // Cancel the second-to-last request twice, and then a request that does not exist.
     for (const seq of [199, 199, 201]) {
       peer.send(`0000000c 13 00 000b ${digits(seq)} 00000000`);
     }
@@ -129,14 +129,13 @@ describe("a peer that does not read", () => {
     expect([cancelledBeforeHandling, lateStreamFrames]).toEqual([1, 1]);
   });
 
-  test("has its later requests handled after those that were put aside", async () => {
+  test("has its later requests handled after the queued ones", async () => {
     const { server, address } = await startServer({
       maxSendBufferBytes: MIB,
       maxReplyBacklogBytes: MIB,
     });
     const handled: number[] = [];
-    // The send buffer fills with several writes, and has room again when the socket has taken one
-    // of them.
+    // The send buffer fills with several writes, and has room again when the socket has accepted one of them.
     server.commands.on(300, (request) => {
       handled.push(request.seq);
       request.replyBytes(Buffer.alloc(60 * KIB));
@@ -159,7 +158,7 @@ describe("a peer that does not read", () => {
     expect(handled).toEqual(Array.from({ length: 600 }, (_, index) => index + 1));
   });
 
-  test("takes what was put aside with it when the connection ends", async () => {
+  test("has its queued requests dropped when the connection closes", async () => {
     const { server, address } = await startServer({
       maxSendBufferBytes: LIMIT,
       maxReplyBacklogBytes: LIMIT,
@@ -178,7 +177,7 @@ describe("a peer that does not read", () => {
     expect(connection?.inFlightRequests).toBe(0);
   });
 
-  test("gets FLOW_CONTROL for replies beyond the backlog that come later", async () => {
+  test("gets FLOW_CONTROL for delayed replies that exceed the backlog", async () => {
     const { server, address } = await startServer({
       maxSendBufferBytes: LIMIT,
       maxReplyBacklogBytes: LIMIT,
@@ -204,7 +203,7 @@ describe("a peer that does not read", () => {
   });
 
   test.each([KIB, 2 ** 32 - 1])(
-    "and keeps to no limit is closed, one that takes frames of %d bytes too",
+    "is closed if it ignores all limits, even if it accepts frames of %d bytes",
     async (maxFrameBytes) => {
       const { server, address } = await startServer({
         maxSendBufferBytes: KIB,
@@ -230,7 +229,7 @@ describe("a peer that does not read", () => {
     },
   );
 
-  test("and nothing at all while it goes on sending is closed in time", async () => {
+  test("is closed in time even if it keeps sending", async () => {
     const { server, address } = await startServer({ pingIntervalMs: 20, peerTimeoutMs: 60 });
     server.commands.on(300, (request) => request.replyBytes(Buffer.alloc(MIB)));
     const peer = await rawClient(address);
@@ -242,7 +241,7 @@ describe("a peer that does not read", () => {
       peer.send("0000000c 11 00 012c 00000001 00000000");
     }
     while (ends.length === 0) {
-      // A sign of life all the time.
+      // Keep the peer active.
       peer.send("0000000c 13 00 000f 00000000 00000000");
       await new Promise((resolve) => {
         setImmediate(resolve);
@@ -252,7 +251,7 @@ describe("a peer that does not read", () => {
     expect((ends[0] as { stuckMs: number }).stuckMs).toBeGreaterThanOrEqual(120);
   });
 
-  test("stalls itself only", async () => {
+  test("stalls only itself", async () => {
     const { server, address } = await startServer({
       maxSendBufferBytes: LIMIT,
       maxReplyBacklogBytes: LIMIT,
@@ -269,7 +268,7 @@ describe("a peer that does not read", () => {
   });
 });
 
-test("two peers that send more than the other reads at the moment both get through", async () => {
+test("two peers that both send faster than the other reads do not deadlock", async () => {
   const limits = { maxSendBufferBytes: LIMIT, maxReplyBacklogBytes: MIB };
   const { client, far } = await startPair(limits, limits);
   client.commands.on(ECHO, (request, body, start, end) => {

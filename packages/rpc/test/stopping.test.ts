@@ -14,7 +14,7 @@ import { startPair } from "./support/pair.ts";
 
 const A_DAY_MS = 86_400_000;
 
-/** Streams one line, and ends by what `wait` throws. */
+/** Streams one line, and fails with the error of `wait`. */
 function chatThatWaits(wait: (signal: AbortSignal) => Promise<unknown>): Chat {
   const unused = (): never => {
     throw new Error("not called");
@@ -36,7 +36,7 @@ const ways: [string, (signal: AbortSignal) => Promise<unknown>][] = [
 ];
 
 test.each(ways)(
-  "a stream whose method %s tells its caller that the group stops",
+  "a stream whose method %s notifies its caller that the group is stopping",
   async (_, wait) => {
     const { server, client } = await startPair();
     const table = new CommandTable();
@@ -54,7 +54,7 @@ test.each(ways)(
 );
 
 test.each(ways)(
-  "a stream whose method %s tells its caller that the node stops",
+  "a stream whose method %s notifies its caller that the node is stopping",
   async (_, wait) => {
     const { server, client } = await startPair();
     const table = new CommandTable();

@@ -26,7 +26,7 @@ function hex(value: number, digits: number): string {
   return value.toString(16).padStart(digits, "0");
 }
 
-/** A frame of a stream: kind 3, no flags. */
+/** A stream frame: kind 3, no flags. */
 function streamFrame(command: number, seq: number, side: number, body = ""): string {
   const bytes = body.replaceAll(" ", "");
   return `${hex(12 + bytes.length / 2, 8)}1300${hex(command, 4)}${hex(seq, 8)}${hex(side, 8)}${bytes}`;
@@ -41,7 +41,7 @@ const ECHO_FRAME = `0000000d 1100 ${hex(ECHO, 4)} 00000063 00000000 61`;
 const ECHO_REPLY = `0000000d1200${hex(ECHO, 4)}000000630000000061`;
 const [DATA, CREDIT, END, CANCEL] = [8, 9, 10, 11] as const;
 
-/** A raw client whose stream with seq 9 is open at a server. */
+/** A raw client with an open stream (seq 9) to a server. */
 async function rawStream(): Promise<{
   readonly peer: RawPeer;
   readonly takes: ReturnType<typeof takeStreams>;
@@ -60,8 +60,8 @@ function codeIn(frame: string): string {
   return /DT_RPC_[A-Z_]+/.exec(Buffer.from(frame, "hex").toString("latin1"))?.[0] ?? frame;
 }
 
-describe("the frames of a stream are byte for byte", () => {
-  test("opening, credit, data, end and answer", async () => {
+describe("stream frames match the wire format", () => {
+  test("open, credit, data, end and response", async () => {
     const { peer, takes } = await rawStream();
     const taken = await takes.next();
     peer.send(streamFrame(DATA, 9, 0, "6869") + streamFrame(END, 9, 0));
@@ -83,7 +83,7 @@ describe("the frames of a stream are byte for byte", () => {
   });
 });
 
-describe("a frame that breaks the rules of a stream ends that stream and nothing else:", () => {
+describe("a frame that violates the stream protocol fails only that stream:", () => {
   test.each([
     ["data of no stream", streamFrame(DATA, 77, 0, "61"), "DT_RPC_UNKNOWN_STREAM"],
     ["data of a stream of this side's", streamFrame(DATA, 9, 1, "61"), "DT_RPC_UNKNOWN_STREAM"],
@@ -93,7 +93,7 @@ describe("a frame that breaks the rules of a stream ends that stream and nothing
       streamFrame(CREDIT, 77, 0, "0000000100000001"),
       "DT_RPC_UNKNOWN_STREAM",
     ],
-  ])("%s is refused", async (_what, frame, code) => {
+  ])("%s is rejected", async (_what, frame, code) => {
     const { peer, takes, server } = await rawStream();
     const { log } = await takes.next();
     peer.send(frame);
@@ -154,7 +154,7 @@ describe("a frame that breaks the rules of a stream ends that stream and nothing
     expect(await near.call(ECHO, 0, 5000, writeText, "x", readText)).toBe("x");
   });
 
-  test("a stream of a raw server that breaks them fails its call alone", async () => {
+  test("a violation by a raw server fails only its call", async () => {
     const { address, peers } = await rawServer();
     const connected = startClient({ address });
     const peer = await rawAccept(peers, RAW_LIMITS, { ...RAW_IDENTITY, capabilities: ["streams"] });
@@ -199,7 +199,7 @@ describe("a frame that breaks the rules of a stream ends that stream and nothing
     expect(connection.streams.count).toBe(0);
   });
 
-  test("a frame of a stream that its opener has given up is answered by a cancel", async () => {
+  test("a frame of a stream that its opener has cancelled gets a cancel in response", async () => {
     const { address, peers } = await rawServer();
     const connected = startClient({ address });
     const peer = await rawAccept(peers, RAW_LIMITS, { ...RAW_IDENTITY, capabilities: ["streams"] });
@@ -211,7 +211,7 @@ describe("a frame that breaks the rules of a stream ends that stream and nothing
     connection.cancel(stream.id, null);
     expect((await peer.frame()).slice(8, 16)).toBe("1102012c");
     expect(await peer.frame()).toBe(streamFrame(CANCEL, stream.id, 0));
-    // A peer that takes the request up only now, because it had put it aside, hears that it is over.
+    // A peer that had queued the request and accepts it only now learns that it was cancelled.
     peer.send(streamFrame(CREDIT, stream.id, 1, "00000004 00001000"));
     const answer = await peer.frame();
     expect([answer.slice(8, 32), codeIn(answer)]).toEqual([
@@ -223,7 +223,7 @@ describe("a frame that breaks the rules of a stream ends that stream and nothing
   test.each([
     ["of no number", streamFrame(DATA, 0, 0, "61")],
     ["of neither side", streamFrame(DATA, 9, 2, "61")],
-  ])("but one %s ends the connection with a code", async (_what, frame) => {
+  ])("except that a frame %s closes the connection with a code", async (_what, frame) => {
     const { peer, takes } = await rawStream();
     const { log } = await takes.next();
     peer.send(frame);
@@ -233,7 +233,7 @@ describe("a frame that breaks the rules of a stream ends that stream and nothing
   });
 });
 
-test("a side that takes no messages is sent none", async () => {
+test("no messages are sent to a side that grants no window", async () => {
   const { server, near } = await startPair();
   const takes = takeStreams(NO_WINDOW);
   server.commands.on(STREAM, takes.handler);
@@ -247,7 +247,7 @@ test("a side that takes no messages is sent none", async () => {
   await until(() => outcome.replies === 1, "the answer");
 });
 
-test("a call that is given up is not executed when it was not sent", async () => {
+test("a call that is cancelled before it is sent is not executed", async () => {
   const { near } = await startPair({ maxInFlightRequests: 1 });
   const held = near.call(ECHO, 0, 0, writeText, "first", readText);
   const outcome = new Tally();

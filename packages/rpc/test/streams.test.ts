@@ -10,7 +10,7 @@ import { until } from "./support/until.ts";
 const STREAM = 300;
 
 describe("a stream", () => {
-  test("carries messages both ways, in order, until it is answered", async () => {
+  test("carries messages both ways, in order, until the response", async () => {
     const { server, near, far } = await startPair();
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -33,7 +33,7 @@ describe("a stream", () => {
     expect(stream.send(writeText, "late")).toBe(false);
   });
 
-  test("may be ended by its opener before the acceptor knows of it", async () => {
+  test("can be ended by its opener before it is accepted", async () => {
     const { server, near } = await startPair();
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -46,7 +46,7 @@ describe("a stream", () => {
     await until(() => outcome.replies === 1, "the answer");
   });
 
-  test("stops at the window of a reader that does not read, by messages", async () => {
+  test("stops at the message window of a reader that does not read", async () => {
     const { server, near } = await startPair();
     const takes = takeStreams({ messages: 4, bytes: 1 << 20 });
     server.commands.on(STREAM, takes.handler);
@@ -76,7 +76,7 @@ describe("a stream", () => {
     ]);
   });
 
-  test("stops at the window of a reader that does not read, by bytes", async () => {
+  test("stops at the byte window of a reader that does not read", async () => {
     const { server, near } = await startPair();
     const takes = takeStreams({ messages: 1000, bytes: 4096 });
     server.commands.on(STREAM, takes.handler);
@@ -93,7 +93,7 @@ describe("a stream", () => {
     expect(stream.send(writeText, text)).toBe(true);
   });
 
-  test("refuses a message of more than half the receiver's window, and goes on", async () => {
+  test("rejects a message larger than half the receiver's window, and stays open", async () => {
     const { server, near } = await startPair();
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -112,7 +112,7 @@ describe("a stream", () => {
     await until(() => taken.log.messages.length === 2, "both messages");
   });
 
-  test("refuses a message that fits into the receiver's window, but into none of its frames", async () => {
+  test("rejects a message that fits the receiver's window but exceeds its frame limit", async () => {
     const { server, near } = await startPair({ maxFrameBytes: 4096 });
     const takes = takeStreams({ messages: 10, bytes: 1 << 20 });
     server.commands.on(STREAM, takes.handler);
@@ -130,7 +130,7 @@ describe("a stream", () => {
     await until(() => taken.log.messages.length === 2, "both messages");
   });
 
-  test("waits while the peer reads nothing of the connection", async () => {
+  test("waits while the peer does not read from the connection", async () => {
     const { server, near, far } = await startPair({ maxSendBufferBytes: 4096 });
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -148,7 +148,7 @@ describe("a stream", () => {
     await until(() => log.messages.length === sent + 1, "every message");
   });
 
-  test("takes its turn with others when the send buffer is full", async () => {
+  test("shares a full send buffer fairly with other streams", async () => {
     const { server, near } = await startPair({ maxSendBufferBytes: 4096 });
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -159,7 +159,7 @@ describe("a stream", () => {
       const { accepted, log } = await takes.next();
       const sendAll = (): void => {
         while (accepted.stream.send(writeText, chunk)) {
-          // As much as there is room for.
+          // Send until the buffer is full.
         }
       };
       log.onWritable = sendAll;
@@ -176,7 +176,7 @@ describe("a stream", () => {
     }
   });
 
-  test("lets a closing connection wait for its end", async () => {
+  test("makes a closing connection wait until it ends", async () => {
     const { server, client, near } = await startPair(
       {},
       { reconnectMinMs: 60_000, reconnectMaxMs: 60_000 },
@@ -204,7 +204,7 @@ describe("a stream", () => {
     expect(client.isConnected).toBe(false);
   });
 
-  test("is refused beyond maxStreams, and taken again when one has ended", async () => {
+  test("is rejected beyond maxStreams, and accepted again once another has ended", async () => {
     const { server, near } = await startPair({ maxStreams: 2 });
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -224,7 +224,7 @@ describe("a stream", () => {
     expect(fourth.outcome.count).toBe(0);
   });
 
-  test("in which the peer only reads takes a place for a request, and no window", async () => {
+  test("whose opener only reads counts as a request, but not toward maxStreams", async () => {
     const { server, client, near, far } = await startPair({
       maxStreams: 1,
       maxInFlightRequests: 40,
@@ -245,7 +245,7 @@ describe("a stream", () => {
     expect(far.streams.count).toBe(30);
   });
 
-  test("cancelled by the opener ends at both sides", async () => {
+  test("that the opener cancels ends on both sides", async () => {
     const { server, near, far } = await startPair();
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -263,7 +263,7 @@ describe("a stream", () => {
     taken.accepted.reply(writeText, "too late, and harmless");
   });
 
-  test("ended by the acceptor with an error has its code and detail at the opener", async () => {
+  test("that the acceptor fails delivers the code and detail to the opener", async () => {
     const { server, near } = await startPair();
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -277,7 +277,7 @@ describe("a stream", () => {
     });
   });
 
-  test("whose time is over ends at both sides", async () => {
+  test("that times out ends on both sides", async () => {
     const { server, near, far } = await startPair();
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -289,7 +289,7 @@ describe("a stream", () => {
     await until(() => near.streams.count + far.streams.count === 0, "the end of the stream");
   });
 
-  test("dies with its connection, at both sides", async () => {
+  test("ends with its connection, on both sides", async () => {
     const { server, client, near, far } = await startPair();
     const takes = takeStreams();
     server.commands.on(STREAM, takes.handler);
@@ -305,7 +305,7 @@ describe("a stream", () => {
     expect(far.streams.accept(taken.request, SMALL_WINDOW, new StreamLog())).toBeNull();
   });
 
-  test("is not opened to a peer that knows none", async () => {
+  test("is not opened to a peer without stream support", async () => {
     const { address, peers } = await rawServer();
     const connected = startClient({ address });
     await rawAccept(peers, RAW_LIMITS, SHORT_HEADER_IDENTITY);
@@ -325,7 +325,7 @@ describe("a stream", () => {
     expect(outcome.failures[0]?.code).toBe("DT_RPC_NO_STREAMS");
   });
 
-  test("one thousand, cancelled by either side at any moment, leave nothing behind", async () => {
+  test("leaks nothing when either side cancels 1000 streams at random times", async () => {
     let seed = 20_261_121;
     const random = (below: number): number => {
       seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
@@ -376,6 +376,6 @@ function trySend(stream: Stream | undefined, text: string): void {
   try {
     stream?.send(writeText, text);
   } catch {
-    // The opener's own end came before.
+    // The opener had already ended the stream.
   }
 }

@@ -28,15 +28,15 @@ async function startWorker(shared: Int32Array): Promise<{ host: string; port: nu
   return address;
 }
 
-/** Stands still, as a process that is not scheduled, until the worker has sent so many answers and the time is over. */
+/** Blocks like a descheduled process, until the worker has sent enough responses and `untilMs` has passed. */
 function standStill(shared: Int32Array, answers: number, untilMs: number): void {
   while (Atomics.load(shared, 1) < answers || performance.now() < untilMs) {
     Atomics.wait(shared, 1, Atomics.load(shared, 1), 10);
   }
 }
 
-describe("Over TLS", () => {
-  test("a turn of the event loop reads a few records, and nothing is lost", async () => {
+describe("over TLS", () => {
+  test("one event loop turn reads only a few records, and nothing is lost", async () => {
     const bytes = Buffer.alloc(2_000_000, 7);
     const server = createServer(certificate, (socket) => socket.end(bytes));
     server.listen(0, "127.0.0.1");
@@ -65,13 +65,13 @@ describe("Over TLS", () => {
   });
 
   test.runIf(IS_LINUX)(
-    "a deadline gives way to all answers that are there, however many",
+    "a deadline yields to all responses that have arrived, however many",
     async () => {
       const shared = new Int32Array(new SharedArrayBuffer(12));
       const address = await startWorker(shared);
       const client = await startClient({ address, tls: CA });
       const body = Buffer.alloc(1000, 1);
-      // Widens the windows of the sockets.
+      // Widen the socket windows.
       await client.call(ECHO, 0, 60_000, writeBytes, Buffer.alloc(2_000_000), readLength);
       const timeoutMs = 400;
       for (let answers = 301; ; answers += 300) {
@@ -82,7 +82,7 @@ describe("Over TLS", () => {
         );
         const outcomes = Promise.allSettled(calls);
         await new Promise((resolve) => {
-          // After the turn that sends the calls.
+          // Wait until after the turn that sends the calls.
           setImmediate(() => setImmediate(resolve));
         });
         const isInTime = performance.now() - fromMs < timeoutMs / 2;
@@ -93,18 +93,18 @@ describe("Over TLS", () => {
           expect(failed).toEqual([]);
           return;
         }
-        // One side stood still too early, or the window was still too narrow: deadlines were right to win.
+        // One side blocked too early, or the window was still too narrow, so the timeouts were correct.
       }
     },
   );
 
-  test("a call has its whole time, however long the turn that it begins in has taken", async () => {
+  test("a call gets its full timeout, however long its first turn has already taken", async () => {
     const { server, address } = await startServer({ tls: certificate });
     holdOn(server.commands);
     const client = await startClient({ address, tls: CA });
     const timeoutMs = 300;
     const hold = () => client.call(HOLD, 0, timeoutMs, writeBytes, Buffer.alloc(1), readLength);
-    // Opens the turn, which goes on in other callbacks.
+    // Start the turn, which continues in other callbacks.
     const earlier = hold().catch(() => {});
     await new Promise<void>((resolve) => {
       process.nextTick(resolve);

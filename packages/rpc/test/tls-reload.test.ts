@@ -30,7 +30,7 @@ async function refusalOf(address: Address, tls: ClientTls): Promise<RpcError> {
   return error;
 }
 
-/** The common name of the certificate that the server shows at the moment. */
+/** The common name of the server's current certificate. */
 async function shownAt(address: Address): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const socket = connectTls({ ...address, ...CA, servername: "localhost" }, () => {
@@ -41,8 +41,8 @@ async function shownAt(address: Address): Promise<string> {
   return promise;
 }
 
-describe("certificates change without a restart", () => {
-  test("of a server: connections stay, the next ones get the new one", async () => {
+describe("reloading certificates", () => {
+  test("on a server keeps existing connections, and applies to new ones", async () => {
     const { server, address } = await startServer({ tls: server1 });
     const client = await startClient({ address, tls: CA });
     expect(await shownAt(address)).toBe("server one");
@@ -53,7 +53,7 @@ describe("certificates change without a restart", () => {
     expect(await shownAt(address)).toBe("server two");
   });
 
-  test("of a server: whose clients are trusted", async () => {
+  test("on a server changes which clients are trusted", async () => {
     const tls = { ...server1, ...CA, clientCertificate: "required" } as const;
     const { server, address } = await startServer({ tls });
     const mine = await theirs.issue("x");
@@ -66,7 +66,7 @@ describe("certificates change without a restart", () => {
     expect(() => server.reloadTls(server1)).toThrow(/requires a new server/u);
   });
 
-  test("of a client: the next connection has the new one", async () => {
+  test("on a client applies to the next connection", async () => {
     const tls = { ...server1, ...CA, clientCertificate: "required" } as const;
     const auth = { mechanisms: [certificateAuth()] };
     const { server, address } = await startServer({ tls, auth });
@@ -86,7 +86,7 @@ describe("certificates change without a restart", () => {
     expect(next?.peer.identity.name).toBe("alicia");
   });
 
-  test("only where there are any", () => {
+  test("requires TLS to be enabled", () => {
     expect(() => new RpcServer().reloadTls(server1)).toThrow(
       /this server was created without TLS/u,
     );

@@ -57,7 +57,7 @@ describe("TLS", () => {
     expect(await Promise.all(many)).toEqual(Array.from(many, (_, index) => `${index}`));
   });
 
-  test("works over a host's name, the name in the options and 1.3 only", async () => {
+  test("verifies the host name or serverName, and supports TLS 1.3 only", async () => {
     const named = await ours.issue("named", { hosts: ["db.example"] });
     const { address } = await startServer({ tls: { ...named, minVersion: "TLSv1.3" } });
     expect(await refusalOf(address, CA)).toMatchObject({
@@ -68,7 +68,7 @@ describe("TLS", () => {
     expect(await client.call(ECHO, 0, 5000, writeText, "hi", readText)).toBe("hi");
   });
 
-  test("lets a token travel", async () => {
+  test("allows token authentication", async () => {
     const mechanisms = [tokenAuth([{ name: "ci", sha256: tokenDigest("t0ken") }])];
     const { server, address } = await startServer({ tls: server1, auth: { mechanisms } });
     await startClient({ address, tls: CA, auth: tokenCredentials("t0ken") });
@@ -76,7 +76,7 @@ describe("TLS", () => {
     expect(connection?.peer.identity).toEqual({ kind: "token", name: "ci" });
   });
 
-  test("is given up after the time for the handshake when nothing comes", async () => {
+  test("times out if the peer sends nothing", async () => {
     const { server, address } = await startServer({ tls: server1, handshakeTimeoutMs: 30 });
     const reasons: unknown[] = [];
     server.onRefused(({ fault }) => reasons.push(fault));
@@ -85,7 +85,7 @@ describe("TLS", () => {
     expect(reasons).toMatchObject([{ code: "DT_RPC_TLS", reason: "ERR_TLS_HANDSHAKE_TIMEOUT" }]);
   });
 
-  test("is given up after it when no handshake follows", async () => {
+  test("times out if no RPC handshake follows", async () => {
     const { server, address } = await startServer({ tls: server1, handshakeTimeoutMs: 100 });
     const codes: unknown[] = [];
     server.onRefused(({ code }) => codes.push(code));
@@ -96,7 +96,7 @@ describe("TLS", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("takes what follows the handshake in the same record", async () => {
+  test("reads frames that follow the handshake in the same record", async () => {
     const { address } = await startServer({ tls: server1 });
     const peer = new RawPeer(connectTls({ ...address, ...CA }));
     const request = Buffer.from("0000000e1100010000000007000000006869", "hex");
@@ -106,7 +106,7 @@ describe("TLS", () => {
   });
 });
 
-describe("a client refuses a server whose certificate", () => {
+describe("a client rejects a server whose certificate", () => {
   test.each([
     ["is of another authority", theirs.issue("x"), "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
     ["has ended", ours.expired("x"), "CERT_HAS_EXPIRED"],
@@ -125,12 +125,12 @@ describe("a client refuses a server whose certificate", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("is not trusted by this machine, when no CA is given", async () => {
+  test("is not trusted by this machine, if no CA is given", async () => {
     const { address } = await startServer({ tls: server1 });
     expect((await refusalOf(address, {})).code).toBe("DT_RPC_TLS");
   });
 
-  test("is not trusted because the environment says so", async () => {
+  test("is untrusted, even if the environment disables verification", async () => {
     vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
     onTestFinished(() => {
       vi.unstubAllEnvs();
@@ -143,7 +143,7 @@ describe("a client refuses a server whose certificate", () => {
 describe("a server that requires certificates", () => {
   const required = { ...server1, ...CA, clientCertificate: "required" } as const;
 
-  test("knows clients by them", async () => {
+  test("identifies clients by their certificates", async () => {
     const { server, address } = await startServer({
       tls: required,
       auth: { mechanisms: [certificateAuth()] },
@@ -157,7 +157,7 @@ describe("a server that requires certificates", () => {
     ["none", Promise.resolve({}), "no trusted certificate|UNABLE_TO_GET_ISSUER_CERT"],
     ["one of another authority", theirs.issue("alice"), "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
     ["one that has ended", ours.expired("alice"), "CERT_HAS_EXPIRED"],
-  ])("tells a client with %s why it is refused", async (_name, certificate, reason) => {
+  ])("reports the reason when it rejects a client with %s", async (_name, certificate, reason) => {
     const { server, address } = await startServer({ tls: required });
     const error = await refusalOf(address, { ...CA, ...(await certificate) });
     expect(error).toMatchObject({
@@ -169,7 +169,7 @@ describe("a server that requires certificates", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("takes no resumed session for a certificate that was never shown", async () => {
+  test("does not treat a resumed session as a certificate that was never presented", async () => {
     const { server, address } = await startServer({ tls: required });
     const target = { ...address, ...CA };
     const sessions: Buffer[] = [];
@@ -189,7 +189,7 @@ describe("a server that requires certificates", () => {
     expect(server.connections.size).toBe(0);
   });
 
-  test("and are optional takes none for an identity that it cannot trust", async () => {
+  test("derives no identity from an untrusted certificate when certificates are optional", async () => {
     const { address } = await startServer({
       tls: { ...required, clientCertificate: "optional" },
       auth: { mechanisms: [certificateAuth()] },
@@ -203,7 +203,7 @@ describe("a server that requires certificates", () => {
     await startClient({ address, tls: { ...CA, ...alice }, auth });
   });
 
-  test("asks the user for another name than the common one", async () => {
+  test("lets nameOf choose a name other than the common name", async () => {
     const mechanism = certificateAuth({
       nameOf: ({ subjectAltName }) => subjectAltName?.split(", ")[0] ?? null,
     });
@@ -215,8 +215,8 @@ describe("a server that requires certificates", () => {
   });
 });
 
-describe("one side with TLS, the other without", () => {
-  test("ends with a code at a plain client", async () => {
+describe("TLS mismatches", () => {
+  test("a plaintext client fails with a code", async () => {
     const { server, address } = await startServer({ tls: server1 });
     const client = new RpcClient({ address });
     const error = await failureOf(client.connect());
@@ -225,7 +225,7 @@ describe("one side with TLS, the other without", () => {
     await until(() => server.counters.handshakesFailed === 1, "the count at the server");
   });
 
-  test("ends with a code at a plain server, which says what it saw", async () => {
+  test("a plaintext server fails with a code, and reports that the peer uses TLS", async () => {
     const { server, address } = await startServer();
     const facts: string[] = [];
     server.onRefused(({ message }) => facts.push(message));
@@ -233,7 +233,7 @@ describe("one side with TLS, the other without", () => {
     expect(facts.join()).toContain("the peer uses TLS");
   });
 
-  test.each(["TLSv1", "TLSv1.1"] as const)("of %s is refused", async (maxVersion) => {
+  test.each(["TLSv1", "TLSv1.1"] as const)("%s is rejected", async (maxVersion) => {
     const { server, address } = await startServer({ tls: server1 });
     const { promise, resolve, reject } = Promise.withResolvers<Error>();
     const ciphers = "DEFAULT@SECLEVEL=0";
@@ -246,8 +246,8 @@ describe("one side with TLS, the other without", () => {
   });
 });
 
-describe("life of connections with TLS", () => {
-  test("N12 bad certificates many times leave no file open, and a good one is taken at once", async () => {
+describe("the lifecycle of TLS connections", () => {
+  test("N12 repeated certificate failures leak no files, and a valid certificate is accepted immediately", async () => {
     const foreign = await theirs.issue("foreign");
     const { server, address } = await startServer({ tls: foreign, maxConnections: 50 });
     await refusalOf(address, CA);
@@ -269,7 +269,7 @@ describe("life of connections with TLS", () => {
     await client.close();
   });
 
-  test("more than a server takes are cut off, and counted while they are in the handshake", async () => {
+  test("connections beyond the limit are dropped, and pending handshakes count toward it", async () => {
     const { server, address } = await startServer({ tls: server1, maxConnections: 2 });
     const silent = await rawConnect(address);
     await startClient({ address, tls: CA });
@@ -280,7 +280,7 @@ describe("life of connections with TLS", () => {
     await startClient({ address, tls: CA });
   });
 
-  test("are made through a flood of others that never finish theirs", async () => {
+  test("a client connects despite a flood of unfinished handshakes", async () => {
     const handshakeTimeoutMs = 3_600_000;
     const options = { tls: server1, maxHandshakes: 4, handshakeTimeoutMs };
     const { server, address } = await startServer(options);
@@ -291,7 +291,7 @@ describe("life of connections with TLS", () => {
     expect(server.connections.size).toBe(1);
   });
 
-  test("end with the server, whatever they are at", async () => {
+  test("connections in any state close with the server", async () => {
     const { server, address } = await startServer({ tls: server1 });
     const silent = await rawConnect(address);
     const secured = new RawPeer(connectTls({ ...address, ...CA }));
@@ -305,7 +305,7 @@ describe("life of connections with TLS", () => {
   });
 });
 
-test("bad options of TLS are all listed", () => {
+test("lists all invalid TLS options", () => {
   const bad: [ServerOptions, RegExp][] = [
     [{ tls: {} }, /tls\.cert: a server needs/u],
     [{ tls: { cert: server1.cert } }, /cert and key must be set together/u],
@@ -320,7 +320,7 @@ test("bad options of TLS are all listed", () => {
   }
 });
 
-describe("what holds no certificate is refused, and never stands for the authorities of Node", () => {
+describe("a value without a certificate is rejected, and never falls back to Node's default CAs", () => {
   const damaged = ours.cert.replace(/\n[\w+/]{8}/u, "\n!");
   test.each([
     ["an empty text", "", "no certificate in PEM format"],
@@ -351,14 +351,14 @@ describe("what holds no certificate is refused, and never stands for the authori
     }
   });
 
-  test("an empty text as cert and key", () => {
+  test("an empty string as cert and key", () => {
     expect(() => new RpcServer({ tls: { cert: "", key: " \n" } })).toThrow(
       "tls.cert: no certificate in PEM format; tls.key: empty",
     );
   });
 });
 
-test("a byte-order mark before a certificate or key hides nothing", async () => {
+test("accepts a byte order mark before a certificate or key", async () => {
   const mark = "\ufeff";
   const { address } = await startServer({
     tls: { cert: mark + server1.cert, key: Buffer.from(mark + server1.key) },

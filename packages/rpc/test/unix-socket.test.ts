@@ -9,14 +9,14 @@ import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 
-describe("the file of a unix socket", () => {
+describe("a Unix socket file", () => {
   function scratch(): string {
     const directory = mkdtempSync(join(tmpdir(), "dt-rpc-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     return join(directory, "socket");
   }
 
-  /** Leaves the file of a socket whose process was killed. */
+  /** Creates the stale socket file of a killed process. */
   async function leaveBehind(path: string): Promise<void> {
     const script = `require("node:net").createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, "SIGKILL"))`;
     const child = spawn(process.execPath, ["-e", script]);
@@ -25,7 +25,7 @@ describe("the file of a unix socket", () => {
     });
   }
 
-  test("that a dead process has left is taken over", async () => {
+  test("is reused if its process is dead", async () => {
     const path = scratch();
     await leaveBehind(path);
     const { address } = await startServer({}, {}, { path });
@@ -33,7 +33,7 @@ describe("the file of a unix socket", () => {
     expect(await client.call(ECHO, 0, 60_000, writeText, "mine", readText)).toBe("mine");
   });
 
-  test("that somebody listens on is not", async () => {
+  test("is not reused while another server listens on it", async () => {
     const path = scratch();
     await startServer({}, {}, { path });
     const second = new RpcServer();
@@ -46,7 +46,7 @@ describe("the file of a unix socket", () => {
     expect(await client.call(ECHO, 0, 60_000, writeText, "still", readText)).toBe("still");
   });
 
-  test("that is no socket is left alone", async () => {
+  test("is not removed if it is not a socket", async () => {
     const path = scratch();
     writeFileSync(path, "precious");
     const server = new RpcServer();

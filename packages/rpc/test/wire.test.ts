@@ -6,11 +6,10 @@ import { echo, startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawAccept, rawClient, rawServer } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
 
-// Lengths, header and body of whole frames as they are on the wire. Echo is command 0x0100, with
-// the body "hi".
+// Whole frames as they appear on the wire: length, header and body. Echo is command 0x0100, with the body "hi".
 
 describe("a server", () => {
-  test("answers a request without a group", async () => {
+  test("responds to a request without a group", async () => {
     const { address } = await startServer();
     const peer = await rawClient(address);
     peer.send("0000000e 11 00 0100 00000007 00000000 6869");
@@ -19,7 +18,7 @@ describe("a server", () => {
     );
   });
 
-  test("answers a request with the group id of no group", async () => {
+  test("responds to a request with group id 0", async () => {
     const { address } = await startServer();
     const peer = await rawClient(address);
     peer.send("00000012 11 01 0100 00000008 00000000 00000000 6869");
@@ -28,7 +27,7 @@ describe("a server", () => {
     );
   });
 
-  test("answers a request of a group, without the group id", async () => {
+  test("responds to a request for a group, without the group id", async () => {
     const { server, address } = await startServer();
     server.groups.register(0x01020304, new CommandTable().on(ECHO, echo));
     const peer = await rawClient(address);
@@ -52,7 +51,7 @@ describe("a server", () => {
     }
   });
 
-  test("answers any seq of 32 bits", async () => {
+  test("responds to any 32-bit seq", async () => {
     const { address } = await startServer();
     const peer = await rawClient(address);
     for (const seq of ["00000001", "7fffffff", "80000000", "ffffffff"]) {
@@ -61,7 +60,7 @@ describe("a server", () => {
     }
   });
 
-  test("answers an error with code, detail and message", async () => {
+  test("sends an error response with code, detail and message", async () => {
     const { server, address } = await startServer();
     server.commands.on(FAIL, (request) => {
       request.failWith(Status.notLeader, "C", "msg", writeText, "D");
@@ -82,7 +81,7 @@ describe("a server", () => {
     );
   });
 
-  test("answers a ping", async () => {
+  test("responds to a ping", async () => {
     const { address } = await startServer();
     const peer = await rawClient(address);
     peer.send("0000000c 11 00 0002 00000001 00000000");
@@ -106,7 +105,7 @@ describe("a server", () => {
     );
   });
 
-  test("says goodbye when it closes", async () => {
+  test("sends a goaway when it closes", async () => {
     const { server, address } = await startServer();
     const peer = await rawClient(address);
     const closed = server.close();
@@ -115,7 +114,7 @@ describe("a server", () => {
     await peer.closed();
   });
 
-  test("reads frames whatever the chunks are", async () => {
+  test("reads frames however they are chunked", async () => {
     const { address } = await startServer();
     const peer = await rawClient(address);
     const request = Buffer.from(
@@ -160,14 +159,13 @@ describe("a client", () => {
     expect(await peer.frame()).toBe(
       "00000012" + "13" + "01" + "0103" + "00000000" + "00000000" + "00000007" + "6869",
     );
-    // Answered the other way round; one of them with a group id and an extension, which a response
-    // may have.
+    // Respond in reverse order. One response has a group id and an extension, which is allowed.
     peer.send("0000001a 12 03 0100 00000002 00000000 ffffffff 0004 7f000155 74776f21");
     peer.send("0000000f 12 00 0100 00000001 00000000 6f6e65");
     expect(await Promise.all(calls)).toEqual(["one", "two!"]);
   });
 
-  test("takes an error answer without extension, and one with a status it does not know", async () => {
+  test("accepts an error response without an extension, and one with an unknown status", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
     const calls = [1, 2].map(() =>
@@ -189,7 +187,7 @@ describe("a client", () => {
     expect(client.isConnected).toBe(true);
   });
 
-  test("drops and counts a response to a call that was not even sent", async () => {
+  test("drops and counts a response to a call that has not been sent", async () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([
       startClient({ address, maxInFlightRequests: 1 }),
@@ -205,7 +203,7 @@ describe("a client", () => {
     expect(await Promise.all(calls)).toEqual(["y", "z"]);
   });
 
-  test("reads what follows the handshake in the same packet", async () => {
+  test("reads frames that follow the handshake in the same packet", async () => {
     const { address, peers } = await rawServer();
     const connecting = startClient({ address });
     await until(() => peers.length > 0, "a connection");

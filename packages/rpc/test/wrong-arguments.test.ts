@@ -25,7 +25,7 @@ import { startPair } from "./support/pair.ts";
 
 const address = { host: "127.0.0.1", port: 1 };
 
-/** The problems of a DT_RPC_OPTIONS that it throws; anything else fails the test. */
+/** Returns the problems of the DT_RPC_OPTIONS error that `run` throws. Any other error fails the test. */
 function problemsOf(run: () => unknown): string {
   try {
     run();
@@ -38,7 +38,7 @@ function problemsOf(run: () => unknown): string {
   return "none";
 }
 
-// The types are what these tests break.
+// These tests deliberately violate the types.
 // oxlint-disable-next-line typescript/no-explicit-any
 type Any = any;
 
@@ -77,17 +77,14 @@ test.each<[string, Any, Any, RegExp]>([
   ],
   ["auth", { auth: 5 }, {}, /^auth: 5 is not an object/],
   ["tls", { tls: "pem" }, {}, /^tls: "pem" is not an object/],
-])(
-  "%s of a wrong type is refused at once, by servers and clients",
-  (_name, options, deps, problem) => {
-    expect(problemsOf(() => new RpcServer(options, deps))).toMatch(problem);
-    const own = options === null || Array.isArray(options) ? options : { address, ...options };
-    expect(problemsOf(() => new RpcClient(own, deps))).toMatch(problem);
-  },
-);
+])("servers and clients immediately reject %s of a wrong type", (_name, options, deps, problem) => {
+  expect(problemsOf(() => new RpcServer(options, deps))).toMatch(problem);
+  const own = options === null || Array.isArray(options) ? options : { address, ...options };
+  expect(problemsOf(() => new RpcClient(own, deps))).toMatch(problem);
+});
 
-describe("what is allowed", () => {
-  test("are names of the program's own beside those that are known, and nothing for null", () => {
+describe("valid arguments", () => {
+  test("include custom properties beside the known ones, and null for none", () => {
     const deps = { logger, trace: 1, interceptors: [{ name: "mine", onReply() {} }] };
     expect(problemsOf(() => new RpcServer({}, deps))).toBe("none");
     const none = { logger: null, interceptors: null, onHandshake: null } as Any;
@@ -161,17 +158,17 @@ test.each<[string, () => unknown, RegExp]>([
     () => createClient(ChatDefinition, new RpcClient({ address }), { timeout: 5 } as Any),
     /^options.timeout: unknown option, did you mean timeoutMs\?/,
   ],
-])("%s of a wrong type is refused at once", (_name, run, problem) => {
+])("immediately rejects %s of a wrong type", (_name, run, problem) => {
   expect(problemsOf(run)).toMatch(problem);
 });
 
-test("an address that is none cannot be listened on", async () => {
+test("listen rejects an invalid address", async () => {
   for (const wrong of [null, "7482", {}]) {
     expect((await failureOf(new RpcServer().listen(wrong as Any))).code).toBe("DT_RPC_OPTIONS");
   }
 });
 
-describe("a call whose arguments are in a wrong order", () => {
+describe("a call with arguments in the wrong order", () => {
   test.each<[string, (client: RpcClient) => Promise<unknown>]>([
     ["command", (client: Any) => client.call("echo", 0, 1000, writeText, "x", readText)],
     ["groupId", (client: Any) => client.call(ECHO, writeText, "x", readText, 1000, readText)],
@@ -198,7 +195,7 @@ test.each<Any>([
   { signal: "now" },
   { parent: new AbortController().signal },
   5,
-])("options %j of a method's call are refused, by every kind of method", async (options) => {
+])("every kind of method rejects the call options %j", async (options) => {
   const { chat } = await startChat();
   const errors = await Promise.all([
     failureOf(chat.rooms({ prefix: "" }, options)),
@@ -209,7 +206,7 @@ test.each<Any>([
   expect(errors.map(({ code }) => code)).toEqual(errors.map(() => "DT_RPC_OPTIONS"));
 });
 
-test("what the system refuses to connect to is DT_RPC_CONNECT, in every attempt", async () => {
+test("an address that the OS rejects fails every attempt with DT_RPC_CONNECT", async () => {
   const client = new RpcClient({
     address: { ...address, localAddress: "nowhere" } as Any,
     reconnectMinMs: 1,

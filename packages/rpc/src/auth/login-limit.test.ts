@@ -3,7 +3,7 @@ import { LoginLimit } from "./login-limit.ts";
 
 const OPTIONS = { maxLoginFailures: 3, loginFailureMs: 1000, maxLoginAddresses: 100 };
 
-test("an address waits after its last allowed failure, until one is forgotten", () => {
+test("an address waits after its last allowed failure, until one failure expires", () => {
   const limit = new LoginLimit(OPTIONS);
   for (let count = 0; count < 3; count++) {
     expect(limit.waitMs("a", "user", 0)).toBe(0);
@@ -17,7 +17,7 @@ test("an address waits after its last allowed failure, until one is forgotten", 
   expect(limit.waitMs("a", "user", 1000)).toBe(1000);
 });
 
-test("a user's failures are no other's, and none are counted without a limit", () => {
+test("counts failures per user, and counts none without a limit", () => {
   const limit = new LoginLimit({ ...OPTIONS, maxLoginFailures: 1 });
   limit.failed("a", "alice", 0);
   expect(limit.waitMs("a", "alice", 0)).toBe(1000);
@@ -27,7 +27,7 @@ test("a user's failures are no other's, and none are counted without a limit", (
   expect(none.waitMs("a", "alice", 0)).toBe(0);
 });
 
-test("what was forgotten takes no memory", () => {
+test("releases expired entries", () => {
   const limit = new LoginLimit(OPTIONS);
   limit.failed("a", "user", 0);
   limit.failed("a", "user", 500);
@@ -37,7 +37,7 @@ test("what was forgotten takes no memory", () => {
   expect(limit.size).toBe(0);
 });
 
-test("failures without end cost a wait that has one", () => {
+test("caps the wait, however many failures occur", () => {
   const limit = new LoginLimit(OPTIONS);
   for (let count = 0; count < 1000; count++) {
     limit.failed("a", "user", 0);
@@ -45,7 +45,7 @@ test("failures without end cost a wait that has one", () => {
   expect(limit.waitMs("a", "user", 0)).toBe(10_000);
 });
 
-test("no more addresses are remembered than allowed, the latest ones", () => {
+test("keeps only the most recent addresses, up to the limit", () => {
   const limit = new LoginLimit(OPTIONS);
   for (let address = 0; address < 1000; address++) {
     for (let count = 0; count < 3; count++) {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { saslPrep } from "./sasl-prep.ts";
 
-// The examples of RFC 4013 section 3, and what else has a rule of its own.
+// The examples of RFC 4013 section 3, and other special cases.
 test.each([
   ["I\u00adX", "IX"],
   ["user", "user"],

@@ -44,7 +44,7 @@ async function say(to: ServerExchange, text: string): Promise<string> {
 }
 
 describe("SCRAM-SHA-256", () => {
-  test("of a server is the RFC's example", async () => {
+  test("the server matches the RFC's example", async () => {
     const server = exchange();
     expect(await say(server, RFC.clientFirst)).toBe(RFC.serverFirst);
     expect(await server.step(Buffer.from(RFC.clientFinal))).toEqual({
@@ -54,7 +54,7 @@ describe("SCRAM-SHA-256", () => {
     });
   });
 
-  test("takes a last message with the client's part of the nonce twice", async () => {
+  test("accepts a final message that contains the client nonce twice", async () => {
     const server = exchange();
     await say(server, RFC.clientFirst);
     const withoutProof = `c=biws,r=${RFC.clientNonce}${RFC.clientNonce}${RFC.serverNonce}`;
@@ -64,7 +64,7 @@ describe("SCRAM-SHA-256", () => {
     expect(await say(server, `${withoutProof},p=${proof}`)).toMatch(/^v=/u);
   });
 
-  test("of a client is the RFC's example", async () => {
+  test("the client matches the RFC's example", async () => {
     const random = () => RFC.clientNonce;
     const client = scramCredentials(RFC.user, RFC.password, { random }).start();
     expect(Buffer.from(client.first()).toString()).toBe(RFC.clientFirst);
@@ -73,20 +73,20 @@ describe("SCRAM-SHA-256", () => {
     expect(() => client.finish(Buffer.from(RFC.serverFinal))).not.toThrow();
   });
 
-  test("refuses a recorded conversation that is played again", async () => {
+  test("rejects a replayed exchange", async () => {
     const server = exchange("another");
     await say(server, RFC.clientFirst);
     expect(await say(server, RFC.clientFinal)).toBe("rejected");
   });
 
-  test("takes one proof, not a second try", async () => {
+  test("allows only one proof per exchange", async () => {
     const server = exchange();
     await say(server, RFC.clientFirst);
     expect(await say(server, RFC.clientFinal.replace("dHzb", "AAAA"))).toBe("rejected");
     expect(await say(server, RFC.clientFinal)).toBe("rejected");
   });
 
-  test("shows an unknown user a salt that stays the same, as that of a known one does", async () => {
+  test("returns a stable salt for an unknown user, as for a known one", async () => {
     const mechanism = scramAuth(() => null, { random: () => "x", decoyIterations: 4096 });
     const first = "n,,n=nobody,r=abc";
     const shown = await say(mechanism.start(context), first);
@@ -108,7 +108,7 @@ describe("SCRAM-SHA-256", () => {
     ["a name with a control character", "n,,n=us\u0007er,r=abc"],
     ["the proof first", RFC.clientFinal],
     ["too many bytes", `n,,n=${"u".repeat(5000)},r=abc`],
-  ])("refuses a first message with %s", async (_name, text) => {
+  ])("rejects a first message with %s", async (_name, text) => {
     expect(await say(exchange(), text)).toBe("rejected");
   });
 
@@ -120,7 +120,7 @@ describe("SCRAM-SHA-256", () => {
     ["a proof of other length", RFC.clientFinal.replace(/p=.*/u, "p=AAAA")],
     ["no proof", RFC.clientFinal.replace(/,p=.*/u, "")],
     ["an extension that changes what is proved", RFC.clientFinal.replace(",p=", ",x=1,p=")],
-  ])("refuses a last message with %s", async (_name, text) => {
+  ])("rejects a final message with %s", async (_name, text) => {
     const server = exchange();
     await say(server, RFC.clientFirst);
     expect(await say(server, text)).toBe("rejected");
@@ -134,7 +134,7 @@ describe("SCRAM-SHA-256", () => {
     ["too many iterations", RFC.serverFirst.replace("4096", "1000001")],
     ["no salt", RFC.serverFirst.replace(/s=[^,]*/u, "s=")],
     ["an extension that must be understood", `m=x,${RFC.serverFirst}`],
-  ])("gives up on a challenge with %s", async (_name, text) => {
+  ])("aborts on a challenge with %s", async (_name, text) => {
     const random = () => RFC.clientNonce;
     const client = scramCredentials(RFC.user, RFC.password, { random }).start();
     await expect(client.step(Buffer.from(text))).rejects.toThrow(AuthFailure);
@@ -145,14 +145,14 @@ describe("SCRAM-SHA-256", () => {
     ["a short one", "v=AAAA"],
     ["an error", "e=other-error"],
     ["nothing", ""],
-  ])("gives up on a server that ends with %s", async (_name, text) => {
+  ])("aborts if the server's final message is %s", async (_name, text) => {
     const random = () => RFC.clientNonce;
     const client = scramCredentials(RFC.user, RFC.password, { random }).start();
     await client.step(Buffer.from(RFC.serverFirst));
     expect(() => client.finish(Buffer.from(text))).toThrow(AuthFailure);
   });
 
-  test("gives up on a server that accepts without a challenge, or asks twice", async () => {
+  test("aborts if the server accepts without a challenge, or sends two challenges", async () => {
     const random = () => RFC.clientNonce;
     const client = scramCredentials(RFC.user, RFC.password, { random }).start();
     expect(() => client.finish(Buffer.from(RFC.serverFinal))).toThrow(AuthFailure);
@@ -160,7 +160,7 @@ describe("SCRAM-SHA-256", () => {
     await expect(client.step(Buffer.from(RFC.serverFirst))).rejects.toThrow(AuthFailure);
   });
 
-  test("carries names with commas, equal signs and other scripts", async () => {
+  test("supports names with commas, equal signs and non-Latin scripts", async () => {
     const name = "a=b,c=2C ⓷ 한";
     const seen: string[] = [];
     const users = (asked: string) => {
@@ -178,18 +178,21 @@ describe("SCRAM-SHA-256", () => {
 });
 
 describe("the stored form of a password", () => {
-  test("is read back, and two of the same password differ", async () => {
+  test("can be parsed, and differs each time for the same password", async () => {
     const [one, other] = await Promise.all([makeScramSecret("x"), makeScramSecret("x")]);
     expect(one).not.toBe(other);
     expect(parse(one).iterations).toBe(15_000);
     expect(parse(one).salt).toHaveLength(16);
   });
 
-  test.each(["", "\u0000", "a\u0007"])("is refused for the password %j", async (password) => {
-    await expect(makeScramSecret(password)).rejects.toThrow(RangeError);
-  });
+  test.each(["", "\u0000", "a\u0007"])(
+    "cannot be created for the password %j",
+    async (password) => {
+      await expect(makeScramSecret(password)).rejects.toThrow(RangeError);
+    },
+  );
 
-  test("is refused for too few iterations", async () => {
+  test("cannot be created with too few iterations", async () => {
     await expect(makeScramSecret("x", { iterations: 1000 })).rejects.toThrow(RangeError);
   });
 
@@ -198,7 +201,7 @@ describe("the stored form of a password", () => {
     "SCRAM-SHA-1$4096:W22ZaJ0SNY7soEsUEjb6gQ==$AAAA:AAAA",
     "SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$AAAA:AAAA",
     "SCRAM-SHA-256$1:W22ZaJ0SNY7soEsUEjb6gQ==$AAAA:AAAA",
-  ])("is not %j", (text) => {
+  ])("cannot be parsed from %j", (text) => {
     expect(parseScramSecret(text)).toBeNull();
   });
 });

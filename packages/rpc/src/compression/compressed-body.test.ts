@@ -15,7 +15,7 @@ function compressedBody(algorithm: Algorithm, byteCount: number, compressed: Buf
 }
 
 describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
-  test("gives back what was shrunk, wherever it stands in its buffer", () => {
+  test("round-trips a body at any offset in its buffer", () => {
     const compressor = new Compressor(algorithm, 10);
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 50 }), fc.nat(100), (part, before) => {
@@ -29,7 +29,7 @@ describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
     );
   });
 
-  test("stops a bomb at what it says it is, before it is made", () => {
+  test("stops a decompression bomb at its declared size", () => {
     const zeros = Buffer.alloc(32 * MIB);
     const bomb = algorithm === Algorithm.gzip ? zlib.gzipSync(zeros) : zlib.zstdCompressSync(zeros);
     const body = compressedBody(algorithm, 5000, bomb);
@@ -39,7 +39,7 @@ describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
     });
   });
 
-  test("makes a body or a refusal of garbage, never a throw", () => {
+  test("returns a body or a rejection for garbage, and never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(1000), (garbage, byteCount) => {
         const body = compressedBody(algorithm, byteCount, Buffer.from(garbage));
@@ -51,7 +51,7 @@ describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
     );
   });
 
-  test("makes no more than the receiver's largest frame", () => {
+  test("limits the output to the receiver's maximum frame size", () => {
     const text = Buffer.alloc(3000, "a");
     const compressor = new Compressor(algorithm, 10);
     const buf = Buffer.from(text);
@@ -61,7 +61,7 @@ describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
   });
 });
 
-test.runIf(HAS_ZSTD)("zstd with a window of 8 MiB is read, as other encoders choose it", () => {
+test.runIf(HAS_ZSTD)("reads zstd with an 8 MiB window, which other encoders use", () => {
   const compressed = Buffer.from("28b52ffd00684d00001061610100b3f30116", "hex");
   const body = compressedBody(Algorithm.zstd, 3000, compressed);
   expect(expand(body, 0, body.length, MIB)).toEqual(Buffer.alloc(3000, "a"));

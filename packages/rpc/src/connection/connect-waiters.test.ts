@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ConnectWaiters } from "./connect-waiters.ts";
 
-test("tells each call that waits once how it has ended, also those that give up meanwhile", async () => {
+test("settles each waiting call once, including cancelled calls", async () => {
   const waiters = new ConnectWaiters("127.0.0.1:1");
   const leaving = new AbortController();
   const settled = Array.from({ length: 1000 }, (_, index) =>

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { drainTime } from "./drain-time.ts";
 
-test("no time to drain is more than a timer can wait, and NaN is none", () => {
+test("caps the drain time at the timer limit, and rejects NaN", () => {
   expect([-1, 0, 1.5, 2 ** 31, Infinity].map(drainTime)).toEqual([
     -1,
     0,

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { IdleWatch } from "./idle-watch.ts";
 
-test("does not wait for what is idle, nor when no time is given", async () => {
+test("does not wait if already idle, or if the timeout is 0", async () => {
   await new IdleWatch(() => true).wait(1e9);
   await new IdleWatch(() => false).wait(0);
 });
 
-test("wakes everyone once it is idle, and not before", async () => {
+test("wakes all waiters once idle, and not before", async () => {
   let isIdle = false;
   const watch = new IdleWatch(() => isIdle);
   let woken = 0;
@@ -20,6 +20,6 @@ test("wakes everyone once it is idle, and not before", async () => {
   expect(woken).toBe(2);
 });
 
-test("gives up when the time is over", async () => {
+test("stops waiting at the timeout", async () => {
   await new IdleWatch(() => false).wait(1);
 });

@@ -12,10 +12,10 @@ afterEach(() => {
 
 interface Watched {
   readonly liveness: Liveness;
-  /** When pings were sent, and when the peer was given up, in milliseconds since the start. */
+  /** When pings were sent and when the peer timed out, in milliseconds since the start. */
   readonly pingsMs: number[];
   readonly givenUpMs: number[];
-  /** What the peer reads; and when it was given up because it reads nothing. */
+  /** The peer's read progress, and when it was dropped for not reading. */
   readonly reading: { isWaiting: boolean; writesDone: number; unwrittenBytes: number };
   readonly stuckMs: number[];
 }
@@ -40,19 +40,19 @@ function watch(): Watched {
   return { liveness, pingsMs, givenUpMs, reading, stuckMs };
 }
 
-/** Whole half seconds: each wait may take two ticks of the wheel longer. */
+/** Rounds down to half seconds, because each wait may take two extra ticks of the wheel. */
 function rounded(times: readonly number[]): number[] {
   return times.map((ms) => Math.floor(ms / 500) * 500);
 }
 
-test("pings in silence, and gives the peer up after the timeout", () => {
+test("pings a silent peer, and drops it after the timeout", () => {
   const { pingsMs, givenUpMs } = watch();
   vi.advanceTimersByTime(10_000);
   expect(rounded(pingsMs)).toEqual([1000, 2000, 3000]);
   expect(rounded(givenUpMs)).toEqual([3500]);
 });
 
-test("does not ping while things arrive and leave", () => {
+test("does not ping while data flows in both directions", () => {
   const { liveness, pingsMs, givenUpMs, reading } = watch();
   for (let elapsed = 0; elapsed < 10_000; elapsed += 500) {
     vi.advanceTimersByTime(500);
@@ -71,7 +71,7 @@ test("pings a peer that sends while this side has nothing to send", () => {
   expect(pingsMs.length).toBeGreaterThanOrEqual(2);
 });
 
-test("keeps a peer that takes a long write piece by piece, until it takes no more", () => {
+test("keeps a peer while it slowly reads a long write, and drops it when it stops", () => {
   const { liveness, givenUpMs, stuckMs, reading } = watch();
   reading.isWaiting = true;
   reading.unwrittenBytes = 16_000_000;
@@ -85,7 +85,7 @@ test("keeps a peer that takes a long write piece by piece, until it takes no mor
   liveness.stop();
 });
 
-test("takes no write for a sign of life that the system had room for", () => {
+test("does not count a write that the kernel only buffered as peer activity", () => {
   const { givenUpMs, reading } = watch();
   for (let second = 0; second < 6; second++) {
     vi.advanceTimersByTime(1000);
@@ -94,7 +94,7 @@ test("takes no write for a sign of life that the system had room for", () => {
   expect(givenUpMs).toHaveLength(1);
 });
 
-test("starts over with each sign of life", () => {
+test("restarts the timeout on any peer activity", () => {
   const { liveness, pingsMs, givenUpMs } = watch();
   vi.advanceTimersByTime(3400);
   liveness.onChunk(16, true, performance.now());
@@ -105,7 +105,7 @@ test("starts over with each sign of life", () => {
   expect(pingsMs.length).toBe(6);
 });
 
-test("takes a good part of a frame for a sign of life, single bytes for none", () => {
+test("counts a substantial part of a frame as activity, but not single bytes", () => {
   const { liveness, givenUpMs } = watch();
   for (let elapsed = 0; elapsed < 10_000; elapsed += 500) {
     vi.advanceTimersByTime(500);
@@ -119,7 +119,7 @@ test("takes a good part of a frame for a sign of life, single bytes for none", (
   expect(givenUpMs).toHaveLength(1);
 });
 
-test("gives a peer that is silent because this process stood still its time to answer", () => {
+test("gives a peer time to respond after this process was paused", () => {
   const { liveness, givenUpMs, pingsMs } = watch();
   let standsStillMs = 0;
   const real = performance.now.bind(performance);
@@ -133,14 +133,14 @@ test("gives a peer that is silent because this process stood still its time to a
   expect(givenUpMs).toEqual([]);
 });
 
-test("stops when it is told to", () => {
+test("sends no pings after stop", () => {
   const { liveness, pingsMs } = watch();
   liveness.stop();
   vi.advanceTimersByTime(10_000);
   expect(pingsMs).toEqual([]);
 });
 
-test("gives up a peer that sends but reads nothing, not one that reads now and then", () => {
+test("drops a peer that sends but never reads, and keeps one that reads occasionally", () => {
   const { liveness, givenUpMs, reading, stuckMs } = watch();
   reading.isWaiting = true;
   for (let second = 0; second < 30; second++) {

@@ -48,20 +48,20 @@ function patched(at: number, hex: string): Buffer {
   return bytes;
 }
 
-describe("the first frames", () => {
-  test("of the side that connects are these bytes", () => {
+describe("handshake frames", () => {
+  test("encode an offer as these bytes", () => {
     expect(encodeOffer(identity, limits).toString("hex")).toBe(
       "0000003e" + "11" + "00" + "0001" + "00000001" + "00000000" + HELLO_HEX,
     );
   });
 
-  test("of the other side are these bytes", () => {
+  test("encode an acceptance as these bytes", () => {
     expect(encodeAcceptance(1, identity, limits).toString("hex")).toBe(
       "0000003e" + "12" + "00" + "0001" + "00000001" + "00000000" + HELLO_HEX,
     );
   });
 
-  test("that refuse are these bytes", () => {
+  test("encode a rejection as these bytes", () => {
     const refusal = { status: Status.denied, code: "NO", message: "why" };
     expect(encodeRejection(1, refusal).toString("hex")).toBe(
       "00000016" +
@@ -76,7 +76,7 @@ describe("the first frames", () => {
     );
   });
 
-  test("of an authentication are these bytes", () => {
+  test("encode authentication steps as these bytes", () => {
     const challenge = encodeChallenge(1, Buffer.from("ask"));
     const answer = encodeChallengeResponse(1, Buffer.from("tell"));
     expect(challenge.toString("hex")).toBe("0000000f" + "11000005" + "0000000100000000" + "61736b");
@@ -86,7 +86,7 @@ describe("the first frames", () => {
     expect(readAuthStep(challenge.subarray(4), Kind.response)).toBeNull();
   });
 
-  test("are read back", () => {
+  test("round-trip", () => {
     const proved = { kind: "anonymous", name: "" };
     const peer = { ...identity, limits, protocolMinor: 0, address: "peer", identity: proved };
     expect(read(encodeOffer(identity, limits))).toEqual({
@@ -104,7 +104,7 @@ describe("the first frames", () => {
     });
   });
 
-  test("that refuse are read back as an error", () => {
+  test("decode a rejection as an error", () => {
     const refusal = { status: Status.denied, code: "NO", message: "why" };
     const first = read(encodeRejection(1, refusal), Kind.response);
     expect(first.kind === "rejection" && first.error).toMatchObject({
@@ -132,7 +132,7 @@ describe("the first frames", () => {
     ["another magic", patched(17, "ff"), "DT_RPC_MAGIC", Status.invalid],
     ["another major version", patched(22, "02"), "DT_RPC_PROTOCOL_VERSION", Status.notSupported],
     ["a body that is no message", patched(16, "ff"), "DT_RPC_FIRST_FRAME", Status.invalid],
-  ])("with %s are refused", (_name, bytes, code, status) => {
+  ])("with %s are rejected", (_name, bytes, code, status) => {
     expect(read(bytes)).toMatchObject({ kind: "violation", rejection: { code, status } });
   });
 
@@ -141,14 +141,14 @@ describe("the first frames", () => {
     ["no room for frames", identity, { ...limits, maxFrameBytes: 100 }],
     ["no room for requests", identity, { ...limits, maxInFlightRequests: 0 }],
     ["no room for bytes", identity, { ...limits, maxInFlightBytes: 0 }],
-  ])("with %s are refused", (_name, who, what) => {
+  ])("with %s are rejected", (_name, who, what) => {
     expect(read(encodeOffer(who, what))).toMatchObject({
       kind: "violation",
       rejection: { code: "DT_RPC_FIRST_FRAME" },
     });
   });
 
-  test("that refuse with a code that is no text still refuse", () => {
+  test("treat a rejection whose code is not UTF-8 as a rejection", () => {
     const bytes = encodeRejection(1, { status: Status.denied, code: "NO", message: "why" });
     bytes[bytes.indexOf("NO")] = 0xff;
     const first = read(bytes, Kind.response);
@@ -159,7 +159,7 @@ describe("the first frames", () => {
     });
   });
 
-  test("cut off anywhere are refused", () => {
+  test("are rejected if truncated at any byte", () => {
     const offer = encodeOffer(identity, limits);
     for (let length = 12; length < offer.length - 4; length++) {
       const first = readFirstFrame(offer.subarray(4, 4 + length), Kind.request, "peer");
@@ -169,7 +169,7 @@ describe("the first frames", () => {
 });
 
 describe("FrameCollector", () => {
-  test("finds the frame and what follows it in any split of the bytes", () => {
+  test("finds the frame and the bytes after it, however they are split", () => {
     const offer = encodeOffer(identity, limits);
     const bytes = Buffer.concat([offer, Buffer.from("rest")]);
     fc.assert(
@@ -193,7 +193,7 @@ describe("FrameCollector", () => {
     );
   });
 
-  test.each(["00000000", "0000000b", "000003e9", "47455420"])("refuses length %s", (hex) => {
+  test.each(["00000000", "0000000b", "000003e9", "47455420"])("rejects length %s", (hex) => {
     const collector = new FrameCollector(1000);
     collector.push(Buffer.from(hex, "hex"));
     expect(collector.next()).toMatchObject({ code: "DT_RPC_FIRST_FRAME" });

@@ -3,7 +3,7 @@ import { CommandTable } from "./command-table.ts";
 
 function handler(): void {}
 
-test("finds what was registered and nothing else", () => {
+test("finds only registered commands", () => {
   const table = new CommandTable().on(16, handler).on(65_535, handler);
   expect(table.find(16)).toBe(handler);
   expect(table.find(65_535)).toBe(handler);
@@ -12,7 +12,7 @@ test("finds what was registered and nothing else", () => {
   );
 });
 
-test("forgets what was taken off, which may then be registered anew", () => {
+test("removes a command, which can then be registered again", () => {
   const table = new CommandTable().on(20, handler);
   table.off(20);
   table.off(9999);
@@ -20,10 +20,10 @@ test("forgets what was taken off, which may then be registered anew", () => {
   expect(table.on(20, handler).find(20)).toBe(handler);
 });
 
-test("refuses a second handler for a command", () => {
+test("rejects a second handler for a command", () => {
   expect(() => new CommandTable().on(20, handler).on(20, handler)).toThrow("already");
 });
 
-test.each([0, 15, -1, 1.5, 65_536, NaN])("refuses command %d", (command) => {
+test.each([0, 15, -1, 1.5, 65_536, NaN])("rejects command %d", (command) => {
   expect(() => new CommandTable().on(command, handler)).toThrow(RangeError);
 });

@@ -5,7 +5,7 @@ import { GroupDispatcher, GroupState } from "./group-dispatcher.ts";
 const table = new CommandTable();
 
 describe("GroupDispatcher", () => {
-  test("knows a group from register to unregister", () => {
+  test("tracks a group from register to unregister", () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     groups.register(0xffff_ffff, table);
@@ -17,7 +17,7 @@ describe("GroupDispatcher", () => {
     expect(groups.count).toBe(2);
   });
 
-  test("a removed group keeps the names of its commands, and no handler", () => {
+  test("a removed group keeps its command names, but no handlers", () => {
     const groups = new GroupDispatcher();
     groups.register(
       7,
@@ -28,17 +28,17 @@ describe("GroupDispatcher", () => {
     expect([group?.table.find(300), group?.table.nameOf(300)]).toEqual([null, "Chat/Join"]);
   });
 
-  test("refuses a group that is registered already", () => {
+  test("rejects a group that is already registered", () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     expect(() => groups.register(7, table)).toThrow("already");
   });
 
-  test.each([0, -1, 1.5, 2 ** 32, NaN])("refuses group id %d", (groupId) => {
+  test.each([0, -1, 1.5, 2 ** 32, NaN])("rejects group id %d", (groupId) => {
     expect(() => new GroupDispatcher().register(groupId, table)).toThrow(RangeError);
   });
 
-  test("remembers when a group was last used, which is never before it was registered", () => {
+  test("records a group's last activity, starting at its registration", () => {
     const groups = new GroupDispatcher();
     const beforeMs = performance.now();
     groups.register(7, table);
@@ -46,7 +46,7 @@ describe("GroupDispatcher", () => {
     expect(groups.lastActivityMs(8)).toBe(0);
   });
 
-  test("draining ends at once when nothing is under way", async () => {
+  test("drain resolves immediately if no request is in flight", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     await groups.drain(7);
@@ -54,7 +54,7 @@ describe("GroupDispatcher", () => {
     expect(groups.exists(7)).toBe(true);
   });
 
-  test("draining ends with the last request, for everyone who waits", async () => {
+  test("drain resolves for all waiters after the last request", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     const group = groups.find(7);
@@ -69,7 +69,7 @@ describe("GroupDispatcher", () => {
     expect(ended).toEqual(["a", "b"]);
   });
 
-  test("retiring a group ends with its last request, and then the group is unknown", async () => {
+  test("retire resolves after the last request, and removes the group", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     const group = groups.find(7);
@@ -82,7 +82,7 @@ describe("GroupDispatcher", () => {
     expect(await groups.retire(7, 60_000)).toBe(true);
   });
 
-  test("retiring a group does not wait longer than it is told to, and says so", async () => {
+  test("retire returns false at its timeout", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     groups.find(7)!.inFlight = 1;
@@ -90,7 +90,7 @@ describe("GroupDispatcher", () => {
     expect(groups.exists(7)).toBe(false);
   });
 
-  test("retiring a group again, during or after the first time, waits for the same requests", async () => {
+  test("a second retire, during or after the first, waits for the same requests", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     const group = groups.find(7);
@@ -110,7 +110,7 @@ describe("GroupDispatcher", () => {
     expect([await second, await groups.retire(7, 60_000)]).toEqual([true, true]);
   });
 
-  test("a group that takes the id of one that is leaving has nothing to do with its requests", async () => {
+  test("a group that reuses an id does not wait for the old group's requests", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     const old = groups.find(7);
@@ -122,7 +122,7 @@ describe("GroupDispatcher", () => {
     old!.release();
   });
 
-  test("retiring a group with all the time there is waits for its last request", async () => {
+  test("retire with an infinite timeout waits for the last request", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     onTestFinished(() => {
       vi.useRealTimers();
@@ -138,14 +138,14 @@ describe("GroupDispatcher", () => {
     expect(await retired).toBe(true);
   });
 
-  test("retiring a group within NaN milliseconds is refused, and it goes on", async () => {
+  test("retire rejects a timeout of NaN, and the group keeps running", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     await expect(groups.retire(7, NaN)).rejects.toThrow(RangeError);
     expect(groups.find(7)?.state).toBe(GroupState.running);
   });
 
-  test("retiring a group leaves another one alone that has taken its id meanwhile", async () => {
+  test("retire does not affect a new group that has reused the id", async () => {
     const groups = new GroupDispatcher();
     groups.register(7, table);
     const old = groups.find(7);

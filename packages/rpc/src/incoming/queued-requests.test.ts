@@ -3,7 +3,7 @@ import { QueuedRequests } from "./queued-requests.ts";
 
 const body = Buffer.alloc(0);
 
-test("requests leave in the order they came, however pushes and shifts alternate", () => {
+test("requests leave in arrival order, however pushes and shifts alternate", () => {
   const queued = new QueuedRequests();
   const left: number[] = [];
   let next = 0;

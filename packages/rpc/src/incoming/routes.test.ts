@@ -7,7 +7,7 @@ import { Status } from "../wire/status.ts";
 
 const COMMAND = 100;
 
-test("a peer that calls thousands of groups finds each one's handler, also after they have changed", () => {
+test("finds the handler of each of thousands of groups, even after they change", () => {
   const groups = new GroupDispatcher();
   const routes = new Routes(new CommandTable(), groups);
   const handlers = new Map<number, Handler>();

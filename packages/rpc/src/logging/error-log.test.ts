@@ -10,7 +10,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("logs one error a second and says how many it left out", () => {
+test("logs one error per second, with the number of suppressed errors", () => {
   const lines: unknown[] = [];
   const ignore = (): void => {};
   const error = (facts: object, message: string): void => {

@@ -13,7 +13,7 @@ import type { ByteWriter } from "@dt/codec";
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
-  // At 0 on the clock, a deadline could not be told from none.
+  // At clock time 0, a deadline would be indistinguishable from no deadline.
   vi.advanceTimersByTime(1000);
 });
 
@@ -86,7 +86,7 @@ function create(maxRequests: number): Fixture {
   };
 }
 
-test("a call that gets its permit when its time is over is not sent", async () => {
+test("a call that gets its permit after its deadline is not sent", async () => {
   const { calls, sent, start, answer } = create(1);
   const late = new Recorder();
   start("first", 0, new Recorder());
@@ -95,7 +95,7 @@ test("a call that gets its permit when its time is over is not sent", async () =
   await new Promise<void>((resolve) => {
     process.nextTick(resolve);
   });
-  // In a later turn time has passed, but the wheel has not come round yet.
+  // In a later turn, the deadline has passed but the wheel has not fired yet.
   const laterMs = performance.now() + 51;
   vi.spyOn(performance, "now").mockReturnValue(laterMs);
   answer(1);
@@ -104,7 +104,7 @@ test("a call that gets its permit when its time is over is not sent", async () =
   expect(late.failures).toMatchObject([{ code: "DT_RPC_TIMEOUT", mayHaveExecuted: false }]);
 });
 
-test("a short time begins with the call, however long the program has worked in the same turn", () => {
+test("a short timeout starts at the call, however long the current turn has already taken", () => {
   const { start } = create(2);
   start("first", 0, new Recorder());
   vi.advanceTimersByTime(200);
@@ -116,7 +116,7 @@ test("a short time begins with the call, however long the program has worked in 
   expect(quick.failures).toMatchObject([{ code: "DT_RPC_TIMEOUT" }]);
 });
 
-test("a call that is started when a permit is free still lets those that wait go first", () => {
+test("a new call does not overtake waiting calls when a permit is free", () => {
   const { calls, sent, start, answer } = create(1);
   const first = new Recorder(() => start("third", 0, new Recorder()));
   start("first", 0, first);
@@ -128,7 +128,7 @@ test("a call that is started when a permit is free still lets those that wait go
   expect(sent).toEqual(["first", "second", "third"]);
 });
 
-test("a call ends once: an answer after the deadline finds nothing", () => {
+test("a call completes once, and a response after its deadline is ignored", () => {
   const { start, answer } = create(5);
   const recorder = new Recorder();
   start("only", 50, recorder);
@@ -137,7 +137,7 @@ test("a call ends once: an answer after the deadline finds nothing", () => {
   expect([recorder.replies, recorder.failures.length]).toEqual([0, 1]);
 });
 
-test("all calls end when the connection does, each with what is true of it", () => {
+test("a lost connection fails all calls, and each reports whether it was sent", () => {
   const { calls, start } = create(2);
   const recorders = [1, 2, 3, 4].map(() => new Recorder());
   recorders.forEach((recorder, index) => start(`${index}`, index * 50, recorder));
@@ -152,7 +152,7 @@ test("all calls end when the connection does, each with what is true of it", () 
   expect(calls.count).toBe(0);
 });
 
-test("a completion that cancels the other calls leaves each its one outcome, also at the end of all", () => {
+test("each call gets one outcome if a completion cancels the others during failAll", () => {
   const { calls, out } = create(5);
   const recorders = [1, 2, 3].map(() => new Recorder());
   for (const recorder of recorders) {
@@ -173,7 +173,7 @@ test("a completion that cancels the other calls leaves each its one outcome, als
   expect([calls.count, out.bufferedBytes]).toEqual([0, 48]);
 });
 
-test("a call that an encode function makes is refused, and is none that is under way", () => {
+test("a call from inside an encode function is rejected and does not stay pending", () => {
   const { calls, start } = create(5);
   const inner = new Recorder();
   const outer = new Recorder();
@@ -191,7 +191,7 @@ test.each([
   [300, 0.5],
   [300, 2 ** 32],
   [300, NaN],
-])("command %d of group %d is refused, and never taken for another", (command, groupId) => {
+])("command %d of group %d is rejected, and never sent as another one", (command, groupId) => {
   const { calls, out } = create(5);
   const recorder = new Recorder();
   expect(calls.start(command, groupId, 0, () => {}, null, recorder)).toBe(0);
@@ -202,7 +202,7 @@ test.each([
 });
 
 test.each([7_200_000, Infinity])(
-  "a call with %d ms ends when its time on the wire does, after which no answer comes",
+  "a call with a timeout of %d ms fails at the longest timeout that the wire format supports",
   (timeoutMs) => {
     const { start } = create(5);
     const recorder = new Recorder();

@@ -34,7 +34,7 @@ describe("PendingCalls", () => {
     expect(calls.find(last.seq)).toBe(last);
   });
 
-  test("behaves as a map of calls by seq, whatever the order of their ends", () => {
+  test("behaves like a map from seq to call, in any completion order", () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 5 }), { maxLength: 2000 }), (steps) => {
         const calls = create();
@@ -61,14 +61,14 @@ describe("PendingCalls", () => {
     );
   });
 
-  test("starts over before the seq of pings, and never uses 0", () => {
+  test("wraps around before the seq of pings, and never uses 0", () => {
     const calls = new PendingCalls(() => {}, 0x7fff_fffc);
     const seqs = Array.from({ length: 5 }, () => calls.add(completion, 0).seq);
     expect(seqs).toEqual([0x7fff_fffd, 0x7fff_fffe, 1, 2, 3]);
     expect(seqs.map((seq) => calls.find(seq)?.seq)).toEqual(seqs);
   });
 
-  test("passes over the slots of slow calls", () => {
+  test("skips the slots of slow calls", () => {
     const calls = create();
     const slow = Array.from({ length: 7 }, () => calls.add(completion, 0));
     for (let count = 0; count < 1000; count++) {

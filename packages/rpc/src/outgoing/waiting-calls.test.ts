@@ -23,14 +23,14 @@ function drained(queue: WaitingCalls): number[] {
   return commands;
 }
 
-test("calls leave in the order they came", () => {
+test("calls leave in arrival order", () => {
   const { queue } = create();
   expect(queue.count).toBe(4);
   expect(drained(queue)).toEqual([0, 1, 2, 3]);
   expect(queue.count).toBe(0);
 });
 
-test.each([0, 1, 2, 3])("call %i leaves before its turn without harm to the others", (index) => {
+test.each([0, 1, 2, 3])("removing call %i does not affect the others", (index) => {
   const { queue, items } = create();
   const item = items[index];
   queue.remove(item!);

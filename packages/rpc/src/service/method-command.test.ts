@@ -17,7 +17,7 @@ function service(...names: string[]): ServiceDefinition {
 }
 
 describe("the command of a method", () => {
-  test("follows from its names alone, as any language can compute it", () => {
+  test("is derived only from its names, so any language can compute it", () => {
     expect(methodCommand("examples.chat.Chat", "Join")).toBe(
       32_768 + (crc32("examples.chat.Chat/Join") & 0x7fff),
     );
@@ -28,15 +28,15 @@ describe("the command of a method", () => {
     ]);
   });
 
-  test("may be chosen", () => {
+  test("can be set explicitly", () => {
     expect([...methodCommands(service("A", "B"), { A: 300 })]).toEqual([
       ["A", 300],
       ["B", methodCommand("p.S", "B")],
     ]);
   });
 
-  test("is refused when another has it, by the rule or by choice", () => {
-    // Two names whose crc-32 agree in the low 15 bits.
+  test("is rejected if it collides with a derived or explicit command", () => {
+    // Find two names whose CRC-32 values have the same low 15 bits.
     const seen = new Map<number, string>();
     let twins: [string, string] | null = null;
     for (let index = 0; twins === null; index++) {
@@ -54,11 +54,11 @@ describe("the command of a method", () => {
     expect(() => methodCommands(service("A", "B"), { A: 300, B: 300 })).toThrow(/A and B both/);
   });
 
-  test.each([15, 65_536, 1.5, "300"])("may not be %s", (command) => {
+  test.each([15, 65_536, 1.5, "300"])("cannot be %s", (command) => {
     expect(() => methodCommands(service("A"), { A: command as number })).toThrow(/not within/);
   });
 
-  test("is chosen for methods that exist", () => {
+  test("can be set only for existing methods", () => {
     expect(() => methodCommands(service("A"), { Z: 300 })).toThrow(/no such method/);
   });
 });

@@ -5,13 +5,13 @@ import { SendBuffer, type WriteTarget } from "./send-buffer.ts";
 
 type Confirm = (error?: Error | null) => void;
 
-/** A socket whose writes are confirmed when the test says so. */
+/** A socket whose writes the test confirms explicitly. */
 class WriteLog implements WriteTarget {
   readonly writes: Buffer[] = [];
   readonly #confirms: Confirm[] = [];
 
   write(bytes: Buffer, confirm: Confirm): boolean {
-    // Not a copy: the test would see a buffer that is reused before its write is confirmed.
+    // Keep the buffer itself, so that the test detects reuse before the write is confirmed.
     this.writes.push(bytes);
     this.#confirms.push(confirm);
     return true;
@@ -43,7 +43,7 @@ function send(out: SendBuffer, seq: number, bodyBytes: number): void {
   expect(out.finish(REQUEST_BYTE, 300, seq, 0)).toBe(16 + bodyBytes);
 }
 
-/** Seq and body of each frame in the bytes. */
+/** The seq and body size of each frame in the bytes. */
 function framesOf(bytes: Buffer): { seq: number; bodyBytes: number }[] {
   const frames: { seq: number; bodyBytes: number }[] = [];
   for (let start = 0; start < bytes.length;) {
@@ -64,7 +64,7 @@ function nextTurn(): Promise<void> {
 }
 
 describe("SendBuffer", () => {
-  test("lets 256 frames leave while more are made", async () => {
+  test("flushes every 256 frames within a turn", async () => {
     const { log, out } = create();
     for (let seq = 1; seq <= 600; seq++) {
       send(out, seq, 8);
@@ -77,7 +77,7 @@ describe("SendBuffer", () => {
     expect(seqs).toEqual(Array.from({ length: 600 }, (_, i) => i + 1));
   });
 
-  test("fills its buffers for a peer that does not read", () => {
+  test("packs its buffers densely for a peer that does not read", () => {
     const { log, out } = create();
     for (let seq = 1; seq <= 100_000; seq++) {
       send(out, seq, 0);
@@ -86,7 +86,7 @@ describe("SendBuffer", () => {
     expect(heldBytes).toBeLessThan(1.05 * out.bufferedBytes + (512 << 10));
   });
 
-  test("writes all frames of a turn at once, and nothing before the turn ends", async () => {
+  test("writes all frames of a turn together, at the end of the turn", async () => {
     const { log, out } = create();
     send(out, 1, 10);
     send(out, 2, 20);
@@ -100,7 +100,7 @@ describe("SendBuffer", () => {
     ]);
   });
 
-  test("collects frames while a write is on its way, and writes them on its confirmation", async () => {
+  test("collects frames while a write is in flight, and writes them when it is confirmed", async () => {
     const { log, out, drains } = create();
     send(out, 1, 10);
     await nextTurn();
@@ -122,7 +122,7 @@ describe("SendBuffer", () => {
     expect(drains.at(-1)).toBe(0);
   });
 
-  test("takes back a frame that is given up", async () => {
+  test("discards an abandoned frame", async () => {
     const { log, out } = create();
     send(out, 1, 10);
     out.begin(7).utf8("half a body");
@@ -132,7 +132,7 @@ describe("SendBuffer", () => {
     expect(log.writes.map((bytes) => framesOf(bytes).map(({ seq }) => seq))).toEqual([[1, 2]]);
   });
 
-  test("does not touch bytes before their write is confirmed, whatever the sizes", async () => {
+  test("does not modify bytes before their write is confirmed, at any frame size", async () => {
     const { log, out } = create();
     const sizes = [10, 70_000, 3, 65_520, 200_000, 278_512, 5, 1_200_000, 1, 1, 300_000, 60_000];
     const sent: { seq: number; bodyBytes: number }[] = [];
@@ -167,7 +167,7 @@ describe("SendBuffer", () => {
     expect([log.writes.length, out.bufferedBytes, drains.length]).toEqual([0, 0, 0]);
   });
 
-  test("reads the clock once per turn, whether the turn begins with a frame or not", async () => {
+  test("reads the clock once per turn, whether or not the turn starts with a frame", async () => {
     const { out } = create();
     const beforeMs = performance.now();
     send(out, 1, 10);
@@ -175,7 +175,7 @@ describe("SendBuffer", () => {
     expect(first).toBeGreaterThanOrEqual(beforeMs);
     const waitMs = performance.now() + 2;
     while (performance.now() < waitMs) {
-      // The turn goes on.
+      // Stay in the same turn.
     }
     expect(out.nowMs()).toBe(first);
     await nextTurn();

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { forgetAbort, listenForAbort } from "./abort-listeners.ts";
 
-test("many listeners of one signal are one event listener, and each is called once", () => {
+test("many listeners of a signal share one event listener, and each is called once", () => {
   const { signal, adding, abort } = watched();
   const heard: number[] = [];
   const listeners = Array.from({ length: 1000 }, (_, i) => () => void heard.push(i));
@@ -16,7 +16,7 @@ test("many listeners of one signal are one event listener, and each is called on
   expect(heard).toEqual(Array.from({ length: 1000 }, (_, i) => i).filter((i) => i !== 500));
 });
 
-test("a signal that nobody waits for has no listener left, and takes new ones", () => {
+test("removes the event listener with the last listener, and accepts new ones", () => {
   const { signal, adding, removing, abort } = watched();
   const heard: AbortSignal[] = [];
   const listener = (by: AbortSignal): void => void heard.push(by);
@@ -30,7 +30,7 @@ test("a signal that nobody waits for has no listener left, and takes new ones", 
   expect(heard).toEqual([signal]);
 });
 
-test("a listener that ends another call keeps that one from being told", () => {
+test("a listener that is removed by an earlier listener is not called", () => {
   const { signal, abort } = watched();
   const heard: string[] = [];
   const second = (): void => void heard.push("second");
@@ -43,7 +43,7 @@ test("a listener that ends another call keeps that one from being told", () => {
   expect(heard).toEqual(["first"]);
 });
 
-/** A signal, and what is done to its list of listeners. */
+/** A signal with spies on its listener methods. */
 function watched() {
   const controller = new AbortController();
   const { signal } = controller;

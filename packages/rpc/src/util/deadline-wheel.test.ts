@@ -31,7 +31,7 @@ afterEach(() => {
 });
 
 describe("DeadlineWheel", () => {
-  test("calls an entry after its time and at most two ticks later", () => {
+  test("fires an entry after its deadline, at most two ticks late", () => {
     const wheel = new DeadlineWheel();
     const afterMs = [1, 9, 10, 11, 25, 999, 5119, 5120, 5121, 20_000, 61_234];
     const entries = afterMs.map((ms) => {
@@ -48,7 +48,7 @@ describe("DeadlineWheel", () => {
     expect(wheel.count).toBe(0);
   });
 
-  test("does not call what was removed", () => {
+  test("does not fire a removed entry", () => {
     const wheel = new DeadlineWheel();
     const kept = new Entry();
     const removed = new Entry();
@@ -63,7 +63,7 @@ describe("DeadlineWheel", () => {
     expect([kept.fireCount, removed.fireCount, alsoKept.fireCount]).toEqual([1, 0, 1]);
   });
 
-  test("takes an entry again, also while it is being called", () => {
+  test("accepts an entry again, even from its own callback", () => {
     const wheel = new DeadlineWheel();
     const entry: Entry = new Entry(() => {
       if (entry.fireCount < 3) {
@@ -75,7 +75,7 @@ describe("DeadlineWheel", () => {
     expect(entry.fireCount).toBe(3);
   });
 
-  test("is on time for an entry that waits while a called one adds a later one", () => {
+  test("fires a waiting entry on time when a callback adds a later one", () => {
     const wheel = new DeadlineWheel();
     const startMs = performance.now();
     const liveness: Entry = new Entry(() => wheel.add(liveness, performance.now() + 5000));
@@ -88,7 +88,7 @@ describe("DeadlineWheel", () => {
     expect(liveness.fireCount).toBe(2);
   });
 
-  test("lets a called entry remove others that are due in the same tick", () => {
+  test("lets a callback remove other entries that are due in the same tick", () => {
     const wheel = new DeadlineWheel();
     const victims: Entry[] = [];
     const killer = (): void => victims.forEach((victim) => wheel.remove(victim));
@@ -102,7 +102,7 @@ describe("DeadlineWheel", () => {
     expect(wheel.count).toBe(0);
   });
 
-  test("takes a time that is over", () => {
+  test("accepts a deadline in the past", () => {
     const wheel = new DeadlineWheel();
     vi.advanceTimersByTime(500);
     const entry = new Entry();
@@ -111,7 +111,7 @@ describe("DeadlineWheel", () => {
     expect(entry.fireCount).toBe(1);
   });
 
-  test("catches up after a pause longer than a turn of the wheel", () => {
+  test("catches up after a pause longer than one rotation", () => {
     const wheel = new DeadlineWheel();
     const entries = [100, 3000, 7000, 60_000].map((ms) => {
       const entry = new Entry();
@@ -125,7 +125,7 @@ describe("DeadlineWheel", () => {
     expect(entries.map((entry) => entry.fireCount)).toEqual([1, 1, 1, 1]);
   });
 
-  test("goes on after an entry that throws, which is heard of", () => {
+  test("continues after a callback throws, and reports the error", () => {
     const thrown: (() => void)[] = [];
     const keep = (callback: () => void): void => void thrown.push(callback);
     const nextTick = vi
@@ -150,7 +150,7 @@ describe("DeadlineWheel", () => {
     expect(thrown[0]).toThrow("a bug");
   });
 
-  test("arms one timer, and none when nothing waits", () => {
+  test("arms one timer, and none when it is empty", () => {
     const wheel = new DeadlineWheel();
     expect(vi.getTimerCount()).toBe(0);
     const entries = Array.from({ length: 1000 }, () => new Entry());

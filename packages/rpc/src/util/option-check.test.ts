@@ -15,7 +15,7 @@ test.each([
   ["retries", ""],
   ["deadline", ""],
   ["id", ""],
-])("%s is %j, misspelt", (given, meant) => {
+])("%s is a misspelling of %j", (given, meant) => {
   const problems: string[] = [];
   checkSpelling({ [given]: 1 }, known, problems);
   expect(problems).toEqual(
@@ -23,7 +23,7 @@ test.each([
   );
 });
 
-test("a name beside the one that it is like is one of its own", () => {
+test("a similar name is not a misspelling if the correct name is also present", () => {
   const problems: string[] = [];
   checkSpelling({ timeoutMs: 1, timeout: 1 }, known, problems);
   expect(problems).toEqual([]);

@@ -30,14 +30,14 @@ function read(block: Buffer): ReturnType<typeof readErrorExtension> {
 }
 
 describe("an extension block", () => {
-  test("has u16 length, then u8 tag, u16 length and value of each field", () => {
+  test("has a u16 length, then a u8 tag, a u16 length and a value per field", () => {
     expect(written("AB", null).toString("hex")).toBe("0005" + "01" + "0002" + "4142");
     expect(written("AB", "xyz").toString("hex")).toBe(
       "000b" + "01" + "0002" + "4142" + "02" + "0003" + "78797a",
     );
   });
 
-  test("is read back", () => {
+  test("round-trips", () => {
     expect(read(written("DT_X", "detail"))).toEqual({
       code: "DT_X",
       detail: Buffer.from("detail"),
@@ -46,12 +46,12 @@ describe("an extension block", () => {
     expect(read(written("DT_X", ""))).toEqual({ code: "DT_X", detail: Buffer.alloc(0) });
   });
 
-  test("skips tags it does not know", () => {
+  test("skips unknown tags", () => {
     const block = Buffer.from("000c" + "7f0002ffff" + "01" + "0002" + "4142" + "800000", "hex");
     expect(read(block)).toEqual({ code: "AB", detail: null });
   });
 
-  test("may have a note for who asks, which others skip", () => {
+  test("can carry a note for callers that request one, which others skip", () => {
     const asking = new ByteWriter();
     writeRequestExtension(asking, new RequestExtension(null, null, true));
     expect(asking.buf.toString("hex", 0, asking.pos)).toBe("0003" + "05" + "0000");
@@ -69,12 +69,12 @@ describe("an extension block", () => {
     expect(read(Buffer.from("0000", "hex"))).toEqual({ code: null, detail: null });
   });
 
-  test("is refused by the reader when a field leaves the block", () => {
+  test("is rejected by the reader if a field overruns the block", () => {
     expect(read(Buffer.from("0005" + "01" + "0003" + "4142", "hex"))).toBeNull();
     expect(read(Buffer.from("0002" + "0100", "hex"))).toBeNull();
   });
 
-  test("is refused by the writer beyond 64 KiB", () => {
+  test("is rejected by the writer beyond 64 KiB", () => {
     expect(() => written("AB", "x".repeat(65_536))).toThrow(RangeError);
     expect(() => written("AB", "x".repeat(65_530))).toThrow(RangeError);
     const largest = written("AB", "x".repeat(65_527));
@@ -82,7 +82,7 @@ describe("an extension block", () => {
     expect(read(largest)?.detail?.length).toBe(65_527);
   });
 
-  test("is skipped without a look at its fields", () => {
+  test("is skipped without parsing its fields", () => {
     const frame = Buffer.from("aa" + "0002" + "ffff" + "0102", "hex");
     expect(skipExtension(frame, 1, 7)).toBe(5);
     expect(skipExtension(frame, 1, 5)).toBe(5);
@@ -91,11 +91,11 @@ describe("an extension block", () => {
   });
 });
 
-describe("the block of a request", () => {
+describe("the extension block of a request", () => {
   const stream = { messages: 3, bytes: 4 };
 
   test.each(["", "short", "0".repeat(54), "0".repeat(56), "\u20ac".repeat(55)])(
-    "leaves out what is no traceparent: %j",
+    "omits the invalid traceparent %j",
     (traceparent) => {
       const writer = new ByteWriter();
       writeRequestExtension(writer, new RequestExtension(traceparent, stream));

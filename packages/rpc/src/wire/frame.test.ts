@@ -38,7 +38,7 @@ describe("writeHeader", () => {
     );
   });
 
-  test("lays out a response and the flag of its extension", () => {
+  test("lays out a response with the extension flag", () => {
     expect(header(RESPONSE_BYTE, FLAG_EXTENSION, 0xffff, 0x7fffffff, 9, 0, 100)).toBe(
       "00000070" + "12" + "02" + "ffff" + "7fffffff" + "00000009",
     );
@@ -52,7 +52,7 @@ describe("writeHeader", () => {
 });
 
 describe("remainingMicros", () => {
-  test("is 0 for no deadline only", () => {
+  test("is 0 only if there is no deadline", () => {
     expect(remainingMicros(0)).toBe(0);
     expect(remainingMicros(0.000_000_1)).toBe(1);
   });

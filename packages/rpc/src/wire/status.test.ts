@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Status, statusFromWire, statusName } from "./status.ts";
 
-test("the numbers on the wire are these and stay these", () => {
+test("the wire values are stable", () => {
   expect(Status).toEqual({
     ok: 0,
     invalid: 1,
@@ -20,13 +20,13 @@ test("the numbers on the wire are these and stay these", () => {
   });
 });
 
-test("every number reads as its status, and an unknown one as internal", () => {
+test("decodes each known value, and an unknown value as internal", () => {
   for (const status of Object.values(Status)) {
     expect(statusFromWire(status)).toBe(status);
   }
   expect([14, 0xffff_ffff].map(statusFromWire)).toEqual([Status.internal, Status.internal]);
 });
 
-test("every status has its name", () => {
+test("every status has a name", () => {
   expect(statusName(Status.notLeader)).toBe("notLeader");
 });

@@ -16,7 +16,7 @@ function read(text: string): string | null {
 }
 
 describe("a traceparent", () => {
-  test("of the standard's example is read", () => {
+  test("is parsed from the standard's example", () => {
     expect(read(EXAMPLE)).toBe(EXAMPLE);
     expect(parseTraceparent(EXAMPLE)).toBe(EXAMPLE);
     expect(traceIdOf(EXAMPLE)).toBe("4bf92f3577b34da6a3ce929d0e0e4736");
@@ -37,11 +37,11 @@ describe("a traceparent", () => {
     ["of other separators", EXAMPLE.replaceAll("-", "_")],
     ["of flags that are no number", EXAMPLE.replace(/01$/, "0x")],
     ["of a later version with no separator after the flags", `${EXAMPLE.replace(/^00/, "01")}xx`],
-  ])("that is %s is none", (_what, text) => {
+  ])("is invalid if it is %s", (_what, text) => {
     expect(read(text)).toBeNull();
   });
 
-  test("of a later version is cut to what version 00 has", () => {
+  test("of a later version is truncated to the fields of version 00", () => {
     expect(read(EXAMPLE.replace(/^00/, "cc"))).toBe(EXAMPLE);
     expect(read(`${EXAMPLE.replace(/^00/, "cc")}-what-the-future-will-be-like`)).toBe(EXAMPLE);
   });
@@ -51,11 +51,11 @@ describe("a traceparent", () => {
     ["ff", "01"],
     ["02", "00"],
     ["00", "00"],
-  ])("with the flags %s goes on with %s", (flags, expected) => {
+  ])("with the flags %s is propagated with %s", (flags, expected) => {
     expect(read(EXAMPLE.replace(/01$/, flags))).toBe(EXAMPLE.replace(/01$/, expected));
   });
 
-  test("is never made of garbage, and garbage never throws", () => {
+  test("is null or valid for random bytes, and parsing never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         const text = readTraceparent(bytes, 0, bytes.length);

@@ -1,14 +1,14 @@
 import { ECHO, readText, writeText } from "../support/bodies.ts";
 import type { RpcClient } from "../../src/index.ts";
 
-/** A well-behaved client that calls all the time, to see whether others harm it. */
+/** A well-behaved client that calls continuously, to detect interference from other peers. */
 export class Bystander {
   readonly #client: RpcClient;
   #isOver = false;
   #calls = 0;
   #running: Promise<void> = Promise.resolve();
 
-  /** The client is not connected, and is closed by `stop`. */
+  /** `client` is not connected yet. `stop` closes it. */
   constructor(client: RpcClient) {
     this.#client = client;
   }
@@ -20,7 +20,7 @@ export class Bystander {
     this.#running.catch(() => undefined);
   }
 
-  /** Resolves with the number of calls; rejects when one failed or had another's reply. */
+  /** Resolves to the number of calls. Rejects if a call failed or received another call's reply. */
   async stop(): Promise<number> {
     this.#isOver = true;
     await this.#running;

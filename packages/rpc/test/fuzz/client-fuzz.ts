@@ -12,16 +12,16 @@ import type { Scenario } from "./scenario.ts";
 export interface ClientFuzzOptions {
   readonly scenario: Scenario;
   readonly seed: number;
-  /** What a server sends, its handshake first. */
+  /** The frames that a server sends, starting with its handshake. */
   readonly frames: Frames;
-  /** One of so many of the mutations of every byte and every length. */
+  /** Runs only every nth of the exhaustive byte and length mutations. */
   readonly every: number;
   readonly randomMutations: number;
 }
 
 /**
- * Answers a client with a damaged conversation. Its connection attempt and each of its calls have
- * an outcome, and every failure is a coded one. Resolves with the number of conversations.
+ * Plays corrupt conversations to a client. The connection attempt and every call must complete, and
+ * every failure must have a code. Resolves to the number of conversations.
  */
 export async function fuzzClient(options: ClientFuzzOptions): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), "dt-fuzz-"));
@@ -37,11 +37,11 @@ export async function fuzzClient(options: ClientFuzzOptions): Promise<number> {
         isAnswered = true;
         socket.write(bytes.subarray(0, end));
       } else {
-        // The calls are there: they get everything else, and no more after it.
+        // The calls have arrived. Send the rest and close.
         socket.end(bytes.subarray(end));
       }
     });
-    // A client that does not take the handshake for one will never send its calls.
+    // A client that does not recognize the handshake never sends its calls.
     if (end < handshake.length) {
       socket.end(bytes.subarray(0, end));
     }
@@ -61,7 +61,7 @@ export async function fuzzClient(options: ClientFuzzOptions): Promise<number> {
 }
 
 async function oneClient(scenario: Scenario, path: string, name: string): Promise<void> {
-  // Most of what is wrong ends the connection; a handshake that only waits for more is cut short.
+  // Most mutations close the connection. The short timeout ends a handshake that waits for more bytes.
   const limits = { handshakeTimeoutMs: 50, connectTimeoutMs: 20_000, reconnectMinMs: 20_000 };
   const client = scenario.createClient({ path }, { ...limits, reconnectMaxMs: 20_000 });
   try {

@@ -8,7 +8,7 @@ import { openStream } from "../support/stream-log.ts";
 import { COUNT, GROUP, type Scenario } from "./scenario.ts";
 import type { Frames } from "./mutation.ts";
 
-/** Calls of each kind, one after the other. Rejects with nothing: each has the outcome it has. */
+/** Makes calls of each kind in sequence, and tolerates their failures. */
 export async function converse(client: RpcClient): Promise<number> {
   await client.connect();
   const calls = [
@@ -23,7 +23,7 @@ export async function converse(client: RpcClient): Promise<number> {
     try {
       client.oneWay(NOTE, groupId, writeText, "note");
     } catch (error) {
-      // What a peer says of itself may be damaged too, its capability and its limits.
+      // The peer's capabilities and limits may be corrupt too.
       if (!(error instanceof RpcError)) {
         throw error;
       }
@@ -34,7 +34,7 @@ export async function converse(client: RpcClient): Promise<number> {
   return (await Promise.allSettled([...calls, last])).length;
 }
 
-/** Two messages each way; resolves with the end of the stream, whatever it is. */
+/** Streams two messages each way. Resolves when the stream ends, with any outcome. */
 async function streamOf(client: RpcClient): Promise<void> {
   const { connection } = client;
   if (connection === null) {
@@ -59,7 +59,7 @@ export interface Conversation {
   readonly fromServer: Frames;
 }
 
-/** Listens in while a client and a server converse. */
+/** Captures the traffic between a client and a server. */
 export async function capture(scenario: Scenario): Promise<Conversation> {
   const target = scenario.createServer();
   const port = await listenOnLoopback(target);

@@ -1,5 +1,5 @@
-// The long run: `DT_TEST_SCOPE=memory npx --no-install vitest run packages/rpc/dist/test/fuzz`. FUZZ_SEED replays one
-// run, FUZZ_MUTATIONS makes it longer.
+// The long run: `DT_TEST_SCOPE=memory npx --no-install vitest run packages/rpc/dist/test/fuzz`.
+// FUZZ_SEED replays a run, and FUZZ_MUTATIONS sets its length.
 import { randomInt } from "node:crypto";
 import { expect, test } from "vitest";
 import { usedBytes } from "../support/heap.ts";
@@ -18,7 +18,7 @@ function say(line: string): void {
 }
 
 test(
-  "a server survives 100,000 damaged conversations, and its memory does not grow",
+  "a server survives 100,000 corrupt conversations, and its memory does not grow",
   async () => {
     const { fromClient } = await capture(OPEN);
     // The first run fills pools and compiles code.
@@ -55,7 +55,7 @@ test(
 );
 
 test(
-  "a client survives every damaged byte of a server's answers",
+  "a client survives the corruption of any byte of a server's responses",
   async () => {
     const { fromServer } = await capture(OPEN);
     const options = {

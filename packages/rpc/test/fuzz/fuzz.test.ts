@@ -12,7 +12,7 @@ const SCENARIOS: readonly (readonly [string, Scenario])[] = [
   ["one behind an authentication", AUTHENTICATED],
 ];
 
-test("the conversations have frames of every kind that a client sends", async () => {
+test("the conversations cover every kind of frame that a client sends", async () => {
   const { fromClient, fromServer } = await capture(OPEN);
   const commands = fromClient.map((frame) => frame.readUInt16BE(6));
   expect(commands).toEqual(expect.arrayContaining([1, 4, 8, 10, 256, 258, 259, 300]));
@@ -23,7 +23,7 @@ test("the conversations have frames of every kind that a client sends", async ()
 });
 
 test.each(SCENARIOS)(
-  "a server survives %s with every byte changed and every length, and harms nobody else",
+  "a server survives %s with any byte changed and at any length, and other clients are unaffected",
   async (_name, scenario) => {
     const { fromClient } = await capture(scenario);
     const frames = { seed: SEED, scenario, frames: fromClient };
@@ -39,7 +39,7 @@ test.each(SCENARIOS)(
 );
 
 test.each(SCENARIOS)(
-  "a client survives the answers of a server gone wrong in %s, and every call has an outcome",
+  "a client survives corrupt responses in %s, and every call completes",
   async (_name, scenario) => {
     const { fromServer } = await capture(scenario);
     const frames = { seed: SEED, scenario, frames: fromServer };

@@ -3,16 +3,16 @@ import type { SeededRandom } from "./seeded-random.ts";
 /** The bytes of one direction of a valid conversation, frame by frame, with their lengths. */
 export type Frames = readonly Buffer[];
 
-/** A conversation that was valid before something was done to it. */
+/** A valid conversation after a mutation. */
 export interface Mutation {
-  /** What was done, to find it again. */
+  /** Describes the mutation, so that it can be reproduced. */
   readonly name: string;
   readonly bytes: Buffer;
-  /** Frames at the beginning that are as they were. */
+  /** The number of leading frames that are unchanged. */
   readonly soundFrames: number;
 }
 
-/** Values that lengths and counts go wrong at. */
+/** Boundary values for lengths and counts. */
 const EDGE_VALUES: readonly number[] = [
   0, 1, 11, 12, 15, 16, 255, 256, 0x7fff, 0x8000, 0xffff, 0x1_0000, 0x00ff_ffff, 0x7fff_ffff,
   0x8000_0000, 0xffff_fffe, 0xffff_ffff,
@@ -31,7 +31,7 @@ function soundFrames(frames: Frames, firstChangedAt: number): number {
   return count;
 }
 
-/** Every byte changed, all its bits and one of them, and every length that is not the whole one. */
+/** For every byte, flips all bits and then one bit. Also yields every proper prefix. */
 export function* everyByteAndLength(frames: Frames, random: SeededRandom): Generator<Mutation> {
   const whole = Buffer.concat(frames);
   for (let at = 0; at < whole.length; at++) {
@@ -46,7 +46,7 @@ export function* everyByteAndLength(frames: Frames, random: SeededRandom): Gener
   }
 }
 
-/** A mutation that the seed decides: one to three changes, one after the other. */
+/** Applies one to three random changes, determined by the seed. */
 export function randomMutation(frames: Frames, random: SeededRandom): Mutation {
   let bytes: Buffer = Buffer.concat(frames);
   let firstChangedAt = bytes.length;

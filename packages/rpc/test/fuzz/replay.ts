@@ -4,12 +4,11 @@ import type { Address } from "../../src/index.ts";
 import type { Frames, Mutation } from "./mutation.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
-/** A server that has not closed by then hangs. */
+/** A server that has not closed the connection by then counts as hung. */
 const HANG_MS = 60_000;
 
 /**
- * Sends the bytes in a few pieces, then ends, and resolves with what came back until the other side
- * had closed. Rejects when it does not close.
+ * Sends the pieces and half-closes. Resolves to the bytes received until the peer closes. Rejects if it does not close.
  */
 export function exchange(address: Address, pieces: readonly Uint8Array[]): Promise<Buffer> {
   return new Promise((resolve, reject) => {
@@ -19,7 +18,7 @@ export function exchange(address: Address, pieces: readonly Uint8Array[]): Promi
       reject(new Error("the server does not close the connection"));
     }, HANG_MS);
     socket.on("data", (chunk: Buffer) => received.push(chunk));
-    // The server may close before it has read everything: what counts is that it closes.
+    // The server may close before it has read everything. Only the close matters.
     socket.on("error", () => {});
     socket.on("close", () => {
       clearTimeout(timer);
@@ -32,7 +31,7 @@ export function exchange(address: Address, pieces: readonly Uint8Array[]): Promi
   });
 }
 
-/** What a server answers to the first frames of a conversation, for every number of them. */
+/** A server's responses to each prefix of a conversation's frames. */
 export async function soundReplies(address: Address, frames: Frames): Promise<Buffer[]> {
   const replies: Buffer[] = [];
   for (let count = 0; count <= frames.length; count++) {
@@ -41,7 +40,7 @@ export async function soundReplies(address: Address, frames: Frames): Promise<Bu
   return replies;
 }
 
-/** Replays mutations against a server and checks what comes back. */
+/** Replays mutations against a server and checks the responses. */
 export class Replay {
   readonly #address: Address;
   readonly #replies: readonly Buffer[];
@@ -75,7 +74,7 @@ export class Replay {
   }
 }
 
-/** Whole frames, each a response, a one-way of rpc itself or a ping. */
+/** Checks that the bytes are whole frames: responses, control one-ways or pings. */
 function checkFrames(received: Buffer): void {
   let end = 0;
   const onFrame = (buf: Buffer, start: number, frameEnd: number): void => {
@@ -91,7 +90,7 @@ function checkFrames(received: Buffer): void {
   }
 }
 
-/** Takes from the mutations with so many at a time, and stops at the first failure. */
+/** Runs the mutations, `concurrency` at a time, and stops at the first failure. */
 export async function runAll(
   mutations: Iterator<Mutation>,
   concurrency: number,

@@ -18,15 +18,15 @@ import { echoStream } from "../support/stream-log.ts";
 export const GROUP = 7;
 export const COUNT = 300;
 
-/** A server and a client whose conversation is captured and damaged. */
+/** A server and a client whose conversation is captured and mutated. */
 export interface Scenario {
-  /** Whether the same bytes always get the same answers, in the turn of the request. */
+  /** Whether the same bytes always get the same responses, in the turn of the request. */
   readonly hasFixedAnswers: boolean;
   createServer(): RpcServer;
   createClient(address: Address, options?: Omit<ClientOptions, "address">): RpcClient;
 }
 
-/** Small limits, so that what a peer may make this side hold is small too. */
+/** Small limits, which bound the memory that a peer can make this side hold. */
 const LIMITS = {
   maxFrameBytes: 64 * 1024,
   maxInFlightRequests: 64,
@@ -48,7 +48,7 @@ const MECHANISM = scramAuth((name) => (name === "alice" ? SECRET : null), {
   decoyIterations: 4096,
 });
 
-/** The same behind an authentication, whose random numbers are other ones each time. */
+/** The same conversation after authentication, whose nonces differ on each run. */
 export const AUTHENTICATED: Scenario = {
   hasFixedAnswers: false,
   createServer: () =>
@@ -57,7 +57,7 @@ export const AUTHENTICATED: Scenario = {
     new RpcClient({ address, auth: scramCredentials("alice", "wonderland"), ...options }),
 };
 
-/** A server with a command of each kind; all of them answer in the turn of the request. */
+/** A server with a command of each kind. All of them respond in the turn of the request. */
 function createServer(options: ServerOptions): RpcServer {
   const server = new RpcServer({ ...LIMITS, identity: { role: "target" }, ...options });
   server.commands

@@ -1,4 +1,4 @@
-/** Numbers that a seed decides: mulberry32. */
+/** A seeded random number generator (mulberry32). */
 export class SeededRandom {
   #state: number;
 

@@ -12,7 +12,7 @@ export interface ServerFuzzOptions {
   readonly scenario: Scenario;
   readonly seed: number;
   readonly frames: Frames;
-  /** Mutations beside those of every byte and every length. */
+  /** The number of random mutations, in addition to the exhaustive byte and length mutations. */
   readonly randomMutations: number;
   readonly concurrency: number;
   readonly onProgress?: (count: number) => void;
@@ -26,15 +26,15 @@ export interface ServerFuzzResult {
 }
 
 /**
- * Replays a damaged conversation again and again against a live server, while a bystander calls.
- * Throws at the first answer that is wrong, and when anything is left on the server at the end.
+ * Replays mutations of a conversation against a live server while a bystander makes calls. Throws
+ * at the first wrong response, or if the server has leaked anything at the end.
  */
 export async function fuzzServer(options: ServerFuzzOptions): Promise<ServerFuzzResult> {
   const { scenario, seed, frames, concurrency } = options;
   const directory = mkdtempSync(join(tmpdir(), "dt-fuzz-"));
   const server = scenario.createServer();
   try {
-    // A unix socket: a hundred thousand connections would use up the ports of TCP.
+    // Use a Unix socket, because 100,000 connections would exhaust the TCP ports.
     const address = await server.listen({ path: join(directory, "s") });
     const random = new SeededRandom(seed);
     const replies = scenario.hasFixedAnswers ? await soundReplies(address, frames) : [];

@@ -5,13 +5,13 @@ import { readText, writeText } from "../support/bodies.ts";
 import { startPair } from "../support/pair.ts";
 import { until } from "../support/until.ts";
 
-/** A call that was made, and what its reply has to be. */
+/** A call and its expected reply. */
 interface Expected {
   readonly reply: string;
   readonly actual: Promise<string>;
 }
 
-/** A request that a handler keeps, and what it will answer. */
+/** A request that a handler holds, and its future reply. */
 interface Kept {
   readonly request: IncomingRequest;
   readonly reply: string;

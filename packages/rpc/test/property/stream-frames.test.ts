@@ -45,7 +45,7 @@ const odd = fc
   .map(([command, id, from, rest]) => frame(`1300${command}${id}${from}`, rest));
 const end = fc.tuple(seq, side).map(([id, from]) => frame(`1300000a${id}${from}`, ""));
 
-test("stream frames in any order and state end no connection and leave nothing behind", async () => {
+test("stream frames in any order and state close no connection and leak nothing", async () => {
   const { server, client, address } = await startPair({ streamWindowMessages: 4 });
   server.addService(ChatDefinition, {
     rooms: () => ({ rooms: [] }),
@@ -78,9 +78,9 @@ test("stream frames in any order and state end no connection and leave nothing b
     fc.asyncProperty(frames, async (sent) => {
       const peer = await rawClient(address);
       peer.send(sent.join("") + rooms);
-      // Whatever else is answered, what comes last is too.
+      // The last request always gets a response.
       while ((await peer.frame()) !== answer) {
-        // Credit, messages, answers and refusals.
+        // Skip credit, messages, responses and rejections.
       }
       peer.socket.destroy();
     }),

@@ -1,4 +1,4 @@
-// A server over TLS in a thread of its own: it answers while the thread of the test stands still.
+// A TLS server in a worker thread, which responds while the test's thread is blocked.
 import { parentPort, workerData } from "node:worker_threads";
 import { RpcServer } from "../../src/index.ts";
 import { ECHO } from "./bodies.ts";
@@ -7,7 +7,7 @@ import type { Certificate } from "./certificates.ts";
 
 export interface AnswerWorkerData {
   readonly tls: Certificate;
-  /** [0] counts requests, [1] those whose answers have left this process, [2] those that expired here. */
+  /** Counters: [0] requests, [1] responses that were sent, [2] requests that expired here. */
   readonly shared: Int32Array;
 }
 

@@ -15,11 +15,11 @@ export interface CertificateOptions {
 }
 
 const DAY_MS = 86_400_000;
-/** Long before and after whatever the clock of the machine says. */
+/** Far enough from the current time to tolerate any clock skew. */
 const LONG_AGO = new Date(Date.now() - 100 * DAY_MS);
 const FAR_OFF = new Date(Date.now() + 1000 * DAY_MS);
 
-/** An authority that certificates are made with, as a test needs them. */
+/** A certificate authority for tests. */
 export class Authority {
   readonly cert: string;
   readonly #key: string;
@@ -66,7 +66,7 @@ export class Authority {
     return { cert, key };
   }
 
-  /** One that has ended. */
+  /** Issues an expired certificate. */
   expired(name: string): Promise<Certificate> {
     return this.issue(name, { notAfter: new Date(Date.now() - 10 * DAY_MS) });
   }

@@ -35,7 +35,7 @@ export async function* linesOf(...texts: string[]): AsyncGenerator<Line> {
   }
 }
 
-/** An implementation that answers at once. */
+/** An implementation that responds immediately. */
 export const plain: Chat = {
   rooms: ({ prefix }) => ({ rooms: [`${prefix}1`, `${prefix}2`] }),
   async *history({ room }) {
@@ -57,7 +57,7 @@ export const plain: Chat = {
   },
 };
 
-/** A pair whose server has the service. When the test ends nothing may be left of its calls. */
+/** Starts a pair whose server has the service. Checks at the end of the test that no call has leaked. */
 export async function startChat(
   implementation: Partial<Chat> = {},
   serverOptions = {},

@@ -24,7 +24,7 @@ export const tokens = tokenAuth([
 ]);
 export const ci = tokenCredentials("t0ken", { allowPlaintext: true });
 
-/** Why the client cannot connect. */
+/** The error with which the client fails to connect. */
 export async function refusalOf(address: Address, auth?: ClientCredentials): Promise<RpcError> {
   const client = new RpcClient({ address, ...(auth === undefined ? {} : { auth }) });
   const error = await failureOf(client.connect());

@@ -1,4 +1,4 @@
-/** Never settles: what waits for it ends only when it is cancelled. */
+/** Stays pending until the signal aborts, and then rejects. */
 export function forever(signal: AbortSignal): Promise<never> {
   return new Promise((_resolve, reject) => {
     signal.addEventListener("abort", () => {

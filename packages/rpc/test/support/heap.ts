@@ -4,9 +4,9 @@ import { runInNewContext } from "node:vm";
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
-/** Bytes of the heap and of buffers that are in use, after everything unused is collected. */
+/** The heap and buffer bytes in use after garbage collection. */
 export async function usedBytes(): Promise<number> {
-  // A collection frees what a finalizer or a turn of the loop still held in the one before it.
+  // Each collection frees what a finalizer or the event loop still held during the previous one.
   for (let round = 0; round < 4; round++) {
     collectGarbage();
     await new Promise((resolve) => {

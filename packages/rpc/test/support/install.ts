@@ -8,7 +8,7 @@ import { expect } from "vitest";
 export const run = promisify(execFile);
 const root = fileURLToPath(new URL("../../../../../", import.meta.url));
 const packages = join(root, "packages");
-/** Of the tools that this repository depends on. */
+/** The executables of this repository's dependencies. */
 export const BIN: string = join(root, "node_modules", ".bin");
 const pnpm = join(BIN, "pnpm");
 
@@ -16,10 +16,7 @@ interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
 }
 
-/**
- * Puts what would be published where npm would put it, with those dependencies that are not of this repository.
- * Returns all that it depends on.
- */
+/** Installs the packed package and its external dependencies in npm's layout. Returns all its dependencies. */
 export async function install(name: string, directory: string): Promise<string[]> {
   const modules = join(directory, "node_modules");
   const target = join(modules, "@dt", name);
@@ -43,7 +40,7 @@ export async function install(name: string, directory: string): Promise<string[]
   return Object.keys(dependencies);
 }
 
-/** Puts what this repository has from npm where npm would put it; `owner` is a package that depends on it. */
+/** Installs one of this repository's npm dependencies in npm's layout. `owner` is a package that depends on it. */
 export function installOther(name: string, directory: string, owner?: string): void {
   const modules = join(root, "node_modules");
   const source =

@@ -6,7 +6,7 @@ export interface LogLine {
   readonly message: string;
 }
 
-/** A logger that keeps its lines. */
+/** A logger that records its lines. */
 export function keepLines(): { readonly lines: LogLine[]; readonly logger: Logger } {
   const lines: LogLine[] = [];
   const write =

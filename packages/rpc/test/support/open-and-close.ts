@@ -1,5 +1,5 @@
-// Run as a process of its own: uses a server and a client, closes them, prints what is left, and
-// ends by itself.
+// Runs as a separate process. It uses a server and a client, closes them, prints the remaining
+// resources, and must exit without help.
 import { RpcClient, RpcServer } from "../../src/index.ts";
 import { ECHO, readText, writeText } from "./bodies.ts";
 import { until } from "./until.ts";
@@ -18,12 +18,12 @@ const replies = await Promise.all(calls);
 await client.close();
 await server.close();
 
-/** Handles and requests of this process, but for those of its standard streams. */
+/** The handles and requests of this process, except those of its standard streams. */
 function resources(): string[] {
   const standard = ["PipeWrap", "TTYWrap", "FileHandle", "Immediate"];
   return process.getActiveResourcesInfo().filter((name) => !standard.includes(name));
 }
 
-// The handles leave the list a turn after their end was reported.
+// A handle leaves the list one turn after its close is reported.
 await until(() => resources().length === 0, "the end of all resources");
 process.stdout.write(`replies ${replies.length}, resources: none\n`);

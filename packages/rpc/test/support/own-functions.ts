@@ -16,18 +16,18 @@ import { keepLines, type LogLine } from "./log-lines.ts";
 import { LOOPBACK, echo } from "./pair.ts";
 import { until } from "./until.ts";
 
-/** What a function of the program throws. Nobody at the other side may read it. */
+/** The message that application callbacks throw. It must never reach the peer. */
 const SECRET = "the password of the database";
 
-// Each function takes what the function of the program takes, and the types are what the tests break.
+// The tests deliberately violate the callbacks' types.
 // oxlint-disable-next-line typescript/no-explicit-any
 export type Fn = (...input: any[]) => any;
 
-/** What the program's functions have left behind. */
+/** The log lines and counters that application callbacks have caused. */
 interface Trace {
   readonly lines: LogLine[];
   readonly logger: Logger;
-  /** Of servers and clients. */
+  /** The counters of all servers and clients. */
   readonly counters: Counters[];
 }
 
@@ -35,7 +35,7 @@ export interface World extends Trace {
   readonly address: Address;
   readonly server: RpcServer;
   readonly client: RpcClient;
-  /** Calls ECHO, and says how that ended. */
+  /** Calls ECHO and returns the outcome. */
   readonly call: () => Promise<string>;
 }
 
@@ -44,30 +44,30 @@ export interface Start {
   readonly serverDeps?: ServerDeps;
   readonly clientOptions?: Partial<ClientOptions>;
   readonly clientDeps?: ClientDeps;
-  /** Not connected when it is false. */
+  /** If false, the client is not connected. */
   readonly connects?: boolean;
 }
 
-/** How it ended for the one that depends on the function: "ok", or the codes of its error. */
+/** The outcome for the caller that depends on the callback: "ok", or the codes of its error. */
 export interface Outcomes {
-  /** An async function that does the right thing. */
+  /** The outcome for a correct async callback. */
   readonly async: string;
   readonly thrown: string;
-  /** An answer of no known meaning. */
+  /** The outcome for an invalid return value. */
   readonly nonsense: string;
 }
 
 export interface Row extends Outcomes {
   readonly name: string;
-  /** What the function has to do, and answer. */
+  /** A correct implementation of the callback. */
   readonly right: Fn;
-  /** Lets the function be called, and returns the outcome. */
+  /** Triggers the callback and returns the outcome. */
   readonly run: (fn: Fn, start: (how: Start) => Promise<World>) => Promise<string>;
-  /** The counter of its failures; null when the caller itself gets what it has thrown. */
+  /** The counter of its failures. Null if the caller receives the thrown error. */
   readonly counter: keyof Counters | null;
-  /** Nonsense is a failure, too. */
+  /** Whether an invalid return value also counts as a failure. */
   readonly countsNonsense?: boolean;
-  /** Several calls of it failed. */
+  /** The number of failed invocations, if there are several. */
   readonly failures?: number;
 }
 
@@ -91,7 +91,7 @@ export async function outcome(promise: Promise<unknown>): Promise<string> {
 export const OK = { async: "ok", thrown: "ok", nonsense: "ok" } as const;
 export const HANDLER_FAILED = "DT_RPC_REMOTE DT_RPC_HANDLER_FAILED";
 
-/** Starts servers and clients that are closed with the test. */
+/** Starts servers and clients that are closed when the test ends. */
 function starter(trace: Trace): (how: Start) => Promise<World> {
   const { logger, counters } = trace;
   return async (how) => {
@@ -112,7 +112,7 @@ function starter(trace: Trace): (how: Start) => Promise<World> {
   };
 }
 
-/** The thrown error with its stack, which a line of the log has. */
+/** The log lines that contain a thrown error with its stack. */
 function failuresIn({ lines }: Trace): LogLine[] {
   return lines.filter(
     ({ level, facts }) =>
@@ -124,9 +124,9 @@ function countOf(trace: Trace, counter: keyof Counters): number {
   return trace.counters.reduce((sum, counters) => sum + counters[counter], 0);
 }
 
-/** What becomes of each function when it is async, throws, rejects or answers nonsense. */
+/** Tests each callback when it is async, throws, rejects or returns an invalid value. */
 export function testFunctions(rows: readonly Row[]): void {
-  describe("a function of the program", () => {
+  describe("an application callback", () => {
     describe.each(rows)("$name", (row) => {
       const variants: [string, keyof Outcomes, Fn][] = [
         [

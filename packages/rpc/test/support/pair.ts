@@ -13,12 +13,12 @@ import {
 } from "../../src/index.ts";
 import { ECHO, HOLD } from "./bodies.ts";
 
-/** Answers with the body of the request. */
+/** Responds with the request body. */
 export function echo(request: IncomingRequest, body: Buffer, start: number, end: number): void {
   request.replyBytes(body.subarray(start, end));
 }
 
-/** Keeps requests until the test answers them. */
+/** Holds requests until the test responds to them. */
 export function holdOn(table: CommandTable): IncomingRequest[] {
   const held: IncomingRequest[] = [];
   table.on(HOLD, (request) => {
@@ -42,7 +42,7 @@ export async function startServer(
   return { server, address };
 }
 
-/** A client that is connected, closed when the test ends. */
+/** A connected client, closed when the test ends. */
 export async function startClient(
   options: ClientOptions,
   deps: ClientDeps = {},

@@ -44,7 +44,7 @@ export async function play(peer: RawPeer, frames: readonly Frame[]): Promise<voi
   }
 }
 
-/** The same as the side that sends "<". */
+/** Like `play`, as the side that sends "<". */
 export async function playServer(peer: RawPeer, frames: readonly Frame[]): Promise<void> {
   for (const { direction, hex, title } of frames) {
     if (direction === "<") {

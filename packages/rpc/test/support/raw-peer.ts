@@ -13,7 +13,7 @@ export const RAW_IDENTITY: Identity = {
   capabilities: ["groups"],
 };
 
-/** A peer that knows no group ids: all its frames have the short header. */
+/** A peer without group support. All its frames have the short header. */
 export const SHORT_HEADER_IDENTITY: Identity = { ...RAW_IDENTITY, capabilities: [] };
 
 export const RAW_LIMITS: PeerLimits = {
@@ -22,10 +22,7 @@ export const RAW_LIMITS: PeerLimits = {
   maxInFlightBytes: 64 * 1024 * 1024,
 };
 
-/**
- * A peer that is written by hand: it sends the bytes it is told to and cuts what it gets into
- * frames.
- */
+/** A peer without protocol logic. It sends the given bytes and splits the received bytes into frames. */
 export class RawPeer implements FrameSink {
   readonly socket: Socket;
   isClosed = false;
@@ -83,7 +80,7 @@ export async function rawConnect(address: Address): Promise<RawPeer> {
   return peer;
 }
 
-/** Connects to a server and gets through the handshake. */
+/** Connects to a server and completes the handshake. */
 export async function rawClient(
   address: Address,
   limits = RAW_LIMITS,
@@ -95,7 +92,7 @@ export async function rawClient(
   return peer;
 }
 
-/** A listening socket that speaks no protocol; `peers` are those that connected. */
+/** A listening socket without a protocol. `peers` collects its connections. */
 export async function rawServer(): Promise<{ address: Address; peers: RawPeer[] }> {
   const peers: RawPeer[] = [];
   const server = createServer((socket) => {
@@ -111,7 +108,7 @@ export async function rawServer(): Promise<{ address: Address; peers: RawPeer[] 
   return { address: { host: "127.0.0.1", port }, peers };
 }
 
-/** Waits for the next connection of a raw server and answers its handshake. */
+/** Waits for the next connection of a raw server and accepts its handshake. */
 export async function rawAccept(
   peers: RawPeer[],
   limits = RAW_LIMITS,

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 const ESTABLISHED = "01";
 
 /**
- * Whether all that the one IPv4 connection of a local port has written has reached its peer. The kernel takes
- * more than the peer's window lets through, and keeps the rest until the peer reads. Linux only.
+ * Whether everything written on the single IPv4 connection of a local port has reached the peer.
+ * The kernel buffers data beyond the peer's window until the peer reads. Linux only.
  */
 export function isSendQueueEmpty(localPort: number): boolean {
   const ending = `:${localPort.toString(16).toUpperCase().padStart(4, "0")}`;

@@ -11,7 +11,7 @@ import type {
   StreamWindow,
 } from "../../src/index.ts";
 
-/** Writes down what a stream brings, and deals with each message at once unless told not to. */
+/** Records the events of a stream, and consumes each message immediately unless `isSlow` is set. */
 export class StreamLog implements StreamConsumer {
   readonly messages: string[] = [];
   stream: Stream | null = null;
@@ -52,7 +52,7 @@ export interface Opened {
   readonly outcome: Tally;
 }
 
-/** Opens a stream that takes messages by `window`. */
+/** Opens a stream with the receive window `window`. */
 export function openStream(
   connection: Connection,
   command: number,
@@ -76,7 +76,7 @@ export interface Taken {
   readonly log: StreamLog;
 }
 
-/** A handler that takes up every stream and gives it to the test. */
+/** A handler that accepts every stream and passes it to the test. */
 export function takeStreams(window: StreamWindow = SMALL_WINDOW): {
   readonly taken: Taken[];
   readonly handler: (request: IncomingRequest) => void;
@@ -101,7 +101,7 @@ export function takeStreams(window: StreamWindow = SMALL_WINDOW): {
   };
 }
 
-/** Takes up the stream of a request, sends each message back and answers with how many there were. */
+/** Accepts the stream of a request, echoes each message, and responds with their count. */
 export function echoStream(request: IncomingRequest): void {
   const log = new EchoLog();
   const accepted = request.connection.streams.accept(request, SMALL_WINDOW, log);

@@ -1,4 +1,4 @@
-// Run as a process of its own: what listeners throw must neither end it nor keep it alive.
+// Runs as a separate process. Errors thrown by listeners must neither terminate it nor keep it alive.
 import { RpcClient, RpcServer, type AcceptedStream, type Logger } from "../../src/index.ts";
 import { NOTE, readText, writeText } from "./bodies.ts";
 
@@ -34,7 +34,7 @@ await client.call(300, 0, 0, writeText, "", readText).catch((error: Error) => {
 });
 await client.close();
 
-// What throws while a connection ends keeps nothing from its end.
+// An error thrown while a connection closes does not prevent the close.
 const other = new RpcClient({ address, ...pauses });
 await other.connect();
 const accepted = new Promise<AcceptedStream | null>((resolve) => {

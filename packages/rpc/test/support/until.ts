@@ -1,6 +1,6 @@
 const LIMIT_MS = 20_000;
 
-/** Lets the event loop turn until `isTrue` returns true. */
+/** Runs the event loop until `isTrue` returns true. */
 export async function until(isTrue: () => boolean, what: string): Promise<void> {
   const endMs = performance.now() + LIMIT_MS;
   while (!isTrue()) {
