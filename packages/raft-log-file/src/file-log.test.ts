@@ -11,7 +11,7 @@ describe.each([
   { segmentBytes: 128 << 10 },
   { segmentBytes: 1 << 20 },
   { segmentBytes: 128 << 10, durability: "os" as const },
-])("on a disk in memory, %o", (options) => {
+])("on an in-memory disk, %o", (options) => {
   runRaftLogConformance({ test }, async () => {
     const disk = newDisk();
     return { log: () => logOn(disk, options), dispose: async () => {} };
@@ -19,7 +19,7 @@ describe.each([
 });
 
 describe.each([SMALL, { segmentBytes: 8 << 10, dropDelayMs: 0 }, {}])(
-  "the head, on a disk in memory, %o",
+  "compaction on an in-memory disk, %o",
   (options) => {
     runLogHeadConformance({ test }, async () => {
       const disk = newDisk();
@@ -28,11 +28,11 @@ describe.each([SMALL, { segmentBytes: 8 << 10, dropDelayMs: 0 }, {}])(
   },
 );
 
-/** Files of a directory that this process has open. */
+/** The files in a directory that this process has open. */
 async function openFilesIn(directory: string): Promise<string[]> {
   const open: string[] = [];
   for (const name of await readdir("/proc/self/fd")) {
-    const path = await readlink(`/proc/self/fd/${name}`).catch(() => ""); // The list's own descriptor.
+    const path = await readlink(`/proc/self/fd/${name}`).catch(() => ""); // The descriptor of the listing itself.
     if (path.startsWith(directory)) {
       open.push(path);
     }
@@ -59,7 +59,7 @@ test.runIf(process.platform === "linux")("no file is open after close", async ()
   expect(await openFilesIn(directory)).toEqual([]);
 });
 
-describe("on the file system of this machine", () => {
+describe("on the real file system", () => {
   runRaftLogConformance({ test }, async () => {
     const directory = await mkdtemp(join(tmpdir(), "file-log-"));
     const location = { directory, groupId: 1, storeId: Buffer.alloc(16, 1) };
@@ -70,7 +70,7 @@ describe("on the file system of this machine", () => {
   });
 });
 
-test("B10 close ends whatever is under way, at any moment, and what was acknowledged is there", async () => {
+test("B10 close ends all operations in flight at any point, and acknowledged entries survive", async () => {
   for (let turns = 0; turns < 420; turns += 3) {
     const disk = newDisk();
     const options = { segmentBytes: 16 << 10, dropDelayMs: 0 };

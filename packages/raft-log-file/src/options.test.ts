@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { LogError } from "./log-error.ts";
 import { DEFAULT_FILE_LOG_OPTIONS, type FileLogOptions, resolveFileLogOptions } from "./options.ts";
 
-test("options that are not given have their defaults, and the result cannot be changed", () => {
+test("omitted options get their defaults, and the result is frozen", () => {
   expect(resolveFileLogOptions()).toEqual(DEFAULT_FILE_LOG_OPTIONS);
   const resolved = resolveFileLogOptions({ segmentBytes: 1 << 20 });
   expect(resolved).toEqual({ ...DEFAULT_FILE_LOG_OPTIONS, segmentBytes: 1 << 20 });
   expect(Object.isFrozen(resolved)).toBe(true);
 });
 
-test("all problems are reported at once", () => {
+test("all problems are reported together", () => {
   const input = { segmentBytes: 10_000, durability: "maybe", readerFiles: 0, sync: true };
   let problems: readonly string[] = [];
   try {

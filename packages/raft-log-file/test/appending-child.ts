@@ -1,4 +1,4 @@
-// Appends to the log in the directory given, and prints the last index of each write that is acknowledged.
+// Appends to the log in the given directory, and prints the last index of each acknowledged write.
 import { writeSync } from "node:fs";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { EntryMaker } from "./entry-maker.ts";
@@ -25,13 +25,13 @@ function append(): void {
     if (error !== null) {
       throw error;
     }
-    // Synchronous: the line is in the pipe before the next thing happens.
+    // Write synchronously, so that the line is in the pipe before anything else happens.
     writeSync(1, `${acked}\n`);
     append();
   });
 }
 
-// Several writes are always under way.
+// Keep several writes in flight.
 for (let i = 0; i < 8; i++) {
   append();
 }

@@ -5,7 +5,7 @@ import { MemoryLog, MemorySnapshotStore } from "@dt/raft";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/index.ts";
 
-test("a data directory, its logs and snapshots close at the end of the block that uses them", async () => {
+test("await using closes a data directory, its logs and its snapshot stores", async () => {
   const path = await mkdtemp(join(tmpdir(), "using-"));
   onTestFinished(() => rm(path, { recursive: true }));
   for (let round = 0; round < 2; round++) {
@@ -20,7 +20,7 @@ test("a data directory, its logs and snapshots close at the end of the block tha
   }
 });
 
-test("so do those in memory", async () => {
+test("await using closes in-memory logs and snapshot stores", async () => {
   const log = new MemoryLog();
   const snapshots = new MemorySnapshotStore();
   for (let round = 0; round < 2; round++) {

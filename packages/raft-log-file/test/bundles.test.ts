@@ -90,7 +90,7 @@ function leftOf(disk: FaultyDisk): string[] {
   return disk.paths().filter((path) => path.includes("bundle"));
 }
 
-/** Runs `start` with a power cut at each of its disk operations, and then again on what is left. */
+/** Runs `start` with a power failure at each of its disk operations, and then again on the resulting disk. */
 async function withEveryPowerCut(
   crashed: FaultyDisk,
   start: (disk: FaultyDisk) => Promise<void>,
@@ -119,7 +119,7 @@ describe("the first start after a crash of a21dfb20", { timeout: 60_000 }, () =>
     await expectWhole(await openOn(disk.crash(NOTHING_SURVIVES), ROOMY), ...groups);
   });
 
-  test("leaves logs that accept further entries, also after more than a segment of bundled ones", async () => {
+  test("leaves logs that accept more entries, even after more than a segment of bundled ones", async () => {
     const { disk, first, bundle } = await oldNode();
     for (let i = 0; i < 5; i++) {
       await bundle(10_000);
@@ -132,7 +132,7 @@ describe("the first start after a crash of a21dfb20", { timeout: 60_000 }, () =>
     await expectWhole(data, first);
   });
 
-  test("loses nothing in a power cut at any step", async () => {
+  test("loses nothing in a power failure at any step", async () => {
     const { disk: running, groups, bundle } = await oldNode();
     await bundle();
     await bundle(3000);
@@ -141,7 +141,7 @@ describe("the first start after a crash of a21dfb20", { timeout: 60_000 }, () =>
     });
   });
 
-  test("keeps the gap and the copy of a damaged bundle in a power cut at any step", async () => {
+  test("keeps the gap and the copy of a corrupt bundle in a power failure at any step", async () => {
     const { disk: crashed, first, second } = await crashedNode();
     damageEntry(crashed, SEGMENT, first, 8, 60);
     await withEveryPowerCut(crashed, async (disk) => {
@@ -163,7 +163,7 @@ describe("the first start after a crash of a21dfb20", { timeout: 60_000 }, () =>
     await expectWhole(await openOn(disk.crash(NOTHING_SURVIVES), ROOMY), first);
   });
 
-  test("does not restore entries of a log that was removed and started anew", async () => {
+  test("does not restore entries of a log that was removed and recreated", async () => {
     const { disk, data, first, bundle } = await oldNode();
     await store(first.log, first.maker.write(await bundle()));
     await first.log.close();
@@ -210,7 +210,7 @@ describe("the first start after a crash of a21dfb20", { timeout: 60_000 }, () =>
   });
 });
 
-describe("one damaged entry in the bundles", () => {
+describe("one corrupt entry in the bundles", () => {
   test.for([
     ["its payload", 5, 60, 5, 5],
     ["its header", 5, 30, 5, 6],
@@ -262,7 +262,7 @@ describe("one damaged entry in the bundles", () => {
   });
 });
 
-describe("damage to the bundles whose owner is unknown", () => {
+describe("corruption in the bundles whose owner is unknown", () => {
   test.for([
     ["the group id of an item", -25],
     ["the length of an item", -22],
@@ -302,7 +302,7 @@ describe("a `bundled` file that a21dfb20 left", { timeout: 60_000 }, () => {
     return { disk, first };
   }
 
-  test("is imported when the log opens, with a power cut at any step", async () => {
+  test("is imported when the log opens, with a power failure at any step", async () => {
     const { disk: crashed, first } = await withFile();
     await withEveryPowerCut(crashed, async (disk) => {
       await expectWhole(await openOn(disk, ROOMY), first);
@@ -310,7 +310,7 @@ describe("a `bundled` file that a21dfb20 left", { timeout: 60_000 }, () => {
     });
   });
 
-  test("loses only its damaged entry, and is kept", async () => {
+  test("loses only its corrupt entry, and is kept", async () => {
     const { disk, first } = await withFile();
     damageEntry(disk, FILE, first, 5, 60);
     await expectGap(await openOn(disk, ROOMY), first, 5, 5);
@@ -328,7 +328,7 @@ describe("a `bundled` file that a21dfb20 left", { timeout: 60_000 }, () => {
     }
   });
 
-  test("counts for the end of a log that is removed unopened", async () => {
+  test("counts toward the end of a log that is removed unopened", async () => {
     const { disk } = await withFile();
     const data = await openOn(disk, ROOMY);
     const log = data.log(1, OPTIONS);

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-/** A program of this folder in a process of its own, and the lines that it prints. */
+/** Runs a program of this folder in a child process, and collects its output lines. */
 export class Child {
   readonly lines: string[] = [];
   readonly #process: ChildProcess;
@@ -36,7 +36,7 @@ export class Child {
     return this.#process.pid ?? 0;
   }
 
-  /** Resolves when this many lines have come, or the child has ended before. */
+  /** Resolves when `count` lines have arrived or the child has exited. */
   async untilLines(count: number): Promise<void> {
     while (this.lines.length < count && !this.#hasEnded) {
       await new Promise<void>((resolve) => {
@@ -50,13 +50,13 @@ export class Child {
     this.#process.kill(name);
   }
 
-  /** Closes the child's input, which its program takes as the wish to end, and waits for it. */
+  /** Closes the child's input, which tells it to exit, and waits for the exit. */
   async end(): Promise<void> {
     this.#process.stdin?.end();
     await this.#exit;
   }
 
-  /** Ends the process as a crash does; resolves when it is gone and all its lines are here. */
+  /** Kills the process. Resolves when it has exited and all its output has arrived. */
   async kill(): Promise<void> {
     this.#process.kill("SIGKILL");
     await this.#exit;

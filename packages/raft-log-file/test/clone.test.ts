@@ -16,7 +16,7 @@ async function cloned() {
   await owner.untilLines(1);
   expect(owner.lines).toEqual(["owned"]);
   const copy = join(scratch, "copy");
-  // The sockets in LOCK cannot be copied; whether their names are there makes no difference.
+  // The sockets in LOCK cannot be copied, and their absence does not matter.
   await cp(original, copy, { recursive: true, filter: (path) => !path.includes("LOCK") });
   return { scratch, original, owner, copy };
 }
@@ -32,7 +32,7 @@ function open(path: string): Promise<DataDirectory> {
 }
 
 describe("D21 a copy of a data directory", () => {
-  test("is refused in a process of its own, while the original is in use and afterwards", async () => {
+  test("is rejected in another process, both while the original is in use and afterwards", async () => {
     const { original, owner, copy } = await cloned();
     const before = await readFile(join(copy, "identity"));
     const second = start(copy);
@@ -43,13 +43,13 @@ describe("D21 a copy of a data directory", () => {
       code: "DT_LOG_CLONED",
       fault: { directory: copy, expected: expect.stringMatching(/^\d+$/) as string },
     });
-    // Refused before anything is touched, not even locked.
+    // The copy is rejected before it is modified or even locked.
     expect(await readFile(join(copy, "identity"))).toEqual(before);
     expect(await readdir(copy)).not.toContain("LOCK");
     await (await open(original)).close();
   });
 
-  test("may be taken over on purpose, and is then a directory like any other", async () => {
+  test("can be adopted explicitly, and then works like any other directory", async () => {
     const { scratch, original, owner, copy } = await cloned();
     await owner.kill();
     expect(await isCopy(original)).toBe(false);
@@ -62,7 +62,7 @@ describe("D21 a copy of a data directory", () => {
     await expect(adoptCopy(scratch)).rejects.toMatchObject({ code: "DT_LOG_IO" });
   });
 
-  test("is noticed from the first opening on where an earlier program had made the directory", async () => {
+  test("is detected after the first open of a directory that an earlier version created", async () => {
     const { scratch } = await cloned();
     const path = join(scratch, "golden");
     const identity = { clusterId: GOLDEN_CLUSTER, nodeId: GOLDEN_NODE };
@@ -75,7 +75,7 @@ describe("D21 a copy of a data directory", () => {
     });
   });
 
-  test("is none when the directory was only given another name", async () => {
+  test("is not reported for a directory that was only renamed", async () => {
     const { scratch, original, owner } = await cloned();
     await owner.end();
     const moved = join(scratch, "moved");

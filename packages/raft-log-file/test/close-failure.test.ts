@@ -5,8 +5,8 @@ import { newDisk, openOn, SMALL } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 import { codesOf, fixture, HARD_STATE } from "./faulty-log.ts";
 
-describe("a log that is closed", () => {
-  test("where nothing can be changed any more, lets go of every file, and its entries are found again", async () => {
+describe("closing a log", () => {
+  test("releases every file on a read-only disk, and keeps its entries", async () => {
     const { disk, maker, log } = await fixture();
     await store(log, maker.write(maker.filled(1, 3, 1500)));
     disk.fault = ({ kind }) =>
@@ -20,7 +20,7 @@ describe("a log that is closed", () => {
     await again.log.close();
   });
 
-  test("lets go of all files where closing one fails, and says so", async () => {
+  test("releases all files if closing one fails, and reports the error", async () => {
     const { disk, maker, log } = await fixture();
     await store(log, maker.write(maker.filled(1, 3, 1500)));
     disk.fault = ({ kind, path }) =>
@@ -30,7 +30,7 @@ describe("a log that is closed", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("while it is read ends the read, and leaves no file open", async () => {
+  test("ends a read in progress, and leaves no file open", async () => {
     const { disk, maker, log } = await fixture();
     for (let i = 0; i < 100; i++) {
       await store(log, maker.write(maker.filled(1, 1, 3500)));
@@ -47,7 +47,7 @@ describe("a log that is closed", () => {
   });
 });
 
-test("a segment with a successor that cannot be closed fails no write", async () => {
+test("a failure to close a sealed segment fails no write", async () => {
   const { disk, maker, log } = await fixture();
   disk.fault = ({ kind, path }) =>
     kind === "close" && path.endsWith(".log") ? { error: "EIO" } : null;
@@ -61,7 +61,7 @@ test("a segment with a successor that cannot be closed fails no write", async ()
   expect(disk.openFiles).toBe(0);
 });
 
-test("a data directory is let go when the last of its logs is closed, although another fails", async () => {
+test("a data directory is released after its last log closes, even if another fails to close", async () => {
   const disk = newDisk();
   let isReleased = false;
   let late = 0;

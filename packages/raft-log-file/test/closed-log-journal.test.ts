@@ -20,7 +20,7 @@ import { LogModel } from "./log-model.ts";
 
 const isOfGroup2 = ({ path }: { readonly path: string }): boolean => path.startsWith("/data/2/log");
 
-/** Writes in all logs until that of group 2 takes nothing more; the others are settled. */
+/** Writes to all logs until the log of group 2 is poisoned. The other writes have settled by then. */
 async function untilPoisoned({ members, models }: HotDirectory): Promise<void> {
   for (let round = 0; round < 60; round++) {
     const codes = await codesOf(members);
@@ -40,8 +40,8 @@ async function untilPoisoned({ members, models }: HotDirectory): Promise<void> {
   throw new Error("never poisoned");
 }
 
-describe("a log that is closed while flushes of it are in the journal only", () => {
-  test("because one sync of its segment failed, leaves them there although later ones succeed", async () => {
+describe("a log that is closed while some of its flushes are only in the journal", () => {
+  test("keeps them there after a failed segment sync, even if later syncs succeed", async () => {
     const it = await hotDirectory(8, JOURNAL);
     const { disk, data, models } = it;
     let failures = 0;
@@ -59,7 +59,7 @@ describe("a log that is closed while flushes of it are in the journal only", () 
     await after.close();
   });
 
-  test("for a full disk that a sync found, as well", async () => {
+  test("keeps them there after a sync that found the disk full", async () => {
     const it = await hotDirectory(8, JOURNAL);
     const { disk, data, models } = it;
     let failures = 0;
@@ -75,7 +75,7 @@ describe("a log that is closed while flushes of it are in the journal only", () 
     await after.close();
   });
 
-  test("is not opened again before the directory is", async () => {
+  test("cannot be reopened until the directory is reopened", async () => {
     const { disk, data, models, members } = await hotDirectory(8);
     await writeAll(members, 700);
     disk.fault = (operation) =>
@@ -89,7 +89,7 @@ describe("a log that is closed while flushes of it are in the journal only", () 
     await after.data.close();
   });
 
-  test("has its file left alone by the journal afterwards", async () => {
+  test("does not have its file accessed by the journal afterwards", async () => {
     const disk = new FaultyDisk();
     const late: string[] = [];
     const data = await DataDirectory.open(
@@ -121,7 +121,7 @@ describe("a log that is closed while flushes of it are in the journal only", () 
   });
 });
 
-test("a full disk that copies on write refuses the flushes of logs that share syncs, and takes them later", async () => {
+test("a full copy-on-write disk rejects flushes that share syncs, and accepts them later", async () => {
   const { disk, data, members, models } = await hotDirectory(8);
   await writeAll(members, 300);
   disk.copiesOnWrite = true;
@@ -138,7 +138,7 @@ test("a full disk that copies on write refuses the flushes of logs that share sy
   await after.data.close();
 });
 
-test("a journal that cannot be made leaves no file open", async () => {
+test("a journal that cannot be created leaves no file open", async () => {
   const disk = new FaultyDisk();
   const data = await openOn(disk, JOURNAL);
   const members = await openMembers(
@@ -156,7 +156,7 @@ test("a journal that cannot be made leaves no file open", async () => {
 });
 
 test.each([1.5, 3])(
-  "a journal that finds no space for all of it leaves the logs what there is (%d)",
+  "a journal that does not fit on the disk leaves the free space to the logs (%d)",
   async (files) => {
     const disk = new FaultyDisk();
     const data = await openOn(disk, ROOMY);
@@ -172,7 +172,7 @@ test.each([1.5, 3])(
   },
 );
 
-/** Tells of every use of a closed file: on a real system its number may be that of another one by then. */
+/** Reports every use of a closed file. On a real system, its descriptor may already belong to another file. */
 function telling(disk: FaultyDisk, onLate: (path: string) => void): FileSystem {
   const open: FileSystem["open"] = async (path, mode) => {
     const file = await disk.open(path, mode);

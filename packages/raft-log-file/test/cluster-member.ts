@@ -34,7 +34,7 @@ class Counter implements StateMachine<number> {
   }
 }
 
-/** One member: its disk stays, its server comes and goes. */
+/** A cluster member whose disk persists across server restarts. */
 export class Member {
   readonly nodeId: number;
   readonly port: number;
@@ -42,7 +42,7 @@ export class Member {
   server: RaftServer | null = null;
   data: DataDirectory | null = null;
   readonly groups = new Map<number, RaftGroup<number>>();
-  /** When its groups share syncs; the defaults without it. */
+  /** When its groups share syncs. Undefined selects the defaults. */
   readonly #journal: SharedJournalOptions | undefined;
 
   constructor(nodeId: number, port: number, journal?: SharedJournalOptions) {
@@ -51,7 +51,7 @@ export class Member {
     this.#journal = journal;
   }
 
-  /** Starts the server with one group after the other; resolves to the error of each that did not open. */
+  /** Starts the server and its groups in sequence. Resolves to the errors of the groups that failed to open. */
   async start(members: readonly Member[], groupIds: readonly number[]): Promise<RaftError[]> {
     const addresses = members.map(({ nodeId, port }) => ({ nodeId, port, host: "127.0.0.1" }));
     const identity = { clusterId: "tested", nodeId: this.nodeId };
@@ -92,14 +92,14 @@ export class Member {
     this.disk = this.disk.afterKill();
   }
 
-  /** Stops it as a power cut does that leaves nothing on the disk but what was synced. */
+  /** Simulates a power failure that keeps only synced data. */
   async losePower(): Promise<void> {
     const left = this.disk.clone().crash(NOTHING_SURVIVES);
     await this.stop();
     this.disk = left;
   }
 
-  /** Adds entries that this member made as the leader of `term` and that nobody else got; the server is stopped. */
+  /** Appends unreplicated entries, as if this member had led `term`. The server must be stopped. */
   async appendAlone(groupId: number, term: number, count: number): Promise<number> {
     await this.vote(groupId, term, this.nodeId);
     const log = this.#log(groupId);
@@ -113,7 +113,7 @@ export class Member {
     return lastIndex + count;
   }
 
-  /** Gives this member's vote; the server is stopped. */
+  /** Stores this member's vote. The server must be stopped. */
   async vote(groupId: number, term: number, vote: number): Promise<void> {
     const log = this.#log(groupId);
     const { hardState } = await log.open();
@@ -132,7 +132,7 @@ export class Member {
     const path = `${pathOf(this.nodeId)}/${groupId}`;
     const names = await this.disk.list(`${path}/log`);
     for (const name of names.filter((each) => each.endsWith("idx"))) {
-      this.disk.lose(`${path}/log/${name}`); // So that every record is read.
+      this.disk.lose(`${path}/log/${name}`); // Forces a scan of every record.
     }
     const found: InspectedRecord[] = [];
     for await (const record of inspectLog(path, this.disk)) {
@@ -163,7 +163,7 @@ function propose(group: RaftGroup<number>): Promise<number> {
   });
 }
 
-/** Waits for a leader and writes; resolves to the index of the last entry. */
+/** Waits for a leader and writes. Resolves to the index of the last entry. */
 export async function write(
   members: readonly Member[],
   groupId: number,
@@ -181,14 +181,14 @@ export async function write(
   }
 }
 
-/** A stopped cluster of three with entries in its groups, everywhere applied. */
+/** A stopped three-node cluster whose groups have entries that all members have applied. */
 export async function stoppedCluster(groupIds: readonly number[]): Promise<Member[]> {
   const members = await startedCluster(groupIds);
   await Promise.all(members.map((member) => member.stop()));
   return members;
 }
 
-/** A cluster of three with entries in its groups, everywhere applied. */
+/** A three-node cluster whose groups have entries that all members have applied. */
 export async function startedCluster(
   groupIds: readonly number[],
   journal?: SharedJournalOptions,

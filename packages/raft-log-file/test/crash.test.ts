@@ -15,22 +15,22 @@ function randomChoices(seed: number): CrashChoices {
   return randomCrash(new SimRandom(seed));
 }
 
-/** A log's life with everything in it that changes files. */
+/** A workload with every log operation that changes files. */
 const life: Script = async (disk, model) => {
   const maker = new EntryMaker();
   const first = await openOn(disk);
   let { log } = first;
   await model.write(log, maker.write([], 0, { term: 1, vote: 2, commitIndex: 0 }));
   await model.write(log, maker.write(maker.filled(1, 3, 100)));
-  // Four writes under way at once.
+  // Four concurrent writes.
   await Promise.all(
     [10, 900, 1, 2000].map((bytes) => model.write(log, maker.write(maker.filled(1, 2, bytes)))),
   );
-  // Over the end of the first segment and into a third.
+  // Write past the end of the first segment and into a third.
   for (let i = 0; i < 4; i++) {
     await model.write(log, maker.write(maker.filled(1, 3, 3000)));
   }
-  // Back into the first one.
+  // Truncate back into the first segment.
   const from = maker.cutFrom(5);
   const hardState = { term: 2, vote: 0, commitIndex: 3 };
   await model.write(log, maker.write(maker.filled(2, 2, 500), from, hardState));
@@ -43,11 +43,11 @@ const life: Script = async (disk, model) => {
   await log.close();
 };
 
-describe("a crash at any moment of a log's life", async () => {
+describe("a crash at any point of a log workload", async () => {
   const { length } = await operationsOf(life, newDisk());
   const moments = Array.from({ length }, (_, i) => i);
 
-  test("the life has all kinds of operations", async () => {
+  test("the workload covers all kinds of operations", async () => {
     const operations = await operationsOf(life, newDisk());
     const kinds = new Set(operations.map((operation) => operation.kind));
     for (const kind of ["write", "sync", "rename", "remove", "syncDirectory"] as const) {
@@ -69,28 +69,28 @@ describe("a crash at any moment of a log's life", async () => {
     }
   }
 
-  test("D1 nothing that was not synced survives", async () => {
+  test("D1 no unsynced data survives", async () => {
     await crashEverywhere(0, () => NOTHING_SURVIVES);
   });
 
-  test("D1 everything that was written survives", async () => {
+  test("D1 all written data survives", async () => {
     await crashEverywhere(0, () => EVERYTHING_SURVIVES);
   });
 
-  test("D1 the write that was under way survives up to its middle", async () => {
+  test("D1 the write in flight survives in part", async () => {
     await crashEverywhere(1000, () => EVERYTHING_SURVIVES);
   });
 
   const QUARTERS = [0, 1, 2, 3];
   test.each(QUARTERS)(
-    "D2 any sectors and names that were not synced survive, in eight draws of each moment, quarter %i",
+    "D2 random unsynced sectors and names survive, in eight draws per crash point (quarter %i)",
     async (quarter) => {
       for (const moment of moments.filter((each) => each % QUARTERS.length === quarter)) {
         const disk = newDisk();
         const model = new LogModel();
         cutAt(disk, moment, Infinity);
         await run(life, disk, model);
-        // One life, and eight ways in which it ends.
+        // One run, with eight different crash outcomes.
         for (let draw = 1; draw <= 8; draw++) {
           await checkAfterCrash(disk, randomChoices(draw * 100_000 + moment), model.copy());
         }
@@ -98,7 +98,7 @@ describe("a crash at any moment of a log's life", async () => {
     },
   );
 
-  test("D2 a second crash during the recovery of the first", async () => {
+  test("D2 a second crash during the recovery from the first", async () => {
     for (const moment of moments) {
       const disk = newDisk();
       const model = new LogModel();

@@ -4,7 +4,7 @@ import type { Operation, CrashChoices, FaultyDisk } from "../src/testing/index.t
 import { EntryMaker } from "./entry-maker.ts";
 import { LogModel } from "./log-model.ts";
 
-/** A process's work with a log; every write goes through the model. */
+/** A workload on a log. Every write goes through the model. */
 export type Script = (disk: FaultyDisk, model: LogModel) => Promise<void>;
 
 /** Runs a script until it ends or the power is cut. */
@@ -12,15 +12,14 @@ export async function run(script: Script, disk: FaultyDisk, model: LogModel): Pr
   await Promise.race([script(disk, model), disk.whenOff]);
 }
 
-/** Cuts the power at the operation with this number, after so many bytes if it is a write. */
+/** Cuts the power at the operation with this number, after `afterBytes` bytes if it is a write. */
 export function cutAt(disk: FaultyDisk, operation: number, afterBytes: number): void {
   let number = 0;
   disk.fault = () => (number++ === operation ? { powerCutAfterBytes: afterBytes } : null);
 }
 
 /**
- * Opens the log on the disk that a crash left, compares it with the model, and sees that it can be
- * written and closed, and found again.
+ * Opens the log after a crash and compares it with the model. Then checks that it can be written, closed and reopened.
  */
 export async function checkAfterCrash(
   crashed: FaultyDisk,
@@ -43,7 +42,7 @@ export async function checkAfterCrash(
   await again.log.close();
 }
 
-/** The operations of a script that runs to its end. */
+/** The disk operations of a script that runs to completion. */
 export async function operationsOf(
   script: Script,
   disk: FaultyDisk,

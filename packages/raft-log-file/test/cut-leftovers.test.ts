@@ -4,7 +4,7 @@ import { LOG_PATH, openOn, segmentPath } from "./disk-log.ts";
 import { readRecords, store } from "./entry-maker.ts";
 import { fixture } from "./faulty-log.ts";
 
-test("D9 what a truncation has left does not come back when what replaced it is dropped as damaged", async () => {
+test("D9 truncated entries do not reappear when their replacements are dropped as corrupt", async () => {
   const { disk, maker, log } = await fixture();
   for (let i = 0; i < 8; i++) {
     await store(log, maker.write(maker.filled(1, 1, 4000)));

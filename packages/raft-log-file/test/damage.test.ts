@@ -8,7 +8,7 @@ import type { FaultyDisk } from "../src/testing/index.ts";
 
 const HARD_STATE = { term: 1, vote: 1, commitIndex: 0 };
 
-/** A log of some flushes in three segments, that the process left without closing it. */
+/** A log with several flushes in three segments, which its process did not close. */
 async function someLog(): Promise<{ disk: FaultyDisk; maker: EntryMaker }> {
   const disk = newDisk();
   const maker = new EntryMaker();
@@ -24,7 +24,7 @@ function segments(disk: FaultyDisk): string[] {
   return disk.paths().filter((path) => path.endsWith(".log"));
 }
 
-/** Opens a log that is damaged; returns the error after checking that nothing was changed. */
+/** Opens a corrupt log. Checks that nothing was modified, and returns the error. */
 async function rejection(disk: FaultyDisk): Promise<LogError> {
   const before = new Map(disk.paths().map((path) => [path, contentOf(disk, path)]));
   let error: unknown;
@@ -39,7 +39,7 @@ async function rejection(disk: FaultyDisk): Promise<LogError> {
   return error as LogError;
 }
 
-/** Opens a log whose damage has a known end; returns what it says after checking that nothing was changed. */
+/** Opens a log whose corruption has a known end. Checks that nothing was modified, and returns the corrupt range. */
 async function damageOf(disk: FaultyDisk): Promise<DamagedRange> {
   const before = new Map(disk.paths().map((path) => [path, contentOf(disk, path)]));
   const { log, state } = await openOn(disk);
@@ -79,8 +79,8 @@ function frames(disk: FaultyDisk, path: string): number[] {
   return found;
 }
 
-describe("damage to entries that were acknowledged", () => {
-  test("D6a in any byte of a flush that a later flush follows, is reported with file and offset", async () => {
+describe("corruption of acknowledged entries", () => {
+  test("D6a in any byte of a flush that is not the last is reported with file and offset", async () => {
     const { disk } = await someLog();
     const path = segments(disk).at(-1) as string;
     const [first = 0, second = 0] = frames(disk, path);
@@ -94,7 +94,7 @@ describe("damage to entries that were acknowledged", () => {
     }
   });
 
-  test("D6a zeros in place of a flush that a later flush follows are damage, not an end", async () => {
+  test("D6a that zeroes a flush before the last is not mistaken for the end", async () => {
     const { disk } = await someLog();
     const path = segments(disk).at(-1) as string;
     const [first = 0, second = 0] = frames(disk, path);
@@ -104,7 +104,7 @@ describe("damage to entries that were acknowledged", () => {
     expect(await damageOf(disk)).toMatchObject({ file: path, offset: first });
   });
 
-  test("D6a in a segment that has a successor, is never taken for a torn end", async () => {
+  test("D6a in a sealed segment is never mistaken for a torn tail", async () => {
     const { disk } = await someLog();
     const [path = ""] = segments(disk);
     const last = frames(disk, path).at(-1) as number;
@@ -112,7 +112,7 @@ describe("damage to entries that were acknowledged", () => {
     expect(await damageOf(disk)).toMatchObject({ file: path });
   });
 
-  test("D6c of the last flush is reported when a mark says that it was acknowledged", async () => {
+  test("D6c in the last flush is reported if a mark shows that it was acknowledged", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const { log } = await openOn(disk);
@@ -130,7 +130,7 @@ describe("damage to entries that were acknowledged", () => {
     });
   });
 
-  test("D6c a mark does not outlive a truncation of what it vouches for", async () => {
+  test("D6c a mark does not outlive the truncation of the entries that it covers", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const first = await openOn(disk);
@@ -141,7 +141,7 @@ describe("damage to entries that were acknowledged", () => {
     expect((await openOn(disk.afterKill())).state.lastIndex).toBe(2);
   });
 
-  test("D21 a missing segment is named, wherever it was", async () => {
+  test("D21 a missing segment is reported at any position", async () => {
     const { disk } = await someLog();
     const paths = segments(disk);
     expect(paths.length).toBeGreaterThan(2);
@@ -161,7 +161,7 @@ describe("damage to entries that were acknowledged", () => {
     expect((await rejection(empty)).message).toMatch(/all segments are missing/);
   });
 
-  test("a segment of another history, whole in itself, refuses", async () => {
+  test("an intact segment from another history is rejected", async () => {
     const { disk } = await someLog();
     const other = newDisk();
     const maker = new EntryMaker();
@@ -176,7 +176,7 @@ describe("damage to entries that were acknowledged", () => {
     expect((await rejection(disk)).fault).toMatchObject({ code: "DT_LOG_CORRUPT", file: next });
   });
 
-  test("a segment header that is damaged refuses", async () => {
+  test("a corrupt segment header is rejected", async () => {
     const { disk } = await someLog();
     const path = segments(disk)[1] as string;
     for (const offset of [0, 9, 13, 20, 35, 45, 55, 58, 70, 80, 97]) {
@@ -186,7 +186,7 @@ describe("damage to entries that were acknowledged", () => {
     }
   });
 
-  test("a status that is damaged in both slots refuses, and in one does not", async () => {
+  test("a status is rejected if both slots are corrupt, but not if one is", async () => {
     const { disk } = await someLog();
     flipBit(disk, STATUS_PATH, 45);
     const { state } = await openOn(disk.clone());
@@ -203,7 +203,7 @@ describe("damage to entries that were acknowledged", () => {
     });
   });
 
-  test("D10 a status from before the log's last term refuses", async () => {
+  test("D10 a status older than the log's last term is rejected", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const { log } = await openOn(disk);
@@ -217,7 +217,7 @@ describe("damage to entries that were acknowledged", () => {
     );
   });
 
-  test("a segment or a status of another log refuses", async () => {
+  test("a segment or status of another log is rejected", async () => {
     const { disk } = await someLog();
     const [path = ""] = segments(disk);
     const other = { directory: "/data/7", groupId: 7, storeId: Buffer.alloc(16, 1) };
@@ -229,8 +229,8 @@ describe("damage to entries that were acknowledged", () => {
   });
 });
 
-describe("what is not damage", () => {
-  test("D21 a foreign file is left alone and reported", async () => {
+describe("conditions that are not corruption", () => {
+  test("D21 a foreign file is reported and left unchanged", async () => {
     const { disk, maker } = await someLog();
     disk.plant(`${LOG_PATH}/notes.txt`, Buffer.from("mine"));
     const { log, state } = await openOn(disk);
@@ -239,7 +239,7 @@ describe("what is not damage", () => {
     expect(disk.contentOf(`${LOG_PATH}/notes.txt`).toString()).toBe("mine");
   });
 
-  test("a recovery tells how far it is", async () => {
+  test("recovery reports its progress", async () => {
     const { disk } = await someLog();
     const told: RecoveryProgress[] = [];
     const { log, state } = await openOn(disk, {
@@ -253,7 +253,7 @@ describe("what is not damage", () => {
     await log.close();
   });
 
-  test("D4 hints that are damaged, foreign or wrong are not used", async () => {
+  test("D4 corrupt, foreign or wrong hints are ignored", async () => {
     const { disk, maker } = await someLog();
     await (await openOn(disk)).log.close();
     const hints = disk.paths().filter((path) => path.endsWith(".idx"));
@@ -276,7 +276,7 @@ describe("what is not damage", () => {
     }
   });
 
-  test("a flush that landed 512 bytes too far is read there, and the log goes on for ever", async () => {
+  test("a flush that landed 512 bytes too far is read there, and the log stays usable", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const { log } = await openOn(disk);
@@ -298,7 +298,7 @@ describe("what is not damage", () => {
     expect(segments(found).length).toBeGreaterThan(3);
   });
 
-  test("D4 a durable hint beside records that did not become durable finds the damage", async () => {
+  test("D4 a durable hint does not hide records that were not durable", async () => {
     const { disk } = await someLog();
     await (await openOn(disk)).log.close();
     const [path = ""] = segments(disk);

@@ -14,7 +14,7 @@ interface Node {
   stop(): Promise<void>;
 }
 
-/** A service as the README shows it: nothing but a log of its data directory. */
+/** A service as the README shows it, configured only with a log from its data directory. */
 async function start(nodeId: number, ports: readonly number[], disk: FaultyDisk): Promise<Node> {
   const identity = { clusterId: "plain", nodeId };
   const lock = async () => ({ release: async () => {} });
@@ -43,7 +43,7 @@ async function start(nodeId: number, ports: readonly number[], disk: FaultyDisk)
   return { group, warnings, stop };
 }
 
-test("a member without its data is refused where the program names no stores, and says so in its status", async () => {
+test("a member without its data is rejected with the default stores, and its status reports it", async () => {
   const ports = await freePorts(3);
   const disks = ports.map(() => new FaultyDisk());
   const startAll = (...ids: readonly number[]): Promise<Node[]> =>
@@ -71,7 +71,7 @@ test("a member without its data is refused where the program names no stores, an
   const [two] = (await startAll(2)) as [Node];
   await until(() => [one, two].every(isSettled) && three.warnings.length > 1);
   expect(three.group.status().commitIndex).toBe(0);
-  // Each once, however often it tried.
+  // Each warning is logged once, however many attempts there were.
   expect(three.warnings).toEqual(["member connection rejected", "member connection rejected"]);
   expect(one.warnings).toEqual(["peer rejected"]);
 });

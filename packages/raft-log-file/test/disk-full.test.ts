@@ -9,47 +9,50 @@ describe("a full disk", () => {
   test.each([
     ["refuses everything queued", false],
     ["that copies on write refuses everything queued", true],
-  ])("D15 %s, keeps what was acknowledged, and serves again with space", async (_how, copies) => {
-    const { disk, maker, log } = await fixture();
-    disk.copiesOnWrite = copies;
-    disk.capacityBytes = disk.usedBytes;
-    while (true) {
-      const write = maker.write(maker.filled(1, 1, 1000));
-      const [code] = await codesOf(log, [write]);
-      if (code !== "") {
-        expect(code).toBe("DT_LOG_NO_SPACE");
-        maker.cutFrom(maker.lastIndex);
-        break;
+  ])(
+    "D15 %s, keeps acknowledged entries, and recovers when there is space",
+    async (_how, copies) => {
+      const { disk, maker, log } = await fixture();
+      disk.copiesOnWrite = copies;
+      disk.capacityBytes = disk.usedBytes;
+      while (true) {
+        const write = maker.write(maker.filled(1, 1, 1000));
+        const [code] = await codesOf(log, [write]);
+        if (code !== "") {
+          expect(code).toBe("DT_LOG_NO_SPACE");
+          maker.cutFrom(maker.lastIndex);
+          break;
+        }
       }
-    }
-    const stored = maker.lastIndex;
-    const hardState = { term: 2, vote: 1, commitIndex: 0 };
-    const writes = [
-      maker.write(maker.filled(1, 4, 4000)),
-      maker.write(maker.filled(1, 1, 1000)),
-      maker.write([], 0, hardState),
-      maker.write(maker.filled(2, 1, 1000)),
-    ];
-    expect(await codesOf(log, writes)).toEqual(writes.map(() => "DT_LOG_NO_SPACE"));
-    expect(await readRecords(log, stored)).toEqual(maker.records.slice(0, stored));
-    await expect(log.read(stored + 1, stored + 1, 1)).rejects.toMatchObject({
-      code: "DT_LOG_NOT_FOUND",
-    });
-    const copy = disk.afterKill();
-    copy.copiesOnWrite = copies;
-    copy.capacityBytes = copy.usedBytes;
-    const full = await openOn(copy);
-    expect(full.state.lastIndex).toBe(stored);
-    expect(await readRecords(full.log, stored)).toEqual(maker.records.slice(0, stored));
-    expect(await codesOf(full.log, writes)).toEqual(writes.map(() => "DT_LOG_NO_SPACE"));
-    copy.capacityBytes = Infinity;
-    expect(await codesOf(full.log, writes)).toEqual(writes.map(() => ""));
-    const after = await openOn(copy.crash(NOTHING_SURVIVES));
-    expect(after.state.hardState).toEqual(hardState);
-    expect(await readRecords(after.log, maker.lastIndex)).toEqual(maker.records);
-  });
+      const stored = maker.lastIndex;
+      const hardState = { term: 2, vote: 1, commitIndex: 0 };
+      const writes = [
+        maker.write(maker.filled(1, 4, 4000)),
+        maker.write(maker.filled(1, 1, 1000)),
+        maker.write([], 0, hardState),
+        maker.write(maker.filled(2, 1, 1000)),
+      ];
+      expect(await codesOf(log, writes)).toEqual(writes.map(() => "DT_LOG_NO_SPACE"));
+      expect(await readRecords(log, stored)).toEqual(maker.records.slice(0, stored));
+      await expect(log.read(stored + 1, stored + 1, 1)).rejects.toMatchObject({
+        code: "DT_LOG_NOT_FOUND",
+      });
+      const copy = disk.afterKill();
+      copy.copiesOnWrite = copies;
+      copy.capacityBytes = copy.usedBytes;
+      const full = await openOn(copy);
+      expect(full.state.lastIndex).toBe(stored);
+      expect(await readRecords(full.log, stored)).toEqual(maker.records.slice(0, stored));
+      expect(await codesOf(full.log, writes)).toEqual(writes.map(() => "DT_LOG_NO_SPACE"));
+      copy.capacityBytes = Infinity;
+      expect(await codesOf(full.log, writes)).toEqual(writes.map(() => ""));
+      const after = await openOn(copy.crash(NOTHING_SURVIVES));
+      expect(after.state.hardState).toEqual(hardState);
+      expect(await readRecords(after.log, maker.lastIndex)).toEqual(maker.records);
+    },
+  );
 
-  test("D15 that copies on write may keep of a refused write what a crash would keep of one under way", async () => {
+  test("D15 with copy-on-write may keep as much of a rejected write as a crash would", async () => {
     const { disk, maker, log } = await fixture();
     disk.fault = ({ kind, bytes }) =>
       kind === "write" ? { error: "ENOSPC", afterBytes: bytes > 32 ? 32 + 144 + 70 : 0 } : null;
@@ -62,7 +65,7 @@ describe("a full disk", () => {
     expect((await openOn(killed.afterKill())).state.lastIndex).toBe(4);
   });
 
-  test("D15 too many open files refuse a write that needs another segment, and it can be tried again", async () => {
+  test("D15 too many open files reject a write that needs a new segment, and it can be retried", async () => {
     // Large enough that no next segment has been prepared yet.
     const { disk, maker, log } = await fixture({ segmentBytes: 1 << 20 });
     disk.fault = ({ kind }) => (kind === "open" ? { error: "EMFILE" } : null);
@@ -74,10 +77,10 @@ describe("a full disk", () => {
     expect(await readRecords(log, 2)).toEqual(maker.records);
   });
 
-  test("D15 a write that is refused half-stored leaves nothing behind that is acknowledged later", async () => {
+  test("D15 a partially stored, rejected write leaves nothing that is acknowledged later", async () => {
     const { disk, maker, log } = await fixture();
     disk.capacityBytes = disk.usedBytes + (SMALL.segmentBytes ?? 0);
-    // Fills this segment, the next one, and asks for a third.
+    // This fills the current segment and the next one, and needs a third.
     const refused = maker.write(maker.filled(1, 20, 2000));
     expect(await codesOf(log, [refused])).toEqual(["DT_LOG_NO_SPACE"]);
     maker.cutFrom(3);
@@ -88,7 +91,7 @@ describe("a full disk", () => {
     expect(await readRecords(after.log, after.state.lastIndex)).toEqual(maker.records);
   });
 
-  test("D15 the same write succeeds when it is tried again after a half-stored refusal", async () => {
+  test("D15 a partially stored, rejected write succeeds when it is retried", async () => {
     const { disk, maker, log } = await fixture();
     disk.capacityBytes = disk.usedBytes + (SMALL.segmentBytes ?? 0);
     const write = maker.write(maker.filled(1, 20, 2000));
@@ -99,7 +102,7 @@ describe("a full disk", () => {
     expect(await readRecords(after.log, after.state.lastIndex)).toEqual(maker.records);
   });
 
-  test("D15 at a write into space that was there before, takes the write back", async () => {
+  test("D15 during a write into preallocated space rolls the write back", async () => {
     const { disk, maker, log } = await fixture();
     let left = 2;
     disk.fault = (operation) =>
@@ -114,7 +117,7 @@ describe("a full disk", () => {
     expect(await readRecords(after.log, after.state.lastIndex)).toEqual(maker.records);
   });
 
-  test("D15 at a truncation leaves the log as it was", async () => {
+  test("D15 during a truncation leaves the log unchanged", async () => {
     // Large enough that no next segment has been prepared yet.
     const { disk, maker, log } = await fixture({ segmentBytes: 1 << 20 });
     disk.capacityBytes = 0;
@@ -130,7 +133,7 @@ describe("a full disk", () => {
     expect(await readRecords(after.log, after.state.lastIndex)).toEqual(maker.records);
   });
 
-  test("D15 at the rename of a new segment refuses, and the next attempt is a fresh one", async () => {
+  test("D15 during the rename of a new segment rejects the write, and the next attempt starts over", async () => {
     const { disk, maker, log } = await fixture();
     failOnce(disk, "ENOSPC", ({ kind, path }) => kind === "rename" && path.startsWith(LOG_PATH));
     maker.cutFrom(2);
@@ -141,7 +144,7 @@ describe("a full disk", () => {
     expect(await readRecords(after.log, after.state.lastIndex)).toEqual(maker.records);
   });
 
-  /** Fails every operation that matches for a minute of writes, as a full disk does. */
+  /** Fails every matching operation for a minute of writes, as a full disk does. */
   async function fullFor(
     it: Fixture,
     matches: (operation: Operation) => boolean,
@@ -167,7 +170,7 @@ describe("a full disk", () => {
   const HELLO = Buffer.from("hello");
   const LATER = { term: 9, vote: 2, commitIndex: 0 };
 
-  test("D15 at the rotation to a new segment, refuses for as long as it lasts and loses nothing", async () => {
+  test("D15 during segment rotation rejects writes while it lasts, and loses nothing", async () => {
     const it = await fixture();
     await store(it.log, it.maker.write([], 0, LATER));
     const grows = ({ kind, path }: Operation): boolean =>
@@ -175,9 +178,9 @@ describe("a full disk", () => {
     await fullFor(it, grows, () => it.maker.write(it.maker.filled(9, 1, 12_000)));
   });
 
-  test("D15 at the write of term and vote, refuses for as long as it lasts and loses nothing", async () => {
+  test("D15 during the write of term and vote rejects writes while it lasts, and loses nothing", async () => {
     const it = await fixture();
-    // One of the two slots: it is now the first of an attempt, now the second.
+    // Fail each of the two slots, so that both the first and the second write of an attempt fail.
     for (const slot of [0, 4096]) {
       const status = ({ kind, path, position }: Operation): boolean =>
         kind === "write" && path.startsWith(STATUS_PATH) && position === slot;
@@ -185,7 +188,7 @@ describe("a full disk", () => {
     }
   });
 
-  test("D15 after a power cut, does not keep a log from opening whose entries are there", async () => {
+  test("D15 after a power failure does not prevent a log with intact entries from opening", async () => {
     const { disk, maker, log } = await fixture();
     disk.fault = ({ kind }) => (kind === "write" ? { powerCutAfterBytes: 900 } : null);
     const torn = store(log, maker.write(maker.filled(1, 1, 1500)));
@@ -201,7 +204,7 @@ describe("a full disk", () => {
     expect(full.paths().filter((path) => path.endsWith(".tmp"))).toEqual([]);
   });
 
-  test("D15 at the drop of a head, keeps its files until there is space, and then they go", async () => {
+  test("D15 during compaction keeps the files until there is space, and then removes them", async () => {
     const { disk, maker, log } = await fixture({ ...SMALL, dropDelayMs: 0 });
     const append = async (): Promise<void> => {
       for (let i = 0; i < 12; i++) {
@@ -226,7 +229,7 @@ describe("a full disk", () => {
     expect(after.state.firstIndex).toBe(firstIndex);
   });
 
-  test("D15 at the reset to a snapshot, refuses and leaves the log as it was", async () => {
+  test("D15 during the reset to a snapshot rejects it and leaves the log unchanged", async () => {
     const it = await fixture();
     const { disk, maker, log } = it;
     const base = { index: 50, term: 1, chain: 5 };

@@ -6,7 +6,7 @@ import { FaultyDisk } from "../src/testing/index.ts";
 import { type Member, pathOf } from "./cluster-member.ts";
 import { type EntryMaker, readRecords } from "./entry-maker.ts";
 
-/** Stops the members and compares their logs of these groups, byte by byte; each has more than 80 entries. */
+/** Stops the members and compares their logs of these groups byte by byte. Each log must have more than 80 entries. */
 export async function expectEqual(
   members: readonly Member[],
   groupIds: readonly number[],
@@ -35,7 +35,7 @@ export async function expectEqual(
   }
 }
 
-/** Fills the gaps of an opened log with the entries that `maker` made, as a peer would. */
+/** Fills the gaps of an opened log with the entries of `maker`, as a peer would. */
 export async function fillGaps(
   log: FileLog,
   opened: LogState,
@@ -51,7 +51,7 @@ export async function fillGaps(
   return state;
 }
 
-/** Expects that a log holds exactly the entries that `maker` made. */
+/** Expects that a log holds exactly the entries of `maker`. */
 export async function expectEntries(
   log: FileLog,
   state: LogState,

@@ -38,7 +38,7 @@ export function failOnce(
   };
 }
 
-/** Gives writes to a log at once; resolves to the codes of their errors, "" for none. */
+/** Submits the writes together. Resolves to their error codes, with "" for success. */
 export async function codesOf(log: RaftLog, writes: readonly Write[]): Promise<string[]> {
   const codes: string[] = [];
   await Promise.all(

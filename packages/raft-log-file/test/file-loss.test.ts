@@ -16,7 +16,7 @@ const JOURNAL = { hotFlushes: 2, fileBytes: 64 << 10 };
 const VOTE: HardState = { term: 1, vote: 2, commitIndex: 0 };
 const SNAPSHOT = Buffer.from("state of group 1");
 
-/** The groups of the directory, by what is special about them. */
+/** The groups of the directory, named after what is special about each. */
 const GROUP = { segments: 1, journaled: 2, bundled: 3, votedOnly: 4, marked: 5, bundledFile: 6 };
 const GROUP_IDS = Object.values(GROUP);
 
@@ -26,7 +26,7 @@ const makerOf = (groupId: number): EntryMaker => makers.get(groupId) as EntryMak
 const nextItem = (groupId: number, bytes: number): Buffer =>
   itemOf(groupId, makerOf(groupId).filled(1, 1, bytes)[0] as EntryBatch);
 
-/** A directory after a power cut that has every kind of file. */
+/** A directory with every kind of file, after a power failure. */
 async function crashedDirectory(): Promise<FaultyDisk> {
   const disk = new FaultyDisk();
   const data = await openOn(disk, JOURNAL);
@@ -94,7 +94,7 @@ const HARMS: Record<string, (disk: FaultyDisk, path: string) => void> = {
 
 type Outcome = "whole" | "repairs from peers" | "refuses";
 
-/** Expects a refusal that names the file. For a missing segment it may name the directory or a neighbor. */
+/** Expects a rejection that names the file. For a missing segment, it may name the directory or a neighbor. */
 function rejection(error: unknown, path: string): Outcome {
   if (!(error instanceof LogError && error.fault.code === "DT_LOG_CORRUPT")) {
     throw error;
@@ -201,7 +201,7 @@ test("a directory without its identity is left unchanged", async () => {
 });
 
 test.for(["emptied", "garbled"])(
-  "a lost journal file is noticed if journal-life is %s too",
+  "a lost journal file is detected even if journal-life is %s too",
   async (harm) => {
     const disk = crashed.clone();
     HARMS[harm]?.(disk, "/data/journal-life");

@@ -4,7 +4,7 @@ import { EntryMaker, store } from "./entry-maker.ts";
 import { newDisk, openOn } from "./disk-log.ts";
 import { HARD_STATE } from "./faulty-log.ts";
 
-test("no zeros are written for the small flushes between large ones, and they are again when only small ones come", async () => {
+test("preallocation pauses while small flushes alternate with large ones, and resumes with only small ones", async () => {
   const disk = newDisk();
   const maker = new EntryMaker();
   const { log } = await openOn(disk, { segmentBytes: 16 << 20 });

@@ -18,7 +18,7 @@ test("there is a golden journal of every format version", () => {
   expect(VERSIONS).toEqual(["journal-v1", "journal-v2"]);
 });
 
-test.each(VERSIONS)("flushes that are only in a %s are brought to their segments", async (name) => {
+test.each(VERSIONS)("flushes that are only in a %s are copied to their segments", async (name) => {
   const path = mkdtempSync(join(tmpdir(), "golden-"));
   onTestFinished(() => rmSync(path, { recursive: true }));
   cpSync(join(GOLDEN, name, "data"), path, { recursive: true });

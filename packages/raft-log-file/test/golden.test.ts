@@ -16,7 +16,7 @@ import {
 const GOLDEN = join(import.meta.dirname, "../../test/golden");
 const VERSIONS = readdirSync(GOLDEN).filter((name) => /^v\d+$/.test(name));
 
-/** A copy of a golden directory, open; removed afterwards. */
+/** Opens a copy of a golden directory, and removes it afterwards. */
 async function withGolden<T>(
   version: string,
   use: (data: DataDirectory, content: GoldenContent) => Promise<T>,
@@ -48,7 +48,7 @@ describe.each(VERSIONS)("a directory of format %s", (version) => {
     });
   });
 
-  test("can be written to, and is then found with what was added", async () => {
+  test("accepts new entries, which persist", async () => {
     await withGolden(version, async (data, content) => {
       const log = data.log(GOLDEN_GROUP, GOLDEN_OPTIONS);
       const { lastIndex, lastChain, hardState } = await log.open();

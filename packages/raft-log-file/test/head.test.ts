@@ -21,7 +21,7 @@ interface Fixture {
   readonly disk: FaultyDisk;
   readonly maker: EntryMaker;
   readonly log: FileLog;
-  /** Moves both clocks. */
+  /** Advances both clocks. */
   readonly pass: (ms: number) => void;
 }
 
@@ -47,12 +47,12 @@ async function append(log: FileLog, maker: EntryMaker, count: number): Promise<v
   }
 }
 
-/** Segments, the one to be and the spare. */
+/** The segment files, including the prepared one and the spare. */
 function files(disk: FaultyDisk): string[] {
   return disk.paths().filter((path) => path.startsWith(LOG_PATH) && /log$|tmp$/.test(path));
 }
 
-/** Writes until everything that was dropped has come to its end. */
+/** Writes until all pending compaction has completed. */
 async function settle({ log, maker }: Fixture): Promise<void> {
   for (let i = 0; i < 20; i++) {
     await store(log, maker.write([]));
@@ -60,8 +60,8 @@ async function settle({ log, maker }: Fixture): Promise<void> {
   }
 }
 
-describe("a head that may go", () => {
-  test("goes by whole segments, never beyond what may go, and its files go", async () => {
+describe("a compacted prefix", () => {
+  test("is removed in whole segments, never beyond the given index, and its files are deleted", async () => {
     const it = await fixture();
     const { disk, log, maker } = it;
     expect(files(disk)).toContain(segmentPath(4));
@@ -89,7 +89,7 @@ describe("a head that may go", () => {
     expect(found.state.prevChain).toBe(maker.chainAt(12));
   });
 
-  test("stays as long as somebody reads it, and the read gets what it asked for", async () => {
+  test("is kept while a read uses it, and the read succeeds", async () => {
     const it = await fixture();
     const { disk, log, maker } = it;
     let release = (): void => {};
@@ -116,7 +116,7 @@ describe("a head that may go", () => {
     expect(files(disk)).not.toContain(segmentPath(1));
   });
 
-  test("stays for the delay, for readers of other processes", async () => {
+  test("is kept for dropDelayMs, for readers in other processes", async () => {
     const it = await fixture({ ...QUICK, dropDelayMs: 5000 });
     it.log.dropHead(7);
     await settle(it);
@@ -128,7 +128,7 @@ describe("a head that may go", () => {
     expect(files(it.disk)).not.toContain(segmentPath(1));
   });
 
-  test("goes when its time has come, also while a full disk keeps what follows it", async () => {
+  test("is deleted when due, even while a full disk blocks further compaction", async () => {
     const it = await fixture({ ...QUICK, dropDelayMs: 5000 });
     it.log.dropHead(4);
     await settle(it);
@@ -150,7 +150,7 @@ describe("a head that may go", () => {
     expect(files(it.disk)).not.toContain(segmentPath(4));
   });
 
-  test("waits to be used again, one file after the other, until the disk is full or it has waited long", async () => {
+  test("is kept for reuse, one file at a time, until the disk is full or the files expire", async () => {
     const it = await fixture({ ...QUICK, dropDelayMs: 5000 });
     const removed = (): number =>
       it.disk.operations.filter(({ kind, path }) => kind === "remove" && path.endsWith(".log"))
@@ -171,14 +171,14 @@ describe("a head that may go", () => {
     await it.log.close();
   });
 
-  test("stays up to the bytes that are to be kept", async () => {
+  test("is limited by retainBytes", async () => {
     const it = await fixture({ ...QUICK, retainBytes: 40_000 });
     it.log.dropHead(100);
     await settle(it);
     expect(it.log.firstIndex).toBe(4);
   });
 
-  test("stays while its entries are young", async () => {
+  test("is limited by retainMs", async () => {
     const it = await fixture({ ...QUICK, retainMs: 60_000 });
     it.log.dropHead(100);
     await settle(it);
@@ -189,7 +189,7 @@ describe("a head that may go", () => {
     expect(it.log.firstIndex).toBe(10);
   });
 
-  test("D21 a segment that is missing behind a head is noticed", async () => {
+  test("D21 a missing segment after the compacted prefix is detected", async () => {
     const it = await fixture();
     it.log.dropHead(4);
     await settle(it);
@@ -202,8 +202,8 @@ describe("a head that may go", () => {
   });
 });
 
-describe("a segment that is used again", () => {
-  /** A log whose last segment has an earlier life: entries 1 to 3. */
+describe("a recycled segment", () => {
+  /** A log whose last segment is recycled, and previously held entries 1 to 3. */
   async function recycled(): Promise<Fixture> {
     const it = await fixture();
     it.log.dropHead(4);
@@ -212,7 +212,7 @@ describe("a segment that is used again", () => {
     return it;
   }
 
-  test("is the dropped file: nothing new is allocated", async () => {
+  test("reuses the dropped file, and allocates nothing new", async () => {
     const it = await fixture();
     await append(it.log, it.maker, 30);
     const made = (): number =>
@@ -227,7 +227,7 @@ describe("a segment that is used again", () => {
     expect(files(it.disk).length).toBeLessThanOrEqual(17);
   });
 
-  test("D17 replay stops at the new end, before the valid records of the earlier life", async () => {
+  test("D17 replay stops at the new end, before the valid records of its previous use", async () => {
     const { disk, maker, log } = await recycled();
     const last = files(disk).findLast((path) => path.endsWith(".log")) as string;
     const old = disk.contentOf(last).indexOf(maker.records[1] as Buffer);
@@ -240,7 +240,7 @@ describe("a segment that is used again", () => {
     await clean.log.close();
   });
 
-  test("D17 a torn flush is told from the earlier life, and damage from both", async () => {
+  test("D17 a torn flush, stale records and corruption are distinguished", async () => {
     const { disk, maker, log } = await recycled();
     const last = files(disk).findLast((path) => path.endsWith(".log")) as string;
     const { lastIndex } = maker;
@@ -265,7 +265,7 @@ describe("a segment that is used again", () => {
   });
 });
 
-/** A life with heads that go, files that are used again, and snapshots that take the place of entries. */
+/** A workload with compaction, recycled files and resets to snapshots. */
 const life: Script = async (disk, model) => {
   const maker = new EntryMaker();
   const { log } = await openOn(disk, QUICK);
@@ -294,7 +294,7 @@ const life: Script = async (disk, model) => {
   await log.close();
 };
 
-describe("a crash at any moment of a life with heads that go", async () => {
+describe("a crash at any point of a workload with compaction", async () => {
   const { length } = await operationsOf(life, newDisk());
 
   test.each([
@@ -316,7 +316,7 @@ describe("a crash at any moment of a life with heads that go", async () => {
   });
 });
 
-test("D22 a thousand drops and crashes leave no more than two segments beside what is needed", async () => {
+test("D22 1000 compactions and crashes leave at most two extra segments", async () => {
   const random = new SimRandom(22);
   let disk = newDisk();
   const maker = new EntryMaker();

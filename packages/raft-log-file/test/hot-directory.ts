@@ -8,9 +8,9 @@ import { EntryMaker, store } from "./entry-maker.ts";
 import { LogModel } from "./log-model.ts";
 
 export const HARD_STATE = { term: 1, vote: 1, commitIndex: 0 };
-/** Files that a few rounds fill. */
+/** Journal files that fill in a few rounds. */
 export const JOURNAL: SharedJournalOptions = { hotFlushes: 3, fileBytes: 24 << 10 };
-/** Files that take many rounds. */
+/** Journal files that last many rounds. */
 export const ROOMY: SharedJournalOptions = { hotFlushes: 3, fileBytes: 1 << 20 };
 
 export interface Member {
@@ -56,7 +56,7 @@ export function writeAll(members: readonly Member[], bytes: number, count = 1): 
 export const isJournal = ({ path }: { readonly path: string }): boolean =>
   path.includes("/journal-");
 
-/** Member i has group i + 1 and acknowledges into model i. */
+/** Member i has group i + 1, and records its acknowledgements in model i. */
 export interface HotDirectory {
   readonly disk: FaultyDisk;
   readonly data: DataDirectory;
@@ -76,7 +76,7 @@ export async function hotDirectory(groups: number, journal = ROOMY): Promise<Hot
   return { disk, data, models, members };
 }
 
-/** The logs of a disk after a power cut, each compared with what it acknowledged. */
+/** Reopens the logs after a power failure, and compares each with what it acknowledged. */
 export async function reopened(
   disk: FaultyDisk,
   models: readonly LogModel[],
@@ -87,7 +87,7 @@ export async function reopened(
   return { data, members };
 }
 
-/** What a write of each member is refused with; null when it is not. */
+/** Writes to each member. Returns the error codes, with null for success. */
 export async function codesOf(members: readonly Member[]): Promise<(string | null)[]> {
   return Promise.all(
     members.map(({ log, maker }) =>

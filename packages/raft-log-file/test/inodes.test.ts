@@ -7,7 +7,7 @@ import { DataDirectory } from "../src/directory/data-directory.ts";
 import type { FileSystem, StoredFile } from "../src/fs/file-system.ts";
 import { nodeFileSystem } from "../src/fs/node-file-system.ts";
 
-/** A file system that numbers its files as `inode` says, by their paths. */
+/** A file system whose inode numbers come from `inode`. */
 function numbered(inode: (real: bigint, path: string) => bigint): FileSystem {
   return {
     ...nodeFileSystem,
@@ -29,18 +29,18 @@ async function openTwice(fileSystem: FileSystem): Promise<void> {
   }
 }
 
-test("a directory is no copy where inodes have 64 bits, which Node gives as negative numbers", async () => {
+test("a directory is not a copy if its 64-bit inodes appear as negative numbers in Node", async () => {
   await expect(openTwice(numbered((real) => real - 2n ** 63n))).resolves.toBeUndefined();
 });
 
-test("a directory is no copy where a file gets another inode with another name", async () => {
+test("a directory is not a copy if a rename changes a file's inode", async () => {
   const fileSystem = numbered((_real, path) => BigInt(path.length));
   const copies: boolean[] = [];
   await openTwice({
     ...fileSystem,
     async rename(from, to) {
       await fileSystem.rename(from, to);
-      copies.push(await isCopy(dirname(to), fileSystem)); // What the next start finds if this one is killed now.
+      copies.push(await isCopy(dirname(to), fileSystem)); // What the next start would find after a crash here.
     },
   });
   expect(new Set(copies)).toEqual(new Set([false]));

@@ -4,8 +4,8 @@ import { type CrashChoices, EVERYTHING_SURVIVES, NOTHING_SURVIVES } from "../src
 import { SMALL } from "./disk-log.ts";
 import { hotDirectory, type Member, openOn, reopened, ROOMY, writeAll } from "./hot-directory.ts";
 
-describe("G4 damage to the journal", () => {
-  /** A directory after a power cut with flushes in the journal only: of three rounds, ten groups. */
+describe("G4 corruption of the journal", () => {
+  /** A directory after a power failure, with three rounds of flushes of ten groups only in the journal. */
   async function crashed(choices: CrashChoices = NOTHING_SURVIVES, thenBytes = 0) {
     const { disk, data, models, members } = await hotDirectory(10);
     const marker = Buffer.alloc(64, 0);
@@ -19,19 +19,19 @@ describe("G4 damage to the journal", () => {
       );
     }
     for (let round = 0; thenBytes > 0 && round < 3; round++) {
-      // More than is kept in memory: what came before is written to the segments.
+      // Exceed the memory buffer, so that the earlier flushes are written to the segments.
       await writeAll(members, thenBytes);
     }
     expect(data.sharedSyncs.syncs).toBeGreaterThan(3);
     return { disk: disk.crash(choices), models };
   }
 
-  /** Changes the first payload of group 4. */
+  /** Corrupts the first payload of group 4. */
   function damageGroup4(content: Buffer): void {
     content.writeUInt8(0, content.indexOf(Buffer.alloc(64, 0xa3)) + 5);
   }
 
-  /** Changes every payload of group 4: nothing behind the first of them shows that it was there. */
+  /** Corrupts every payload of group 4, so that nothing after the first one shows that it existed. */
   function damageAllOfGroup4(content: Buffer): void {
     const payload = Buffer.alloc(64, 0xa3);
     for (let at = content.indexOf(payload); at >= 0; at = content.indexOf(payload, at)) {
@@ -42,7 +42,7 @@ describe("G4 damage to the journal", () => {
   test.each([
     ["in the middle", damageGroup4],
     ["up to the end", damageAllOfGroup4],
-  ])("to the bytes of one group %s damages that group, and no other", async (_where, damage) => {
+  ])("in the bytes of one group %s affects only that group", async (_where, damage) => {
     const { disk, models } = await crashed();
     disk.damage("/data/journal-0", damage);
     const untouched = models.filter((_, i) => i !== 3);
@@ -63,7 +63,7 @@ describe("G4 damage to the journal", () => {
     }
   });
 
-  test("is no damage where the segment has the bytes itself", async () => {
+  test("is harmless if the segment has the bytes", async () => {
     const { disk, models } = await crashed(EVERYTHING_SURVIVES, 9000);
     disk.damage("/data/journal-0", damageGroup4);
     const { data } = await reopened(disk, models);
@@ -71,7 +71,7 @@ describe("G4 damage to the journal", () => {
     await data.close();
   });
 
-  test("to the head of a frame is made good from its copy", async () => {
+  test("in a frame header is repaired from its copy", async () => {
     const { disk, models } = await crashed();
     disk.damage("/data/journal-0", (content) => content.fill(0, 4096, 4096 + 100));
     const { data } = await reopened(disk, models);
@@ -81,7 +81,7 @@ describe("G4 damage to the journal", () => {
   test.each([
     ["before its checksum", 45],
     ["in its checksum", 61],
-  ])("to the header %s loses nothing", async (_where, at) => {
+  ])("in the header %s loses nothing", async (_where, at) => {
     const { disk, models } = await crashed();
     disk.flipBit("/data/journal-0", at * 8);
     const { data } = await reopened(disk, models);
@@ -92,7 +92,7 @@ describe("G4 damage to the journal", () => {
   test.each([
     ["all of the header", 0, 4096],
     ["salt and checksum of the header", 44, 64],
-  ])("to %s loses nothing", async (_where, start, end) => {
+  ])("of %s loses nothing", async (_where, start, end) => {
     const { disk, models } = await crashed();
     disk.damage("/data/journal-0", (content) => content.fill(0, start, end));
     const { data } = await reopened(disk, models);
@@ -103,7 +103,7 @@ describe("G4 damage to the journal", () => {
   test.each<[string, (content: Buffer) => Buffer]>([
     ["everything after the store id", (content) => content.fill(1, 28, 8192)],
     ["the file's length", (content) => content.subarray(0, 10_000)],
-  ])("to %s marks every log and keeps the file", async (_where, damage) => {
+  ])("of %s marks every log and keeps the file", async (_where, damage) => {
     const { disk, models } = await crashed();
     disk.damage("/data/journal-0", damage);
     const content = disk.contentOf("/data/journal-0");
@@ -113,7 +113,7 @@ describe("G4 damage to the journal", () => {
     expect(disk.contentOf("/data/journal-0.1.broken").equals(content)).toBe(true);
   });
 
-  test("to one entry keeps a copy of the frames, and at most four such copies", async () => {
+  test("in one entry keeps a copy of the frames, and at most four such copies", async () => {
     const { disk } = await crashed();
     disk.damage("/data/journal-0", damageGroup4);
     const content = disk.contentOf("/data/journal-0");
@@ -135,7 +135,7 @@ describe("G4 damage to the journal", () => {
     ["in both files", ["journal-0", "journal-1"]],
     ["in one file", ["journal-0"]],
   ])(
-    "that leaves zeros %s is told of every log that may lack entries, until it is known to have all",
+    "that leaves zeros %s marks every log that may lack entries, until it is known to be complete",
     async (_where, names) => {
       const { disk, models } = await crashed();
       for (const name of names) {
@@ -161,7 +161,7 @@ describe("G4 damage to the journal", () => {
     },
   );
 
-  test("of an earlier program, which never used it, is none", async () => {
+  test("is not reported for a zeroed file that an earlier version never used", async () => {
     const { disk, models } = await crashed(EVERYTHING_SURVIVES);
     await (await reopened(disk, models)).data.close();
     disk.plant("/data/journal-0", Buffer.alloc(1 << 20));
@@ -171,11 +171,11 @@ describe("G4 damage to the journal", () => {
     await data.close();
   });
 
-  test("to both heads of a frame refuses the directory and changes nothing", async () => {
+  test("in both headers of a frame rejects the directory and changes nothing", async () => {
     const { disk } = await crashed();
     disk.damage("/data/journal-0", (content) => {
       content.fill(0, 4096, 4096 + 100);
-      // The frame ends where the next one's marker stands.
+      // The frame ends at the marker of the next one.
       const next = content.indexOf(content.subarray(0, 0), 8192);
       content.fill(0, Math.max(next, 8192) - 16, Math.max(next, 8192));
     });

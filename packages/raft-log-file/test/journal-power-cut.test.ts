@@ -19,8 +19,8 @@ import {
 } from "./hot-directory.ts";
 import { LogModel } from "./log-model.ts";
 
-describe("a power cut", () => {
-  test("right after the acknowledgements loses none, where nothing survives that was not synced", async () => {
+describe("a power failure", () => {
+  test("right after the acknowledgements loses nothing, even if no unsynced data survives", async () => {
     const { disk, models, members } = await hotDirectory(10);
     await writeAll(members, 300);
     const { data } = await reopened(disk.crash(NOTHING_SURVIVES), models);
@@ -29,7 +29,7 @@ describe("a power cut", () => {
     await data.close();
   });
 
-  test("after a clean close loses none, and no journal is left", async () => {
+  test("after a clean close loses nothing, and no journal remains", async () => {
     const { disk, data, models, members } = await hotDirectory(10);
     await writeAll(members, 300);
     await data.close();
@@ -40,8 +40,8 @@ describe("a power cut", () => {
     await after.data.close();
   });
 
-  test("loses none where the disk is full afterwards, also when another one cuts the recovery short", async () => {
-    // Four rounds fill a file to its end.
+  test("loses nothing if the disk is then full, even if a second one interrupts the recovery", async () => {
+    // Four rounds fill a file completely.
     const journal = { ...JOURNAL, fileBytes: 52 << 10 };
     const { disk, models, members } = await hotDirectory(10, journal);
     for (let round = 0; round < 40; round++) {
@@ -56,7 +56,7 @@ describe("a power cut", () => {
     }
   });
 
-  /** Writes through the ends of segments and of the journal's files. */
+  /** Writes across the boundaries of segments and journal files. */
   async function life(disk: FaultyDisk, models: readonly LogModel[]): Promise<void> {
     const data = await openOn(disk, JOURNAL);
     const members = await openMembers(data, models);
@@ -81,7 +81,7 @@ describe("a power cut", () => {
       await Promise.race([life(disk, models), disk.whenOff]);
       const crashed = disk.crash(choices(moment));
       try {
-        // A second one in the middle of the recovery, then one that ends.
+        // Cut the power again during the recovery, and then recover completely.
         cutAt(crashed, moment % 23, Infinity);
         await Promise.race([openOn(crashed, JOURNAL), crashed.whenOff]);
         const { data, members } = await reopened(crashed.crash(choices(~moment)), models, JOURNAL);
@@ -93,11 +93,11 @@ describe("a power cut", () => {
     }
   }
 
-  test("at any moment, where nothing survives that was not synced", () =>
+  test("at any point loses nothing if no unsynced data survives", () =>
     sweep(() => NOTHING_SURVIVES, 0));
-  test("at any moment, where everything survives that was written", () =>
+  test("at any point loses nothing if all written data survives", () =>
     sweep(() => EVERYTHING_SURVIVES, 5));
-  test.each([10, 15])("at any moment, where anything survives, draw %i", (draw) =>
+  test.each([10, 15])("at any point loses nothing if random data survives (draw %i)", (draw) =>
     sweep((moment) => randomCrash(new SimRandom(draw * 100_000 + moment)), draw),
   );
 });

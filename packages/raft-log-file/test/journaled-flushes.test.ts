@@ -15,10 +15,10 @@ import {
   writeAll,
 } from "./hot-directory.ts";
 
-describe("flushes that are in the journal and not in their segments yet", () => {
+describe("flushes that are in the journal but not yet in their segments", () => {
   const isSegment = ({ path }: { readonly path: string }): boolean => path.endsWith(".log");
 
-  test("are many to one write of a segment", async () => {
+  test("are coalesced into few segment writes", async () => {
     const { disk, data, members } = await hotDirectory(20);
     const from = disk.operations.length;
     for (let round = 0; round < 100; round++) {
@@ -30,7 +30,7 @@ describe("flushes that are in the journal and not in their segments yet", () => 
     await data.close();
   });
 
-  test("are read, alone and behind what is in the file", async () => {
+  test("can be read, separately and together with entries from the file", async () => {
     const { data, members } = await hotDirectory(8);
     for (let round = 0; round < 60; round++) {
       await writeAll(members, 300);
@@ -47,12 +47,12 @@ describe("flushes that are in the journal and not in their segments yet", () => 
   test.each([
     ["until it has space", true],
     ["and are found after a power cut", false],
-  ])("stay there on a full disk, where writes are refused, %s", async (_what, isTakenAgain) => {
+  ])("stay there on a full disk that rejects writes, %s", async (_what, isTakenAgain) => {
     const { disk, data, models, members } = await hotDirectory(8);
     disk.capacityBytes = disk.usedBytes + (40 << 10);
     const refused: (string | null)[] = [];
     for (let round = 0; round < 200 && refused.length < 40; round++) {
-      const width = round % 3 === 0 ? 2 : 8; // Too few to share, in between.
+      const width = round % 3 === 0 ? 2 : 8; // Some rounds have too few writers to share a sync.
       for (const each of members.slice(0, width).map((member) => tryWrite(member, 700))) {
         const code = await each;
         if (code !== null) {
@@ -74,11 +74,11 @@ describe("flushes that are in the journal and not in their segments yet", () => 
   });
 
   test.each(["write", "crash", "close"])(
-    "stay there when a log that goes on alone finds no space for them, until the next %s",
+    "stay there if a log that stops sharing finds no space for them, until the next %s",
     async (then) => {
       const { disk, data, models, members } = await hotDirectory(8);
       await writeAll(members, 700);
-      // The frame that is erased is there already.
+      // The space of the frame that is erased is already allocated.
       disk.fault = (operation) =>
         operation.kind === "write" && isSegment(operation) && operation.bytes > FRAME_BYTES
           ? { error: "ENOSPC", afterBytes: operation.bytes - 100 }
@@ -97,7 +97,7 @@ describe("flushes that are in the journal and not in their segments yet", () => 
     },
   );
 
-  test("stay in the journal where their segment cannot be written; its log takes nothing more", async () => {
+  test("stay there if their segment cannot be written, and its log rejects further writes", async () => {
     const { disk, data, models, members } = await hotDirectory(8);
     disk.fault = (operation) =>
       operation.kind === "write" && operation.path.startsWith("/data/2/log")
@@ -117,7 +117,9 @@ describe("flushes that are in the journal and not in their segments yet", () => 
     await after.close();
   });
 
-  /** The code of what a write was refused with. Without space it was certainly not stored. */
+  /**
+   * Returns the error code of a write, or null. A write that is rejected for lack of space was certainly not stored.
+   */
   async function tryWrite({ log, maker, model }: Member, bytes: number): Promise<string | null> {
     const write = maker.write(maker.filled(1, 1, bytes));
     try {
@@ -134,7 +136,7 @@ describe("flushes that are in the journal and not in their segments yet", () => 
   }
 });
 
-test("a segment that cannot be synced afterwards stops its log; the journal keeps what it acknowledged", async () => {
+test("a failed deferred segment sync stops its log, and the journal keeps the acknowledged entries", async () => {
   const { disk, data, models, members } = await hotDirectory(8, JOURNAL);
   disk.fault = ({ kind, path }) =>
     kind === "sync" && path.startsWith("/data/2/log") ? { error: "EIO", forgets: true } : null;

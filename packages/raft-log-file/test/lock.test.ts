@@ -23,7 +23,7 @@ function open(path: string): Promise<DataDirectory> {
   return DataDirectory.open({ path, clusterId: "lock", nodeId: 1 });
 }
 
-test("D20 a second process is refused with the owner's process id", async () => {
+test("D20 a second process is rejected with the owner's process id", async () => {
   const path = await newDirectory();
   const owner = start(path);
   await owner.untilLines(1);
@@ -35,7 +35,7 @@ test("D20 a second process is refused with the owner's process id", async () => 
   await owner.end();
 });
 
-test("D20 an owner that is stopped still owns", async () => {
+test("D20 a stopped process keeps its lock", async () => {
   const path = await newDirectory();
   const owner = start(path);
   await owner.untilLines(1);
@@ -44,7 +44,7 @@ test("D20 an owner that is stopped still owns", async () => {
   owner.signal("SIGCONT");
 });
 
-test("D20 a crash frees the directory at once, and leaves nothing in the way", async () => {
+test("D20 a crash releases the directory immediately, and leaves no stale lock", async () => {
   const path = await newDirectory();
   for (let round = 0; round < 3; round++) {
     const owner = start(path);
@@ -59,7 +59,7 @@ test("D20 a crash frees the directory at once, and leaves nothing in the way", a
 });
 
 test(
-  "D20 of processes that race for a directory at most one gets it",
+  "D20 at most one of several racing processes gets a directory",
   { timeout: 60_000 },
   async () => {
     const path = await newDirectory();
@@ -79,7 +79,7 @@ test(
   },
 );
 
-test("D20 objects that race for a directory inside one process: exactly one gets it", async () => {
+test("D20 exactly one of several racing opens in one process gets a directory", async () => {
   const path = await newDirectory();
   for (let round = 0; round < 10; round++) {
     const results = await Promise.allSettled(Array.from({ length: 6 }, () => open(path)));
@@ -89,9 +89,9 @@ test("D20 objects that race for a directory inside one process: exactly one gets
   }
 });
 
-test("a claim whose process id belongs to another living process does not lock", async () => {
+test("a stale claim does not lock, even if its process id has been reused", async () => {
   const path = await newDirectory();
-  // What a crash leaves: a socket that nobody listens on. The process id is now that of this test.
+  // A crash leaves a socket without a listener. Its process id is now that of this test.
   const lock = join(path, "LOCK");
   await mkdir(lock);
   const child = start(path);
@@ -104,7 +104,7 @@ test("a claim whose process id belongs to another living process does not lock",
   await (await open(path)).close();
 });
 
-test("a path longer than a socket's address can be locked", async () => {
+test("a path longer than a socket address can be locked", async () => {
   const base = await newDirectory();
   const path = join(base, "long-".repeat(40));
   const directory = await open(path);
@@ -112,7 +112,7 @@ test("a path longer than a socket's address can be locked", async () => {
   await directory.close();
 });
 
-test("a path of any length can be locked where no descriptor leads to it, and for those that go another way", async () => {
+test("a path of any length can be locked without descriptor paths, and both methods exclude each other", async () => {
   const base = await newDirectory();
   const path = join(base, "long-".repeat(40), "näher-".repeat(20));
   await mkdir(path, { recursive: true });
@@ -136,7 +136,7 @@ test("a path of any length can be locked where no descriptor leads to it, and fo
   expect(await readdir(links)).toEqual([]);
 });
 
-test("a data directory is closed to other users, also one that was not", async () => {
+test("a data directory is made private, even if it was accessible to other users", async () => {
   const base = await newDirectory();
   const path = join(base, "data");
   const rights = async (name: string): Promise<string> =>
@@ -165,11 +165,11 @@ test("a data directory is closed to other users, also one that was not", async (
   expect(await rights("notes")).toBe("644");
 });
 
-test("a contender that gives up lets the one go on that waits for it", async () => {
+test("a contender that withdraws lets a waiting contender proceed", async () => {
   const path = await newDirectory();
   const lock = join(path, "LOCK");
   await mkdir(lock);
-  // A living claim of a higher name, which has not decided yet and gives up when it is asked.
+  // A live, undecided claim with a higher name, which withdraws when it is probed.
   const other = createServer((socket) => {
     other.close();
     socket.destroy();

@@ -1,4 +1,4 @@
-// Tries to open the data directory given; prints "owned" or the error's code and the owner's process id.
+// Tries to open the given data directory. Prints "owned", or the error code and the owner's process id.
 import { writeSync } from "node:fs";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { LogError } from "../src/log-error.ts";
@@ -15,7 +15,7 @@ try {
   const { fault } = error;
   writeSync(1, `${error.code} ${"pid" in fault ? fault.pid : ""}\n`);
 }
-// Holds what it got until its input ends.
+// Hold the directory until the input closes.
 for await (const chunk of process.stdin) {
   void chunk;
 }

@@ -62,7 +62,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** A node's work with its log: every write is the core's, and the process dies now and then. */
+/** A node's workload on its log, with writes as the Raft core issues them, and random crashes. */
 class Life {
   #disk: FaultyDisk = newDisk();
   #maker = new EntryMaker();
@@ -116,7 +116,7 @@ class Life {
     }
   }
 
-  /** Reads a range of what is acknowledged and compares it. */
+  /** Reads a range of acknowledged entries and compares it with the model. */
   async #read(part: number, maxBytes: number): Promise<void> {
     const { records } = this.#model.acked;
     if (records.length === 0) {
@@ -154,7 +154,7 @@ class Life {
     this.#maker.records.push(...content.records);
     this.#term = Math.max(this.#term, content.hardState.term);
     if (content.hardState.term < this.#term) {
-      // A new term begins as the core begins one: with its hard state.
+      // Start a new term with its hard state, as the core does.
       const hardState = { term: this.#term, vote: 0, commitIndex: 0 };
       const written = this.#model.write(log, this.#maker.write([], 0, hardState));
       await Promise.race([written, this.#disk.whenOff]);
@@ -163,7 +163,7 @@ class Life {
   }
 }
 
-test("D1 D2 random lives with crashes never lose what was acknowledged", async () => {
+test("D1 D2 random workloads with crashes never lose acknowledged entries", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
       await new Life().run(steps);

@@ -14,7 +14,7 @@ function openOn(disk: FaultyDisk): Promise<DataDirectory> {
   return DataDirectory.open(options, { fileSystem: disk, lock });
 }
 
-/** A group with five entries and a snapshot that stands for the entries up to `index`. */
+/** A group with five entries and a snapshot at `index`. */
 async function stored(index: number): Promise<FaultyDisk> {
   const disk = new FaultyDisk();
   const data = await openOn(disk);
@@ -39,7 +39,7 @@ async function stored(index: number): Promise<FaultyDisk> {
   return disk;
 }
 
-test("D24 a state without its log is refused: what the member promised is not known", async () => {
+test("D24 a snapshot without its log is rejected, because the member's term and vote are unknown", async () => {
   const disk = await stored(5);
   for (const path of disk.paths().filter((each) => /\/log\/|status$/.test(each))) {
     disk.lose(path);
@@ -51,19 +51,19 @@ test("D24 a state without its log is refused: what the member promised is not kn
     fault: { file: "/data/7/status" },
   });
   expect(disk.paths()).toEqual(before);
-  // Other groups are not concerned.
+  // Other groups are unaffected.
   expect((await data.log(8, SMALL).open()).lastIndex).toBe(0);
   await data.close();
 });
 
-test("D24 a state ahead of its log keeps what the member promised", async () => {
+test("D24 a snapshot ahead of its log keeps the member's term and vote", async () => {
   const disk = await stored(9);
   const data = await openOn(disk);
   expect(await data.log(7, SMALL).open()).toMatchObject({ hardState: HARD_STATE, lastIndex: 5 });
   await data.close();
 });
 
-test("D24 what would be done about a state without its log is told, and about a group that is not made yet", async () => {
+test("D24 planRepair reports a snapshot without its log, and a group that is not created yet", async () => {
   const disk = await stored(5);
   for (const path of disk.paths().filter((each) => /\/log\/|status$/.test(each))) {
     disk.lose(path);
@@ -84,7 +84,7 @@ test.each([
   ["is gone although it was acknowledged", (disk: FaultyDisk) => cutEnd(disk)],
   ["is there without its status", (disk: FaultyDisk) => disk.lose("/data/7/status")],
   ["is gone with all segments", (disk: FaultyDisk) => disk.lose(segmentIn7)],
-])("what an open says of a log whose end %s is told before it", async (_what, damage) => {
+])("planRepair predicts the result of opening a log whose end %s", async (_what, damage) => {
   const disk = await stored(5);
   damage(disk);
   const [planned] = (await planRepair("/data", disk)).groups;
@@ -106,7 +106,7 @@ test.each([
 
 const segmentIn7 = "/data/7/log/00000000000000000001.log";
 
-/** Takes the last of the five entries and all behind it. */
+/** Erases the last of the five entries and everything after it. */
 function cutEnd(disk: FaultyDisk): void {
   disk.damage(segmentIn7, (content) => {
     content.fill(0, 4096 + 32 + 4 * 144);

@@ -12,7 +12,7 @@ async function turns(count = 20): Promise<void> {
   }
 }
 
-test("a log that is idle keeps two files open, whatever it has stored", async () => {
+test("an idle log keeps two files open, whatever it has stored", async () => {
   const disk = new FaultyDisk();
   const data = await openOn(disk, ROOMY);
   const before = disk.openFiles;
@@ -28,7 +28,7 @@ test("a log that is idle keeps two files open, whatever it has stored", async ()
   expect(disk.openFiles).toBe(0);
 });
 
-test("what groups hear of commits keeps 1024 files open at most, and none of a closed log", async () => {
+test("heard-commit files use at most 1024 descriptors, and none for a closed log", async () => {
   const disk = new FaultyDisk();
   const files = new HeardCommitFiles(disk);
   const all: HeardCommitFile[] = [];
@@ -47,7 +47,7 @@ test("what groups hear of commits keeps 1024 files open at most, and none of a c
   expect(disk.openFiles).toBe(0);
 });
 
-test("a group that starts when no more files can be opened says so, and starts later", async () => {
+test("a group that starts without free file descriptors reports it, and can start later", async () => {
   const disk = new FaultyDisk();
   const data = await openOn(disk, ROOMY);
   const first = data.log(1);
@@ -70,7 +70,7 @@ test("a group that starts when no more files can be opened says so, and starts l
   expect(disk.openFiles).toBe(0);
 });
 
-test("a vote that finds no free file is refused, and can be stored later", async () => {
+test("a vote is rejected without a free file descriptor, and can be stored later", async () => {
   const disk = new FaultyDisk();
   const { log } = await openLogOn(disk);
   const write = new EntryMaker().write([], 0, { ...HARD_STATE, term: 2 });
@@ -82,7 +82,7 @@ test("a vote that finds no free file is refused, and can be stored later", async
   expect((await openLogOn(disk)).state.hardState.term).toBe(2);
 });
 
-test("groups that vote at once open a few files at a time", async () => {
+test("groups that vote concurrently open only a few files at a time", async () => {
   const disk = new FaultyDisk();
   const data = await openOn(disk, ROOMY);
   const logs = Array.from({ length: 100 }, (_, i) => data.log(i + 1));
@@ -99,12 +99,12 @@ test("groups that vote at once open a few files at a time", async () => {
   await data.close();
 });
 
-test("writes that need no other segment need no free file", async () => {
+test("writes within the current segment need no free file descriptor", async () => {
   const disk = new FaultyDisk();
   const { log } = await openLogOn(disk, { segmentBytes: 4 << 20 });
   const maker = new EntryMaker();
   await store(log, maker.write([], 0, HARD_STATE));
-  // Others write meanwhile.
+  // Let other writes run during the open.
   disk.open = async () => {
     await turns();
     throw Object.assign(new Error("EMFILE"), { code: "EMFILE" });
@@ -116,7 +116,7 @@ test("writes that need no other segment need no free file", async () => {
   expect(disk.openFiles).toBe(0);
 });
 
-test("zeros never go into the segment that takes over the name of the one they are for", async () => {
+test("preallocation never writes zeros into a segment that has replaced its target", async () => {
   const disk = new FaultyDisk();
   const { log } = await openLogOn(disk, { segmentBytes: 4 << 20 });
   const maker = new EntryMaker();

@@ -5,7 +5,7 @@ import { fixture } from "./faulty-log.ts";
 import { EVERYTHING_SURVIVES } from "../src/testing/index.ts";
 
 describe("a read that fails", () => {
-  test("D14 fails alone: other reads and all writes go on", async () => {
+  test("D14 does not affect other reads or any writes", async () => {
     const { disk, maker, log } = await fixture();
     for (let i = 0; i < 8; i++) {
       await store(log, maker.write(maker.filled(1, 1, 4000)));
@@ -26,7 +26,7 @@ describe("a read that fails", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("of an index hint at the open costs time, and nothing else", async () => {
+  test("on an index hint only slows down the open", async () => {
     const { disk, maker, log } = await fixture();
     for (let i = 0; i < 8; i++) {
       await store(log, maker.write(maker.filled(1, 1, 4000)));
@@ -42,7 +42,7 @@ describe("a read that fails", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("D5 of an entry that is damaged says where, and gives nothing of it", async () => {
+  test("D5 on a corrupt entry reports its position, and returns none of its bytes", async () => {
     const { disk, maker, log } = await fixture();
     const path = `${LOG_PATH}/00000000000000000001.log`;
     disk.damage(path, (bytes) => {
@@ -55,7 +55,7 @@ describe("a read that fails", () => {
     });
   });
 
-  test("D5 of an entry that is damaged in the middle of an old segment has it found by the next open", async () => {
+  test("D5 on a corrupt entry in an old segment makes the next open detect it", async () => {
     const large = { segmentBytes: 128 << 10 };
     const { disk, maker, log } = await fixture(large);
     for (let i = 0; i < 50; i++) {
@@ -85,7 +85,7 @@ describe("a read that fails", () => {
     const { readSegmentHeader } = await import("../src/recover/recovery.ts");
     const [path = ""] = disk.paths().filter((each) => each.endsWith(".idx"));
     const { seed } = await readSegmentHeader(disk, path.replace(/idx$/, "log"));
-    // Whole, of this segment, and wrong: its first position points into a record.
+    // The hint is intact and belongs to this segment, but its first position points into a record.
     disk.damage(path, (bytes) => {
       const hint = decodeHint(bytes, seed);
       const [first, ...rest] = hint?.points ?? [];
@@ -116,7 +116,7 @@ describe("a read that fails", () => {
     expect(await readRecords(found, maker.lastIndex)).toEqual(maker.records);
   });
 
-  test("D2 a crash while hints are written harms nothing", async () => {
+  test("D2 a crash while hints are written is harmless", async () => {
     const { disk, maker, log } = await fixture();
     disk.fault = ({ kind, path }) =>
       kind === "write" && path.endsWith(".idx") ? { powerCutAfterBytes: 20 } : null;

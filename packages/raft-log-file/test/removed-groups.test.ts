@@ -13,7 +13,7 @@ import { DataDirectory } from "../src/directory/data-directory.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
 import { until } from "./cluster-member.ts";
 
-/** More with GROUP_LIVES=10000. */
+/** Set GROUP_LIVES=10000 for a longer run. */
 const LIVES = Number(process.env["GROUP_LIVES"] ?? 40);
 const OPTIONS = { electionTimeoutMinMs: 60, electionTimeoutMaxMs: 120, heartbeatMs: 20, tickMs: 5 };
 const PAYLOAD = Buffer.alloc(700, 1);
@@ -45,7 +45,7 @@ class Counter implements StateMachine<number> {
 type Clock = NonNullable<RaftServerDeps["clock"]>;
 type TimerHandle = ReturnType<Clock["setTimer"]>;
 
-/** Knows which timers are set: a fiber that waits for time has one. */
+/** Tracks pending timers. A sleeping fiber has one. */
 class CountingClock implements Clock {
   readonly #timers = new Map<TimerHandle, NodeJS.Timeout>();
 
@@ -82,7 +82,7 @@ class CountingClock implements Clock {
   }
 }
 
-/** A node whose disk stays. */
+/** A node whose disk persists across restarts. */
 class Host {
   readonly disk = new FaultyDisk();
   readonly clock = new CountingClock();
@@ -147,7 +147,7 @@ async function startHosts(count: number): Promise<Host[]> {
   return hosts;
 }
 
-/** The outcome, whichever it is. */
+/** Resolves to the outcome of a write, whether it succeeds or fails. */
 function write(group: RaftGroup<number>): Promise<string> {
   return new Promise((resolve) => {
     group.propose(1, PAYLOAD, 0, PAYLOAD.length, {
@@ -167,7 +167,7 @@ function read(group: RaftGroup<number>): Promise<string> {
   });
 }
 
-test("G5 a group that is created, used and deleted again and again leaves nothing behind", async () => {
+test("G5 a group that is repeatedly created, used and deleted leaks nothing", async () => {
   const [host] = (await startHosts(1)) as [Host];
   const live = async (groupId: number): Promise<void> => {
     const group = await host.add(groupId);
@@ -196,7 +196,7 @@ test("G5 a group that is created, used and deleted again and again leaves nothin
   expect(await host.data.groups()).toEqual([]);
 }, 0);
 
-test("G6 a group is deleted while it writes, reads and takes a snapshot: all hear of it, other groups keep their data", async () => {
+test("G6 deleting a busy group settles its writes, reads and snapshot, and other groups keep their data", async () => {
   const hosts = await startHosts(3);
   const groups = new Map<number, RaftGroup<number>[]>();
   for (const groupId of [7, 8]) {
@@ -226,7 +226,7 @@ test("G6 a group is deleted while it writes, reads and takes a snapshot: all hea
   const removing = first.server.removeGroup(7);
   load(7);
   await Promise.all([removing, first.server.removeGroup(7), first.server.removeGroup(99)]);
-  // The others go on, and what they send to the first one is refused there.
+  // The other nodes continue, and the first one rejects their messages.
   const refused = first.server.rpc.counters.unroutable;
   await until(() => first.server.rpc.counters.unroutable > refused + 3);
   expect(await first.data.groups()).toEqual([8]);
@@ -246,7 +246,7 @@ test("G6 a group is deleted while it writes, reads and takes a snapshot: all hea
   await until(() => hosts.every((host) => host.counters.get(8)?.value === value));
 }, 0);
 
-test("a group whose data is kept goes on where it was, and one that is opened meanwhile is refused or waits", async () => {
+test("a group removed with keepData resumes its state, and a concurrent open is rejected or waits", async () => {
   const [host] = (await startHosts(1)) as [Host];
   const group = await host.add(5);
   await until(() => host.leads.has(5));
@@ -261,7 +261,7 @@ test("a group whose data is kept goes on where it was, and one that is opened me
   await until(() => host.counters.get(5)?.value === 1);
 });
 
-test("a voter that deleted its data elects nobody who lacks what it had acknowledged", async () => {
+test("a voter that deleted its data votes for no candidate that lacks its acknowledged entries", async () => {
   const hosts = (await startHosts(3)) as [Host, Host, Host];
   const groups = await Promise.all(hosts.map((host) => host.add(7)));
   await until(() => hosts.some((host) => host.leads.has(7)));
@@ -270,7 +270,7 @@ test("a voter that deleted its data elects nobody who lacks what it had acknowle
   await behind.stop();
   const holders = groups.filter((_, i) => hosts[i] !== behind);
   while (!(await Promise.all(holders.map(write))).includes("done")) {
-    // Nobody leads, or the leader waits for one of the two.
+    // There is no leader yet, or the leader is waiting for one of the two.
   }
   const { value = 0 } = holder.counters.get(7) ?? {};
   await remover.server.removeGroup(7);
@@ -281,7 +281,7 @@ test("a voter that deleted its data elects nobody who lacks what it had acknowle
   await behind.add(7);
   const { counters } = remover.server.rpc;
   const heard = counters.framesIn;
-  // Several times as many as it takes to elect somebody.
+  // Several times as many frames as an election needs.
   await until(() => counters.framesIn > heard + 30);
   expect([remover, behind].map((host) => host.leads.has(7))).toEqual([false, false]);
 

@@ -52,7 +52,7 @@ async function remove(data: DataDirectory, groupId: number): Promise<void> {
   await log.remove();
 }
 
-/** What is there of group 7, as its next life finds it. */
+/** The state of group 7 as its next incarnation finds it. */
 async function find(data: DataDirectory, incarnation?: number) {
   const log = data.log(7, SMALL);
   if (incarnation !== undefined) {
@@ -66,7 +66,7 @@ async function find(data: DataDirectory, incarnation?: number) {
 }
 
 const WHOLE = { hardState: HARD_STATE, lastIndex: ENTRIES, heard: ENTRIES, snapshots: 1 };
-/** What the node has promised is all that is left. */
+/** Only what the node needs to keep its promises remains. */
 const EMPTY = {
   hardState: { ...HARD_STATE, commitIndex: 0 },
   lastIndex: 0,
@@ -76,7 +76,7 @@ const EMPTY = {
 };
 
 describe("a log that is removed", () => {
-  test("leaves term, vote and where it ended, and little else; other groups keep their data", async () => {
+  test("keeps little more than its term, vote and last position, and other groups keep their data", async () => {
     const disk = await stored();
     const others = disk.paths().filter((path) => path.startsWith("/data/8/"));
     const data = await openOn(disk);
@@ -104,7 +104,7 @@ describe("a log that is removed", () => {
     await last.close();
   });
 
-  test("is there whole or not at all after a power cut at any moment, and can be removed again", async () => {
+  test("is intact or gone after a power failure at any point, and can be removed again", async () => {
     const full = await stored();
     const random = new SimRandom(1);
     const seen = new Set<number>();
@@ -139,7 +139,7 @@ describe("a log that is removed", () => {
     expect(seen).toEqual(new Set([0, ENTRIES]));
   });
 
-  test("goes although the disk is full, and although it is too damaged to be opened", async () => {
+  test("is deleted even on a full disk, and even if it is too corrupt to open", async () => {
     const disk = await stored();
     const [segment = ""] = disk.paths().filter((path) => /7\/log\/.*\.log$/.test(path));
     disk.damage(segment, (content) => void content.fill(1, 0, 4096));
@@ -149,12 +149,12 @@ describe("a log that is removed", () => {
     await expect(log.open()).rejects.toMatchObject({ code: "DT_LOG_CORRUPT" });
     await log.close();
     await log.remove();
-    // Nothing says where it ended: whatever continues it in a later term has all of it.
+    // Its end is unknown. Any log that continues in a later term contains all of it.
     expect((await find(data)).found).toEqual({ ...EMPTY, removedEnd: { index: 0, term: 4 } });
     await data.close();
   });
 
-  test("leaves a later incarnation of its group nothing but term and vote", async () => {
+  test("passes only its term and vote to a later incarnation of its group", async () => {
     const disk = await stored();
     const data = await openOn(disk);
     const refused = data.log(7, SMALL);
@@ -175,7 +175,7 @@ describe("a log that is removed", () => {
     await later.close();
   });
 
-  test("is refused while it is open, and after another log of the group was handed out", async () => {
+  test("cannot be removed while it is open, or once the group has another log instance", async () => {
     const data = await openOn(await stored());
     const log = data.log(7, SMALL);
     await log.open();
@@ -192,7 +192,7 @@ describe("a log that is removed", () => {
     await data.close();
   });
 
-  test("is touched no more once the directory is closed: the next owner may use it", async () => {
+  test("is not accessed after the directory closes, because the next owner may use it", async () => {
     const disk = await stored();
     const data = await openOn(disk);
     const log = data.log(7, SMALL);
@@ -204,7 +204,7 @@ describe("a log that is removed", () => {
     expect(disk.operations).toHaveLength(length);
   });
 
-  test("keeps its vote where the status is lost: the removal is refused", async () => {
+  test("cannot be removed if its status is lost, because its vote is unknown", async () => {
     const disk = await stored();
     disk.lose("/data/7/status");
     const data = await openOn(disk);

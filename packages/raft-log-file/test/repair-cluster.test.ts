@@ -10,12 +10,12 @@ import {
 } from "./cluster-member.ts";
 import { expectEqual } from "./equal-logs.ts";
 
-describe("a member with damaged entries", () => {
-  test("D5 fetches them from the others before it takes part", async () => {
+describe("a member with corrupt entries", () => {
+  test("D5 fetches them from its peers before it participates", async () => {
     const members = await stoppedCluster([1]);
     const [a, b, c] = members as [Member, Member, Member];
     await b.damage(1, 40, 71);
-    // Alone it does not start: it does not know what it has promised.
+    // It cannot start without a peer, because it does not know what it has acknowledged.
     const starting = b.start(members, [1]);
     await a.start(members, [1]);
     expect(await starting).toEqual([]);
@@ -26,7 +26,7 @@ describe("a member with damaged entries", () => {
     await expectEqual(members, [1]);
   });
 
-  test("fetches the entries of a last segment that was deleted after a power cut", async () => {
+  test("fetches the entries of a last segment that was deleted after a power failure", async () => {
     const members = await startedCluster([1]);
     const [a, b, c] = members as [Member, Member, Member];
     const { lastIndex } = statusOf(b, 1);
@@ -71,7 +71,7 @@ describe("a member with damaged entries", () => {
     expect(await call(30_000)).toBe("served");
   });
 
-  test("D7 repairs from the one that has them, and members repair each other", async () => {
+  test("D7 repairs from a peer that has them, and members repair each other", async () => {
     const members = await stoppedCluster([1]);
     const [a, b, c] = members as [Member, Member, Member];
     await a.damage(1, 40);
@@ -84,7 +84,7 @@ describe("a member with damaged entries", () => {
     await expectEqual(members, [1]);
   });
 
-  test("D8 stops the group with a report when nobody has them; other groups run", async () => {
+  test("D8 stops the group with a report if no member has them, and other groups keep running", async () => {
     const members = await stoppedCluster([1, 2]);
     for (const member of members) {
       await member.damage(2, 50);
@@ -104,7 +104,7 @@ describe("a member with damaged entries", () => {
     expect(await write(members, 1, 3)).toBeGreaterThan(80);
   });
 
-  test("D9 drops entries that it alone had, once every other member has said so", async () => {
+  test("D9 drops entries that only it had, once every other member has confirmed that", async () => {
     const members = await stoppedCluster([1]);
     const [a, b, c] = members as [Member, Member, Member];
     const term = 50;
@@ -112,7 +112,7 @@ describe("a member with damaged entries", () => {
     const last = await a.appendAlone(1, term, 6);
     await a.damage(1, last - 4);
     const started = a.start(members, [1]);
-    // One member is not all of them: it waits.
+    // It waits, because only one of the other members has responded.
     await b.start(members, [1]);
     let isStarted = false;
     void started.then(() => {
@@ -133,7 +133,7 @@ describe("a member with damaged entries", () => {
     await expectEqual(members, [1]);
   });
 
-  test("a server that closes meanwhile ends the repair", async () => {
+  test("stops the repair when its server closes", async () => {
     const members = await stoppedCluster([1]);
     const [a] = members as [Member];
     await a.damage(1, 40);

@@ -4,7 +4,7 @@ import type { FaultyDisk } from "../src/testing/index.ts";
 import { type Member, pathOf, startedCluster, statusOf, until, write } from "./cluster-member.ts";
 import { expectEqual } from "./equal-logs.ts";
 
-/** Every flush goes to the journal, and none to another file before the end. */
+/** Every flush goes to the journal, and to no other file before the test ends. */
 const JOURNAL = { hotFlushes: 1, fileBytes: 1 << 20 };
 const JOURNAL_PATH = `${pathOf(2)}/journal-0`;
 const GROUPS = [1, 2, 3];
@@ -15,7 +15,7 @@ interface Place {
   readonly at: number;
 }
 
-/** The last flush of a group in a member's journal that a later sync of the journal proves to have been synced. */
+/** The last flush of a group in a member's journal that a later journal sync proves durable. */
 function lastSynced(disk: FaultyDisk, groupId: number): Place | null {
   const bytes = disk.contentOf(JOURNAL_PATH);
   const { seed = 0 } = decodeJournalHeader(bytes, JOURNAL_PATH) ?? {};
@@ -32,7 +32,7 @@ function lastSynced(disk: FaultyDisk, groupId: number): Place | null {
   return found;
 }
 
-/** Writes until the last entries of group 2 are in the journal of `b`, with a sync behind them. */
+/** Writes until the last entries of group 2 are in the journal of `b`, followed by a sync. */
 async function writeToJournal(members: readonly Member[], b: Member): Promise<Place> {
   for (;;) {
     const committed = await write(members, 2, 3);
@@ -41,12 +41,12 @@ async function writeToJournal(members: readonly Member[], b: Member): Promise<Pl
     await until(() => members.every((each) => statusOf(each, 3).appliedIndex >= behind));
     const place = lastSynced(b.disk, 2);
     if (place?.extent.lastIndex === committed) {
-      return place; // Not so when these entries began a segment: those are synced there.
+      return place; // Otherwise these entries started a segment and were synced there.
     }
   }
 }
 
-test("G4 D5 D6 committed entries whose only copy is damaged in the journal come from a peer", async () => {
+test("G4 D5 D6 committed entries whose only local copy is corrupt in the journal come from a peer", async () => {
   const members = await startedCluster(GROUPS, JOURNAL);
   const [a, b, c] = members as [Member, Member, Member];
   const { extent, at } = await writeToJournal(members, b);
@@ -56,7 +56,8 @@ test("G4 D5 D6 committed entries whose only copy is damaged in the journal come 
   await write([a, c], 2, 1);
   await Promise.all([a.stop(), c.stop()]);
 
-  // A majority of which neither knows what it has promised: the other groups go on, this one has no votes.
+  // Neither member of this majority knows what it has acknowledged. The other groups continue, but
+  // this one gets no votes.
   await c.damage(2, lastIndex);
   const started = Promise.all([b.start(members, GROUPS), c.start(members, GROUPS)]);
   await write([b, c], 1, 1);
@@ -79,7 +80,7 @@ test.each([
   ],
   ["removed", (disk: FaultyDisk, path: string) => disk.lose(path)],
 ])(
-  "G4 committed entries that only a journal had which was %s come from the others, of which all are asked",
+  "G4 committed entries in a journal that was %s are restored after all peers are asked",
   async (_how, spoil) => {
     const members = await startedCluster(GROUPS, JOURNAL);
     const [a, b] = members as [Member, Member, Member];
@@ -89,7 +90,7 @@ test.each([
       spoil(b.disk, path);
     }
     await a.stop();
-    // With this member alone the other one would be a majority: one that may lack what was committed.
+    // This member and the one that is running would form a majority that may lack committed entries.
     const before = b.data;
     const started = b.start(members, GROUPS);
     await until(() => b.data !== before);

@@ -7,7 +7,7 @@ import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 
 const HARD_STATE = { term: 2, vote: 1, commitIndex: 0 };
 
-/** A log of 21 entries in many flushes and some segments, closed. */
+/** A closed log with 21 entries in many flushes and several segments. */
 async function someLog(): Promise<{ disk: FaultyDisk; maker: EntryMaker }> {
   const disk = newDisk();
   const maker = new EntryMaker();
@@ -60,14 +60,14 @@ async function repaired(disk: FaultyDisk, maker: EntryMaker): Promise<void> {
   await log.close();
 }
 
-describe("entries that were damaged", () => {
-  test("D5 wherever one is, it is reported, comes back from a copy, and the log goes on", async () => {
+describe("corrupt entries", () => {
+  test("D5 are reported at any position and restored from a copy, and the log continues", async () => {
     const { disk: original, maker } = await someLog();
     for (let index = 1; index <= maker.lastIndex; index++) {
       const disk = original.clone();
       const path = damageEntry(disk, maker, index);
       for (const hint of disk.paths().filter((each) => each.endsWith(".idx"))) {
-        disk.lose(hint); // Without it, every record is read.
+        disk.lose(hint); // Forces a scan of every record.
       }
       const { log, state } = await openOn(disk.clone());
       expect(state.damaged).toHaveLength(1);
@@ -92,7 +92,7 @@ describe("entries that were damaged", () => {
     }
   });
 
-  test("D7 what is good beside the damage can be read, for peers with other damage", async () => {
+  test("D7 do not prevent peers from reading the intact entries", async () => {
     const { disk, maker } = await someLog();
     damageEntry(disk, maker, 19);
     const { log, state } = await openOn(disk);
@@ -107,7 +107,7 @@ describe("entries that were damaged", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("D5 several in one segment and in others come back in any number of pieces", async () => {
+  test("D5 in several segments are restored in any number of pieces", async () => {
     const { disk, maker } = await someLog();
     for (const hint of disk.paths().filter((each) => each.endsWith(".idx"))) {
       disk.lose(hint);
@@ -126,7 +126,7 @@ describe("entries that were damaged", () => {
     expect(await readRecords(log, maker.lastIndex)).toEqual(maker.records);
   });
 
-  test("D6c an acknowledged end that is gone comes back by its mark", async () => {
+  test("D6c a lost acknowledged tail is detected by its mark and restored", async () => {
     const { disk, maker } = await someLog();
     const path = segments(disk).at(-1) as string;
     const at = disk.contentOf(path).indexOf(maker.records[19] as Buffer);
@@ -136,7 +136,7 @@ describe("entries that were damaged", () => {
     await repaired(disk, maker);
   });
 
-  test("D5 other entries than those that were there are refused, and change nothing", async () => {
+  test("D5 cannot be replaced by different entries, which change nothing", async () => {
     const { disk, maker } = await someLog();
     damageEntry(disk, maker, 20);
     const { log, state } = await openOn(disk);
@@ -154,7 +154,7 @@ describe("entries that were damaged", () => {
     await log.close();
   });
 
-  test("D7 what one peer could give only in part comes from the start again by another", async () => {
+  test("D7 are restored from the start by another peer after a partial repair", async () => {
     const { disk, maker } = await someLog();
     damageEntry(disk, maker, 20);
     const { log, state } = await openOn(disk);
@@ -165,7 +165,7 @@ describe("entries that were damaged", () => {
     await log.close();
   });
 
-  test("D5 a crash anywhere in a repair leaves the damage or the repaired log", async () => {
+  test("D5 are still corrupt or fully repaired after a crash at any point of a repair", async () => {
     const { disk: original, maker } = await someLog();
     damageEntry(original, maker, 5);
     for (const hint of original.paths().filter((each) => each.endsWith(".idx"))) {
@@ -186,7 +186,7 @@ describe("entries that were damaged", () => {
     }
   });
 
-  test("D9 entries that nobody else had are dropped with all behind them, whenever a crash comes", async () => {
+  test("D9 that no peer has are dropped with all later entries, whenever a crash happens", async () => {
     const { disk: original, maker } = await someLog();
     damageEntry(original, maker, 7);
     for (const hint of original.paths().filter((each) => each.endsWith(".idx"))) {
@@ -248,7 +248,7 @@ describe("entries that were damaged", () => {
   });
 
   test.each([4, 9, 19])(
-    "D9 what came for entry 2 stays when entry %i and all behind it are dropped",
+    "D9 the repair of entry 2 is kept when entry %i and all later entries are dropped",
     async (dropped) => {
       const { disk, maker } = await someLog();
       for (const hint of disk.paths().filter((each) => each.endsWith(".idx"))) {
@@ -270,7 +270,7 @@ describe("entries that were damaged", () => {
     },
   );
 
-  test("D6 a header that is damaged has no known end: the log refuses", async () => {
+  test("D6 a corrupt header has no known end, so the log does not open", async () => {
     const { disk } = await someLog();
     disk.flipBit(segmentPath(1), 50 * 8);
     await expect(openOn(disk)).rejects.toMatchObject({ code: "DT_LOG_CORRUPT" });

@@ -9,14 +9,14 @@ import { APPEND, type Page, READ, RETAIN } from "./retaining-commands.ts";
 
 const FOUNDERS = 3;
 
-/** Processes whose group keeps its log, and a client of them. */
+/** Processes whose group retains its log, and a client for them. */
 class Nodes {
   readonly #directory: string;
   readonly #ports: readonly number[];
   readonly #children = new Map<number, Child>();
   readonly client: RaftClient;
   readonly admin: RaftAdmin;
-  /** What was acknowledged, by index. */
+  /** The acknowledged payloads, by index. */
   readonly texts: string[] = [];
 
   constructor(directory: string, ports: readonly number[]) {
@@ -66,7 +66,7 @@ class Nodes {
     this.texts[await this.#call(RETAIN, mark)] = mark.toString("latin1");
   }
 
-  /** What a consumer gets that begins at `index`: from the leader, page by page. */
+  /** Reads from the leader page by page, starting at `index`, as a consumer does. */
   async read(index: number): Promise<string[]> {
     const texts: string[] = [];
     for (let next = index; ;) {
@@ -108,7 +108,7 @@ function numberOf(value: number): Buffer {
 }
 
 test(
-  "S20 every retained entry is on a member that lagged and on one that is new, when those before them are gone",
+  "S20 a lagging member and a new member have every retained entry after the other members are gone",
   { timeout: 120_000 },
   async () => {
     const directory = await mkdtemp(join(tmpdir(), "retained-log-"));
@@ -125,13 +125,13 @@ test(
     }
     const mark = 350;
     await nodes.retain(mark);
-    // The start of the log moves when the files of a snapshot before the mark are all that is needed.
+    // The first index advances once the group needs only the files from a snapshot before the mark.
     await expect
       .poll(() => nodes.read(1).then(() => "", codeOf), { timeout: 60_000 })
       .toBe("DT_RAFT_COMPACTED");
     await nodes.start(lagging, 4);
     const voters = [lagging, 4].map((id) => nodes.member(id));
-    // Refused until the one that was away is heard again.
+    // The change is rejected until the lagging member responds again.
     const change = (): Promise<void> => nodes.admin.changeMembers({ voters, observers: [] });
     await expect.poll(() => change().then(() => "done", codeOf), { timeout: 60_000 }).toBe("done");
     for (const id of [1, 2, 3].filter((each) => each !== lagging)) {
@@ -140,7 +140,7 @@ test(
     await nodes.append(1);
     const retained = nodes.texts.slice(mark).filter((text) => text !== undefined);
     expect(await nodes.read(mark)).toEqual(retained);
-    // The other one of the two has them as well.
+    // The other of the two members has them too.
     const { leaderId: first } = await nodes.admin.status();
     const other = first === 4 ? lagging : 4;
     expect(await nodes.admin.transferLeadership(other)).toBe(other);

@@ -1,8 +1,8 @@
-/** Appends its body, and answers with the index. */
+/** Appends its body, and responds with the index. */
 export const APPEND = 256;
-/** Entries before the index in its body may go. */
+/** Allows the compaction of entries before the index in its body. */
 export const RETAIN = 257;
-/** Answers with committed entries from the index in its body on, as JSON. */
+/** Responds with the committed entries from the index in its body, as JSON. */
 export const READ = 258;
 
 export interface Page {

@@ -1,5 +1,5 @@
-// A node whose group's log is the data: data directory, node id, how many nodes found the group, then the ports of all.
-// Prints "ready".
+// A node whose group uses its log as the data. Arguments: data directory, node id, number of
+// initial members, and the ports of all nodes. Prints "ready".
 import {
   type EntryCursor,
   failRequest,
@@ -11,7 +11,7 @@ import {
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { APPEND, type Page, READ, RETAIN } from "./retaining-commands.ts";
 
-/** Knows where the retained entries begin, and nothing of them. */
+/** Stores only the first retained index, not the entries. */
 class Marks implements StateMachine<number> {
   #firstRetained = 1;
 
@@ -45,7 +45,7 @@ class Marks implements StateMachine<number> {
 }
 
 const [path = "", id = "", founders = "", ...ports] = process.argv.slice(2);
-// When the test is gone, so is this.
+// Exit when the test process exits.
 process.stdin.on("end", () => process.kill(process.pid, "SIGKILL")).resume();
 const nodeId = Number(id);
 const all = ports.map((port, i) => ({ nodeId: i + 1, host: "127.0.0.1", port: Number(port) }));

@@ -26,7 +26,7 @@ class Counter implements StateMachine<number> {
   }
 }
 
-/** A group of one on the disk of this machine, which keeps little in memory. */
+/** A single-member group on the real disk, with a small cache. */
 async function started(): Promise<RaftGroup<number>> {
   const path = await mkdtemp(join(tmpdir(), "reused-memory-"));
   onTestFinished(() => rm(path, { recursive: true }));
@@ -62,7 +62,7 @@ async function write(group: RaftGroup<number>, first: number, count: number): Pr
   return indexes[0] ?? 0;
 }
 
-test("entries that were read stay as they are, whatever is written and read later", async () => {
+test("entries that were read stay intact after later writes and reads", async () => {
   const group = await started();
   const first = await write(group, 0, 10);
   const kept = await group.entries(first, 10 * PAYLOAD_BYTES);

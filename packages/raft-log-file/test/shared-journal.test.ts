@@ -14,7 +14,7 @@ import {
 import { LogModel } from "./log-model.ts";
 
 describe("G3 groups that write in one turn", () => {
-  test("share one write and one sync, whatever their number", async () => {
+  test("share one write and one sync, however many there are", async () => {
     const { disk, data, members } = await hotDirectory(100);
     const from = disk.operations.length;
     await writeAll(members, 100);
@@ -25,7 +25,7 @@ describe("G3 groups that write in one turn", () => {
     await data.close();
   });
 
-  test("all fail when that sync fails, and it is not repeated", async () => {
+  test("all fail if that sync fails, and it is not retried", async () => {
     const { disk, data, members } = await hotDirectory(100);
     const from = disk.operations.length;
     disk.fault = (operation) =>
@@ -39,7 +39,7 @@ describe("G3 groups that write in one turn", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("are synced one by one where they are few, without a journal", async () => {
+  test("are synced individually, without a journal, if there are few", async () => {
     const disk = new FaultyDisk();
     const data = await openOn(disk, ROOMY);
     const members = await openMembers(data, [new LogModel(), new LogModel()]);
@@ -51,7 +51,7 @@ describe("G3 groups that write in one turn", () => {
     await data.close();
   });
 
-  test("go on sharing through a few turns in which one writes alone, and not through many", async () => {
+  test("keep sharing through a few turns with a single writer, but not through many", async () => {
     const { data, members } = await hotDirectory(40, { ...ROOMY, smallWaves: 32 });
     const sharedOf = async (rounds: number, count: number): Promise<number> => {
       const before = data.sharedSyncs.flushes;
@@ -67,12 +67,12 @@ describe("G3 groups that write in one turn", () => {
     await data.close();
   });
 
-  test("wait for the journal while it makes room, and are not synced one by one meanwhile", async () => {
+  test("wait while the journal frees space, and are not synced individually meanwhile", async () => {
     const { disk, data, members } = await hotDirectory(40, { ...ROOMY, fileBytes: 128 << 10 });
     for (let round = 0; round < 15; round++) {
-      await writeAll(members, 100); // Both files are there, and one was full.
+      await writeAll(members, 100); // Both files exist, and one has been full.
     }
-    // One sync at a time: it takes many rounds until the segments of a full file are synced.
+    // Run one sync at a time, so that syncing the segments of a full file takes many rounds.
     let freeMs = 0;
     disk.latency = {
       clock: {
@@ -94,13 +94,13 @@ describe("G3 groups that write in one turn", () => {
       await writeAll(members, 100);
     }
     disk.latency = null;
-    // But for the flush of each that begins a segment.
+    // The exception is each log's flush that starts a segment.
     const shared = data.sharedSyncs.flushes - before;
     expect(shared).toBeGreaterThanOrEqual((rounds - 2) * members.length);
     await data.close();
   });
 
-  test("share syncs again when there is space, though a log that had found none is idle", async () => {
+  test("share syncs again once there is space, even if the log that ran out is idle", async () => {
     vi.useFakeTimers({ toFake: ["performance"] });
     onTestFinished(() => void vi.useRealTimers());
     const { disk, data, models, members } = await hotDirectory(8, JOURNAL);
@@ -127,7 +127,7 @@ describe("G3 groups that write in one turn", () => {
   test.each([
     ["", false],
     [", and an earlier version cut it", true],
-  ])("are found where the journal had no space to begin a file anew%s", async (_what, isCut) => {
+  ])("are recovered if the journal had no space to restart a file%s", async (_what, isCut) => {
     const { disk, models, members } = await hotDirectory(8, JOURNAL);
     let isRefused = false;
     disk.fault = ({ kind, path, position }) => {
@@ -146,13 +146,13 @@ describe("G3 groups that write in one turn", () => {
     await after.data.close();
   });
 
-  test("are synced one by one where the journal has no space, and nothing is lost", async () => {
+  test("are synced individually if the journal has no space, and nothing is lost", async () => {
     const { disk, models, members } = await hotDirectory(8);
     disk.fault = (operation) =>
       operation.kind === "write" && isJournal(operation) ? { error: "ENOSPC" } : null;
     await writeAll(members, 100);
     await writeAll(members, 100);
-    // Each log fills its segments ahead again, as where there never was a journal.
+    // Each log preallocates its segments again, as it does without a journal.
     const from = disk.operations.length;
     for (let round = 0; round < 30; round++) {
       await writeAll(members, 700);
@@ -164,7 +164,7 @@ describe("G3 groups that write in one turn", () => {
   });
 });
 
-test("flushes that together are more than a file of the journal holds are stored all the same", async () => {
+test("flushes that together exceed a journal file are still stored", async () => {
   const { disk, models, members } = await hotDirectory(10, JOURNAL);
   await writeAll(members, 5000);
   await (await reopened(disk.crash(NOTHING_SURVIVES), models, JOURNAL)).data.close();

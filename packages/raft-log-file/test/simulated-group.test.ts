@@ -11,7 +11,7 @@ import { FaultyDisk, randomCrash } from "../src/testing/index.ts";
 
 const LOCATION = { directory: "/data/1", storeId: Buffer.alloc(16, 7), groupId: 1 };
 
-/** A `FileLog` on a disk in memory, whose syncs take virtual time. */
+/** A `FileLog` on an in-memory disk whose syncs take virtual time. */
 class FileStorage implements MemberStorage {
   disk = new FaultyDisk();
   crashes = 0;
@@ -57,7 +57,7 @@ class FileStorage implements MemberStorage {
   }
 
   failNextSync(): void {
-    // A log that cannot be opened is the operator's; here only logs in use lose their disk.
+    // A log that cannot be opened needs an operator, so only open logs get disk failures here.
     this.#isSyncFailing = (this.#log?.recovery ?? null) !== null;
   }
 
@@ -67,7 +67,7 @@ class FileStorage implements MemberStorage {
   }
 }
 
-test("groups on file logs lose nothing in power cuts, and answer every call truly", async () => {
+test("groups on file logs lose nothing in power failures, and report every outcome correctly", async () => {
   const RUNS = Number(process.env["SIM_RUNS"] ?? 6);
   let crashes = 0;
   let segments = 0;
@@ -91,7 +91,7 @@ test("groups on file logs lose nothing in power cuts, and answer every call trul
   expect(segments).toBeGreaterThan(RUNS);
 }, 0);
 
-test("S16 D24 groups that cut their logs behind snapshots on the same disk lose nothing in power cuts", async () => {
+test("S16 D24 groups that compact their logs after snapshots on the same disk lose nothing in power failures", async () => {
   const RUNS = Number(process.env["SIM_RUNS"] ?? 6);
   let crashes = 0;
   let restores = 0;

@@ -63,7 +63,7 @@ async function storeWith(indexes: readonly number[]): Promise<FaultyDisk> {
 }
 
 describe("S16 a crash at any step of a new snapshot", () => {
-  /** The life of a group's snapshots; tells what is finished and what may be there. */
+  /** A workload of snapshots. Records which are finished and which may exist. */
   async function life(disk: FaultyDisk, finished: Set<number>, begun: Set<number>): Promise<void> {
     const store = storeOn(disk, { retain: 2 });
     await store.open();
@@ -89,7 +89,7 @@ describe("S16 a crash at any step of a new snapshot", () => {
     const store = storeOn(disk);
     const metas = await store.open();
     expect(store.damaged).toEqual([]);
-    // The newest that was finished is there, or a newer one.
+    // The newest finished snapshot, or a newer one, survives.
     expect(metas[0]?.index ?? 0).toBeGreaterThanOrEqual(Math.max(0, ...finished));
     for (const meta of metas) {
       expect(begun).toContain(meta.index);
@@ -116,21 +116,20 @@ describe("S16 a crash at any step of a new snapshot", () => {
     }
   }
 
-  test("where nothing survives that was not synced", () => sweep(() => NOTHING_SURVIVES, 0));
+  test("if no unsynced data survives", () => sweep(() => NOTHING_SURVIVES, 0));
 
-  test("where everything survives that was written", () =>
-    sweep(() => EVERYTHING_SURVIVES, 30_000));
+  test("if all written data survives", () => sweep(() => EVERYTHING_SURVIVES, 30_000));
 
-  test.each([1, 2, 3])("where anything survives, draw %i", (draw) =>
+  test.each([1, 2, 3])("if random data survives (draw %i)", (draw) =>
     sweep((moment) => randomCrash(new SimRandom(draw * 1000 + moment)), Infinity),
   );
 });
 
-describe("D11 a damaged snapshot", () => {
+describe("D11 a corrupt snapshot", () => {
   const dataOf = (disk: FaultyDisk, index: number): string =>
     disk.paths().find((path) => path.includes(`${index}-`) && path.endsWith("/data")) ?? "";
 
-  test("is noticed at the block that is read, and the others are handed out", async () => {
+  test("is detected at the corrupt block, and the other blocks are readable", async () => {
     const disk = await storeWith([10]);
     disk.flipBit(dataOf(disk, 10), (65_544 + 100) * 8);
     const store = storeOn(disk);
@@ -145,7 +144,7 @@ describe("D11 a damaged snapshot", () => {
   });
 
   test.each(["every bit of the headers", "a lost tail", "a lost file", "a lost meta"])(
-    "%s: falls back to the one before",
+    "%s: falls back to the previous snapshot",
     async (what) => {
       const disk = await storeWith([10, 20]);
       const data = dataOf(disk, 20);
@@ -171,7 +170,7 @@ describe("D11 a damaged snapshot", () => {
         good.push(...(isGood ? [meta.index] : []));
       }
       expect(good).toEqual([10]);
-      // It can be fetched and stored again; only then is the damaged one removed.
+      // It can be fetched and stored again. Only then is the corrupt one removed.
       await save(store, 20);
       expect((await contentIn(store, { ...headAt(20), byteLength: 100_020 })).length).toBe(100_020);
       await store.close();
@@ -180,7 +179,7 @@ describe("D11 a damaged snapshot", () => {
     },
   );
 
-  test("a read that the disk refuses is damage, not a crash", async () => {
+  test("a failed disk read is reported as corruption", async () => {
     const disk = await storeWith([10]);
     const store = storeOn(disk);
     await store.open();
@@ -195,7 +194,7 @@ describe("D11 a damaged snapshot", () => {
 });
 
 describe("a snapshot that cannot be stored", () => {
-  test.each(["ENOSPC", "EIO"])("for %s at any step leaves nothing behind", async (error) => {
+  test.each(["ENOSPC", "EIO"])("because of %s at any step leaves no files", async (error) => {
     const code = error === "ENOSPC" ? "DT_SNAPSHOT_NO_SPACE" : "DT_SNAPSHOT_IO";
     const whole = await storeWith([10]);
     const first = whole.operations.findIndex(({ path }) => path.endsWith(".tmp"));
@@ -229,7 +228,7 @@ describe("a snapshot that cannot be stored", () => {
   });
 });
 
-test("a snapshot whose name cannot be made durable is not stored, and does not come back", async () => {
+test("a snapshot whose name cannot be synced is not stored, and does not reappear", async () => {
   const disk = await storeWith([10]);
   const store = storeOn(disk);
   await store.open();
@@ -245,7 +244,7 @@ test("a snapshot whose name cannot be made durable is not stored, and does not c
 });
 
 describe("limits", () => {
-  test("keeps the newest that the options say", async () => {
+  test("keeps the configured number of newest snapshots", async () => {
     const disk = new FaultyDisk();
     const store = storeOn(disk, { retain: 2 });
     await store.open();
@@ -258,7 +257,7 @@ describe("limits", () => {
     expect(metas.map(({ index }) => index)).toEqual([40, 30]);
   });
 
-  test("refuses a writer too many, and takes one when another has ended", async () => {
+  test("rejects a writer beyond maxWriters, and accepts one when another has finished", async () => {
     const store = storeOn(new FaultyDisk(), { maxWriters: 2 });
     await store.open();
     const writers = [await store.create(headAt(1)), await store.create(headAt(2))];
@@ -271,7 +270,7 @@ describe("limits", () => {
     await store.close();
   });
 
-  test("after close everything is refused, and nothing is left open or half written", async () => {
+  test("rejects everything after close, and leaves nothing open or partially written", async () => {
     const disk = await storeWith([10]);
     const store = storeOn(disk);
     await store.open();
@@ -291,7 +290,7 @@ describe("limits", () => {
     expect(disk.paths().filter((path) => path.includes(".tmp"))).toEqual([]);
   });
 
-  test("files of another group or of a newer format are refused", async () => {
+  test("rejects files of another group or a newer format", async () => {
     const disk = await storeWith([10]);
     const other = new FileSnapshotStore({ ...LOCATION, groupId: 8 }, {}, disk);
     await expect(other.open()).rejects.toMatchObject({ code: "DT_LOG_FOREIGN_FILE" });

@@ -5,11 +5,12 @@ import { decodeHint, encodeHint, type IndexHint } from "./index-hint.ts";
 import { decodeSegmentHeader, encodeSegmentHeader, type SegmentHeader } from "./segment-header.ts";
 import { decodeSlot, encodeSlot, type StatusSlot } from "./status-slot.ts";
 
-// The bytes that docs/internals/log-format.md describes. They are on disks: a change here is a new format version.
+// The bytes that docs/internals/log-format.md describes. They are stored on disk, so any change
+// needs a new format version.
 
 const STORE_ID = Buffer.from("00112233445566778899aabbccddeeff", "hex");
 
-/** Bytes from pieces of hex; the last piece is filled up with zeros to `length`. */
+/** Concatenates hex pieces and pads them with zeros to `length`. */
 function bytes(length: number, ...pieces: string[]): Buffer {
   const head = Buffer.from(pieces.join("").replaceAll(" ", ""), "hex");
   return Buffer.concat([head, Buffer.alloc(length - head.length)]);
@@ -46,7 +47,7 @@ const HEADER_BYTES = bytes(
 );
 
 describe("a segment header", () => {
-  test("has the bytes that docs/internals/log-format.md says", () => {
+  test("matches docs/internals/log-format.md", () => {
     const block = Buffer.alloc(4096, 0xff);
     const crc = encodeSegmentHeader(HEADER, block, 0);
     expect(block.subarray(0, 96)).toEqual(HEADER_BYTES);
@@ -56,14 +57,14 @@ describe("a segment header", () => {
     expect(decodeSegmentHeader(block, "f")).toEqual({ header: HEADER, crc });
   });
 
-  test("says when it was written without syncs", () => {
+  test("records that it was written without syncs", () => {
     const block = Buffer.alloc(4096);
     encodeSegmentHeader({ ...HEADER, isSynced: false }, block, 0);
     expect(block.readUInt32BE(60)).toBe(1);
     expect(decodeSegmentHeader(block, "f").header.isSynced).toBe(false);
   });
 
-  test("of a newer version is refused as such, a damaged or short one as damaged", () => {
+  test("is rejected as unsupported if it is newer, and as corrupt if it is damaged or short", () => {
     const block = Buffer.alloc(4096);
     encodeSegmentHeader(HEADER, block, 0);
     const newer = Buffer.from(block);
@@ -89,7 +90,7 @@ describe("a frame", () => {
     "00000130", // record bytes
   );
 
-  test("has the bytes that docs/internals/log-format.md says", () => {
+  test("matches docs/internals/log-format.md", () => {
     const buf = Buffer.alloc(40);
     writeFrame(buf, 8, SEED, 3, 17, 0xcafebabe, 304);
     expect(buf.readUInt32BE(8)).toBe(0xf1a54d7e);
@@ -97,7 +98,7 @@ describe("a frame", () => {
     expect(buf.subarray(16, 40)).toEqual(FRAME_BODY);
   });
 
-  test("is one only whole, with its seed and inside the bytes there are", () => {
+  test("is recognized only if it is intact, complete and has the right seed", () => {
     const buf = Buffer.alloc(FRAME_BYTES);
     writeFrame(buf, 0, SEED, 3, 17, 0xcafebabe, 304);
     expect(isFrame(buf, 0, FRAME_BYTES, SEED)).toBe(true);
@@ -142,7 +143,7 @@ describe("a status slot", () => {
     "cafebabe", // chain at the mark
   );
 
-  test("has the bytes that docs/internals/log-format.md says", () => {
+  test("matches docs/internals/log-format.md", () => {
     const block = Buffer.alloc(8192, 0xff);
     encodeSlot(SLOT, block, 4096);
     expect(block.subarray(4096, 4180)).toEqual(SLOT_BODY);
@@ -153,7 +154,7 @@ describe("a status slot", () => {
     expect(decodeSlot(block, 4096, "f")).toEqual(SLOT);
   });
 
-  test("says that the group is removed in bytes that nothing else leaves there", () => {
+  test("marks a removed group with bytes that cannot occur by accident", () => {
     const removed = { ...SLOT, status: { ...SLOT.status, isRemoved: true } };
     const block = Buffer.alloc(4096);
     encodeSlot(removed, block, 0);
@@ -166,7 +167,7 @@ describe("a status slot", () => {
     }
   });
 
-  test("says where a removed log ended, and the incarnation; who does not know them forgets them", () => {
+  test("stores the end of a removed log and the incarnation, which an older writer clears", () => {
     const later = { removedEnd: { index: 2 ** 40, term: 5 }, incarnation: 2 ** 41 };
     const ended = { ...SLOT, status: { ...SLOT.status, ...later } };
     const block = Buffer.alloc(4096);
@@ -188,7 +189,7 @@ describe("a status slot", () => {
     });
   });
 
-  test("is null when any byte of it is damaged", () => {
+  test("decodes to null if any byte is corrupt", () => {
     const block = Buffer.alloc(4096);
     encodeSlot(SLOT, block, 0);
     for (let at = 0; at < 88; at++) {
@@ -222,14 +223,14 @@ describe("an index hint", () => {
     "00000002", // positions
     "00000001", // term runs
     "00000001 00000000", // configurations
-    "0000000000001234", // youngest
+    "0000000000001234", // max timestamp
     "0000000000000001 00001020 00000000 0000000000000000",
     "000000000000001e 00009040 cafebabe 0000000000001233",
     "0000000000000001 0000000000000003",
     "0000000000000007 0000000000000003 00000003 616263",
   );
 
-  test("has the bytes that docs/internals/log-format.md says", () => {
+  test("matches docs/internals/log-format.md", () => {
     const encoded = encodeHint(HINT);
     expect(encoded.subarray(0, 143)).toEqual(HINT_BYTES);
     expect(encoded.readUInt32BE(143)).toBe(crc32(HINT_BYTES, 0, 143));
@@ -237,7 +238,7 @@ describe("an index hint", () => {
     expect(decodeHint(encoded, HINT.seed)).toEqual(HINT);
   });
 
-  test("is null for another segment, when damaged, and when it is cut at any byte", () => {
+  test("decodes to null for another segment, or if it is corrupt or truncated at any byte", () => {
     const encoded = encodeHint(HINT);
     expect(decodeHint(encoded, HINT.seed + 1)).toBeNull();
     for (let at = 0; at < encoded.length; at++) {

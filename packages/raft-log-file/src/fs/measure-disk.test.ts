@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { measureDisk } from "./measure-disk.ts";
 
 test.each([true, false])(
-  "measures the disk, allocated %s, and leaves nothing there",
+  "measures the disk (preallocated: %s), and leaves no files",
   async (isAllocated) => {
     const directory = await mkdtemp(join(tmpdir(), "measure-"));
     onTestFinished(() => rm(directory, { recursive: true }));

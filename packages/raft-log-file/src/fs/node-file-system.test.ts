@@ -21,8 +21,8 @@ function writev(file: StoredFile): Promise<string | undefined> {
   });
 }
 
-test("a durable write is a write and a sync where the flag of the file is not enough", async () => {
-  // The null device takes every write and has nothing to sync: it refuses that.
+test("a durable write is a write and a sync on platforms where the open flag is not enough", async () => {
+  // The null device accepts every write, but rejects a sync.
   for (const platform of ["darwin", "win32", "freebsd"] as const) {
     const file = await openDurable("/dev/null", platform);
     expect([await write(file), await writev(file)]).toEqual(["EINVAL", "EINVAL"]);
@@ -33,7 +33,7 @@ test("a durable write is a write and a sync where the flag of the file is not en
   await file.close();
 });
 
-test("either way the bytes are in the file", async () => {
+test("a durable write stores the bytes on every platform", async () => {
   const directory = await mkdtemp(join(tmpdir(), "durable-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   for (const platform of ["darwin", "linux"] as const) {

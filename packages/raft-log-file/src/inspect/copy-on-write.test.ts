@@ -12,7 +12,7 @@ async function baseDisk(): Promise<FaultyDisk> {
   return disk;
 }
 
-test("reads back random writes and truncations, and leaves the base as it was", async () => {
+test("reads back random writes and truncations, and leaves the base unchanged", async () => {
   for (let seed = 1; seed <= 30; seed++) {
     const random = new SimRandom(seed);
     const base = await baseDisk();
@@ -66,7 +66,7 @@ test("creates, renames and removes names in memory only", async () => {
   expect(base.paths()).toEqual(["/", "/data", "/data/old", "/data/old/file"]);
 });
 
-test("keeps no memory for zeros", async () => {
+test("uses no memory for zeros", async () => {
   const file = await new CopyOnWriteFileSystem(await baseDisk()).open("/data/zeros", "create");
   const zeros = Buffer.alloc(1 << 20);
   const before = process.memoryUsage().arrayBuffers;

@@ -19,7 +19,7 @@ async function cluster(): Promise<{ disk: FaultyDisk; makers: Map<string, EntryM
       const log = openAt(disk, node, groupId);
       await log.open();
       const hardState = { term: 1, vote: 1, commitIndex: 4 };
-      // Flushes of another size on every node: what is compared are the records.
+      // Use a different flush size on every node, because only the records are compared.
       for (let index = 0; index < 12; index += i + 1) {
         await store(log, maker.write(maker.filled(1, i + 1, 3000), 0, hardState));
       }
@@ -54,7 +54,7 @@ async function append(
 }
 
 describe("verifyLogs", () => {
-  test("finds equal logs equal, group by group", async () => {
+  test("finds no difference between equal logs, group by group", async () => {
     const { disk } = await cluster();
     const found = await verifyLogs(NODES, disk);
     expect(found.map((each) => each.groupId)).toEqual([3, 11]);
@@ -67,7 +67,7 @@ describe("verifyLogs", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("compares as far as the shortest copy goes", async () => {
+  test("compares up to the end of the shortest copy", async () => {
     const { disk, makers } = await cluster();
     await append(disk, "/b", makers.get("/b/3") as EntryMaker, 2, 100);
     const [found] = await verifyLogs(NODES, disk);
@@ -75,7 +75,7 @@ describe("verifyLogs", () => {
     expect(found?.copies.map((copy) => copy.lastIndex)).toEqual([12, 14, 12]);
   });
 
-  test("tells entries of different leaders from different bytes of one", async () => {
+  test("distinguishes entries of different terms from different content in one term", async () => {
     const { disk, makers } = await cluster();
     await append(disk, "/a", makers.get("/a/3") as EntryMaker, 2, 100);
     await append(disk, "/b", makers.get("/b/3") as EntryMaker, 3, 100);
@@ -87,7 +87,7 @@ describe("verifyLogs", () => {
     expect(content?.difference).toBeNull();
   });
 
-  test("names the first index with other bytes", async () => {
+  test("reports the first index whose content differs", async () => {
     const disk = new FaultyDisk();
     for (const [node, bytes] of [
       ["/a", 10],
@@ -108,7 +108,7 @@ describe("verifyLogs", () => {
     expect(found?.equalTo).toBe(1);
   });
 
-  test("says where a damaged copy ends, and compares the others further", async () => {
+  test("reports where a corrupt copy ends, and keeps comparing the others", async () => {
     const { disk } = await cluster();
     const [path = ""] = disk.paths().filter((each) => /^\/b\/3\/log\/.*log$/.test(each));
     disk.damage(path, (bytes) => {
@@ -124,7 +124,7 @@ describe("verifyLogs", () => {
     expect(found).toMatchObject({ equalEntries: 12, equalTo: 12, difference: null });
   });
 
-  test("reads a directory that its process appends to, and changes nothing", async () => {
+  test("reads a directory while its process appends, and changes nothing", async () => {
     const { disk, makers } = await cluster();
     const maker = makers.get("/a/3") as EntryMaker;
     const log = openAt(disk, "/a", 3);
@@ -152,7 +152,7 @@ describe("verifyLogs", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("a directory that is not there is an error of its own", async () => {
+  test("reports a missing directory as an I/O error", async () => {
     const { disk } = await cluster();
     await expect(verifyLogs(["/a", "/nowhere"], disk)).rejects.toMatchObject({
       code: "DT_LOG_IO",
@@ -162,7 +162,7 @@ describe("verifyLogs", () => {
 });
 
 describe("inspectLog", () => {
-  test("gives every record as it is stored", async () => {
+  test("yields every record as it is stored", async () => {
     const { disk, makers } = await cluster();
     const maker = makers.get("/c/11") as EntryMaker;
     let index = 0;
@@ -179,7 +179,7 @@ describe("inspectLog", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("ends with the damage, behind the last good record", async () => {
+  test("throws at corruption, after the last good record", async () => {
     const { disk } = await cluster();
     const paths = disk.paths().filter((each) => /^\/a\/3\/log\/.*log$/.test(each));
     disk.damage(paths[1] as string, (bytes) => {
@@ -196,7 +196,7 @@ describe("inspectLog", () => {
     expect(seen.length).toBeLessThan(12);
   });
 
-  test("ends with the damage also when it is in the last segment", async () => {
+  test("throws at corruption in the last segment too", async () => {
     const { disk } = await cluster();
     const path = disk.paths().findLast((each) => /^\/a\/3\/log\/.*log$/.test(each)) ?? "";
     const before = await lastIndexOf(disk);
@@ -220,7 +220,7 @@ describe("inspectLog", () => {
     await expect(lastIndexOf(disk)).rejects.toMatchObject({ code: "DT_LOG_CORRUPT" });
   });
 
-  test("looks again where the log ended, when flushes came meanwhile", async () => {
+  test("rereads the end of the log if flushes arrived meanwhile", async () => {
     const disk = new FaultyDisk();
     await disk.makeDirectory("/a");
     const maker = new EntryMaker();
@@ -233,7 +233,7 @@ describe("inspectLog", () => {
       await store(log, maker.write(maker.filled(1, 1, 100)));
     }
     await log.close();
-    // The first look at the records sees the file as it was before the later flushes.
+    // The first read sees the file as it was before the later flushes.
     let looks = 0;
     const moving: FileSystem = {
       open: async (path, mode) => {

@@ -8,7 +8,7 @@ import { FileCache } from "./file-cache.ts";
 const HARD_STATE = { term: 1, vote: 1, commitIndex: 0 };
 
 describe("reads", () => {
-  test("give what is asked for, wherever segments, flushes and terms begin", async () => {
+  test("return the requested range across segment, flush and term boundaries", async () => {
     const disk = newDisk();
     const maker = new EntryMaker();
     const { log } = await openOn(disk);
@@ -59,7 +59,7 @@ describe("reads", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("are two at a time, however many want to read, so that flushes find a thread", async () => {
+  test("run at most two at a time, so that a thread stays free for flushes", async () => {
     const disk = newDisk();
     let reading = 0;
     let most = 0;
@@ -89,11 +89,11 @@ describe("reads", () => {
     await log.close();
   });
 
-  test("of entries that a truncation takes away meanwhile do not fail as damage", async () => {
+  test("do not report corruption for entries that are truncated concurrently", async () => {
     const disk = newDisk();
     const gate = Promise.withResolvers<void>();
     let isSlow = false;
-    // A system that takes its time to open files for readers.
+    // A file system that is slow to open files for reading.
     const slow: FileSystem = {
       open: async (path, mode) => {
         if (isSlow && mode === "read") {
@@ -130,7 +130,7 @@ describe("reads", () => {
 });
 
 describe("the file cache", () => {
-  test("keeps a file open for those who use it, also when it is dropped", async () => {
+  test("keeps a dropped file open for its current users", async () => {
     const disk = newDisk();
     disk.plant("/a", Buffer.from("aaaa"));
     const cache = new FileCache(disk, 2);
@@ -146,7 +146,7 @@ describe("the file cache", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("opens one file for many users at once, and tries again after a failure", async () => {
+  test("opens a file once for concurrent users, and retries after a failure", async () => {
     const disk = newDisk();
     const cache = new FileCache(disk, 2);
     const missing = cache.with("/b", () => Promise.resolve());

@@ -22,7 +22,7 @@ describe("on a real disk", () => {
   });
 });
 
-describe("on a disk in memory", () => {
+describe("on an in-memory disk", () => {
   runSnapshotStoreConformance({ test }, () => {
     const disk = new FaultyDisk();
     return Promise.resolve({
@@ -48,7 +48,7 @@ describe("an urgent snapshot", () => {
   const CHUNK_BYTES = 50_000;
   const content = randomBytes(100 * CHUNK_BYTES);
 
-  /** Returns how often its data was synced. */
+  /** Returns the number of syncs of the snapshot's data. */
   async function save(isUrgent: (chunk: number) => boolean): Promise<number> {
     const disk = new FaultyDisk();
     const store = new FileSnapshotStore({ ...IDENTITY, directory: "/7" }, {}, disk);
@@ -66,16 +66,13 @@ describe("an urgent snapshot", () => {
       .length;
   }
 
-  test("is synced every 2 MiB, and another one every 256 KiB", async () => {
+  test("is synced every 2 MiB instead of every 256 KiB", async () => {
     expect([await save(() => true), await save(() => false)]).toEqual([3, 20]);
   });
 
-  test.each([2, 3, 7, 30])(
-    "comes back whole when it is urgent for %i chunks at a time",
-    async (count) => {
-      expect(await save((chunk) => Math.floor(chunk / count) % 2 === 1)).toBeGreaterThan(3);
-    },
-  );
+  test.each([2, 3, 7, 30])("is intact if its urgency changes every %i chunks", async (count) => {
+    expect(await save((chunk) => Math.floor(chunk / count) % 2 === 1)).toBeGreaterThan(3);
+  });
 });
 
 describe("format", () => {
@@ -91,7 +88,7 @@ describe("format", () => {
   };
   const stored = { ...IDENTITY, meta, salt: Buffer.alloc(16, 9) };
 
-  test("meta comes back, and any wrong bit or missing byte is noticed", () => {
+  test("the metadata round-trips, and any flipped bit or missing byte is detected", () => {
     const bytes = encodeSnapshotMeta(stored);
     expect(decodeSnapshotMeta(bytes, "meta")).toEqual(stored);
     for (let bit = 0; bit < bytes.length * 8; bit++) {
@@ -104,7 +101,7 @@ describe("format", () => {
     }
   });
 
-  test("a block is good in its place of its snapshot only", () => {
+  test("a block is valid only at its own position in its own snapshot", () => {
     const seed = blockSeed(Buffer.alloc(16, 1));
     const block = Buffer.alloc(108, 5);
     sealBlock(block, 0, 100, seed, 3);
@@ -114,12 +111,12 @@ describe("format", () => {
     expect(isBlockGood(block, 0, 100, blockSeed(Buffer.alloc(16, 2)), 3)).toBe(false);
   });
 
-  test("the data file has eight bytes more for each block begun", () => {
+  test("the data file has eight extra bytes per block", () => {
     expect([0, 1, 65_536, 65_537].map(dataFileBytes)).toEqual([0, 9, 65_544, 65_553]);
   });
 });
 
-test("options out of range are refused together", () => {
+test("reports all out-of-range options together", () => {
   expect(() => resolveSnapshotStoreOptions({ retain: 0, maxWriters: 1.5 })).toThrow(
     /retain: 0 is not.*; maxWriters: 1.5 is not/u,
   );

@@ -13,7 +13,7 @@ async function fixture(): Promise<{ injector: FaultInjector; file: StoredFile; d
 const write = (file: StoredFile, text: string, position: number): Promise<void> =>
   writeFrom(file, Buffer.from(text), 0, text.length, position);
 
-test("fails the chosen calls only, and none when cleared", async () => {
+test("fails only the selected calls, and none after clear", async () => {
   const { injector, file } = await fixture();
   injector.inject({ operation: "sync", path: "a", after: 1, count: 2, error: "EIO" });
   await syncFile(file);
@@ -27,7 +27,7 @@ test("fails the chosen calls only, and none when cleared", async () => {
   await (await injector.open("/b", "create")).close();
 });
 
-test("fails a close, and has closed", async () => {
+test("fails a close, but closes the file", async () => {
   const { injector, file, disk } = await fixture();
   injector.inject({ operation: "close", path: "a", error: "EIO" });
   await expect(file.close()).rejects.toMatchObject({ code: "EIO" });
@@ -35,7 +35,7 @@ test("fails a close, and has closed", async () => {
   expect(injector.hits).toBe(1);
 });
 
-test("shortens reads and writes, which go on", async () => {
+test("shortens reads and writes, which are then continued", async () => {
   const { injector, file, disk } = await fixture();
   injector.inject({ operation: "write", shortTo: 2 });
   injector.inject({ operation: "read", shortTo: 1 });
@@ -47,7 +47,7 @@ test("shortens reads and writes, which go on", async () => {
   expect(injector.hits).toBe(9);
 });
 
-test("meets only growth where that is wanted, also through another handle and another name", async () => {
+test("can fail only writes that grow a file, across handles and renames", async () => {
   const { injector, file } = await fixture();
   await write(file, "abc", 0);
   await injector.rename("/a", "/c");

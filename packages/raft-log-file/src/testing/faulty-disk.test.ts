@@ -25,8 +25,8 @@ function write(file: StoredFile, content: string, position: number): Promise<voi
 
 const contentOf = (disk: FaultyDisk): string => disk.contentOf(PATH).toString();
 
-describe("a power cut", () => {
-  test("takes what was not synced, and leaves what was", async () => {
+describe("a power failure", () => {
+  test("loses unsynced data and keeps synced data", async () => {
     const { disk, file } = await diskWithFile("old");
     await write(file, "new", 0);
     expect(contentOf(disk)).toBe("new");
@@ -34,7 +34,7 @@ describe("a power cut", () => {
     expect(contentOf(disk.crash(EVERYTHING_SURVIVES))).toBe("new");
   });
 
-  test("leaves what a durable write wrote, and nothing else of its file", async () => {
+  test("keeps the data of a durable write, but not the rest of its file", async () => {
     const { disk, file } = await diskWithFile("a".repeat(3 * 4096));
     await write(file, "b", 0);
     const durable = await disk.open(PATH, "durable");
@@ -43,7 +43,7 @@ describe("a power cut", () => {
     expect([after[0], after[2 * 4096]]).toEqual(["a", "c"]);
   });
 
-  test("leaves any subset of the sectors that were not synced", async () => {
+  test("keeps any subset of the unsynced sectors", async () => {
     const { disk, file } = await diskWithFile("a".repeat(4 * SECTOR_BYTES));
     await write(file, "b".repeat(4 * SECTOR_BYTES), 0);
     const crashed = disk.crash({ ...NOTHING_SURVIVES, sectors: (sector) => sector % 2 === 1 });
@@ -51,7 +51,7 @@ describe("a power cut", () => {
     expect(sectors).toEqual(["a", "b", "a", "b"]);
   });
 
-  test("leaves any content that a sector had since its last sync", async () => {
+  test("keeps any content that a sector has had since its last sync", async () => {
     const { disk, file } = await diskWithFile("old");
     await write(file, "one", 0);
     await write(file, "two", 0);
@@ -62,7 +62,7 @@ describe("a power cut", () => {
     expect(found).toEqual(new Set(["old", "one", "two"]));
   });
 
-  test("does not take for synced what was written after the sync began", async () => {
+  test("does not treat data written after a sync began as synced", async () => {
     const { disk, file } = await diskWithFile("old");
     await write(file, "one", 0);
     const synced = syncFile(file);
@@ -71,7 +71,7 @@ describe("a power cut", () => {
     expect(contentOf(disk.crash(NOTHING_SURVIVES))).toBe("one");
   });
 
-  test("takes names that were not synced, of files and of directories", async () => {
+  test("loses the unsynced names of files and directories", async () => {
     const { disk } = await diskWithFile("old");
     await disk.makeDirectory("/made");
     await disk.rename(PATH, "/renamed");
@@ -84,7 +84,7 @@ describe("a power cut", () => {
     expect(disk.crash(EVERYTHING_SURVIVES).paths()).toEqual(["/", "/made", "/renamed"]);
   });
 
-  test("at a renamed directory leaves of its content what was synced inside of it", async () => {
+  test("keeps only the synced entries of a renamed directory", async () => {
     const disk = new FaultyDisk();
     await disk.makeDirectory("/a.tmp");
     await (await disk.open("/a.tmp/synced", "create")).close();
@@ -95,7 +95,7 @@ describe("a power cut", () => {
     expect(disk.crash(NOTHING_SURVIVES).paths()).toEqual(["/", "/a", "/a/synced"]);
   });
 
-  test("stops everything that is under way for good", async () => {
+  test("stops all operations in flight permanently", async () => {
     const { disk, file } = await diskWithFile("old");
     let isReported = false;
     file.write(Buffer.from("new"), 0, 3, 0, () => (isReported = true));
@@ -106,7 +106,7 @@ describe("a power cut", () => {
 });
 
 describe("faults", () => {
-  test("a failed sync that forgets leaves the pages in the cache only", async () => {
+  test("a failed sync with `forgets` leaves the pages only in the cache", async () => {
     const { disk, file } = await diskWithFile("old");
     await write(file, "new", 0);
     disk.fault = ({ kind }) => (kind === "sync" ? { error: "EIO", forgets: true } : null);
@@ -134,7 +134,7 @@ describe("faults", () => {
     expect(contentOf(disk)).toBe("`bcdzz");
   });
 
-  test("a write behind the capacity ends with ENOSPC, one within it does not", async () => {
+  test("a write beyond the capacity fails with ENOSPC, and one within it succeeds", async () => {
     const { disk, file } = await diskWithFile("abc");
     disk.capacityBytes = 4;
     await write(file, "x", 3);
@@ -143,7 +143,7 @@ describe("faults", () => {
     expect(contentOf(disk)).toBe("zbcx");
   });
 
-  test("by chance are the same for the same seed, and of every kind", () => {
+  test("random faults are deterministic per seed, and cover every kind", () => {
     const rates = {
       readError: 0.1,
       writeError: 0.1,
@@ -175,7 +175,7 @@ describe("faults", () => {
   });
 });
 
-test("with latency an operation ends when the clock has reached its time, not before", async () => {
+test("with latency, an operation completes only when the clock reaches its time", async () => {
   const { disk, file } = await diskWithFile("old");
   let nowMs = 0;
   const timers: { readonly atMs: number; readonly fn: () => void }[] = [];

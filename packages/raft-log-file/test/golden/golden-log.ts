@@ -21,17 +21,17 @@ export const GOLDEN_NODE = 3;
 export const GOLDEN_GROUP = 7;
 export const GOLDEN_OPTIONS = { segmentBytes: 16 << 10 } as const;
 
-/** What a golden directory holds, as it was said when the directory was made. */
+/** The content of a golden directory, as recorded when it was created. */
 export interface GoldenContent {
   readonly storeId: string;
   readonly state: Omit<LogState, "configs">;
-  /** As `records`, of the configurations; from format 2 on. */
+  /** The configurations, in the form of `records`. Since format 2. */
   readonly configs?: readonly string[];
-  /** One line for each entry: index, term, type, meaning, bytes and sha-256 of the record. */
+  /** One line per entry: index, term, type, business type, size and SHA-256 of the record. */
   readonly records: readonly string[];
 }
 
-/** Fills the group's log of a new directory with everything that changes files; the same each time. */
+/** Fills the group's log in a new directory deterministically, using every operation that changes files. */
 export async function fillGolden(data: DataDirectory): Promise<void> {
   const first = new GoldenWriter(data.log(GOLDEN_GROUP, GOLDEN_OPTIONS));
   await first.open();
@@ -39,7 +39,7 @@ export async function fillGolden(data: DataDirectory): Promise<void> {
   for (let i = 0; i < 8; i++) {
     await first.append(1, [900, 1500, 40]);
   }
-  // Back over the beginning of a segment.
+  // Truncate across a segment boundary.
   await first.append(2, [64, 3000], { term: 2, vote: 0, commitIndex: 9 }, 20);
   await first.close();
   const second = new GoldenWriter(data.log(GOLDEN_GROUP, GOLDEN_OPTIONS));
@@ -49,7 +49,7 @@ export async function fillGolden(data: DataDirectory): Promise<void> {
   await second.close();
 }
 
-/** Reads what a golden directory holds. */
+/** Reads the content of a golden directory. */
 export async function readGolden(data: DataDirectory): Promise<GoldenContent> {
   const log = data.log(GOLDEN_GROUP, GOLDEN_OPTIONS);
   const { configs, ...state } = await log.open();
@@ -133,7 +133,7 @@ function hashOf(bytes: Buffer): string {
   return createHash("sha256").update(bytes).digest("hex");
 }
 
-/** Entries of each of the two groups of a golden directory with a journal. */
+/** The number of entries in each of the two groups of a golden directory with a journal. */
 export const JOURNALED_ENTRIES = 12;
 
 export function journaledPayload(groupId: number, index: number): Buffer {

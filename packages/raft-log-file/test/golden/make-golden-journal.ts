@@ -1,17 +1,17 @@
-// Makes a data directory as a power cut leaves it, in the format of the journal that this program writes; once for each.
-// Run: node dist/test/golden/make-golden-journal.js test/golden/journal-v<version>
+// Creates a data directory in its state after a power failure, in the current journal format. Run it once per version:
+// node dist/test/golden/make-golden-journal.js test/golden/journal-v<version>
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectory } from "../../src/directory/data-directory.ts";
 import { EntryMaker, store } from "../entry-maker.ts";
 import { GOLDEN_CLUSTER, GOLDEN_NODE, JOURNALED_ENTRIES, journaledPayload } from "./golden-log.ts";
 
-/** About three flushes: what the segments lose of those that are in the journal. */
+/** The journaled bytes that the segments lose: about three flushes. */
 const LOST_BYTES = 500;
 
 const [target = ""] = process.argv.slice(2);
 const live = join(target, "live");
-mkdirSync(target); // Fails for one that exists: what was made is not made again.
+mkdirSync(target); // Fails if the directory exists: golden data is never regenerated.
 const data = await DataDirectory.open(
   { path: live, clusterId: GOLDEN_CLUSTER, nodeId: GOLDEN_NODE },
   { journal: { hotFlushes: 1, fileBytes: 192 << 10 } },
@@ -24,7 +24,7 @@ const [first, ...logs] = [3, 1, 2].map((groupId) => ({
 for (const each of [first, ...logs]) {
   await each?.log.open();
 }
-// The journal is made with its first use: from then on everything goes there.
+// The journal is created on first use. From then on, every flush goes to it.
 while (first !== undefined && data.sharedSyncs.syncs === 0) {
   await store(first.log, first.maker.write(first.maker.filled(1, 1, 10)));
 }

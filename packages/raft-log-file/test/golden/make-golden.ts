@@ -1,5 +1,5 @@
-// Makes the golden directory of the format that this program writes; once for each format version.
-// Run: node dist/test/golden/make-golden.js test/golden/v<version>
+// Creates the golden directory of the current format. Run it once per version:
+// node dist/test/golden/make-golden.js test/golden/v<version>
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectory } from "../../src/directory/data-directory.ts";
@@ -7,7 +7,7 @@ import { fillGolden, GOLDEN_CLUSTER, GOLDEN_NODE, readGolden } from "./golden-lo
 
 const [target = ""] = process.argv.slice(2);
 const path = join(target, "data");
-mkdirSync(target); // Fails for one that exists: what was made is not made again.
+mkdirSync(target); // Fails if the directory exists: golden data is never regenerated.
 const data = await DataDirectory.open({ path, clusterId: GOLDEN_CLUSTER, nodeId: GOLDEN_NODE });
 await fillGolden(data);
 const content = await readGolden(data);
