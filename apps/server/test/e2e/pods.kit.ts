@@ -127,7 +127,7 @@ const ips = ["10.77.0.1", "10.77.0.2", "10.77.0.3", "10.77.0.13"] as const;
 ips.forEach((ip) => execFileSync("ip", ["address", "add", `${ip}/32`, "dev", "lo"]));
 
 const pods = [0, 1, 2].map((pod) => start(pod, ips[pod] ?? ""));
-await untilLogged(0, "a new cluster begins when all of its members are there");
+await untilLogged(0, "waiting for all initial members before bootstrapping the cluster");
 // The names come late, one after the other.
 for (const pod of [2, 0, 1]) {
   name(pod, ips[pod] ?? "");
