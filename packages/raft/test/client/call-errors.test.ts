@@ -29,7 +29,7 @@ async function fixture() {
 }
 
 describe("the error of a call", () => {
-  test("has the code that the README lists, and all that the answer said", async () => {
+  test("has the documented code and the details of the response", async () => {
     const { client } = await fixture();
     const call = client.call(NO_SPACE, 1, encodeNothing, null, decodeNumber);
     const error: unknown = await call.catch((reason: unknown) => reason);
@@ -42,7 +42,7 @@ describe("the error of a call", () => {
     });
   });
 
-  test("names the line that made the call, and the call when it has a name", async () => {
+  test("includes the call site and the call's description", async () => {
     const { client } = await fixture();
     async function callerOfTheClient(): Promise<void> {
       await client.call(NO_SPACE, 1, encodeNothing, "x", decodeNumber, {
@@ -54,7 +54,7 @@ describe("the error of a call", () => {
     expect(error?.stack).toMatch(/at (async )?callerOfTheClient .*call-errors\.test/);
   });
 
-  test("tells at once that a group does not exist", async () => {
+  test("reports immediately that a group does not exist", async () => {
     const { client } = await fixture();
     const call = client.call(WRITE, 7, encodeNothing, null, decodeNumber, { timeoutMs: 60_000 });
     await expect(call).rejects.toMatchObject({
@@ -73,7 +73,7 @@ test.each(["onResponse", "onAnswer"])("%s receives the node that responded", asy
   expect(nodeIds).toEqual([1]);
 });
 
-test("a group that is still being opened is not one that does not exist", async () => {
+test("does not report a group that is still opening as missing", async () => {
   const [port = 0] = await freePorts(1);
   const members = [{ nodeId: 1, host: "127.0.0.1", port }];
   await using server = new RaftServer({ clusterId: "test", nodeId: 1, members });
@@ -94,7 +94,7 @@ test("a group that is still being opened is not one that does not exist", async 
 });
 
 describe("a signal", () => {
-  test("ends a call that is under way, which may have been executed", async () => {
+  test("cancels a call in flight, which may have been executed", async () => {
     const { nodes, client } = await fixture();
     const leader = await leaderOf(nodes);
     const abort = new AbortController();
@@ -110,22 +110,25 @@ describe("a signal", () => {
     await ended;
   });
 
-  test.each([false, true])("ends a call that waits for a leader; session: %s", async (session) => {
-    const nodes = await startNodes(1);
-    const client = clientOf(nodes);
-    await nodes[0]?.server.close(0);
-    const abort = new AbortController();
-    const { signal } = abort;
-    const call = client.call(WRITE, 1, encodeNothing, null, decodeNumber, { signal, session });
-    const unsent = { code: "DT_RAFT_CANCELLED", mayHaveExecuted: false };
-    const ended = assert.rejects(call, unsent);
-    setImmediate(() => abort.abort());
-    await ended;
-    const late = client.call(WRITE, 1, encodeNothing, null, decodeNumber, { signal, session });
-    await expect(late).rejects.toMatchObject(unsent);
-  });
+  test.each([false, true])(
+    "cancels a call that waits for a leader; session: %s",
+    async (session) => {
+      const nodes = await startNodes(1);
+      const client = clientOf(nodes);
+      await nodes[0]?.server.close(0);
+      const abort = new AbortController();
+      const { signal } = abort;
+      const call = client.call(WRITE, 1, encodeNothing, null, decodeNumber, { signal, session });
+      const unsent = { code: "DT_RAFT_CANCELLED", mayHaveExecuted: false };
+      const ended = assert.rejects(call, unsent);
+      setImmediate(() => abort.abort());
+      await ended;
+      const late = client.call(WRITE, 1, encodeNothing, null, decodeNumber, { signal, session });
+      await expect(late).rejects.toMatchObject(unsent);
+    },
+  );
 
-  test("may be that of many calls, and is left alone by those that have ended", async () => {
+  test("can be shared by many calls without leaking listeners", async () => {
     const { client } = await fixture();
     const warnings: Error[] = [];
     const note = (warning: Error): void => void warnings.push(warning);

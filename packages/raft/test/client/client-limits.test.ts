@@ -12,21 +12,21 @@ import {
   WRITE,
 } from "./counting-nodes.kit.ts";
 
-/** A connection that has room for few calls. */
+/** Connection limits that allow only a few calls. */
 const NARROW = { maxInFlightRequests: 4, maxWaitingCalls: 4 };
 
 function write(client: RaftClient, timeoutMs?: number): Promise<number> {
   return client.call(WRITE, 1, encodeNothing, null, decodeNumber, { timeoutMs });
 }
 
-test("calls that a connection has no room for wait, and are made in their order", async () => {
+test("calls over the connection's limit are queued and sent in order", async () => {
   const nodes = await startNodes(1);
   const client = clientOf(nodes, { rpc: NARROW });
   const calls = Array.from({ length: 5000 }, () => write(client));
   expect(await Promise.all(calls)).toEqual(calls.map((_, i) => i + 1));
 });
 
-test("a call that gets no room until its deadline was certainly not executed", async () => {
+test("a call that is still queued at its deadline is reported as not executed", async () => {
   const nodes = await startNodes(1);
   const client = clientOf(nodes, { rpc: NARROW });
   const leader = await leaderOf(nodes);
@@ -49,7 +49,7 @@ test("a call that gets no room until its deadline was certainly not executed", a
   expect(await write(client)).toBe(2);
 });
 
-test("the number of calls that wait is bounded", async () => {
+test("the number of queued calls is bounded", async () => {
   const nodes = await startNodes(1);
   const client = clientOf(nodes, { maxWaitingCalls: 3 });
   const calls = await Promise.allSettled(Array.from({ length: 5 }, () => write(client)));

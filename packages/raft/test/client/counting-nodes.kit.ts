@@ -35,7 +35,7 @@ export interface Node {
   readonly server: RaftServer;
   readonly group: RaftGroup<number>;
   readonly counter: Counter;
-  /** Requests of STALL, which are never answered. */
+  /** STALL requests, which get no response. */
   readonly stalled: IncomingRequest[];
 }
 

@@ -28,7 +28,7 @@ const nothing: StateMachine<null> = {
   },
 };
 
-/** A node that answers COUNT with its id, and STREAM with a stream of it, in each of its groups. */
+/** A node whose groups respond to COUNT with the node id and to STREAM with a stream of it. */
 async function startNode(own: Member, groups: readonly number[], listen: Endpoint = own) {
   const { host, port } = listen;
   const server = new RaftServer({
@@ -90,7 +90,7 @@ function lookupOf(addresses: () => readonly string[]): LookupFunction {
   };
 }
 
-/** Asks again as long as the nodes were too slow for it: a machine may stand still at any time. */
+/** Retries after timing-related errors, because the test machine can stall at any time. */
 async function changeTo(cluster: MemberCluster, ids: readonly number[]): Promise<void> {
   const slow = ["DT_RAFT_TRANSFERRING", "DT_RAFT_TRANSFER_FAILED", "DT_RAFT_VOTERS_SILENT"];
   for (;;) {
@@ -124,7 +124,7 @@ test("a client follows the members from the first three to three others", async 
   assert.equal(await cluster.readAnywhere(), 0);
 });
 
-test("a client that makes no calls follows the members although the leader that it knows is gone", async () => {
+test("an idle client follows the members after its known leader is gone", async () => {
   const cluster = await MemberCluster.start(3, 1);
   const idle = new RaftClient({ endpoints: cluster.members(1, 2, 3), refreshMs: 50 });
   onTestFinished(() => idle.close());
@@ -159,10 +159,10 @@ test("a client forgets the nodes of a group that was removed", async () => {
   assert.equal(await servedBy(client, 1), 1);
 });
 
-test("every address behind one name is a node of its own", async () => {
+test("each address of a name is a separate node", async () => {
   const [port = 0] = await freePorts(1);
   const hosts = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];
-  // The first one takes connections and says nothing.
+  // The first address accepts connections and never responds.
   await Relay.start({ host: hosts[0] ?? "", port }, null);
   for (const nodeId of [2, 3]) {
     const own = { nodeId, host: hosts[nodeId - 1] ?? "", port };
@@ -175,7 +175,7 @@ test("every address behind one name is a node of its own", async () => {
   assert.deepEqual(await Promise.all([servedBy(client, 2), servedBy(client, 3)]), [2, 3]);
 });
 
-test("a name that has moved while its node hangs is connected anew", async () => {
+test("a client reconnects when a name moves away from a hung node", async () => {
   const [port = 0, inner = 0] = await freePorts(2);
   let host = "127.0.0.2";
   const behind = { host: "127.0.0.1", port: inner };
@@ -193,7 +193,7 @@ test("a name that has moved while its node hangs is connected anew", async () =>
   assert.equal(await servedBy(client, 1), 2);
 });
 
-test("a node says where a group lives that it does not host", async () => {
+test("a node reports the location of a group that it does not host", async () => {
   const [first = 0, second = 0] = await freePorts(2);
   const one = { nodeId: 1, host: "127.0.0.1", port: first };
   const two = { nodeId: 2, host: "127.0.0.1", port: second };
@@ -213,14 +213,14 @@ test("a node says where a group lives that it does not host", async () => {
   await assert.rejects(servedBy(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
 });
 
-test("a call waits for a group that a node is said to get, however long the node takes to have it", async () => {
+test("a call waits for a group that is assigned to a node but not yet open", async () => {
   const [port = 0] = await freePorts(1);
   const one = { nodeId: 1, host: "127.0.0.1", port };
   const server = await startNode(one, []);
   addLocateCommand(server.rpc.commands, (groupId) => (groupId === 7 ? [one] : []));
   const client = clientOf([one]);
   const served = servedBy(client, 7);
-  // The time after which a group that nobody knows is given up.
+  // Wait longer than the client takes to give up on an unknown group.
   await assert.rejects(servedBy(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
   await assert.rejects(servedBy(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
   await addGroup(server, 7);

@@ -1,4 +1,4 @@
-// A node of a journal in a process of its own: node id, then the ports of all nodes. Prints "ready".
+// Runs a journal node in a child process. Arguments: the node id, then the ports of all nodes. Prints "ready".
 import { JournalNode } from "./journal.kit.ts";
 
 const [id = "", ...ports] = process.argv.slice(2);
@@ -7,7 +7,7 @@ const own = members.find(({ nodeId }) => nodeId === Number(id));
 if (own === undefined) {
   throw new Error("no such node");
 }
-// When the test is gone, so is this.
+// Exit when the test process does.
 process.stdin.on("end", () => process.kill(process.pid, "SIGKILL")).resume();
 await JournalNode.start(own, members);
 process.stdout.write("ready\n");

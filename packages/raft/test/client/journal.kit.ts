@@ -17,7 +17,7 @@ import {
 export const GROUP = 1;
 export const WRITE = 256;
 const FAST = { electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 40, tickMs: 10 };
-/** A watch looks so often whether its node still leads. */
+/** The interval at which a watch checks that its node still leads. */
 const LOOK_MS = 10;
 
 export interface Line {
@@ -36,7 +36,7 @@ export interface WatchRequest {
   readonly from: number;
   /** A follower may serve it. */
   readonly anywhere?: boolean;
-  /** Bytes that each message has on top. */
+  /** Extra bytes per message. */
   readonly padding?: number;
 }
 
@@ -44,7 +44,7 @@ export interface Renewal {
   readonly lease: number;
 }
 
-/** As ts-proto generates it. */
+/** A service definition in ts-proto's format. */
 export const Journal = {
   name: "Journal",
   fullName: "test.Journal",
@@ -84,13 +84,13 @@ class Lines implements StateMachine<number> {
   }
 }
 
-/** A node with a service whose watches can be followed from any line. */
+/** A node with a service whose watches can start at any line. */
 export class JournalNode {
   readonly member: Member;
   readonly server: RaftServer;
   readonly group: RaftGroup<number>;
   readonly values: readonly number[];
-  /** Watches that are open, all that were, and messages they have made. */
+  /** Counts of open watches, all watches and produced messages. */
   open = 0;
   opened = 0;
   made = 0;
@@ -183,7 +183,7 @@ export class JournalNode {
     return this.values.length;
   }
 
-  /** Cuts the connections of clients. */
+  /** Destroys the client connections. */
   cut(): void {
     for (const connection of this.server.rpc.connections) {
       if (connection.peer.nodeId === 0) {
@@ -207,7 +207,7 @@ export function journalClient(
   return new RaftClient({ endpoints: members, ...options });
 }
 
-/** Writes the numbers from 1 on, one after the other; each is there once. */
+/** Writes `count` consecutive numbers sequentially, starting at `first`. */
 export async function write(client: RaftClient, count: number, first = 1): Promise<void> {
   for (let value = first; value < first + count; value++) {
     await client.call(
@@ -218,14 +218,14 @@ export async function write(client: RaftClient, count: number, first = 1): Promi
       () => null,
       {
         timeoutMs: 60_000,
-        // The journal keeps what is repeated twice, and the watches have to show that, too.
+        // A retried write may be stored twice, and the watches must show both.
         idempotent: true,
       },
     );
   }
 }
 
-/** Takes lines until there are so many; each has to follow the one before. */
+/** Reads `count` lines and checks that they are consecutive. */
 export async function take(lines: AsyncIterator<Line>, count: number, first = 0): Promise<Line[]> {
   const taken: Line[] = [];
   while (taken.length < count) {

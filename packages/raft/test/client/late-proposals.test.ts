@@ -72,13 +72,13 @@ async function startNode(
 const reply = (request: IncomingRequest, value: number): void =>
   request.reply((writer, v: number) => writer.u32(v), value);
 
-test("X1 a handler that awaits before it proposes has its call applied once, however often it is repeated", async () => {
+test("X1 a retried call is applied once even if its handler awaits before proposing", async () => {
   let requests = 0;
   const { counter, write } = await startNode(async (request, propose) => {
     const isLost = ++requests === 2;
     await nextTurn();
     await nextTurn();
-    // The answer to the second one is lost: the client repeats the call.
+    // Drop the second response, so that the client retries.
     propose((value) => (isLost ? request.drop() : reply(request, value)));
   });
   expect(await write()).toBe(1);
@@ -87,7 +87,7 @@ test("X1 a handler that awaits before it proposes has its call applied once, how
   expect([requests, counter.count]).toEqual([4, 3]);
 });
 
-test("what a handler proposes after its answer is of no session", async () => {
+test("a proposal after the handler's response is outside the session", async () => {
   const { counter, write } = await startNode((request, propose) =>
     propose((value) => {
       reply(request, value);
@@ -101,7 +101,7 @@ test("what a handler proposes after its answer is of no session", async () => {
   expect(await write()).toBe(4);
 });
 
-test("work that a queue of the program does for a handler is of its call when it is bound to it", async () => {
+test("work in an application queue belongs to the call if it is bound to the call's context", async () => {
   const queue: (() => void)[] = [];
   const worker = setInterval(() => queue.splice(0).forEach((work) => work()), 1);
   onTestFinished(() => clearInterval(worker));

@@ -17,7 +17,7 @@ import {
   WRITE,
 } from "./counting-nodes.kit.ts";
 
-test("a handler may take most of the time of a call that can be repeated, and is called once", async () => {
+test("an idempotent call is not retried while its handler takes most of the timeout", async () => {
   const [node] = await startNodes(1);
   assert.ok(node);
   await leaderOf([node]);
@@ -26,7 +26,7 @@ test("a handler may take most of the time of a call that can be repeated, and is
     timeoutMs: 4000,
   });
   await until(() => node.stalled.length > 0);
-  // Longer than a node that hangs would get.
+  // Longer than the client waits for a hung node.
   const endMs = performance.now() + 1500;
   await until(() => performance.now() > endMs);
   node.stalled[0]?.replyEmpty();
@@ -45,7 +45,7 @@ test("a client that knows only a follower learns the members from it", async () 
   assert.equal(client.endpoints().length, 3);
 });
 
-test("calls go on after the leader's process is gone, in time for their deadline", async () => {
+test("calls succeed within their deadline after the leader exits", async () => {
   const nodes = await startNodes(3);
   const client = clientOf(nodes);
   assert.equal(await client.call(WRITE, 1, encodeNothing, null, decodeNumber), 1);
@@ -54,7 +54,7 @@ test("calls go on after the leader's process is gone, in time for their deadline
   assert.equal(await client.call(WRITE, 1, encodeNothing, null, decodeNumber), 2);
 });
 
-test("without any leader a call ends at its deadline, and was certainly not executed", async () => {
+test("without a leader, a call fails at its deadline as not executed", async () => {
   const [node] = await startNodes(3).then(async ([first, ...others]) => {
     await Promise.all(others.map(({ server }) => server.close(0)));
     return [first];
@@ -69,7 +69,7 @@ test("without any leader a call ends at its deadline, and was certainly not exec
   );
 });
 
-test("X5 a write whose answer is lost is reported as unknown and not repeated; a read is repeated", async () => {
+test("X5 after a lost response, a write is reported as unknown and a read is retried", async () => {
   const nodes = await startNodes(3);
   const client = clientOf(nodes);
   const leader = await leaderOf(nodes);
@@ -93,7 +93,7 @@ test("X5 a write whose answer is lost is reported as unknown and not repeated; a
   assert.equal(await read, 9);
 });
 
-test("a coded refusal reaches the caller as it is, or as what the caller makes of it", async () => {
+test("a coded rejection reaches the caller unchanged or converted by toError", async () => {
   const nodes = await startNodes(1);
   const client = clientOf(nodes);
   const plain = client.call(REFUSE, 1, encodeNothing, null, decodeNumber);
@@ -112,7 +112,7 @@ test("a coded refusal reaches the caller as it is, or as what the caller makes o
 
 const SLOW = { handshakeTimeoutMs: 1_000_000, connectTimeoutMs: 1_000_000 };
 
-test("a node that takes connections and says nothing holds up no call", async () => {
+test("a node that accepts connections but never responds does not block a call", async () => {
   const [port = 0] = await freePorts(1);
   const silent = createServer().listen(port, "127.0.0.1");
   onTestFinished(() => void silent.close());
@@ -124,7 +124,7 @@ test("a node that takes connections and says nothing holds up no call", async ()
   await assert.rejects(call, hasCode("DT_RAFT_NO_LEADER"));
 });
 
-test("closing ends what waits and refuses what comes", async () => {
+test("close fails pending calls and rejects new ones", async () => {
   const [port = 0] = await freePorts(1);
   const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
   const waiting = client.call(WRITE, 1, encodeNothing, null, decodeNumber);
@@ -135,7 +135,7 @@ test("closing ends what waits and refuses what comes", async () => {
   await assert.rejects(late, hasCode("DT_RAFT_CLIENT_CLOSED"));
 });
 
-test("a node whose group has stopped is not taken for its leader any more", async () => {
+test("a node whose group has stopped is no longer treated as its leader", async () => {
   const nodes = await startNodes(3);
   const client = clientOf(nodes);
   const leader = await leaderOf(nodes);
@@ -164,13 +164,13 @@ test.each([
   { refreshMs: 2 ** 31 },
   { endpoints: [] },
   { endpoints: undefined as never },
-])("a client refuses %o", (wrong) => {
+])("a client rejects %o", (wrong) => {
   const endpoints = [{ host: "127.0.0.1", port: 1 }];
   const make = () => void new RaftClient({ endpoints, ...wrong }).close();
   assert.throws(make, hasCode("DT_RAFT_OPTIONS"));
 });
 
-test("a call whose time is over before it begins is not sent", async () => {
+test("a call whose timeout has already expired is not sent", async () => {
   const nodes = await startNodes(1);
   const client = clientOf(nodes);
   const write = (timeoutMs: number): Promise<number> =>
@@ -182,7 +182,7 @@ test("a call whose time is over before it begins is not sent", async () => {
   assert.equal(await write(20_000), before + 1);
 });
 
-test("a call whose time is no number is refused and does not wait for ever", async () => {
+test("a call with a NaN timeout is rejected", async () => {
   const endpoints = [{ host: "127.0.0.1", port: 1 }];
   const client = new RaftClient({ endpoints });
   onTestFinished(() => client.close());

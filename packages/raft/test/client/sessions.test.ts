@@ -46,7 +46,7 @@ class Counter implements StateMachine<number>, KeptResults<number> {
   }
 }
 
-/** What a node does with the requests that it gets, one after the other; then it answers. */
+/** How a node handles each of its next requests. After those, it responds normally. */
 type Behaviour = "answer" | "swallow" | "expired" | "stopped";
 
 class Node {
@@ -135,7 +135,7 @@ function write(client: RaftClient, timeoutMs = 20_000): Promise<number> {
   );
 }
 
-/** A client that speaks the commands of sessions itself. */
+/** A raw client for the session commands. */
 function connect(node: Node): RpcClient {
   const { host, port } = node.server.members.find(({ nodeId }) => nodeId === node.server.nodeId)!;
   const rpc = new RpcClient({ address: { host, port } });
@@ -178,7 +178,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe("a write in a session", () => {
-  test("X1 whose answer does not come is repeated in its time, applied once, answered with its result", async () => {
+  test("X1 whose response is lost is retried, applied once and returns its result", async () => {
     const { nodes, client } = await startNodes(1);
     const leader = await leaderOf(nodes);
     expect(await write(client)).toBe(1);
@@ -188,7 +188,7 @@ describe("a write in a session", () => {
     expect(await write(client)).toBe(3);
   });
 
-  test("X1 whose leader is lost after it was applied gets its first result from the next one", async () => {
+  test("X1 whose leader fails after applying it gets the first result from the next leader", async () => {
     const { nodes, client } = await startNodes(3);
     const leader = await leaderOf(nodes);
     expect(await write(client)).toBe(1);
@@ -202,7 +202,7 @@ describe("a write in a session", () => {
     expect(next.counter.count).toBe(3);
   });
 
-  test("X1 whose leader stops after it was taken gets its first result", async () => {
+  test("X1 whose leader stops after accepting it gets the first result", async () => {
     const { nodes, client } = await startNodes(1);
     const leader = await leaderOf(nodes);
     expect(await write(client)).toBe(1);
@@ -211,7 +211,7 @@ describe("a write in a session", () => {
     expect([leader.requests, leader.counter.count]).toEqual([3, 2]);
   });
 
-  test("ends at its own deadline while no session can be opened", async () => {
+  test("fails at its own deadline if no session can be opened", async () => {
     const [port = 0] = await freePorts(1);
     const endpoints = [{ host: "127.0.0.1", port }];
     const client = new RaftClient({ endpoints, timeoutMs: 10_000_000 });
@@ -220,7 +220,7 @@ describe("a write in a session", () => {
     await expect(write(client, 50)).rejects.toMatchObject(refused);
   });
 
-  test("waits for a session beyond the time that the client gives to other calls", async () => {
+  test("waits for a session beyond the client's default timeout", async () => {
     const [port = 0] = await freePorts(1);
     const members = [{ nodeId: 1, host: "127.0.0.1", port }];
     const client = new RaftClient({ endpoints: members, timeoutMs: 300 });
@@ -238,7 +238,7 @@ describe("a write in a session", () => {
     expect(await late).toBe(1);
   });
 
-  test("is refused where its command is, and the session goes on", async () => {
+  test("is rejected if its command is denied, and the session stays usable", async () => {
     let isAllowed = false;
     const { nodes, client } = await startNodes(
       1,
@@ -251,19 +251,22 @@ describe("a write in a session", () => {
     expect(await write(client)).toBe(1);
   });
 
-  test.each([false, true])("is refused in the words of authorize; async: %s", async (isAsync) => {
-    const refuse = (): never => {
-      throw new ServiceError(Status.unauthenticated, "LOGIN_ENDED", "log in again");
-    };
-    const { client } = await startNodes(
-      1,
-      (_identity, command) =>
-        command !== WRITE || (isAsync ? Promise.resolve().then(refuse) : refuse()),
-    );
-    await expect(write(client)).rejects.toMatchObject({ remoteCode: "LOGIN_ENDED" });
-  });
+  test.each([false, true])(
+    "is rejected with the error that authorize throws; async: %s",
+    async (isAsync) => {
+      const refuse = (): never => {
+        throw new ServiceError(Status.unauthenticated, "LOGIN_ENDED", "log in again");
+      };
+      const { client } = await startNodes(
+        1,
+        (_identity, command) =>
+          command !== WRITE || (isAsync ? Promise.resolve().then(refuse) : refuse()),
+      );
+      await expect(write(client)).rejects.toMatchObject({ remoteCode: "LOGIN_ENDED" });
+    },
+  );
 
-  test("waits for an async answer about its command, in the order of the calls", async () => {
+  test("waits for async authorization and keeps the call order", async () => {
     const waiting: ((isAllowed: boolean) => void)[] = [];
     const { nodes, client } = await startNodes(
       1,
@@ -282,7 +285,7 @@ describe("a write in a session", () => {
     expect([leader.requests, leader.counter.count]).toEqual([2, 2]);
   });
 
-  test("cannot be made in the session of another client, which goes on unhurt", async () => {
+  test("cannot use or affect another client's session", async () => {
     const { nodes } = await startNodes(1);
     const leader = await leaderOf(nodes);
     const rpc = connect(leader);
@@ -306,7 +309,7 @@ describe("a write in a session", () => {
     expect(leader.counter.count).toBe(2);
   });
 
-  test("X2 gets another session when its own is forgotten before it was tried", async () => {
+  test("X2 gets a new session if its session expired before the first attempt", async () => {
     const { nodes, client } = await startNodes(1);
     const leader = await leaderOf(nodes);
     expect(await write(client)).toBe(1);
@@ -315,7 +318,7 @@ describe("a write in a session", () => {
     expect(leader.counter.count).toBe(2);
   });
 
-  test("X2 is reported as unknown when its session is forgotten after it was tried", async () => {
+  test("X2 is reported as unknown if its session expired after an attempt", async () => {
     const { nodes, client } = await startNodes(1);
     const leader = await leaderOf(nodes);
     expect(await write(client)).toBe(1);
@@ -328,10 +331,10 @@ describe("a write in a session", () => {
     expect(await write(client)).toBe(3);
   });
 
-  test("many at once are each applied once", async () => {
+  test("is applied once among many concurrent writes", async () => {
     const { nodes, client } = await startNodes(1);
     const leader = await leaderOf(nodes);
-    // More than a session takes, before there is any.
+    // Exceed the session window before a session exists.
     const results = await Promise.all(Array.from({ length: 5000 }, () => write(client)));
     expect(results.toSorted((a, b) => a - b)).toEqual(results.map((_, i) => i + 1));
     expect(leader.counter.count).toBe(5000);

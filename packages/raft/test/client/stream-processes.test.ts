@@ -19,7 +19,7 @@ import {
 const WATCH = { service: Journal, method: "watch" } as const;
 const PROGRAM = fileURLToPath(new URL("./journal-process.kit.js", import.meta.url));
 
-/** Nodes in processes of their own, by node id. */
+/** Starts each node in a child process. Returns the processes by node id. */
 async function startProcesses(
   count: number,
 ): Promise<[readonly Member[], ReadonlyMap<number, ChildProcess>]> {
@@ -52,7 +52,7 @@ async function leaderId(client: RaftClient, members: readonly Member[]): Promise
 }
 
 for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
-  test(`a watch misses nothing and gets nothing twice when the leader's process gets ${signal}`, async () => {
+  test(`a watch delivers every line exactly once when the leader's process gets ${signal}`, async () => {
     const [members, children] = await startProcesses(3);
     const [client, writer] = [journalClient(members), journalClient(members)];
     onTestFinished(async () => {
@@ -64,7 +64,7 @@ for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
       from: last === null ? 0 : last.index + 1,
     }));
     await take(lines, 20);
-    // It has nothing to say until long after the time that it had to be opened in.
+    // This stream stays silent until long after its open timeout.
     const openedMs = performance.now();
     const end = (last: Line | null): WatchRequest => ({
       from: last === null ? 20 : last.index + 1,
@@ -73,7 +73,7 @@ for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
     await until(() => performance.now() > openedMs + 1500);
     const leader = await leaderId(client, members);
     children.get(leader)?.kill(signal);
-    // Nothing is written until the stream is open again or not: it has to notice by itself.
+    // The stream must detect the failure without any traffic.
     await write(writer, 20);
     await take(quiet, 20, 20);
     const rest = await take(lines, 20, 20);
@@ -88,7 +88,7 @@ for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
   });
 }
 
-test("a stream that is opened at a node that hangs ends at its deadline, though it might be quiet", async () => {
+test("opening a silent stream at a hung node fails at its deadline", async () => {
   const [members, children] = await startProcesses(1);
   const client = journalClient(members);
   onTestFinished(() => client.close());

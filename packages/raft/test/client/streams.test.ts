@@ -67,7 +67,7 @@ test("a typed method of a group's commands streams from the leader", async () =>
   await until(() => nodes.every(({ open }) => open === 0));
 });
 
-test("a command with codecs of its own streams, too", async () => {
+test("a command with custom codecs can stream", async () => {
   const { client, nodes } = await start(1);
   const [node] = nodes;
   node?.server.commands(GROUP).on(300, (request) => {
@@ -93,7 +93,7 @@ test("a command with codecs of its own streams, too", async () => {
   assert.deepEqual(got, [7]);
 });
 
-test("a watch misses nothing and gets nothing twice while leaders change and connections break", async () => {
+test("a watch delivers every line exactly once across leader changes and broken connections", async () => {
   const { nodes, members, client, leader } = await start(3);
   const writer = journalClient(members);
   onTestFinished(() => writer.close());
@@ -106,19 +106,19 @@ test("a watch misses nothing and gets nothing twice while leaders change and con
   })();
   for (let round = 0; round < 6; round++) {
     const writing = write(writer, 100, 100 * round + 1);
-    // What is new comes by a stream that is open now.
+    // New lines prove that a stream is open.
     await until(() => taken.length > 100 * round + 20);
     const first = await leader();
     if (round % 2 === 0) {
       first.cut();
     } else {
-      await first.group.transferLeadership().catch(() => {}); // Too slow for it: then it stays.
+      await first.group.transferLeadership().catch(() => {}); // After a timeout, the leader stays.
     }
     await writing;
   }
   await reading;
   const { values } = await leader();
-  // One that has just taken over may not know yet that the last entry is committed.
+  // A new leader may not know yet that the last entry is committed.
   await until(() => values.length >= 600);
   assert.deepEqual(
     taken.map(({ value }) => value),
@@ -127,7 +127,7 @@ test("a watch misses nothing and gets nothing twice while leaders change and con
   assert.ok(nodes.reduce((sum, { opened }) => sum + opened, 0) > 3, "it was opened again");
 });
 
-test("a group that stops on its node hands its streams on, and the node's connections stay", async () => {
+test("streams move to another node when their group stops, and the connections stay open", async () => {
   const { nodes, client, leader } = await start(3);
   await write(client, 10);
   const lines = client.stream(WATCH, GROUP, after);
@@ -146,7 +146,7 @@ test("a group that stops on its node hands its streams on, and the node's connec
   assert.deepEqual(ended, []);
 });
 
-test("what had arrived is read before the stream is opened again, and the reader says where", async () => {
+test("buffered messages are read before the stream reopens at the reader's position", async () => {
   const { client, leader } = await start(1);
   await write(client, 50);
   const node = await leader();
@@ -166,7 +166,7 @@ test("what had arrived is read before the stream is opened again, and the reader
   assert.deepEqual(asked, [null, 49]);
 });
 
-test("a reader that does not read stops the source", async () => {
+test("a slow reader applies backpressure to the source", async () => {
   const { client, leader } = await start(1, { rpc: { streamWindowMessages: 16 } });
   await write(client, 200);
   const node = await leader();
@@ -194,7 +194,7 @@ test("many streams share one connection, and each gets everything", async () => 
   await until(() => node.open === 0);
 });
 
-test("a stream over the limit of the connection is refused, not kept waiting", async () => {
+test("a stream over the connection's limit is rejected, not queued", async () => {
   const { client } = await start(1, { rpc: { maxInFlightRequests: 300 } });
   const watches = Array.from({ length: 256 }, () => client.stream(WATCH, GROUP, after));
   await write(client, 1);
@@ -203,7 +203,7 @@ test("a stream over the limit of the connection is refused, not kept waiting", a
   await assert.rejects(one.next(), { remoteCode: "DT_RPC_TOO_MANY_STREAMS" });
 });
 
-test("cancelling ends the loop at once at every stage, and the stream at the node", async () => {
+test("cancelling at any stage ends the loop immediately and closes the stream on the node", async () => {
   const { nodes, client, leader } = await start(1);
   const [port = 0] = await freePorts(1);
   const lonely = journalClient([{ nodeId: 1, host: "127.0.0.1", port }]);
@@ -248,7 +248,7 @@ test("cancelling ends the loop at once at every stage, and the stream at the nod
   await until(() => nodes.every(({ open }) => open === 0));
 });
 
-test("requests follow in an open stream, and begin anew where it is opened again", async () => {
+test("a request stream restarts when the stream is reopened", async () => {
   const { nodes, client, leader } = await start(3);
   const sources: number[] = [];
   let next: () => void = () => {};
@@ -276,7 +276,7 @@ test("requests follow in an open stream, and begin anew where it is opened again
   await until(() => nodes.every(({ open }) => open === 0));
 });
 
-test("a refusal that another node would repeat ends the stream", async () => {
+test("a non-retriable rejection ends the stream", async () => {
   const { client, nodes } = await start(1);
   let asked = 0;
   nodes[0]?.server.commands(GROUP).on(300, () => {
@@ -294,7 +294,7 @@ test("a refusal that another node would repeat ends the stream", async () => {
   assert.equal(asked, 2);
 });
 
-test("a stream that finds no node, or none in time after a break, says so", async () => {
+test("a stream fails if it finds no node in time, initially or after a disconnect", async () => {
   const { nodes, client } = await start(3);
   const missing = client.stream(WATCH, 77, after);
   await assert.rejects(missing.next(), hasCode("DT_RAFT_GROUP_NOT_FOUND"));
@@ -338,7 +338,7 @@ test("any member serves a stream, also without a leader", async () => {
   assert.deepEqual(await next, { value: undefined, done: true });
 });
 
-test("a wrong method or time is refused where it is given", async () => {
+test("an invalid method or timeout is rejected synchronously", async () => {
   const { client } = await start(1);
   const count = { service: Journal, method: "count" as "watch" } as const;
   assert.throws(() => client.stream(count, GROUP, after), hasCode("DT_RAFT_OPTIONS"));

@@ -19,7 +19,7 @@ const WRITE = 256;
 const READ = 257;
 const FAST = { electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 40, tickMs: 10 };
 
-/** Counts; a write is answered with the count after it. */
+/** A counter. Each write returns the new count. */
 class Counter implements StateMachine<number> {
   count = 0;
 
@@ -37,7 +37,7 @@ export interface TestMember {
   readonly counter: Counter;
 }
 
-/** Real servers on real sockets; some start as the group, the others wait to be added. */
+/** Servers on real sockets. Some are initial members, and the others wait to be added. */
 export class MemberCluster {
   readonly all: TestMember[] = [];
   readonly client: RaftClient;
@@ -78,7 +78,7 @@ export class MemberCluster {
     return this.all.find(leads) as TestMember;
   }
 
-  /** Asks again as long as the node was too slow for it: a machine may stand still at any time. */
+  /** Retries after timing-related errors, because the test machine can stall at any time. */
   async handOverTo(id: number): Promise<void> {
     for (;;) {
       try {
@@ -96,7 +96,7 @@ export class MemberCluster {
     return this.client.call(WRITE, GROUP, encodeNothing, null, decodeNumber);
   }
 
-  /** Linearizable, at any member. */
+  /** A linearizable read at any member. */
   readAnywhere(): Promise<number> {
     const options = { anyMember: true, idempotent: true };
     return this.client.call(READ, GROUP, encodeNothing, null, decodeNumber, options);
@@ -143,7 +143,7 @@ export class MemberCluster {
   }
 }
 
-/** Writes one after the other until stopped or until one fails; every failure is kept. */
+/** Writes sequentially until it is stopped or a write fails. Records failures. */
 export class Writer {
   readonly failures: unknown[] = [];
   acknowledged = 0;
@@ -166,7 +166,7 @@ export class Writer {
         await cluster.write();
         this.acknowledged++;
       } catch (error) {
-        // A client that is closed refuses at once: to go on would spin without end.
+        // A closed client rejects immediately, so continuing would spin forever.
         this.failures.push(error);
         return;
       }

@@ -3,7 +3,7 @@ import { RpcError } from "@dt/rpc";
 import { test } from "vitest";
 import { MemberCluster, until, Writer } from "./member-cluster.kit.ts";
 
-test("T1 no call fails because leadership goes round, and what was acknowledged is counted once", async () => {
+test("T1 no call fails during leadership transfers, and each acknowledged write counts once", async () => {
   const cluster = await MemberCluster.start(3);
   await cluster.write();
   const writer = new Writer(cluster);
@@ -18,7 +18,7 @@ test("T1 no call fails because leadership goes round, and what was acknowledged 
   assert.equal(await cluster.write(), writer.acknowledged + 2);
 });
 
-test("M1 M2 every member is replaced by a fresh node, one after the other, and no call fails", async () => {
+test("M1 M2 every member is replaced by a new node in turn, and no call fails", async () => {
   const cluster = await MemberCluster.start(3, 3);
   await cluster.write();
   const writer = new Writer(cluster);
@@ -40,12 +40,12 @@ test("M1 M2 every member is replaced by a fresh node, one after the other, and n
   assert.equal(await cluster.write(), writer.acknowledged + 2);
   const { voters } = (await cluster.leader()).group.configuration;
   assert.deepEqual(voters, [4, 5, 6]);
-  // The client follows: it knows who is there now.
+  // The client discovers the new members.
   const ports = cluster.members(4, 5, 6).map(({ port }) => port);
   await until(() => ports.every((port) => cluster.client.endpoints().some((e) => e.port === port)));
 });
 
-test("M5 the leader is removed: it hands over first, and the caller gets its answer", async () => {
+test("M5 a removed leader first transfers leadership, and the caller gets its response", async () => {
   const cluster = await MemberCluster.start(3);
   await cluster.write();
   const writer = new Writer(cluster);
@@ -57,7 +57,7 @@ test("M5 the leader is removed: it hands over first, and the caller gets its ans
   assert.ok(others.includes((await cluster.leader()).member.nodeId));
 });
 
-test("M5 the leader is removed although the member it would hand over to first is down", async () => {
+test("M5 the leader is removed even if its preferred successor is down", async () => {
   const cluster = await MemberCluster.start(3, 1);
   await cluster.write();
   const removed = (await cluster.leader()).member.nodeId;
@@ -69,7 +69,7 @@ test("M5 the leader is removed although the member it would hand over to first i
   assert.deepEqual(voters, [down, other, 4]);
 });
 
-test("M7 a removed node is told, although nobody connects to it any more", async () => {
+test("M7 a removed node learns of its removal although no node connects to it", async () => {
   const cluster = await MemberCluster.start(3);
   await cluster.write();
   const removed = ((await cluster.leader()).member.nodeId % 3) + 1;
@@ -82,7 +82,7 @@ test("M7 a removed node is told, although nobody connects to it any more", async
   assert.equal(group.status().role, "follower");
 });
 
-test("Q6 Q7 followers and observers answer linearizable reads", async () => {
+test("Q6 Q7 followers and observers serve linearizable reads", async () => {
   const cluster = await MemberCluster.start(3, 1);
   await cluster.write();
   await cluster.admin.changeMembers({
@@ -100,7 +100,7 @@ test("Q6 Q7 followers and observers answer linearizable reads", async () => {
   assert.ok(ageMs < Infinity);
 });
 
-test("M15 what makes no sense is refused with a code, and nothing has changed", async () => {
+test("M15 invalid changes are rejected with a code and have no effect", async () => {
   const cluster = await MemberCluster.start(3, 1);
   await cluster.write();
   const { admin } = cluster;
@@ -162,7 +162,7 @@ test("M15 what makes no sense is refused with a code, and nothing has changed", 
   assert.equal(member.nodeId, first.member.nodeId, "nor has anybody handed over");
 });
 
-test("M6 M16 a change by hand: one at a time, ended by commit or abort, each safe to repeat", async () => {
+test("M6 M16 manual changes run one at a time, end by commit or abort, and are idempotent", async () => {
   const cluster = await MemberCluster.start(3, 2);
   await cluster.write();
   const { admin } = cluster;
@@ -186,12 +186,12 @@ test("M6 M16 a change by hand: one at a time, ended by commit or abort, each saf
   assert.deepEqual((await cluster.leader()).group.configuration.observers, [4]);
 });
 
-test("T9 a node that is stopped gives its leadership away first", async () => {
+test("T9 a node transfers leadership before it stops", async () => {
   const cluster = await MemberCluster.start(3);
   await cluster.write();
   const writer = new Writer(cluster);
   const leader = await cluster.leader();
-  // A machine that stands still may need a second attempt.
+  // A stalled machine may need a second attempt.
   while (leader.group.status().role === "leader") {
     await leader.server.handOver();
   }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { MessageKind } from "../../src/core/message.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
-test("a member where somebody waits applies a lone write at once, another one after the next heartbeat", async () => {
+test("a member with waiting callers applies a single write immediately, and others after the next heartbeat", async () => {
   const cluster = new GroupCluster(3, {
     electionTimeoutMinMs: 3000,
     electionTimeoutMaxMs: 4000,

@@ -8,7 +8,7 @@ async function write(cluster: GroupCluster, group: RaftGroup<number>, texts: rea
   const writes: Outcome[] = [];
   for (const text of texts) {
     writes.push(cluster.propose(group, text));
-    // Each a batch of its own.
+    // Put each write in its own batch.
     await cluster.run(10);
   }
   await cluster.runUntil("the writes", () => writes.every((each) => each.text !== "waits"));
@@ -36,7 +36,7 @@ describe("the committed entries of a group", () => {
   test.each([
     ["memory", {}],
     ["the log", { tailBytes: 1 }],
-  ])("are read from %s, as the state machine got them, on every member", async (_, options) => {
+  ])("are read from %s on every member, as the state machine received them", async (_, options) => {
     const cluster = new GroupCluster(3, options);
     await cluster.start();
     const { group } = await cluster.leader();
@@ -54,7 +54,7 @@ describe("the committed entries of a group", () => {
     }
   });
 
-  test("are never those that are not committed", async () => {
+  test("exclude uncommitted entries", async () => {
     const cluster = new GroupCluster(3);
     await cluster.start();
     const { id, group } = await cluster.leader();
@@ -68,7 +68,7 @@ describe("the committed entries of a group", () => {
     expect((await group.entries(lastIndex, 1000)).entries).toEqual([]);
   });
 
-  test("show a call in a session without its prefix, each time that it is there", async () => {
+  test("include each occurrence of a session call, without its prefix", async () => {
     const cluster = new GroupCluster(1);
     await cluster.start();
     const { group } = await cluster.leader();
@@ -84,7 +84,7 @@ describe("the committed entries of a group", () => {
     ]);
   });
 
-  test("below the first that is kept are refused with where that is", async () => {
+  test("are rejected before the first retained index, which the error reports", async () => {
     const cluster = new GroupCluster(1, {
       tailBytes: 1,
       snapshotTailEntries: 0,

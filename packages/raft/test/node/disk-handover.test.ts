@@ -36,7 +36,7 @@ async function fixture(options: GroupOptions = {}) {
   });
   await cluster.start();
   const leader = await cluster.leader();
-  // Followers tell of their disks in their next answers.
+  // Followers report their disk status in their next responses.
   await cluster.run(1000);
   return { cluster, disks, leader, disk: disks[leader.id - 1] as BadDisk };
 }
@@ -49,7 +49,7 @@ function termOf(cluster: GroupCluster): number {
   return Math.max(...cluster.nodes.map(({ group }) => group?.status().term ?? 0));
 }
 
-/** Writes every 20 ms of the time, at whoever leads. */
+/** Writes to the current leader every 20 ms for `ms`. */
 async function writeFor(cluster: GroupCluster, ms: number, text = "x"): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   for (let passed = 0; passed < ms; passed += 20) {
@@ -66,7 +66,7 @@ function codes(outcomes: readonly Outcome[]): Set<string> {
   return new Set(outcomes.map(({ text }) => text.replace(/\d+/, "N")));
 }
 
-/** What followers of the first release say. */
+/** Removes the disk status, as in replies of the first release. */
 function withoutDisk(message: Message): Message {
   return message.kind === MessageKind.heartbeatReply
     ? { ...message, diskSpace: 0, diskWriteMs: 0 }
@@ -74,7 +74,7 @@ function withoutDisk(message: Message): Message {
 }
 
 describe("a leader whose disk is full", () => {
-  test("hands over to a voter that has space, and no write fails for it", async () => {
+  test("transfers leadership to a voter with space without failing a write", async () => {
     const { cluster, leader, disk } = await fixture();
     disk.isFull = true;
     const first = cluster.propose(leader.group, "first");
@@ -89,7 +89,7 @@ describe("a leader whose disk is full", () => {
     expect(next.group.status().term).toBe(leader.group.status().term);
   });
 
-  test("lacks space for its successor only while it is full, and does not lead again at once", async () => {
+  test("is reported as lacking space only while it is full, and is not immediately chosen again", async () => {
     const { cluster, leader, disk, disks } = await fixture();
     disk.isFull = true;
     cluster.propose(leader.group, "x");
@@ -103,7 +103,7 @@ describe("a leader whose disk is full", () => {
     expect((await cluster.runUntilOther(next.id)).id).not.toBe(leader.id);
   });
 
-  test("tells writes that wait where its successor is", async () => {
+  test("redirects queued writes to its successor", async () => {
     const { cluster, leader, disk, disks } = await fixture();
     for (const each of disks) {
       each.syncMs = 50;
@@ -118,7 +118,7 @@ describe("a leader whose disk is full", () => {
     expect([...codes(outcomes)].toSorted()).toEqual(["DT_RAFT_NOT_LEADER", "result N"]);
   });
 
-  test("stays where it is when every voter's disk is full, and refuses writes", async () => {
+  test("stays leader and rejects writes when every voter's disk is full", async () => {
     const { cluster, leader, disks } = await fixture();
     for (const disk of disks) {
       disk.isFull = true;
@@ -136,7 +136,7 @@ describe("a leader whose disk is full", () => {
     expect(leader.group.stopped).toBeNull();
   });
 
-  test("tries each voter that tells nothing of its disk once, and not again and again", async () => {
+  test("tries each voter without a disk status only once", async () => {
     const { cluster, disks } = await fixture();
     cluster.onWay = withoutDisk;
     for (const disk of disks) {
@@ -150,7 +150,7 @@ describe("a leader whose disk is full", () => {
     expect(termOf(cluster)).toBe(later);
   });
 
-  test("hands over to a voter that tells nothing of its disk, too", async () => {
+  test("also transfers leadership to a voter without a disk status", async () => {
     const { cluster, leader, disk } = await fixture();
     cluster.onWay = withoutDisk;
     await cluster.run(1000);
@@ -161,7 +161,7 @@ describe("a leader whose disk is full", () => {
 });
 
 describe("a leader whose disk is slow", () => {
-  test("hands over once when it lasts, and not to another slow one", async () => {
+  test("transfers leadership once if that persists, and not to another slow voter", async () => {
     const { cluster, leader, disk, disks } = await fixture();
     const term = termOf(cluster);
     const other = disks.find((each) => each !== disk) as BadDisk;
@@ -176,7 +176,7 @@ describe("a leader whose disk is slow", () => {
     expect(termOf(cluster)).toBe(term + 1);
   });
 
-  test("stays when the others are not much faster", async () => {
+  test("stays leader if the others are not much faster", async () => {
     const { cluster, disks } = await fixture();
     const term = termOf(cluster);
     for (const [i, disk] of disks.entries()) {
@@ -191,7 +191,7 @@ describe("a leader whose disk hangs", () => {
   const maxUnsyncedBytes = 100_000;
   const text = "x".repeat(1000);
 
-  test("hands over when it has so much in memory as it may", async () => {
+  test("transfers leadership when it reaches maxUnsyncedBytes", async () => {
     const { cluster, leader, disk } = await fixture({ maxUnsyncedBytes });
     disk.syncMs = 1e9;
     const outcomes = await writeFor(cluster, 4000, text);
@@ -201,7 +201,7 @@ describe("a leader whose disk hangs", () => {
     expect(leaderOf(cluster)?.group?.lacksSpace).toBe(false);
   });
 
-  test("goes on with a transfer that somebody asked for", async () => {
+  test("completes a requested transfer", async () => {
     const { cluster, leader, disk, disks } = await fixture({ maxUnsyncedBytes });
     const target = cluster.nodes.findLast(({ id }) => id !== leader.id) as typeof leader;
     disk.syncMs = 1e9;
@@ -215,7 +215,7 @@ describe("a leader whose disk hangs", () => {
     expect(await next).toBe(target.id);
   });
 
-  test("stays when another one hangs, too: nobody could be elected", async () => {
+  test("stays leader if another disk also hangs, because no election could succeed", async () => {
     const { cluster, leader, disk, disks } = await fixture();
     const other = disks.find((each) => each !== disk) as BadDisk;
     disk.syncMs = 1e9;
@@ -228,7 +228,7 @@ describe("a leader whose disk hangs", () => {
     expect(read.text).toBe("ready");
   });
 
-  test("refuses writes when nobody takes over, and keeps no more", async () => {
+  test("rejects writes and bounds its memory if no voter takes over", async () => {
     const { cluster, leader, disk } = await fixture({ maxUnsyncedBytes });
     cluster.onWay = (message) => (message.kind === MessageKind.timeoutNow ? null : message);
     disk.syncMs = 1e9;

@@ -4,7 +4,7 @@ import { GroupCluster } from "./group-cluster.ts";
 
 const NOWHERE = [8, 9].map((nodeId) => ({ nodeId, host: `host${nodeId}`, port: 7000 + nodeId }));
 
-test("a change that somebody else aborts meanwhile has not succeeded, and says who the members are", async () => {
+test("a change that another caller aborts fails and reports the members", async () => {
   const cluster = new GroupCluster(1);
   await cluster.start();
   const { group } = await cluster.leader();
@@ -28,7 +28,7 @@ test("a change that somebody else aborts meanwhile has not succeeded, and says w
   expect(String(outcome)).toContain("the voters are 1");
 });
 
-test("the wait for a node that never catches up ends by a signal, and the group is changed otherwise", async () => {
+test("a signal ends the wait for a node that never catches up, and another change can follow", async () => {
   const cluster = new GroupCluster(1);
   await cluster.start();
   const { group } = await cluster.leader();

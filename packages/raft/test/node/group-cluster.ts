@@ -29,17 +29,17 @@ import type { RaftLog } from "../../src/log/raft-log.ts";
 import type { Message, NodeId } from "../../src/core/message.ts";
 import type { RaftError } from "../../src/errors.ts";
 
-/** Keeps the payloads in order; answers with their count. */
+/** Stores the payloads in order and returns their count. */
 export class ListMachine implements StateMachine<number> {
   items: string[] = [];
-  /** Refuses to be restored. */
+  /** Makes restores fail. */
   isStubborn = false;
-  /** Refuses to begin a snapshot. */
+  /** Makes `takeSnapshot` throw. */
   isUnwilling = false;
   snapshotsTaken = 0;
-  /** What a restore waits for. */
+  /** A restore waits for this. */
   beforeRestore: () => Promise<void> = () => Promise.resolve();
-  /** Throws when it meets this payload. */
+  /** Applying this payload throws. */
   poison = "";
 
   encodeResult(result: number): Buffer {
@@ -89,7 +89,7 @@ class ForgetfulMachine extends ListMachine {
   }
 }
 
-/** Reads a list as it was: items are only ever added behind. */
+/** A point-in-time view of an append-only list. */
 class ListSource implements SnapshotSource {
   readonly #items: readonly string[];
   readonly #count: number;
@@ -111,7 +111,7 @@ class ListSource implements SnapshotSource {
   }
 
   close(): void {
-    // Nothing is held.
+    // Nothing to release.
   }
 }
 
@@ -119,7 +119,7 @@ export class Outcome implements Proposal<number>, ReadWaiter {
   text = "waits";
   error: RaftError | null = null;
   index = 0;
-  /** Of the session that was opened. */
+  /** The key of the opened session. */
   key: SessionKey | null = null;
 
   succeed(result: number, index: number): void {
@@ -148,13 +148,13 @@ interface Node {
   snapshots: MemorySnapshotStore | undefined;
   machine: ListMachine;
   group: RaftGroup<number> | null;
-  /** Another one when its log is replaced. */
+  /** Changes when the log is replaced. */
   storeId: string;
   starts: number;
   dispatcher: Dispatcher;
 }
 
-/** Members of one group in one process, on virtual time and a network that can be cut. */
+/** The members of one group in one process, with a virtual clock and a network that can be partitioned. */
 export class GroupCluster {
   readonly clock = new VirtualClock();
   readonly nodes: Node[];
@@ -162,27 +162,27 @@ export class GroupCluster {
   readonly #receivers = new Map<NodeId, TransportReceiver>();
   readonly #cut = new Set<string>();
   readonly #secrets = new SimRandom(1);
-  /** What becomes of each message on its way: delivered as it is returned, lost when nothing is. */
+  /** Intercepts each message. Returns the message to deliver, or null to drop it. */
   onWay: (message: Message) => Message | null = (message) => message;
-  /** How long each is on its way. */
+  /** The network delay. */
   travelMs = 1;
-  /** Where the group sleeps on each node; empty where it does not. */
+  /** Each node's quiescent groups. Empty if quiescence is disabled. */
   readonly sleeping = new Map<NodeId, QuiescentGroups>();
   slots = new SnapshotSlots();
-  /** Of every node. */
+  /** Shared by all nodes. */
   logger: Logger = SILENT_LOGGER;
   readonly memory = new NodeMemory();
-  /** Nothing more is taken for these nodes: the queue to them is full. */
+  /** Sends to these nodes are rejected, as if their queue were full. */
   readonly refusesTo = new Set<NodeId>();
   readonly refused: Message[] = [];
   /** State machines keep results for sessions. */
   makesResults = true;
   makeMachine = (): ListMachine => (this.makesResults ? new ListMachine() : new ForgetfulMachine());
-  /** What single nodes are started with instead of the common options. */
+  /** Per-node overrides of the common options. */
   readonly optionsOf = new Map<NodeId, GroupOptions>();
-  /** What single nodes tell of their group, from their next start on. */
+  /** Per-node hooks, used from the node's next start. */
   readonly hooksOf = new Map<NodeId, GroupHooks>();
-  /** The third vote of a group of two nodes. */
+  /** The witness of a two-node group. */
   witness: GroupWitness | undefined = undefined;
   assumedLevel: number | undefined = undefined;
 
@@ -200,7 +200,7 @@ export class GroupCluster {
     }));
   }
 
-  /** Gives every node a place for snapshots; before they are started. */
+  /** Gives every node a snapshot store. Call before starting the nodes. */
   keepSnapshots(): this {
     for (const node of this.nodes) {
       node.snapshots = new MemorySnapshotStore();
@@ -208,7 +208,7 @@ export class GroupCluster {
     return this;
   }
 
-  /** Has the group sleep while it has nothing to do; before the nodes are started. */
+  /** Enables quiescence. Call before starting the nodes. */
   letSleep(): this {
     for (const { id } of this.nodes) {
       const send = (to: NodeId, beat: NodeHeartbeat): void =>
@@ -219,7 +219,7 @@ export class GroupCluster {
     return this;
   }
 
-  /** Messages to `peer` were lost, as the transport of `id` would say. */
+  /** Reports `peer` as unreachable to node `id`, as its transport would. */
   loseConnection(id: NodeId, peer: NodeId): void {
     this.#receivers.get(id)?.onUnreachable(peer);
   }
@@ -232,7 +232,7 @@ export class GroupCluster {
     }
   }
 
-  /** Moves time on in small steps, letting promises of the logs settle in between. */
+  /** Advances time in small steps and lets the logs' promises settle in between. */
   async run(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += 10) {
       this.clock.advance(10);
@@ -263,7 +263,7 @@ export class GroupCluster {
     return found;
   }
 
-  /** The readable leader, when it is another one than `id`. */
+  /** Waits for a readable leader other than `id`. */
   async runUntilOther(id: NodeId): Promise<Node & { group: RaftGroup<number> }> {
     const isOther = ({ id: each, group }: Node): boolean =>
       each !== id && group?.canReadNow() === true;
@@ -372,7 +372,7 @@ export class GroupCluster {
     const opened = opening.finally(() => (isOpen = true));
     await settlePromises();
     while (!isOpen) {
-      // It waits for its log.
+      // Advance the clock while the log opens.
       await Promise.race([this.run(10), opened]);
     }
     node.group = await opened;

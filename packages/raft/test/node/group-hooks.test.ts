@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { NodeId } from "../../src/core/message.ts";
 import { GroupCluster, Outcome } from "./group-cluster.ts";
 
-/** What each node is told, as `leads 2`, `leads no more`, `applied 7`. */
+/** Records each node's hook calls as `leads 2`, `leads no more` or `applied 7`. */
 function listen(cluster: GroupCluster): Map<NodeId, string[]> {
   const told = new Map<NodeId, string[]>();
   for (const { id } of cluster.nodes) {
@@ -17,7 +17,7 @@ function listen(cluster: GroupCluster): Map<NodeId, string[]> {
 }
 
 describe("the hooks of a group", () => {
-  test("tell of each leadership when the state is current, and of its end", async () => {
+  test("report each leadership once the state is current, and report its end", async () => {
     const cluster = new GroupCluster(3);
     const told = listen(cluster);
     await cluster.start();
@@ -37,11 +37,11 @@ describe("the hooks of a group", () => {
     expect(told.get(second.id)?.at(-1)).toBe("leads no more");
   });
 
-  test("tell of a leadership after a start when the whole log is applied", async () => {
+  test("report leadership after a restart only when the whole log is applied", async () => {
     const cluster = new GroupCluster(1);
     await cluster.start();
     const { group } = await cluster.leader();
-    // More than is read from the log at once.
+    // More than one log read returns.
     const texts = Array.from({ length: 12 }, (_, i) => String(i).padEnd(300_000));
     const writes = texts.map((text) => cluster.propose(group, text));
     await cluster.runUntil("the writes", () => writes.every(({ text }) => text !== "waits"));
@@ -55,7 +55,7 @@ describe("the hooks of a group", () => {
     expect(applied).toEqual([texts.length]);
   });
 
-  test("may propose, and close the group: the end is told once", async () => {
+  test("can propose and close the group, and report the end of leadership once", async () => {
     const cluster = new GroupCluster(1);
     const outcome = new Outcome();
     const told: (number | null)[] = [];
@@ -79,7 +79,7 @@ describe("the hooks of a group", () => {
     expect(cluster.node(1).group?.stopped?.code).toBe("DT_RAFT_GROUP_STOPPED");
   });
 
-  test("may fail: the group goes on", async () => {
+  test("can throw without stopping the group", async () => {
     const cluster = new GroupCluster(1);
     cluster.hooksOf.set(1, {
       onLeading: () => {
@@ -95,7 +95,7 @@ describe("the hooks of a group", () => {
   });
 });
 
-test("what `onFailed` throws after a fault within a turn comes out of `close`, and ends no process", async () => {
+test("reject `close` with an error that `onFailed` throws during a turn, without crashing the process", async () => {
   const cluster = new GroupCluster(1);
   let closed: Promise<unknown> = Promise.resolve("not closed");
   const hooks = {

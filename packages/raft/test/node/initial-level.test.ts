@@ -9,7 +9,7 @@ function newCluster(size: number, assumedLevel: number = KNOWN_LEVEL): GroupClus
   return cluster;
 }
 
-/** The leader's level at the moment when it has applied its first entry. */
+/** The leader's feature level when it has applied its first entry. */
 async function firstLevel(cluster: GroupCluster): Promise<number> {
   const { group } = await cluster.leader();
   await cluster.runUntil("the first entry", () => group.status().appliedIndex > 0);

@@ -4,7 +4,7 @@ import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import { MemoryLog } from "../../src/log/memory-log.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
-/** Takes its time to report a write, and reads only what it has reported, as logs on disks do. */
+/** Completes writes after a delay and, like a log on disk, reads only completed writes. */
 class SlowLog extends MemoryLog {
   syncMs = 0;
   #reportedIndex = 0;
@@ -21,7 +21,7 @@ class SlowLog extends MemoryLog {
     });
   }
 
-  /** A log lets go only of what its disk holds: there it may still hold other entries. */
+  /** Only durable entries may be compacted, because the disk may still hold different ones. */
   override dropHead(beforeIndex: number): void {
     expect(beforeIndex - 1).toBeLessThanOrEqual(this.#reportedIndex);
     super.dropHead(beforeIndex);
@@ -68,7 +68,7 @@ test("R13 a restarted leader commits and applies ahead of its slow disk", async 
   expect(group!.status().durableIndex).toBeLessThan(group!.status().commitIndex);
 });
 
-test("a leader that applies ahead of its slow disk cuts its log no further than the disk is", async () => {
+test("a leader that applies ahead of its slow disk compacts only durable entries", async () => {
   const cluster = new GroupCluster(3, { snapshotTailEntries: 0, snapshotKeep: 1 }).keepSnapshots();
   const logs = cluster.nodes.map(() => new SlowLog(cluster.clock));
   for (const [i, node] of cluster.nodes.entries()) {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { SILENT_LOGGER } from "../../src/node/logger.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
-test("a refusal names the leader's address of now, though it moved while it led", async () => {
+test("a rejection includes the leader's current address after the leader has moved", async () => {
   const cluster = new GroupCluster(3);
   await cluster.start();
   const { id, group } = await cluster.leader();
@@ -21,7 +21,7 @@ test("a refusal names the leader's address of now, though it moved while it led"
   });
 });
 
-test("the log says once that there is no leader, however often a node tries to be it", async () => {
+test("the loss of a leader is logged once, however often a node campaigns", async () => {
   const cluster = new GroupCluster(3);
   const seen: object[] = [];
   cluster.logger = {

@@ -8,12 +8,12 @@ import { GroupCluster } from "./group-cluster.ts";
 const levels = (cluster: GroupCluster): (number | undefined)[] =>
   cluster.nodes.map(({ group }) => group?.status().level);
 
-/** Members of the earlier version say nothing about levels. */
+/** Members of the earlier version report no feature level. */
 function withOldMember(cluster: GroupCluster, id: number): void {
   cluster.optionsOf.set(id, { maxLevel: 0 });
 }
 
-test("the level rises when the last member knows it, and never falls again", async () => {
+test("the feature level rises when all members support it, and never falls", async () => {
   const cluster = new GroupCluster(3, { maxLevel: 1 }).keepSnapshots();
   withOldMember(cluster, 3);
   await cluster.start();
@@ -25,7 +25,7 @@ test("the level rises when the last member knows it, and never falls again", asy
   await cluster.stop(3);
   await cluster.start(3);
   await cluster.runUntil("the level", () => levels(cluster).every((level) => level === 1));
-  // Whoever is down or leads, and whatever a member would hold back now.
+  // The level survives restarts, leader changes and a member with a lower maxLevel.
   withOldMember(cluster, 1);
   for (const id of [1, 2, 3]) {
     await cluster.stop(id);
@@ -35,7 +35,7 @@ test("the level rises when the last member knows it, and never falls again", asy
   }
 });
 
-test("a member that is silent holds the level back: it may come back as an earlier version", async () => {
+test("a silent member holds the level back, because it may return with an earlier version", async () => {
   const cluster = new GroupCluster(3, { maxLevel: 1 });
   await cluster.start(1, 2);
   const { group } = await cluster.leader();
@@ -70,7 +70,7 @@ test("snapshots carry the level to a member that lags, and over a restart", asyn
   }
 });
 
-/** Notes what it is asked for. */
+/** Records level changes and writes. */
 class PromisingLog extends MemoryLog {
   level = 0;
   readonly events: string[] = [];
@@ -95,7 +95,7 @@ class PromisingLog extends MemoryLog {
   }
 }
 
-test("no entry of a level is stored, or acknowledged, before the log keeps earlier versions away", async () => {
+test("no entry of a level is stored or acknowledged before the log locks out earlier versions", async () => {
   const cluster = new GroupCluster(3, { maxLevel: 1 });
   const logs = cluster.nodes.map((node) => {
     const log = new PromisingLog({ defer: (task) => cluster.clock.defer(task) });

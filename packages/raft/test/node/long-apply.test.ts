@@ -6,7 +6,7 @@ import { GroupCluster } from "./group-cluster.ts";
 const ENTRIES = 40;
 const ENTRY_BYTES = 1 << 20;
 
-test("a long way of committed entries is applied in parts, between which everything else has its turn", async () => {
+test("a long backlog of committed entries is applied in parts, with other work in between", async () => {
   const cluster = new GroupCluster(1, {
     maxEntryBytes: ENTRY_BYTES,
     maxPendingBytes: 2 * ENTRIES * ENTRY_BYTES,
@@ -33,7 +33,7 @@ test("a long way of committed entries is applied in parts, between which everyth
   expect(most).toBeLessThan(ENTRIES / 2);
 });
 
-test("of a megabyte that is committed at once, the first writes are answered before the last are applied", async () => {
+test("the first writes of a 1 MB commit get responses before the last are applied", async () => {
   const cluster = new GroupCluster(1);
   await cluster.start();
   const { group, machine } = await cluster.leader();
@@ -48,7 +48,7 @@ test("of a megabyte that is committed at once, the first writes are answered bef
   expect([...answered]).toEqual([8, 16, 24, 32]);
 });
 
-test("a leader that loses its place in the turn that commits many writes answers all of them", async () => {
+test("a leader that is deposed in the turn that commits many writes responds to all of them", async () => {
   const cluster = new GroupCluster(3);
   await cluster.start();
   const { group } = await cluster.leader();
@@ -63,7 +63,7 @@ test("a leader that loses its place in the turn that commits many writes answers
   const writes = Array.from({ length: 20 }, () => cluster.propose(group, "x".repeat(100_000)));
   await cluster.run(100);
   expect(writes.map(({ text }) => text)).toEqual(writes.map(() => "waits"));
-  // In place of the next two answers: the last acknowledgement, and word of a higher term.
+  // Replace the next two replies with the last ack and a reply of a higher term.
   const late = acks.flatMap((ack) => [ack, { ...ack, term: ack.term + 1 }]);
   cluster.onWay = (message) =>
     message.kind === MessageKind.heartbeatReply || message.kind === MessageKind.appendReply
@@ -73,7 +73,7 @@ test("a leader that loses its place in the turn that commits many writes answers
   expect(writes.map(({ text }) => text)).toEqual(writes.map((_, i) => `result ${i + 1}`));
 });
 
-test("a group that commits more in each turn than a part has still catches up, and stays fresh", async () => {
+test("a group that commits more per turn than one apply part still catches up and stays fresh", async () => {
   const cluster = new GroupCluster(1);
   await cluster.start();
   const { group } = await cluster.leader();

@@ -12,7 +12,7 @@ async function fixture() {
   return { cluster, leader: leader.group, follower, setLacking, isAsleep };
 }
 
-test("a leader hears whether its followers lack space, however long nothing else happens", async () => {
+test("a leader learns whether its followers lack space, even in an idle group", async () => {
   const { cluster, leader, follower, setLacking, isAsleep } = await fixture();
   setLacking(true);
   await cluster.runUntil("the leader knows", () => leader.lacksSpace);
@@ -25,7 +25,7 @@ test("a leader hears whether its followers lack space, however long nothing else
   await cluster.runUntil("the group sleeps", isAsleep);
 });
 
-test("a follower that is gone lacks nothing", async () => {
+test("an unreachable follower does not count as lacking space", async () => {
   const { cluster, leader, follower, setLacking } = await fixture();
   setLacking(true);
   await cluster.runUntil("the leader knows", () => leader.lacksSpace);

@@ -15,7 +15,7 @@ async function write(cluster: GroupCluster, group: RaftGroup<number>, count: num
   await cluster.runUntil("writes", () => outcomes.every(({ text }) => text.startsWith("result")));
 }
 
-/** Every append to `to`, as it leaves. */
+/** Records every append sent to `to`. */
 function appendsTo(cluster: GroupCluster, to: number): Message[] {
   const seen: Message[] = [];
   cluster.onWay = (message) => {
@@ -32,7 +32,7 @@ function followerOf(cluster: GroupCluster, leaderId: number): number {
 }
 
 describe("one follower", () => {
-  test("R20 that answers nothing for a minute costs the others nothing, and no more than its window", async () => {
+  test("R20 that is silent for a minute does not slow the others and gets at most its window", async () => {
     const cluster = new GroupCluster(3, { windowAppends: 8 });
     await cluster.start();
     const { id, group } = await cluster.leader();
@@ -61,7 +61,7 @@ describe("one follower", () => {
     });
   });
 
-  test("R18 that was away for an hour catches up by appends of the agreed size", async () => {
+  test("R18 that was offline for an hour catches up by appends within the size limit", async () => {
     const maxAppendBytes = 2000;
     const cluster = new GroupCluster(3, { maxAppendBytes, tailBytes: 1 });
     await cluster.start();
@@ -90,7 +90,7 @@ describe("one follower", () => {
     }
   });
 
-  test("R19 that cannot write for a moment goes on within a few heartbeats when it can", async () => {
+  test("R19 that briefly cannot write recovers within a few heartbeats", async () => {
     const cluster = new GroupCluster(3, { noSpaceRetryMs: 100 });
     const full = new FullLog(cluster);
     cluster.node(3).log = full;
@@ -109,7 +109,7 @@ describe("one follower", () => {
     expect(cluster.node(3).group?.stopped).toBeNull();
   });
 
-  test("N14 whose queue is full is told to the core, and fed at full rate again when it drains", async () => {
+  test("N14 whose queue is full is reported to the core and resumes at full rate when it drains", async () => {
     const cluster = new GroupCluster(3);
     await cluster.start();
     const { id, group } = await cluster.leader();
@@ -120,7 +120,7 @@ describe("one follower", () => {
       await write(cluster, group, 10, `dropped${i}-`);
     }
     cluster.refusesTo.clear();
-    // After the first one it is asked no more than once in a heartbeat.
+    // After the first rejection, it gets at most one probe per heartbeat.
     const kinds = cluster.refused.map(({ kind }) => kind);
     expect(kinds.filter((kind) => kind === MessageKind.append).length).toBeLessThan(4);
     const before = cluster.clock.nowMs();
@@ -128,7 +128,7 @@ describe("one follower", () => {
     expect(cluster.clock.nowMs() - before).toBeLessThanOrEqual(2 * HEARTBEAT_MS + 50);
   });
 
-  test("R15 whose state takes ten seconds to restore goes on storing, and its leader goes on leading", async () => {
+  test("R15 whose restore takes ten seconds keeps storing entries, and its leader stays", async () => {
     const cluster = new GroupCluster(3, { snapshotTailEntries: 0, tailBytes: 1 }).keepSnapshots();
     await cluster.start(1, 2);
     const { id, group } = await cluster.leader();
@@ -145,7 +145,7 @@ describe("one follower", () => {
       });
     const { commitIndex } = group.status();
     await cluster.runUntil("the reset", () => third.log.firstIndex > 1);
-    // Only the one that is being restored is left to make a majority.
+    // The majority now depends on the node that is restoring.
     cluster.isolate(id === 1 ? 2 : 1);
     await write(cluster, group, 100, "meanwhile");
     expect(third.machine.items).toEqual([]);
@@ -155,7 +155,7 @@ describe("one follower", () => {
   });
 });
 
-test("R16 a state machine that throws stops its own group and no other one of the host", async () => {
+test("R16 a state machine that throws stops only its own group", async () => {
   const [port = 0] = await freePorts(1);
   const members = [{ nodeId: 1, host: "127.0.0.1", port }];
   const server = new RaftServer({ clusterId: "test", nodeId: 1, members });

@@ -4,8 +4,8 @@ import { GroupCluster, type Outcome } from "./group-cluster.ts";
 
 const MIB = 1 << 20;
 
-describe("R11 a limit on writes that are not committed", () => {
-  test("R11 refuses what is beyond it at once, and nothing more when they are committed", async () => {
+describe("R11 the limit on uncommitted writes", () => {
+  test("R11 rejects excess writes immediately and accepts writes again after a commit", async () => {
     const options = { maxPendingBytes: 8 * MIB, maxEntryBytes: MIB, checkQuorum: false };
     const cluster = new GroupCluster(3, options);
     await cluster.start();
@@ -54,7 +54,7 @@ describe("R11 a limit on writes that are not committed", () => {
   });
 });
 
-test("R17 entries of no byte, of one and of the most come back as they were; one byte more is refused", async () => {
+test("R17 entries of zero, one and the maximum number of bytes round-trip, and larger ones are rejected", async () => {
   const maxEntryBytes = 5000;
   const cluster = new GroupCluster(3, { maxEntryBytes, maxAppendBytes: 1000 });
   await cluster.start();
@@ -78,7 +78,7 @@ test("R17 entries of no byte, of one and of the most come back as they were; one
   for (const { machine } of cluster.nodes) {
     expect(machine.items).toEqual(texts);
   }
-  // They come back from the log, too.
+  // They also survive a restart.
   for (const { id } of cluster.nodes) {
     await cluster.stop(id);
   }
@@ -91,7 +91,7 @@ test("R17 entries of no byte, of one and of the most come back as they were; one
   expect(cluster.node(1).machine.items).toEqual(texts);
 });
 
-test("R12 without a leader every node refuses a write at once, and it never appears", async () => {
+test("R12 without a leader, every node rejects a write immediately and never applies it", async () => {
   const cluster = new GroupCluster(3);
   await cluster.start();
   const refused = cluster.nodes.map(({ id, group }) => cluster.propose(group!, `early ${id}`));
@@ -114,7 +114,7 @@ test("R12 without a leader every node refuses a write at once, and it never appe
   );
 });
 
-test("R22 of 10,000 writes of 100 clients each gets its own result, in its client's order", async () => {
+test("R22 each of 10,000 writes from 100 clients gets its own result, in client order", async () => {
   const cluster = new GroupCluster(3, { maxAppendBytes: 4096 });
   await cluster.start();
   const { group, machine } = await cluster.leader();

@@ -5,7 +5,7 @@ import { GroupCluster } from "./group-cluster.ts";
 
 const LONG_MS = 60_000;
 
-/** Three members that agree and have had nothing to do for long. */
+/** Three members that are in sync and have long been idle. */
 async function quietGroup() {
   const cluster = new GroupCluster(3);
   await cluster.start();
@@ -22,7 +22,7 @@ function termsOf(cluster: GroupCluster): (number | undefined)[] {
   return cluster.nodes.map(({ group }) => group?.status().term);
 }
 
-describe("a group without work", () => {
+describe("an idle group", () => {
   test("G9 wakes for a write, a read, a transfer and the loss of a member", async () => {
     const { cluster, id, leader, near, far } = await quietGroup();
     const terms = termsOf(cluster);
@@ -42,7 +42,7 @@ describe("a group without work", () => {
     expect([id, far.id]).toContain(next.id);
   });
 
-  test("G10 has another leader soon after that one's host died", async () => {
+  test("G10 elects a new leader soon after the leader's host dies", async () => {
     const { cluster, id } = await quietGroup();
     const sinceMs = cluster.clock.nowMs();
     await cluster.stop(id);
@@ -50,7 +50,7 @@ describe("a group without work", () => {
     expect(cluster.clock.nowMs() - sinceMs).toBeLessThan(3 * group.options.electionTimeoutMaxMs);
   });
 
-  test("G11 loses no write that reached one follower before its leader was cut off", async () => {
+  test("G11 loses no write that reached one follower before the leader was partitioned", async () => {
     const { cluster, id, leader, near, far } = await quietGroup();
     cluster.onWay = (message) =>
       [message.from, message.to].every((end) => end === id || end === far.id) ? null : message;
@@ -62,7 +62,7 @@ describe("a group without work", () => {
     await cluster.runUntil("the other follower", () => far.machine.items.includes("to one"));
   });
 
-  test("G9 sleeps although answers take longer than the time between two looks at the clock", async () => {
+  test("G9 becomes quiescent even if responses take longer than a tick", async () => {
     const cluster = new GroupCluster(3).letSleep();
     cluster.travelMs = 2 * DEFAULT_GROUP_OPTIONS.tickMs;
     await cluster.start();
@@ -75,7 +75,7 @@ describe("a group without work", () => {
     expect(write.text).toBe("result 1");
   });
 
-  test("G12 tells a follower that is started again what is committed", async () => {
+  test("G12 sends the commit index to a restarted follower", async () => {
     const { cluster, leader, far } = await quietGroup();
     await cluster.stop(far.id);
     const write = cluster.propose(leader, "meanwhile");

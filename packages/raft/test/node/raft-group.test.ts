@@ -35,7 +35,7 @@ function texts(outcomes: readonly Outcome[]): string[] {
 }
 
 describe("raft group", () => {
-  test("a write is applied on every node and its result goes to who proposed it", async () => {
+  test("a write is applied on every node and its result goes to the proposer", async () => {
     const cluster = new GroupCluster(3);
     await cluster.start();
     const leader = await cluster.leader();
@@ -48,7 +48,7 @@ describe("raft group", () => {
     );
   });
 
-  test("a single voter needs nobody", async () => {
+  test("a single voter commits without peers", async () => {
     const cluster = new GroupCluster(1);
     await cluster.start();
     const leader = await cluster.leader();
@@ -57,7 +57,7 @@ describe("raft group", () => {
     assert.ok(leader.group.canReadNow());
   });
 
-  test("a node that does not lead refuses at once and names the leader", async () => {
+  test("a non-leader rejects calls immediately and names the leader", async () => {
     const cluster = new GroupCluster(3);
     await cluster.start();
     const leader = await cluster.leader();
@@ -75,7 +75,7 @@ describe("raft group", () => {
     assert.equal(follower.canReadNow(), false);
   });
 
-  test("writes of a leader that is cut off are never acknowledged, and end as unknown", async () => {
+  test("writes at a partitioned leader are never acknowledged and end as unknown", async () => {
     const cluster = new GroupCluster(3);
     await cluster.start();
     const old = await cluster.leader();
@@ -94,7 +94,7 @@ describe("raft group", () => {
     );
   });
 
-  test("a lease ends by the clock when the leader is cut off, before anyone else can lead", async () => {
+  test("a partitioned leader's lease expires before another node can lead", async () => {
     const cluster = new GroupCluster(3);
     await cluster.start();
     const leader = await cluster.leader();
@@ -124,7 +124,7 @@ describe("raft group", () => {
     await cluster.runUntil("the read is confirmed", () => read.text === "ready", 100);
   });
 
-  test("a round of reads needs a turn only to begin: heartbeat and answer are taken as they arrive", async () => {
+  test("a read round needs a turn only to start; heartbeats and replies are handled on arrival", async () => {
     const cluster = new GroupCluster(3, { leaseReads: false });
     await cluster.start();
     const findLeader = () =>
@@ -152,7 +152,7 @@ describe("raft group", () => {
     assert.equal(cluster.clock.pendingDeferCount, 0);
   });
 
-  test("a waiter that throws when an answer serves it stops the group, as a bug in a turn does", async () => {
+  test("a read waiter that throws outside a turn stops the group", async () => {
     const cluster = new GroupCluster(3, { leaseReads: false });
     await cluster.start();
     const findLeader = () =>
@@ -169,7 +169,7 @@ describe("raft group", () => {
     assert.equal(leader.stopped?.code, "DT_RAFT_INTERNAL");
   });
 
-  test("more than the limit is refused, without being executed", async () => {
+  test("calls over the limits are rejected without being executed", async () => {
     const cluster = new GroupCluster(3, {
       maxPendingProposals: 5,
       maxEntryBytes: 100,
@@ -246,7 +246,7 @@ describe("raft group", () => {
     assert.deepEqual(cluster.node(away).machine.items, written);
   });
 
-  test("a poisoned log stops the group and leaves what waited unknown", async () => {
+  test("a poisoned log stops the group, and pending writes end as unknown", async () => {
     const cluster = new GroupCluster(1);
     const log = new FailingLog(cluster.clock);
     cluster.node(1).log = log;
@@ -260,7 +260,7 @@ describe("raft group", () => {
     assert.equal(outcome.error?.cause, log.error);
   });
 
-  test("a full disk refuses writes, and service resumes when space returns", async () => {
+  test("a full disk rejects writes, and service resumes when space returns", async () => {
     const cluster = new GroupCluster(1);
     const log: FailingLog & RaftLog = new FailingLog(cluster.clock);
     cluster.node(1).log = log;
@@ -284,7 +284,7 @@ describe("raft group", () => {
     assert.deepEqual(leader.machine.items, ["before", "taken", "after"]);
   });
 
-  test("close fails what waits and everything after, and can be called twice", async () => {
+  test("close fails pending and later calls, and is idempotent", async () => {
     const cluster = new GroupCluster(3);
     await cluster.start();
     const leader = await cluster.leader();

@@ -3,7 +3,7 @@ import { type ClientCall, runMix, SimGroups } from "../../testing/index.ts";
 
 const RUNS = Number(process.env["SIM_RUNS"] ?? 30);
 
-test("groups that take snapshots all the time do so, too, and members catch up by them", async () => {
+test("groups that take frequent snapshots stay correct, and members catch up from snapshots", async () => {
   const onlySeed = process.env["SIM_SEED"];
   const seeds =
     onlySeed === undefined ? Array.from({ length: RUNS / 2 }, (_, i) => i + 1) : [+onlySeed];
@@ -68,7 +68,7 @@ test("S20 groups whose log is the data keep all that is retained on every member
   expect(cutLogs).toBeGreaterThan(seeds.length);
 }, 0);
 
-test("groups under random faults answer every call truly, and recover", async () => {
+test("groups under random faults respond correctly to every call and recover", async () => {
   const onlySeed = process.env["SIM_SEED"];
   const seeds =
     onlySeed === undefined ? Array.from({ length: RUNS }, (_, i) => i + 1) : [+onlySeed];
@@ -98,7 +98,7 @@ test("groups under random faults answer every call truly, and recover", async ()
   expect(diskFailures).toBeGreaterThan(seeds.length / 4);
 }, 0);
 
-test("groups whose members, snapshots and sessions all change at once apply every call once", async () => {
+test("groups with concurrent membership changes, snapshots and sessions apply every call once", async () => {
   const onlySeed = process.env["SIM_SEED"];
   const seeds =
     onlySeed === undefined ? Array.from({ length: RUNS / 2 }, (_, i) => i + 1) : [+onlySeed];

@@ -3,7 +3,7 @@ import { SimGroups } from "../../testing/index.ts";
 
 const RUNS = Number(process.env["SIM_RUNS"] ?? 12);
 
-test("N11 members of two versions reach a level under faults, and a clock that leaps ends no session", async () => {
+test("N11 members of two versions reach a feature level under faults, and clock jumps expire no session", async () => {
   const onlySeed = process.env["SIM_SEED"];
   const seeds =
     onlySeed === undefined ? Array.from({ length: RUNS }, (_, i) => i + 1) : [+onlySeed];

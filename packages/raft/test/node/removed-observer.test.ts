@@ -24,12 +24,12 @@ test("a read that waits at an observer ends when the observer is removed", async
   expect(read.text).toBe("DT_RAFT_NOT_LEADER");
 });
 
-test("every member that is removed hears of it, one without a vote as well", async () => {
+test("every removed member, including an observer, learns of its removal", async () => {
   const cluster = new GroupCluster(4);
   await cluster.start();
   const member = (nodeId: number) => ({ nodeId, host: `host${nodeId}`, port: 7000 + nodeId });
   const ids = [1, 2, 3, 4];
-  /** Whoever leads goes on where the one before has handed over. */
+  /** After a leadership transfer, the next leader continues the change. */
   const change = async (voterIds: readonly number[], observerIds: readonly number[]) => {
     const members = { voters: voterIds.map(member), observers: observerIds.map(member) };
     let isDone = false;

@@ -6,8 +6,8 @@ import type { RaftError } from "../../src/errors.ts";
 import { MemoryLog } from "../../src/log/memory-log.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
-/** Promises settle only when the dispatcher has run whatever was ready: a successor may be heard before. */
-test("a change whose entry was replaced is not told as committed, though its successor was heard at once", async () => {
+/** Promises settle only after the dispatcher's turn, so a new leader's message may be processed first. */
+test("a change whose entry was replaced is not reported as committed, even if the new leader's append arrives immediately", async () => {
   const cluster = new GroupCluster(3);
   await cluster.start();
   const { id, group } = await cluster.leader();

@@ -5,8 +5,8 @@ import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import { EntryType } from "../../src/entry/record.ts";
 import { GroupCluster, Outcome } from "./group-cluster.ts";
 
-/** A process that stood still hears of two leaders at once: what it had proposed is gone, and others' entries stand there. */
-test("a write is not answered by the entry that took its place, though both come in one turn", async () => {
+/** A stalled process receives appends from two leaders in one turn, and their entries replace its proposals. */
+test("a write does not get the result of the entry that replaced it in the same turn", async () => {
   const cluster = new GroupCluster(3);
   cluster.onWay = (message) => (message.kind === MessageKind.append ? null : message);
   await cluster.start();
@@ -29,8 +29,8 @@ test("a write is not answered by the entry that took its place, though both come
   expect(mine.text).toBe("DT_RAFT_LEADERSHIP_LOST");
 });
 
-/** The next leader had not got the first write, and named this node its successor at once. */
-test("a write for one term only is not appended in a later one, after what it followed was replaced", async () => {
+/** The next leader lacks the first write and immediately transfers leadership back to this node. */
+test("a write with onlyInTerm is not appended in a later term after its predecessor was replaced", async () => {
   const cluster = new GroupCluster(3);
   await cluster.start();
   const { id, group, machine } = await cluster.leader();

@@ -8,7 +8,7 @@ const TICK_MS = 10;
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Three members whose leader has written lately; a rest lasts up to 30 ticks. */
+/** Three members whose leader has written recently. A member skips up to 30 ticks. */
 async function writing(): Promise<GroupCluster> {
   const cluster = new GroupCluster(3, { tickMs: TICK_MS, heartbeatMs: 300 }).keepSnapshots();
   await cluster.start();
@@ -24,7 +24,7 @@ async function write(cluster: GroupCluster, ms: number): Promise<void> {
   }
 }
 
-test("members of a group that writes now and then get a tenth of the ticks at most, and keep their leader", async () => {
+test("members of a lightly loaded group get at most a tenth of the ticks and keep their leader", async () => {
   const cluster = await writing();
   const { group } = await cluster.leader();
   const { term } = group.status();
@@ -34,7 +34,7 @@ test("members of a group that writes now and then get a tenth of the ticks at mo
   expect(group.status()).toMatchObject({ role: "leader", term });
 });
 
-test("a snapshot that is asked for does not wait for the end of a rest", async () => {
+test("a requested snapshot does not wait for skipped ticks", async () => {
   const cluster = await writing();
   for (let round = 0; round < 5; round++) {
     const taking = cluster.nodes.flatMap(({ group }) => group?.takeSnapshot() ?? []);
@@ -46,7 +46,7 @@ test("a snapshot that is asked for does not wait for the end of a rest", async (
   }
 });
 
-test("who waits for a group that rests is let go when its time is over", async () => {
+test("a drain times out on time while the group skips ticks", async () => {
   const cluster = await writing();
   const { id, group } = await cluster.leader();
   cluster.isolate(id);
@@ -59,7 +59,7 @@ test("who waits for a group that rests is let go when its time is over", async (
   await draining;
 });
 
-test("a lone voter whose observer is silent falls asleep", async () => {
+test("a sole voter with a silent observer becomes quiescent", async () => {
   const cluster = new GroupCluster(2).letSleep();
   await cluster.start();
   const { id, group } = await cluster.leader();
@@ -77,7 +77,7 @@ test("a lone voter whose observer is silent falls asleep", async () => {
   expect(cluster.sleeping.get(id)?.count).toBe(1);
 });
 
-test("a group that is closed within its own tick leaves no timer, whatever is asked of it later", async () => {
+test("a group that is closed during its own tick leaves no timer, even after later calls", async () => {
   const cluster = new GroupCluster(1, { snapshotEveryEntries: 3 }).keepSnapshots();
   cluster.makeMachine = () =>
     new (class extends ListMachine {

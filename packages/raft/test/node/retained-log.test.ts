@@ -8,14 +8,14 @@ import { compact, SNAPSHOTS, write } from "./snapshot-cluster.test.kit.ts";
 
 const KEEP = "keep from ";
 
-/** Its log is the data, from the entry on that the last "keep from" names. */
+/** A state machine whose log is its data, retained from the index in the last "keep from" entry. */
 class JournalMachine extends ListMachine {
   firstRetainedIndex(): number {
     return Number(this.items.findLast((item) => item.startsWith(KEEP))?.slice(KEEP.length) ?? 1);
   }
 }
 
-/** Its disk may take nothing more, without a word. */
+/** A log whose writes can hang. */
 class HangingLog extends MemoryLog {
   hangs = false;
 
@@ -37,7 +37,7 @@ async function journals(
   return cluster;
 }
 
-/** Writes and snapshots in turns; gives the indexes of the snapshots. */
+/** Alternates writes and snapshots. Returns the snapshot indexes. */
 async function fill(cluster: GroupCluster, group: RaftGroup<number>): Promise<number[]> {
   const indexes: number[] = [];
   for (const name of ["a", "b", "c", "d", "e"]) {
@@ -53,7 +53,7 @@ async function keepFrom(cluster: GroupCluster, group: RaftGroup<number>, index: 
   await cluster.run(600);
 }
 
-/** What a consumer that begins at `index` gets from a member. */
+/** Reads a member's entries from `index` on, as a consumer would. */
 async function readFrom(group: RaftGroup<number> | null, index: number): Promise<string[]> {
   const texts: string[] = [];
   for (let next = index; ;) {
@@ -67,7 +67,7 @@ async function readFrom(group: RaftGroup<number> | null, index: number): Promise
 }
 
 describe("a log that is the data", () => {
-  test("S20 begins at entry 1 however many snapshots are taken, until the state machine moves its start", async () => {
+  test("S20 starts at entry 1 despite snapshots, until the state machine moves its start", async () => {
     const cluster = await journals(3);
     const { group } = await cluster.leader();
     const taken = await fill(cluster, group);
@@ -79,13 +79,13 @@ describe("a log that is the data", () => {
     expect((await leader.snapshots!.open()).map(({ index }) => index)).toEqual(taken.toReversed());
     const [, second = 0, third = 0, fourth = 0, fifth = 0] = taken;
     await keepFrom(cluster, group, fourth);
-    // The newest two before the mark stay, and all behind it.
+    // The two newest snapshots before the retained index stay, as do all after it.
     expect(leader.log.firstIndex).toBe(second + 1);
     const kept = (await leader.snapshots!.open()).map(({ index }) => index);
     expect(kept).toEqual([fifth, fourth, third, second]);
   });
 
-  test("S20 reaches a new member whole, which then leads and serves all of it", async () => {
+  test("S20 is fully replicated to a new member, which then leads and serves all of it", async () => {
     const cluster = await journals(3, [3]);
     const { id, group } = await cluster.leader();
     const [, second = 0, third = 0] = await fill(cluster, group);
@@ -116,7 +116,7 @@ describe("a log that is the data", () => {
     expect(await readFrom(other.group, 1)).toEqual(await readFrom(group, 1));
   });
 
-  test("S20 reaches a member that lags behind its start, and one whose oldest snapshot is damaged gives the one before", async () => {
+  test("S20 reaches a member that lags before its start, using an earlier snapshot if one is corrupt", async () => {
     const cluster = await journals(3);
     const { id, group } = await cluster.leader();
     await write(cluster, group, 10);
@@ -136,7 +136,7 @@ describe("a log that is the data", () => {
     expect(await readFrom(other.group, mark)).toEqual(await readFrom(group, mark));
   });
 
-  test("S20 stays whole over a restart, which begins with the newest snapshot", async () => {
+  test("S20 stays complete across a restart from the newest snapshot", async () => {
     const cluster = await journals(1);
     const { group } = await cluster.leader();
     const taken = await fill(cluster, group);
@@ -150,7 +150,7 @@ describe("a log that is the data", () => {
     expect((await readFrom(again, 1)).slice(0, texts.length)).toEqual(texts);
   });
 
-  test("S20 stays whole when a node crashes that has taken a snapshot ahead of its disk", async () => {
+  test("S20 stays complete when a node crashes after a snapshot that is ahead of its disk", async () => {
     const cluster = new GroupCluster(3, SNAPSHOTS).keepSnapshots();
     cluster.makeMachine = () => new JournalMachine();
     const logs = cluster.nodes.map(() => new HangingLog());

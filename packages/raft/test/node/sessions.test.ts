@@ -33,7 +33,7 @@ async function open(
 const id = (key: SessionKey, sequence: number, answered = 1) => ({ ...key, sequence, answered });
 
 describe("a call in a session", () => {
-  test("X1 that is repeated under another leader is applied once and gets its first result", async () => {
+  test("X1 that is retried under another leader is applied once and gets its first result", async () => {
     const cluster = await started();
     const first = await cluster.leader();
     const session = await open(cluster, first.group);
@@ -46,7 +46,7 @@ describe("a call in a session", () => {
     expect(second.machine.items).toEqual(["other", "once", "another"]);
   });
 
-  test("X1 whose first try was cut off is applied once, whichever try gets through", async () => {
+  test("X1 whose first attempt was partitioned is applied once, whichever attempt succeeds", async () => {
     const cluster = await started();
     const first = await cluster.leader();
     const session = await open(cluster, first.group);
@@ -62,7 +62,7 @@ describe("a call in a session", () => {
     }
   });
 
-  test("has one entry: a second one of the same handler is refused, not taken for the first", async () => {
+  test("has one entry, and a second proposal from the same handler is rejected", async () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();
     const session = await open(cluster, group);
@@ -77,7 +77,7 @@ describe("a call in a session", () => {
     expect(machine.items).toEqual(["a", "c"]);
   });
 
-  test("twice in one turn is applied once, beside calls without a session", async () => {
+  test("that arrives twice in one turn is applied once, among calls without a session", async () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();
     const session = await open(cluster, group);
@@ -112,7 +112,7 @@ describe("a call in a session", () => {
     expect(machine.items).toEqual(["second", "first"]);
   });
 
-  test("X2 of a session that is not known is refused and not applied", async () => {
+  test("X2 with an unknown session is rejected and not applied", async () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();
     const unknown = cluster.call(group, id({ session: 12_345, secret: 1n }, 1), "lost");
@@ -121,12 +121,12 @@ describe("a call in a session", () => {
     expect(machine.items).toEqual([]);
   });
 
-  test("X2 of a session that expired is refused by every member alike", async () => {
+  test("X2 with an expired session is rejected by every member", async () => {
     const cluster = await started();
     const { group, machine } = await cluster.leader();
     const session = await open(cluster, group);
     await end(cluster, cluster.call(group, id(session, 1), "kept"));
-    // An hour later by the leader's clock, which is what the log is stamped with.
+    // Advance the leader's clock, which sets the log's timestamps, by an hour.
     for (let minute = 0; minute < 61; minute++) {
       await cluster.run(200);
       cluster.clock.advance(60_000 - 200);
@@ -138,8 +138,8 @@ describe("a call in a session", () => {
   });
 });
 
-describe("a call in somebody else's session", () => {
-  test("is refused by the leader before it is proposed, and the session is unhurt", async () => {
+describe("a call in another client's session", () => {
+  test("is rejected by the leader before it is proposed and leaves the session unchanged", async () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();
     const mine = await open(cluster, group);
@@ -157,7 +157,7 @@ describe("a call in somebody else's session", () => {
         expect(stolen.error?.mayHaveExecuted).toBe(false);
       }
     }
-    // Nobody learns which sessions there are.
+    // The error does not reveal which sessions exist.
     const none = cluster.call(group, id({ session: mine.session - 1, secret: 1n }, 1), "theirs");
     expect(none.text).toBe("DT_RAFT_SESSION_EXPIRED");
     expect(group.status().lastIndex).toBe(lastIndex);
@@ -166,11 +166,11 @@ describe("a call in somebody else's session", () => {
     expect(machine.items).toEqual(["mine", "next"]);
   });
 
-  test("is refused by every member that applies it", async () => {
+  test("is rejected by every member that applies it", async () => {
     const cluster = await started();
     const { group } = await cluster.leader();
     const opening = cluster.openSession(group);
-    // Its index is the next one; the leader has not applied it yet, so it cannot tell.
+    // The session's id is the next index. The leader has not applied that entry, so it cannot check the secret.
     const guessed = { session: group.status().lastIndex + 1, secret: 1n };
     const stolen = cluster.call(group, id(guessed, 1), "theirs");
     expect([opening.text, stolen.text]).toEqual(["waits", "waits"]);
@@ -186,7 +186,7 @@ describe("a call in somebody else's session", () => {
     ]);
   });
 
-  test("is refused after a restart from a snapshot", async () => {
+  test("is rejected after a restart from a snapshot", async () => {
     const cluster = await started(1, { snapshotTailEntries: 0, tailBytes: 1 });
     const { group } = await cluster.leader();
     const mine = await open(cluster, group);
@@ -206,7 +206,7 @@ describe("a call in somebody else's session", () => {
   });
 });
 
-test("an owner that opens sessions without end takes none from others", async () => {
+test("an owner that keeps opening sessions does not evict those of other owners", async () => {
   const cluster = await started(1);
   const { group } = await cluster.leader();
   const mine = await open(cluster, group, 1n);
@@ -219,7 +219,7 @@ test("an owner that opens sessions without end takes none from others", async ()
   expect(await end(cluster, cluster.call(group, id(mine, 1), "mine"))).toBe("result 1");
 });
 
-test("a session entry of another version stops the group before it is passed over", async () => {
+test("a session entry of another version stops the group instead of being skipped", async () => {
   const cluster = await started(1);
   const first = await cluster.leader();
   await end(cluster, cluster.propose(first.group, "kept"));
@@ -251,7 +251,7 @@ test("a session entry of another version stops the group before it is passed ove
   });
 });
 
-test("X1 every call of clients that repeat until they are answered is applied once, whoever leads", async () => {
+test("X1 calls that clients retry until they succeed are applied once under any leader", async () => {
   for (const seed of [1, 2, 3]) {
     const random = new SimRandom(seed);
     const cluster = await started(3, { snapshotEveryEntries: 7, snapshotTailEntries: 0 });
@@ -264,13 +264,13 @@ test("X1 every call of clients that repeat until they are answered is applied on
         const leader = await cluster.leader();
         const outcome = cluster.call(leader.group, id(session, sequence), `call ${sequence}`);
         if (random.chance(0.3)) {
-          // The leader is cut off before, while or after the entry reaches the others.
+          // Partition the leader before, while or after the entry reaches the others.
           await cluster.run(random.pick([0, 10, 20]));
           cluster.isolate(leader.id);
           await cluster.run(4000);
           cluster.heal();
         }
-        // An answer that is lost, or is not, on its way to the client.
+        // The response may be lost.
         answer = random.chance(0.3) ? "lost" : await end(cluster, outcome);
       }
       results.push(answer);
@@ -285,7 +285,7 @@ test("X1 every call of clients that repeat until they are answered is applied on
 });
 
 describe("sessions", () => {
-  test("X3 are in snapshots: a member restored from one answers repeated calls alike", async () => {
+  test("X3 survive snapshots, so a restored member responds identically to retries", async () => {
     const cluster = await started(3, { snapshotTailEntries: 0, tailBytes: 1 });
     const first = await cluster.leader();
     const session = await open(cluster, first.group);

@@ -7,7 +7,7 @@ const MIB = 1 << 20;
 const WRITES = 64;
 const WRITE_BYTES = 16 << 10;
 
-/** Bytes that a leader sends to a follower that does not answer, beside so many busy groups. */
+/** The bytes that a leader sends to a silent follower when its node has `busyGroups` busy groups. */
 async function bytesAhead(busyGroups: number): Promise<number> {
   const cluster = new GroupCluster(3);
   for (let i = 0; i < busyGroups; i++) {
@@ -30,7 +30,7 @@ async function bytesAhead(busyGroups: number): Promise<number> {
   return bytes;
 }
 
-test("a leader sends less ahead of answers when other groups of its node are busy", async () => {
+test("a leader keeps fewer bytes in flight when other groups of its node are busy", async () => {
   expect(await bytesAhead(1)).toBeGreaterThanOrEqual(WRITES * WRITE_BYTES);
   expect(await bytesAhead(1000)).toBeLessThanOrEqual(MIB / 4 + WRITE_BYTES);
 });

@@ -42,7 +42,7 @@ function serviceOf(create: () => Sum): SimulatedService<Sum> {
   };
 }
 
-test("a seed is one and the same run, with crashes and restored snapshots", async () => {
+test("a seed reproduces its run, including crashes and restores", async () => {
   const report = await simulateStateMachine(
     7,
     serviceOf(() => new Sum()),
@@ -56,7 +56,7 @@ test("a seed is one and the same run, with crashes and restored snapshots", asyn
   ).toEqual(report);
 });
 
-test("a state machine that uses chance is found", async () => {
+test("detects a nondeterministic state machine", async () => {
   class Lucky extends Sum {
     override applyBatch(entries: EntryCursor, results: number[]): void {
       super.applyBatch(entries, results);
@@ -73,7 +73,7 @@ test("a state machine that uses chance is found", async () => {
   });
 });
 
-test("a snapshot that lacks a part of the state is found", async () => {
+test("detects an incomplete snapshot", async () => {
   class Forgetful extends Sum {
     override async restoreSnapshot(chunks: AsyncIterable<Buffer>): Promise<void> {
       await super.restoreSnapshot(chunks);
@@ -88,7 +88,7 @@ test("a snapshot that lacks a part of the state is found", async () => {
   ).rejects.toThrow(/^(results|state): /u);
 });
 
-test("what a state machine throws comes out as it was thrown", async () => {
+test("rethrows a state machine's error unchanged", async () => {
   class Strict extends Sum {
     override applyBatch(entries: EntryCursor, results: number[]): void {
       super.applyBatch(entries, results);

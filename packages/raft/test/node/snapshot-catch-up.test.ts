@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { type Message, MessageKind, SnapshotStatus } from "../../src/core/message.ts";
 import { compact, isChunk, items, started, write } from "./snapshot-cluster.test.kit.ts";
 
-describe("a follower behind the log's head", () => {
+describe("a follower that needs compacted entries", () => {
   test("S1 gets a snapshot and then the log", async () => {
     const cluster = await started(3, {}, [3]);
     const { group, log, machine } = await cluster.leader();
@@ -17,7 +17,7 @@ describe("a follower behind the log's head", () => {
     expect(cluster.node(3).machine.snapshotsTaken).toBe(0);
   });
 
-  test("gets one snapshot, however many are taken until it has the log behind it", async () => {
+  test("gets only one snapshot, however many are taken while it catches up", async () => {
     const cluster = await started(3, { snapshotKeep: 1, snapshotWindowChunks: 1 }, [3]);
     const { group, log } = await cluster.leader();
     await write(cluster, group, 1000);
@@ -72,7 +72,7 @@ describe("a follower behind the log's head", () => {
     await cluster.runUntil("the follower", () => items(cluster, 3).length === 300);
   });
 
-  test("S3 that swallows every message costs the others nothing, and the end waits for nobody", async () => {
+  test("S3 that drops every message does not slow the others or block shutdown", async () => {
     const cluster = await started(4, {}, [4]);
     cluster.onWay = (message) => (message.to === 4 ? null : message);
     const { id, group } = await cluster.leader();
@@ -85,7 +85,7 @@ describe("a follower behind the log's head", () => {
     await cluster.stop(id);
   });
 
-  test("S4 goes on where a broken transfer stopped, as long as it is the same snapshot", async () => {
+  test("S4 resumes an interrupted transfer of the same snapshot", async () => {
     const cluster = await started(3, {}, [3]);
     const { id, group } = await cluster.leader();
     await write(cluster, group, 1500);
@@ -121,7 +121,7 @@ describe("a follower behind the log's head", () => {
     expect(new Set(resumed).size).toBe(resumed.length);
   });
 
-  test("S4 begins anew when another snapshot has taken its place", async () => {
+  test("S4 restarts the transfer when a newer snapshot has replaced the old one", async () => {
     const cluster = await started(3, { snapshotKeep: 1 }, [3]);
     const { group } = await cluster.leader();
     await write(cluster, group, 300);
@@ -146,7 +146,7 @@ describe("a follower behind the log's head", () => {
     expect(first[0]).toMatchObject({ id: newer.id, offset: 0 });
   });
 
-  test("S5 takes no chunk twice, out of order or changed, and checks the whole before it installs", async () => {
+  test("S5 accepts no duplicate, reordered or altered chunk, and verifies the snapshot before installing it", async () => {
     const cluster = await started(3, {}, [3]);
     const { group, machine } = await cluster.leader();
     await write(cluster, group, 300);
@@ -168,7 +168,7 @@ describe("a follower behind the log's head", () => {
         receiver?.onMessage(message);
       }
       if (seen % 7 === 0) {
-        // Held back until the next one has passed it.
+        // Delay this chunk until after the next one.
         held = message;
         return null;
       }
@@ -178,7 +178,7 @@ describe("a follower behind the log's head", () => {
         cluster.clock.setTimer(cluster.clock.nowMs() + 3, () => receiver?.onMessage(late));
       }
       if (seen === 3) {
-        // A flipped bit that no checksum on the way has seen.
+        // A flipped bit that the transport's checksums missed.
         const bytes = Buffer.from(message.bytes);
         bytes[3] = (bytes[3] ?? 0) ^ 0x10;
         return { ...message, bytes };
@@ -191,7 +191,7 @@ describe("a follower behind the log's head", () => {
     expect(items(cluster, 3)).toEqual(machine.items);
   });
 
-  test("S13 gets a new one when the leader's only snapshot is bad", async () => {
+  test("S13 gets a new snapshot when the leader's only one is corrupt", async () => {
     const cluster = await started(3, { snapshotKeep: 1 }, [3]);
     const { group, snapshots } = await cluster.leader();
     await write(cluster, group, 60);
@@ -202,7 +202,7 @@ describe("a follower behind the log's head", () => {
     expect(items(cluster, 3)).toEqual(items(cluster, 2));
   });
 
-  test("S14 no follower's state keeps the leader from taking one", async () => {
+  test("S14 never keeps the leader from taking a snapshot", async () => {
     const cluster = await started(3, { snapshotEveryEntries: 100 }, [3]);
     const { group, machine } = await cluster.leader();
     await write(cluster, group, 150);

@@ -4,7 +4,7 @@ import type { GroupOptions } from "../../src/node/group-options.ts";
 import type { RaftGroup } from "../../src/node/raft-group.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
-/** Snapshots of many chunks, and no entry kept behind them. */
+/** Snapshots with many chunks, and no log tail kept before them. */
 export const SNAPSHOTS: GroupOptions = {
   snapshotTailEntries: 0,
   snapshotChunkBytes: 100,
@@ -12,7 +12,7 @@ export const SNAPSHOTS: GroupOptions = {
   tailBytes: 1,
 };
 
-/** Members with snapshot stores, of which `away` are not started yet. */
+/** Starts members with snapshot stores, except those in `away`. */
 export async function started(
   size: number,
   options: GroupOptions = {},
@@ -34,7 +34,7 @@ export async function write(
   await cluster.runUntil("writes", () => outcomes.every(({ text }) => text.startsWith("result")));
 }
 
-/** A snapshot is taken on this node and its log cut. */
+/** Takes a snapshot on this node and waits for compaction. */
 export async function compact(
   cluster: GroupCluster,
   group: RaftGroup<number>,

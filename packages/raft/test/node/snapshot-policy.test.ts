@@ -3,7 +3,7 @@ import type { RaftError } from "../../src/errors.ts";
 import { GroupCluster, type Outcome } from "./group-cluster.ts";
 import { compact, items, started, write } from "./snapshot-cluster.test.kit.ts";
 
-describe("the policy", () => {
+describe("snapshot policy", () => {
   test("S11 a snapshot holds exactly the state at its index while thousands of writes flow", async () => {
     const cluster = await started(3);
     const { id, group, snapshots, machine } = await cluster.leader();
@@ -29,12 +29,12 @@ describe("the policy", () => {
     expect(held).toEqual(machine.items.slice(0, held.length));
     expect(held.length).toBeGreaterThanOrEqual(3000);
     expect(held.length).toBeLessThan(5000);
-    // The no-op of the term is the only entry that is no item.
+    // The term's no-op is the only entry that is not an item.
     expect(meta.index).toBe(held.length + 1);
     expect(cluster.node(id).log.firstIndex).toBe(meta.index + 1);
   });
 
-  test("S11 a snapshot is of the moment that it is named after, however long its store takes to begin it", async () => {
+  test("S11 a snapshot matches its index even if the store is slow to create it", async () => {
     const cluster = await started(3, { snapshotKeep: 1 }, [3]);
     const { group, snapshots } = await cluster.leader();
     const store = snapshots!;
@@ -57,7 +57,7 @@ describe("the policy", () => {
     expect(items(cluster, 3)).toEqual(items(cluster, group.nodeId));
   });
 
-  test("S12 what becomes due during a build is looked at after it", async () => {
+  test("S12 a snapshot that becomes due during a build is taken after it", async () => {
     const cluster = await started(1, { snapshotEveryEntries: 100 });
     const { group, machine, snapshots } = await cluster.leader();
     for (let round = 0; round < 10; round++) {
@@ -71,7 +71,7 @@ describe("the policy", () => {
     expect(await snapshots!.open()).toHaveLength(2);
   });
 
-  test("time alone makes one due, but only when something was applied since", async () => {
+  test("elapsed time triggers a snapshot only if entries were applied since the last one", async () => {
     const cluster = await started(1, { snapshotEveryMs: 1000 });
     const { group, machine } = await cluster.leader();
     await write(cluster, group, 3);
@@ -89,7 +89,7 @@ describe("the policy", () => {
     expect(log.firstIndex).toBe(index - 9);
   });
 
-  test("the tail has fewer entries where they would take too many bytes", async () => {
+  test("the tail is also limited by bytes", async () => {
     const cluster = await started(1, { snapshotTailEntries: 40, snapshotTailBytes: 10_000 });
     const { group, log } = await cluster.leader();
     await write(cluster, group, 50, "x".repeat(950));
@@ -97,7 +97,7 @@ describe("the policy", () => {
     expect(log.firstIndex).toBe(index - 9);
   });
 
-  test("a state machine that cannot begin one fails that one, and the group goes on", async () => {
+  test("a state machine that cannot start a snapshot fails only that snapshot", async () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();
     await write(cluster, group, 10);
@@ -114,7 +114,7 @@ describe("the policy", () => {
     await compact(cluster, group);
   });
 
-  test("a member that has nothing to take says so in time", async () => {
+  test("a snapshot request fails promptly if no entry has been applied", async () => {
     const cluster = new GroupCluster(3).keepSnapshots();
     await cluster.start(1);
     const { group } = cluster.node(1);
@@ -130,7 +130,7 @@ describe("the policy", () => {
     await compact(cluster, group!);
   });
 
-  test("a group without a store says so", async () => {
+  test("a snapshot request fails in a group without a snapshot store", async () => {
     const cluster = new GroupCluster(1);
     await cluster.start();
     const { group } = await cluster.leader();

@@ -71,7 +71,7 @@ describe("B6 a restart", () => {
     expect(items(cluster)).toHaveLength(25);
   });
 
-  test("(c) with both restores the one and applies the other", async () => {
+  test("(c) with both restores the snapshot and applies the log", async () => {
     const cluster = await started(1);
     const { group } = await cluster.leader();
     await write(cluster, group, 20);
@@ -108,7 +108,7 @@ describe("B6 a restart", () => {
   });
 });
 
-test("B5 a single voter leads at once after a restart and applies each entry once", async () => {
+test("B5 a single voter leads immediately after a restart and applies each entry once", async () => {
   const cluster = await started(1);
   const { group } = await cluster.leader();
   await write(cluster, group, 20);
@@ -141,7 +141,7 @@ test("B7 every member has the state it had, after all of them restarted", async 
   }
 });
 
-test("S10 a configuration stays, however many snapshots are taken behind it", async () => {
+test("S10 a configuration survives any number of later snapshots", async () => {
   const cluster = await started(1);
   await cluster.stop(1);
   await appendConfig(cluster);
@@ -159,8 +159,8 @@ test("S10 a configuration stays, however many snapshots are taken behind it", as
   expect(last.membershipIndex).toBe(membershipIndex);
 });
 
-describe("a damaged snapshot", () => {
-  test("falls back to the one before, for which the log is still there", async () => {
+describe("a corrupt snapshot", () => {
+  test("falls back to the previous one, whose log is retained", async () => {
     const cluster = await started(1);
     const { group, snapshots } = await cluster.leader();
     await write(cluster, group, 20);
@@ -176,7 +176,7 @@ describe("a damaged snapshot", () => {
     expect(items(cluster)).toEqual(before);
   });
 
-  test("that nothing stands behind is fetched from the leader, and until then the node votes and stores", async () => {
+  test("without a fallback is fetched from the leader, while the node votes and stores entries", async () => {
     const cluster = await started(3, { snapshotKeep: 1 });
     const { group } = await cluster.leader();
     await write(cluster, group, 20);
@@ -193,7 +193,7 @@ describe("a damaged snapshot", () => {
     expect(items(cluster, lost.id)).toEqual((await cluster.leader()).machine.items);
   });
 
-  test("that nobody could replace is refused, with what is missing", async () => {
+  test("that no peer can replace fails startup and reports what is missing", async () => {
     const cluster = await started(1, { snapshotKeep: 1 });
     const { group, snapshots } = await cluster.leader();
     await write(cluster, group, 20);
@@ -207,7 +207,7 @@ describe("a damaged snapshot", () => {
   });
 });
 
-test("a state machine that refuses a good snapshot stops its group visibly", async () => {
+test("a state machine that rejects a valid snapshot stops its group with an error", async () => {
   const cluster = new GroupCluster(3, SNAPSHOTS).keepSnapshots();
   await cluster.start(1, 2);
   const { group } = await cluster.leader();
@@ -221,7 +221,7 @@ test("a state machine that refuses a good snapshot stops its group visibly", asy
   await write(cluster, group, 5, "later");
 });
 
-test("B10 a group that is stopped while it takes or installs a snapshot ends at once", async () => {
+test("B10 a group stops promptly while it takes or installs a snapshot", async () => {
   const cluster = new GroupCluster(3, SNAPSHOTS).keepSnapshots();
   await cluster.start(1, 2);
   const { id, group } = await cluster.leader();
@@ -236,7 +236,7 @@ test("B10 a group that is stopped while it takes or installs a snapshot ends at 
   expect(await cluster.node(id).snapshots!.open()).toEqual([]);
 });
 
-/** A configuration of one more observer, committed by what follows it. */
+/** Appends a configuration with one more observer. Later entries commit it. */
 async function appendConfig(cluster: GroupCluster): Promise<void> {
   const { log } = cluster.node(1);
   const { hardState, lastIndex, lastChain } = await log.open();
@@ -259,7 +259,7 @@ async function appendConfig(cluster: GroupCluster): Promise<void> {
   await log.close();
 }
 
-/** The same entries in another log, as a disk copied earlier has them. */
+/** Copies the entries to another log, simulating an earlier disk image. */
 async function copyOf(cluster: GroupCluster, into: MemoryLog): Promise<MemoryLog> {
   const { log } = cluster.node(1);
   const { hardState, lastIndex } = await log.open();
@@ -286,7 +286,7 @@ async function store(cluster: GroupCluster, log: MemoryLog, content: Content): P
   await cluster.runUntil("the copy", () => isStored);
 }
 
-test("B6 whoever lost a state newer than the leader's snapshot gets one that is new enough, once", async () => {
+test("B6 a member that lost a state newer than the leader's snapshot gets one sufficiently new snapshot", async () => {
   const cluster = await started(3, { snapshotKeep: 1 });
   const { group } = await cluster.leader();
   await write(cluster, group, 10);

@@ -4,11 +4,11 @@ import { SnapshotSlots } from "../../src/node/snapshots/snapshot-slots.ts";
 import { GroupCluster } from "./group-cluster.ts";
 import { compact, isChunk, items, SNAPSHOTS, started, write } from "./snapshot-cluster.test.kit.ts";
 
-describe("a transfer that is not taken", () => {
+describe("an interrupted snapshot transfer", () => {
   const STATUSES = { busy: SnapshotStatus.busy, refused: SnapshotStatus.refused };
 
   for (const [name, status] of Object.entries(STATUSES)) {
-    test(`S19 answered with ${name} ends at once and is made again`, async () => {
+    test(`S19 with the reply ${name} ends immediately and is retried`, async () => {
       const cluster = await started(3, {}, [3]);
       const { id, group } = await cluster.leader();
       await write(cluster, group, 100);
@@ -29,7 +29,7 @@ describe("a transfer that is not taken", () => {
     });
   }
 
-  test("S19 whose last answer is lost is known to be installed by the next ack", async () => {
+  test("S19 whose last reply is lost is completed by the next ack", async () => {
     const cluster = await started(3, {}, [3]);
     const { group } = await cluster.leader();
     await write(cluster, group, 100);
@@ -44,7 +44,7 @@ describe("a transfer that is not taken", () => {
     await cluster.runUntil("the log", () => items(cluster, 3).length === 105, 3000);
   });
 
-  test("S19 whose sender is gone is taken up by the next leader", async () => {
+  test("S19 whose sender is gone is continued by the next leader", async () => {
     const cluster = await started(3, { snapshotKeep: 1 }, [3]);
     const first = await cluster.leader();
     await write(cluster, first.group, 300);
@@ -60,14 +60,14 @@ describe("a transfer that is not taken", () => {
     };
     await cluster.start(3);
     await cluster.runUntil("a part of it", () => chunks > 5);
-    // With the sender gone only the other one can lead, and only with the vote of the one that installs.
+    // Without the sender, only the other node can lead, and it needs the vote of the installing node.
     cluster.isolate(first.id);
     await cluster.runUntil("the follower", () => items(cluster, 3).length === 300);
     cluster.heal();
     await cluster.leader();
   });
 
-  test("S17 one host sends only so many at a time, and the others wait their turn", async () => {
+  test("S17 a host limits concurrent sends and queues the rest", async () => {
     const cluster = new GroupCluster(7, SNAPSHOTS).keepSnapshots();
     cluster.slots = new SnapshotSlots(1, 3);
     await cluster.start(1, 2, 3, 4);
@@ -80,7 +80,7 @@ describe("a transfer that is not taken", () => {
     expect(cluster.slots.maxSendsSeen).toBe(1);
   });
 
-  test("S17 who waits for a snapshot to be built keeps no other transfer of its host waiting", async () => {
+  test("S17 a transfer that waits for a snapshot build does not block the host's other transfers", async () => {
     const cluster = new GroupCluster(3, { ...SNAPSHOTS, snapshotKeep: 1 }).keepSnapshots();
     cluster.slots = new SnapshotSlots(1, 3);
     await cluster.start(1, 2);
@@ -92,7 +92,7 @@ describe("a transfer that is not taken", () => {
     await cluster.start(3);
     await cluster.run(5000);
     expect(items(cluster, 3)).toEqual([]);
-    // Another group of the host has one to send.
+    // Another group on the host requests a send slot.
     let isGranted = false;
     cluster.slots.requestSend(() => void (isGranted = true));
     await cluster.runUntil("the slot", () => isGranted, 5000);
@@ -101,7 +101,7 @@ describe("a transfer that is not taken", () => {
     await cluster.runUntil("the follower", () => items(cluster, 3).length === 60);
   });
 
-  test("S17 a host that receives enough already puts others off, and nothing fails", async () => {
+  test("S17 a host at its receive limit defers other transfers, and none fails", async () => {
     const cluster = new GroupCluster(7, SNAPSHOTS).keepSnapshots();
     cluster.slots = new SnapshotSlots(3, 1);
     await cluster.start(1, 2, 3, 4);

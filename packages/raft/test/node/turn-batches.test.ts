@@ -12,12 +12,12 @@ interface Call {
   readonly outcome: Outcome;
 }
 
-/** Messages to some members are held back and come all at once; disks of some answer late, and all at once. */
+/** Holds back some members' messages and disk writes, and then releases them together. */
 class BatchedTurns {
   readonly #random: SimRandom;
   readonly cluster: GroupCluster;
   readonly #held = new Map<number, Message[]>();
-  /** Stand still: nothing comes from them, either. */
+  /** Stalled members, which also send nothing. */
   readonly #mute = new Set<number>();
   readonly #heldLogs = new Map<number, (() => void)[]>();
   readonly calls: Call[] = [];
@@ -128,7 +128,7 @@ class BatchedTurns {
         break;
       case 2:
       case 3: {
-        // All that it missed, and what is asked of it, in one turn.
+        // Deliver all held input and new calls in one turn.
         this.#writes(id, 2);
         this.#reads(id);
         this.#release(id);
@@ -177,7 +177,7 @@ class BatchedTurns {
     for (let i = 0; i < count; i++) {
       const text = `w${this.calls.length}`;
       if (this.#random.chance(0.1)) {
-        // Proposes again from within an answer.
+        // Propose again from within a response callback.
         const outcome = new Outcome();
         const again = { text: `${text}-again`, outcome: new Outcome() };
         const payload = Buffer.from(text);
@@ -223,7 +223,7 @@ class BatchedTurns {
   }
 }
 
-test("whatever comes together in one turn, every call is answered truly", async () => {
+test("every call gets a correct response, whatever inputs share a turn", async () => {
   const totals = { ok: 0, lost: 0, reads: 0 };
   for (let seed = FROM; seed < FROM + RUNS; seed++) {
     const run = new BatchedTurns(seed);

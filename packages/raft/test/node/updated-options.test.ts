@@ -12,7 +12,7 @@ const SLOW = {
 };
 const FAST = { electionTimeoutMinMs: 90, electionTimeoutMaxMs: 180, heartbeatMs: 30, tickMs: 10 };
 
-/** Without leases; resolves to who leads, and to all who were told to lead. */
+/** Starts a cluster without leases. `leaders` records every node that becomes leader. */
 async function startCluster(size: number, options: GroupOptions) {
   const cluster = new GroupCluster(size, { ...options, leaseReads: false });
   const leaders: NodeId[] = [];
@@ -28,29 +28,32 @@ describe("C7 options that change while the group runs", () => {
   test.each([
     ["shorter", SLOW, FAST],
     ["longer", FAST, SLOW],
-  ])("%s times cause no election, whoever gets them first, and then hold", async (_, old, next) => {
-    for (const order of [0, 1, 2]) {
-      const { cluster, leaders } = await startCluster(3, old);
-      await cluster.run(2 * SLOW.electionTimeoutMaxMs);
-      const nodes = [...cluster.nodes.slice(order), ...cluster.nodes.slice(0, order)];
-      const terms = () => cluster.nodes.map(({ group }) => group?.status().term);
-      const before = terms();
-      for (const { group } of nodes) {
-        group?.updateOptions(next);
-        await cluster.run(old.electionTimeoutMinMs / 10);
+  ])(
+    "%s timeouts cause no election in any rollout order, and then take effect",
+    async (_, old, next) => {
+      for (const order of [0, 1, 2]) {
+        const { cluster, leaders } = await startCluster(3, old);
+        await cluster.run(2 * SLOW.electionTimeoutMaxMs);
+        const nodes = [...cluster.nodes.slice(order), ...cluster.nodes.slice(0, order)];
+        const terms = () => cluster.nodes.map(({ group }) => group?.status().term);
+        const before = terms();
+        for (const { group } of nodes) {
+          group?.updateOptions(next);
+          await cluster.run(old.electionTimeoutMinMs / 10);
+        }
+        await cluster.run(4 * SLOW.electionTimeoutMaxMs);
+        expect([leaders.length, terms()]).toEqual([1, before]);
+        cluster.isolate(leaders[0] ?? 0);
+        const sinceMs = cluster.clock.nowMs();
+        await cluster.runUntil("another leader", () => leaders.length > 1);
+        const tookMs = cluster.clock.nowMs() - sinceMs;
+        expect(tookMs).toBeGreaterThanOrEqual(next.electionTimeoutMinMs / 2);
+        expect(tookMs).toBeLessThan(4 * next.electionTimeoutMaxMs);
       }
-      await cluster.run(4 * SLOW.electionTimeoutMaxMs);
-      expect([leaders.length, terms()]).toEqual([1, before]);
-      cluster.isolate(leaders[0] ?? 0);
-      const sinceMs = cluster.clock.nowMs();
-      await cluster.runUntil("another leader", () => leaders.length > 1);
-      const tookMs = cluster.clock.nowMs() - sinceMs;
-      expect(tookMs).toBeGreaterThanOrEqual(next.electionTimeoutMinMs / 2);
-      expect(tookMs).toBeLessThan(4 * next.electionTimeoutMaxMs);
-    }
-  });
+    },
+  );
 
-  test("are checked as at the start: all problems at once, and nothing changes", async () => {
+  test("are validated as at startup, with all problems reported and nothing changed", async () => {
     const { cluster } = await startCluster(1, {});
     const group = cluster.node(1).group as RaftGroup<number>;
     const before = group.options;
@@ -78,7 +81,7 @@ describe("C7 options that change while the group runs", () => {
     expect([write.text, group.options.maxEntryBytes]).toEqual(["result 1", 4]);
   });
 
-  test("give no lease before every member has the new election timeout", async () => {
+  test("allow no lease before every member has the new election timeout", async () => {
     const { cluster, leaders } = await startCluster(3, SLOW);
     const [id = 0] = leaders;
     const leader = cluster.node(id).group as RaftGroup<number>;
@@ -99,7 +102,7 @@ describe("C7 options that change while the group runs", () => {
     expect(cluster.nodes.filter(({ group }) => group?.canReadNow())).toHaveLength(1);
   });
 
-  test("give no lease that outlasts the word of voters which have changed already", async () => {
+  test("allow no lease that outlasts the promise of voters that have already changed", async () => {
     const { cluster, leaders } = await startCluster(3, SLOW);
     const [away = 0] = leaders;
     const leader = cluster.node(away).group as RaftGroup<number>;
@@ -116,7 +119,7 @@ describe("C7 options that change while the group runs", () => {
     expect(leader.canReadNow()).toBe(false);
   });
 
-  test("give no lease before voters know that one counts on them", async () => {
+  test("allow no lease before the voters know that leases are enabled", async () => {
     const { cluster, leaders } = await startCluster(3, SLOW);
     const leader = cluster.node(leaders[0] ?? 0).group as RaftGroup<number>;
     await cluster.run(2 * SLOW.heartbeatMs);
@@ -130,7 +133,7 @@ describe("C7 options that change while the group runs", () => {
     await cluster.runUntil("a lease", () => leader.canReadNow());
   });
 
-  test("do not change what leases stand on", async () => {
+  test("cannot change the timeout that leases depend on", async () => {
     const cluster = new GroupCluster(1, { leaseReads: true });
     await cluster.start();
     const { group } = await cluster.leader();

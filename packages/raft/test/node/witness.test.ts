@@ -17,14 +17,14 @@ import { GroupCluster, type Outcome } from "./group-cluster.ts";
 const WITNESS = 9;
 const PLACE: WitnessKey = { groupId: 1, incarnation: 1, witness: WITNESS };
 
-/** A store that can be away, and whose answers can be lost. */
+/** A witness store that can be unavailable or lose responses. */
 class UnsureStore implements WitnessStore {
   readonly #store = new MemoryWitnessStore();
   isAway = false;
   /** The record of this witness is gone. */
   missing = 0;
   losesAnswer: () => boolean = () => false;
-  /** Swaps are carried out, and answered after this. */
+  /** Swaps are executed immediately, but their responses wait for this promise. */
   answering: Promise<void> = Promise.resolve();
   swaps = 0;
   reads = 0;
@@ -73,7 +73,7 @@ class Pair extends GroupCluster {
     return pair;
   }
 
-  /** Who has committed in its term and leads; the other one may think so, too, until it hears of it. */
+  /** The leader that has committed in the highest term. The other node may be a stale leader. */
   async leading(): Promise<number> {
     let id = 0;
     await this.runUntil("a leader", () => {
@@ -85,7 +85,7 @@ class Pair extends GroupCluster {
     return id;
   }
 
-  /** Writes until it succeeds, as a client does that tries the other node after a refusal. */
+  /** Retries a write until it succeeds, like a client that tries the other node after a rejection. */
   async write(limitMs = 20_000): Promise<void> {
     const text = `item ${++this.#count}`;
     let outcome: Outcome | null = null;
@@ -115,14 +115,14 @@ class Pair extends GroupCluster {
     await this.write();
   }
 
-  /** Both have what is new: either may die. */
+  /** Both replicas are up to date, so either may fail. */
   isPair(): boolean {
     const leader = this.nodes.find(({ group }) => leads(group))?.group?.status();
     const [other] = leader?.progress.filter(({ nodeId }) => nodeId !== WITNESS) ?? [];
     return leader?.degradedMs === 0 && other?.matchIndex === leader.lastIndex;
   }
 
-  /** Nobody can write, however long one waits. */
+  /** Asserts that the group stays unavailable. */
   async standsStill(): Promise<void> {
     await this.run(15_000);
     assert.deepEqual(
@@ -131,7 +131,7 @@ class Pair extends GroupCluster {
     );
   }
 
-  /** Every acknowledged write is in the state of whoever leads. */
+  /** Asserts that the leader has every acknowledged write. */
   async check(): Promise<void> {
     const { machine } = this.node(await this.leading());
     const missing = this.acknowledged.filter((text) => !machine.items.includes(text));
@@ -143,7 +143,7 @@ function leads(group: GroupCluster["nodes"][number]["group"]): boolean {
   return group !== null && group.status().role === "leader";
 }
 
-/** Of one that is closed. */
+/** Copies a closed log. */
 async function copyOf(log: RaftLog): Promise<RaftLog> {
   const { hardState, lastIndex } = await log.open();
   const batches = await log.read(1, lastIndex, Infinity);
@@ -158,7 +158,7 @@ async function copyOf(log: RaftLog): Promise<RaftLog> {
 }
 
 describe("two replicas and a witness", () => {
-  test("M19 go on when one of them dies, and change places when it is back", async () => {
+  test("M19 continue when one dies, and swap roles after it returns", async () => {
     const pair = await Pair.start();
     await pair.write();
     const first = await pair.leading();
@@ -170,7 +170,7 @@ describe("two replicas and a witness", () => {
     assert.ok(degradedMs > 0);
     assert.equal(aloneMs, degradedMs);
     await pair.start(second);
-    // It catches up, and the witness is let go.
+    // The replica catches up, and the leader releases the witness.
     await pair.run(10_000);
     await pair.stop(first);
     await pair.write();
@@ -178,7 +178,7 @@ describe("two replicas and a witness", () => {
     await pair.check();
   });
 
-  test("reach the level that a change of members needs, though one of them is lost at once", async () => {
+  test("reach the feature level for membership changes even if one is lost immediately", async () => {
     const pair = await Pair.start(1);
     const first = await pair.leading();
     assert.equal(pair.node(first).group?.status().level, 0);
@@ -186,7 +186,7 @@ describe("two replicas and a witness", () => {
     await pair.runUntil("the level", () => pair.node(first).group?.status().level === 1);
   });
 
-  test("take writes again within two election timeouts, whichever of them dies", async () => {
+  test("accept writes again within two election timeouts, whichever one dies", async () => {
     const limitMs = 2 * DEFAULT_GROUP_OPTIONS.electionTimeoutMaxMs;
     const pair = await Pair.start();
     await pair.write();
@@ -212,7 +212,7 @@ describe("two replicas and a witness", () => {
     assert.equal(pair.store.swaps, swaps);
   });
 
-  test("stand still while only the one is there that lacks entries", async () => {
+  test("are unavailable while only the outdated replica is running", async () => {
     const pair = await Pair.start();
     await pair.write();
     const first = await pair.leading();
@@ -227,7 +227,7 @@ describe("two replicas and a witness", () => {
     await pair.check();
   });
 
-  test("a leader that is cut off from everything gives way, and loses what nobody acknowledged", async () => {
+  test("a fully partitioned leader steps down and loses only unacknowledged writes", async () => {
     const pair = await Pair.start();
     await pair.write();
     const first = await pair.leading();
@@ -237,7 +237,7 @@ describe("two replicas and a witness", () => {
     pair.store.isAway = true;
     const lost = pair.propose(group, "never acknowledged");
     await pair.run(100);
-    // Only the other one reaches the store again, after this one has given up.
+    // Only the other node reaches the store again, after this leader has stepped down.
     await pair.run(4000);
     pair.store.isAway = false;
     await pair.stop(first);
@@ -249,14 +249,14 @@ describe("two replicas and a witness", () => {
     assert.notEqual(lost.text, "result 2");
   });
 
-  test("an operator has the one take over that lacks entries, and only those are lost", async () => {
+  test("an operator can promote the outdated replica, losing only the entries that it lacks", async () => {
     const pair = await Pair.start();
     await pair.write();
     const first = await pair.leading();
     const second = pair.node(3 - first);
     await pair.run(5000);
     const kept = [...pair.acknowledged];
-    // It hears of commits that it does not have.
+    // The replica learns of commits that it lacks.
     pair.onWay = (message) =>
       message.kind === MessageKind.append && message.to === second.id ? null : message;
     await pair.write();
@@ -280,7 +280,7 @@ describe("two replicas and a witness", () => {
     await assert.rejects(group.takeOver(), { code: "DT_RAFT_CANNOT_CAMPAIGN" });
   });
 
-  test("either may die after the lead was moved to and fro", async () => {
+  test("either may die after leadership was transferred back and forth", async () => {
     const pair = await Pair.start();
     const first = await pair.leading();
     const second = 3 - first;
@@ -300,12 +300,12 @@ describe("two replicas and a witness", () => {
     await pair.check();
   });
 
-  test("either may die after an election in which the witness was asked, and the other one was faster", async () => {
+  test("either may die after an election in which the peer voted before the witness", async () => {
     const pair = await Pair.start();
     await pair.write();
     const first = await pair.leading();
     const second = 3 - first;
-    // The swap is carried out, and the answer to it comes after the other vote.
+    // The swap is executed, but its response arrives after the peer's vote.
     let answer: () => void = () => undefined;
     pair.store.answering = new Promise((resolve) => (answer = resolve));
     pair.travelMs = 1.5 * DEFAULT_GROUP_OPTIONS.heartbeatMs;
@@ -322,7 +322,7 @@ describe("two replicas and a witness", () => {
     await pair.check();
   });
 
-  test("a leader that is alone gets another witness in place of one that votes no more", async () => {
+  test("a degraded leader can replace a witness that no longer votes", async () => {
     const pair = await Pair.start(1);
     await pair.write();
     const first = await pair.leading();
@@ -359,7 +359,7 @@ describe("two replicas and a witness", () => {
     assert.deepEqual([pair.store.swaps, pair.store.reads], [swaps, reads]);
   });
 
-  test("need the store only to change", async () => {
+  test("need the store only when a replica fails or returns", async () => {
     const pair = await Pair.start();
     await pair.write();
     pair.store.isAway = true;
@@ -372,7 +372,7 @@ describe("two replicas and a witness", () => {
     await pair.check();
   });
 
-  test("begin only together", async () => {
+  test("start only together", async () => {
     const pair = new Pair(2, { leaseReads: false });
     pair.witness = { store: pair.store, nodeId: WITNESS };
     await pair.store.create(PLACE);
@@ -382,7 +382,7 @@ describe("two replicas and a witness", () => {
     await pair.write();
   });
 
-  test("a replica that has lost its disk leads nobody", async () => {
+  test("a replica that has lost its disk cannot lead", async () => {
     const pair = await Pair.start();
     await pair.write();
     const first = await pair.leading();
@@ -396,7 +396,7 @@ describe("two replicas and a witness", () => {
     await pair.standsStill();
   });
 
-  test("a leader that was alone goes on when its group is opened again in the same process", async () => {
+  test("a degraded leader continues when its group is reopened in the same process", async () => {
     const pair = await Pair.start();
     await pair.write();
     const first = pair.node(await pair.leading());
@@ -424,7 +424,7 @@ describe("two replicas and a witness", () => {
     await pair.write();
     await pair.stop(first.id);
     first.log = copy;
-    // The same start again, then its group opened anew in the same process, and another start.
+    // Repeat the same start, reopen the group in the same process, and then start again.
     for (const back of [1, 1, 0]) {
       first.starts -= back;
       await pair.start(first.id);
@@ -466,7 +466,7 @@ describe("two replicas and a witness", () => {
         pair.heal();
         pair.store.isAway = false;
         if (pair.node(id).group === null) {
-          // The process may have gone on without the group.
+          // The process may have outlived the group.
           pair.node(id).starts -= random.int(0, 1);
           await pair.start(id);
         }

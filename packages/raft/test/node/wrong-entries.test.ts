@@ -13,7 +13,7 @@ test.each<[string, number, Buffer, number, number]>([
   ["a negative start", 0, TEXT, -1, 2],
   ["a text", 0, "text" as never, 0, 4],
   ["nothing", 0, undefined as never, 0, 0],
-])("an entry with %s is refused, and the writes beside it are answered", async (_, ...entry) => {
+])("an entry with %s is rejected, and the other writes succeed", async (_, ...entry) => {
   const cluster = new GroupCluster(3);
   await cluster.start();
   const { group, machine } = await cluster.leader();

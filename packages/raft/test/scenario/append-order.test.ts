@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { type Append, type AppendReply, MessageKind } from "../../src/core/message.ts";
 import { APPEND_REPLIES, APPENDS, ledByFirst, messages, writeEach } from "./cluster.test.kit.ts";
 
-test("R5 an old append that arrives again cuts nothing", () => {
+test("R5 a redelivered old append truncates nothing", () => {
   const cluster = ledByFirst();
   const { network } = cluster;
   const follower = cluster.node(2);
-  // Nothing more is committed, so nothing but the follower's care protects its entries.
+  // Nothing more commits, so only the follower's conflict check protects its entries.
   network.cut([3], [1, 2]);
   const acks = messages(APPEND_REPLIES, 2, 1);
   network.hold(acks);
@@ -39,7 +39,7 @@ test("R5 an old append that arrives again cuts nothing", () => {
   expect(follower.core).toMatchObject({ lastIndex: 20, lastChain, commitIndex: 20 });
 });
 
-test("R7 a refusal that comes after the entries were acknowledged changes nothing", () => {
+test("R7 a rejection that arrives after the entries were acknowledged changes nothing", () => {
   const cluster = ledByFirst();
   const { network } = cluster;
   const leader = cluster.node(1);
@@ -107,7 +107,7 @@ test("R9 a follower that stops acknowledging gets the window and then one empty 
   expect(cluster.node(3).core.lastIndex).toBe(start + 10);
 });
 
-test("R10 entries larger than the window by bytes travel one by one, each alone", () => {
+test("R10 entries larger than the byte window are sent one at a time", () => {
   const windowBytes = 1000;
   const cluster = ledByFirst({ core: { windowBytes, maxAppendBytes: 800 }, host: { tickMs: 10 } });
   const { network } = cluster;
@@ -133,7 +133,7 @@ test("R10 entries larger than the window by bytes travel one by one, each alone"
   cluster.settle();
 });
 
-test("R14 positions that are on their way to the disk are read as they are now, whoever wrote them last", () => {
+test("R14 indexes with writes in flight are read with their latest contents", () => {
   const cluster = ledByFirst({ nodeCount: 5, core: { preVote: false, maxAppendBytes: 1 } });
   const { network } = cluster;
   const slow = cluster.node(5);
@@ -156,7 +156,7 @@ test("R14 positions that are on their way to the disk are read as they are now, 
   expect(slow.disk.pendingWrites).toBeGreaterThanOrEqual(8);
   network.heal();
   network.cut([1], [2, 3, 4, 5]);
-  // The next leader's entries reach the slow one only.
+  // The next leader's entries reach only the slow node.
   const campaigns = messages([MessageKind.vote, MessageKind.preVote], 5);
   network.hold(
     (message) => campaigns(message) || (APPENDS.includes(message.kind) && message.to !== 5),

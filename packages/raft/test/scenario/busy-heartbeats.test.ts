@@ -4,7 +4,7 @@ import { MessageKind } from "../../src/core/message.ts";
 import { GOOD_LINK, SimCluster } from "../../testing/index.ts";
 import { ledByFirst, messages } from "./cluster.test.kit.ts";
 
-test("a group that writes sends a third of the heartbeats, and its last commit is heard as soon as ever", () => {
+test("a busy group sends a third of the heartbeats without delaying its last commit", () => {
   const cluster = ledByFirst();
   const { heartbeatMs } = cluster.options;
   const heartbeats = messages([MessageKind.heartbeat], 1, 2);
@@ -43,7 +43,7 @@ test("a new leader that writes sends the first heartbeat after one interval", ()
   expect(sent.filter(messages([MessageKind.heartbeat], 1, 3)).length).toBe(1);
 });
 
-test("a follower whose appends were lost is fed again within an interval while reads are confirmed", () => {
+test("a follower whose appends were lost catches up within an interval while reads are confirmed", () => {
   const cluster = ledByFirst();
   const { heartbeatMs } = cluster.options;
   const leader = cluster.node(1);

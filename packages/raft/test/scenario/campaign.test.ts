@@ -5,18 +5,18 @@ import { SimCluster } from "../../testing/index.ts";
 import { ledByFirst, messages, VOTES } from "./cluster.test.kit.ts";
 import { ask, changeTo, prepare, rejection } from "./members.test.kit.ts";
 
-test("E13 who does not vote never campaigns: an observer, a stranger, a removed node", () => {
+test("E13 observers, non-members and removed nodes never campaign", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 5, voters: [1, 2, 3], observers: [4] });
   cluster.electLeader(1);
   cluster.settle();
   changeTo(cluster, [1, 2], [4]);
   cluster.settle();
-  // Node 3 holds the entry that removes it only when it was sent in time; it is told otherwise.
+  // Node 3 has the entry that removes it only if that was sent in time. Otherwise it is notified.
   cluster.run(5 * cluster.electionMs);
   cluster.network.hold(messages(VOTES));
   cluster.network.cut([1, 2], [3, 4, 5]);
   cluster.run(40 * cluster.electionMs);
-  // They ask whether they are members, in the term that there is: no vote can be given there.
+  // They check their membership with requests in the current term, which cannot win a vote.
   const { term } = cluster.node(1).core;
   const mayWin = ({ from, term: asked }: { from: number; term: number }): boolean =>
     from > 2 && asked > term;
@@ -50,13 +50,13 @@ describe("E17 with a committed configuration that is not applied", () => {
     expect(cluster.node(2).core.role).toBe(Role.follower);
   });
 
-  test("E17 an administrator is refused", () => {
+  test("E17 an admin request is rejected", () => {
     const cluster = lagging();
     expect(rejection(cluster, 2, { action: "campaign" })).toBe("cannotCampaign");
     expect(cluster.node(2).core.role).toBe(Role.follower);
   });
 
-  test("E17 the word of the leader is not followed", () => {
+  test("E17 timeoutNow is ignored", () => {
     const cluster = lagging();
     const { term } = cluster.node(2).core;
     cluster.network.inject({ kind: MessageKind.timeoutNow, from: 1, to: 2, term });
@@ -65,7 +65,7 @@ describe("E17 with a committed configuration that is not applied", () => {
   });
 });
 
-test("E19 a leader that is asked to campaign stays what it is", () => {
+test("E19 a leader that is asked to campaign stays leader", () => {
   const cluster = ledByFirst();
   const { term } = cluster.node(1).core;
   expect(rejection(cluster, 1, { action: "campaign" })).toBe("");
@@ -76,7 +76,7 @@ test("E19 a leader that is asked to campaign stays what it is", () => {
   expect(cluster.invariants.elections).toBe(1);
 });
 
-test("E19 a follower that is asked asks first whether it could win: a live leader stays", () => {
+test("E19 a follower that is asked to campaign runs a pre-vote, so a live leader stays", () => {
   const cluster = ledByFirst({ core: { leaseReads: false } });
   expect(rejection(cluster, 2, { action: "campaign" })).toBe("");
   expect(cluster.node(2).core.role).toBe(Role.preCandidate);
@@ -85,9 +85,9 @@ test("E19 a follower that is asked asks first whether it could win: a live leade
   expect(cluster.invariants.elections).toBe(1);
 });
 
-test("E19 a follower that a lease may count on is refused, until it has heard no leader for long", () => {
+test("E19 a follower that may back a lease rejects a campaign request until its leader has long been silent", () => {
   const cluster = ledByFirst();
-  // Node 3 would vote: it has not heard the leader for long.
+  // Node 3 would vote, because it has long had no contact with the leader.
   cluster.network.cut([1], [3]);
   cluster.network.hold(messages(VOTES, 3));
   cluster.run(2 * cluster.electionMs);

@@ -4,7 +4,7 @@ import { SimCluster } from "../../testing/index.ts";
 import { APPENDS, forSeeds, messages } from "./cluster.test.kit.ts";
 import { ask, changeTo, hasMembers, prepare, rejection, threeOf } from "./members.test.kit.ts";
 
-test("M6 a change waits for the one before it and for the leader's first commit; of rivals one wins", () => {
+test("M6 a change waits for the previous one and for the leader's first commit, and only one competing change wins", () => {
   const cluster = threeOf(5);
   expect(
     rejection(cluster, 1, prepare(cluster, 1, [1, 2, 3], [4], { leavesByItself: false })),
@@ -14,7 +14,7 @@ test("M6 a change waits for the one before it and for the leader's first commit;
   const joint = cluster.node(1).core.configuration;
   expect(rejection(cluster, 1, { action: "abort", prepareIndex: joint.index })).toBe("");
   cluster.settle();
-  // Leader 1 proposes {+4} to nobody; leader 2 proposes {-3} from the same members.
+  // Leader 1 proposes {+4}, which reaches no one. Leader 2 proposes {-3} from the same members.
   cluster.network.cut([1], [2, 3, 4, 5]);
   ask(cluster, 1, prepare(cluster, 1, [1, 2, 3], [4]));
   cluster.runUntil(() => cluster.leader !== null && cluster.leader.id !== 1, 10_000, "a rival");
@@ -29,7 +29,7 @@ test("M6 a change waits for the one before it and for the leader's first commit;
   expect(cluster.node(1).core.configuration).toMatchObject({ voters: [1, 2], observers: [3] });
 });
 
-describe("M15 what makes no sense is refused before anything is appended", () => {
+describe("M15 invalid changes are rejected before anything is appended", () => {
   const cases: [string, (cluster: SimCluster) => Parameters<typeof rejection>[2], string][] = [
     ["no voters", (c) => prepare(c, 1, []), "invalid"],
     ["a voter twice", (c) => prepare(c, 1, [1, 2, 2]), "invalid"],
@@ -84,7 +84,7 @@ describe("M15 what makes no sense is refused before anything is appended", () =>
     });
   }
 
-  test("M15 anything, of a node that does not lead", () => {
+  test("M15 any change at a non-leader", () => {
     const cluster = threeOf(4);
     expect(rejection(cluster, 2, prepare(cluster, 2, [1, 2]))).toBe("notLeader");
     expect(rejection(cluster, 4, prepare(cluster, 4, [4]))).toBe("notLeader");
@@ -92,8 +92,8 @@ describe("M15 what makes no sense is refused before anything is appended", () =>
   });
 });
 
-describe("M16 every step may be repeated", () => {
-  test("M16 a joint configuration is ended once, whatever was applied when", () => {
+describe("M16 every step is idempotent", () => {
+  test("M16 a joint configuration is ended once, whenever the leader crashes", () => {
     forSeeds(5, (seed) => {
       const cluster = threeOf(4, seed);
       changeTo(cluster, [1, 2, 3], [4]);
@@ -110,7 +110,7 @@ describe("M16 every step may be repeated", () => {
     });
   });
 
-  test("M16 prepare, commit and abort answer a repetition as they answered first", () => {
+  test("M16 retries of prepare, commit and abort get the original response", () => {
     const cluster = threeOf(4);
     const request = prepare(cluster, 1, [1, 2, 3], [4], { leavesByItself: false });
     const first = ask(cluster, 1, request).answer!;
@@ -129,7 +129,7 @@ describe("M16 every step may be repeated", () => {
     expect(lastIndex).toBe(done.index);
   });
 
-  test("M16 a commit before the joint configuration is committed is put off", () => {
+  test("M16 a commit is rejected until the joint configuration is committed", () => {
     const cluster = threeOf(4);
     cluster.network.hold(messages(APPENDS));
     const { index } = ask(cluster, 1, prepare(cluster, 1, [1, 2, 3], [4])).answer!;
@@ -155,7 +155,7 @@ function countConfigs(cluster: SimCluster, id: number): string[] {
   });
 }
 
-test("replicas and witness change one after the other", () => {
+test("replicas and the witness cannot change in the same step", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 2, hasWitness: true });
   const { id } = cluster.settle();
   const rejectionOf = (voters: number[], witness: number) => {

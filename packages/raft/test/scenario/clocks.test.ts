@@ -4,7 +4,7 @@ import { SimCluster } from "../../testing/index.ts";
 import { ledByFirst, messages } from "./cluster.test.kit.ts";
 import { MessageKind } from "../../src/core/message.ts";
 
-test("C1 wall clocks that jump change nothing", () => {
+test("C1 wall clock jumps have no effect", () => {
   const roles = (jumps: boolean): unknown => {
     const cluster = new SimCluster({ seed: 1, nodeCount: 3 });
     const seen: unknown[] = [];
@@ -30,7 +30,7 @@ test("C1 wall clocks that jump change nothing", () => {
   expect(roles(true)).toEqual(roles(false));
 });
 
-test("C2 a follower whose clock runs a fifth too fast or too slow disturbs nobody", () => {
+test("C2 a follower whose clock runs 20% fast or slow causes no election", () => {
   for (const rate of [0.8, 1.2]) {
     const cluster = ledByFirst();
     cluster.node(3).clock.setRate(rate);
@@ -40,7 +40,7 @@ test("C2 a follower whose clock runs a fifth too fast or too slow disturbs nobod
   }
 });
 
-test("C3 a leader whose process stood still steps down before it acknowledges anything", () => {
+test("C3 a paused leader steps down before it acknowledges anything", () => {
   const cluster = ledByFirst();
   const old = cluster.node(1);
   old.pause();
@@ -55,7 +55,7 @@ test("C3 a leader whose process stood still steps down before it acknowledges an
   cluster.checkHistory();
 });
 
-test("C3 a leader whose ticks stand still loses nothing that it acknowledged", () => {
+test("C3 a leader whose ticks are frozen loses no acknowledged write", () => {
   const cluster = ledByFirst();
   cluster.node(1).freezeTicks();
   cluster.run(3 * cluster.electionMs);
@@ -67,7 +67,7 @@ test("C3 a leader whose ticks stand still loses nothing that it acknowledged", (
   cluster.checkHistory();
 });
 
-test("C4 a follower that stood still hears what waits for it before it holds time against the leader", () => {
+test("C4 a paused follower processes queued messages before it times out", () => {
   const cluster = ledByFirst();
   const sent = cluster.network.record();
   cluster.node(3).pause();
@@ -78,9 +78,9 @@ test("C4 a follower that stood still hears what waits for it before it holds tim
   expect(cluster.invariants.elections).toBe(1);
 });
 
-describe("Q4 a leader that stands still with answers in its sockets", () => {
+describe("Q4 a paused leader with replies queued in its sockets", () => {
   test.each([true, false])(
-    "Q4 reads nothing old when it wakes up (check-quorum %s)",
+    "Q4 serves no stale read when it resumes (check-quorum %s)",
     (checkQuorum) => {
       const cluster = ledByFirst({ host: { useLease: false }, core: { checkQuorum } });
       const old = cluster.node(1);
@@ -100,7 +100,7 @@ describe("Q4 a leader that stands still with answers in its sockets", () => {
       old.resume();
       cluster.run(cluster.electionMs);
       cluster.settle();
-      // The first read began before the write did, so either value is right; the second saw it end.
+      // The first read began before the write, so either value is valid. The second began after it.
       expect(["ok", "refused", "unknown"]).toContain(read.outcome);
       expect(late.outcome === "ok" && late.value !== write.id).toBe(false);
       cluster.checkHistory();

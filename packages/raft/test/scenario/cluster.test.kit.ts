@@ -1,7 +1,7 @@
 import { MessageKind, type Message, type NodeId } from "../../src/core/message.ts";
 import { SimCluster, type SimClusterOptions } from "../../testing/index.ts";
 
-/** A cluster of three with node 1 as its leader, everything delivered. */
+/** A settled cluster of three with node 1 as its leader. */
 export function ledByFirst(options: Partial<SimClusterOptions> = {}): SimCluster {
   const cluster = new SimCluster({ seed: 1, nodeCount: 3, ...options });
   cluster.electLeader(1);
@@ -9,14 +9,14 @@ export function ledByFirst(options: Partial<SimClusterOptions> = {}): SimCluster
   return cluster;
 }
 
-/** Runs `body` for the seeds 1 to `count`; a failure inside a cluster names its seed. */
+/** Runs `body` for the seeds 1 to `count`. A cluster's failures report the seed. */
 export function forSeeds(count: number, body: (seed: number) => void): void {
   for (let seed = 1; seed <= count; seed++) {
     body(seed);
   }
 }
 
-/** Which messages: of these kinds, and on this route where given. */
+/** Matches messages by kind and, optionally, by sender and receiver. */
 export function messages(
   kinds: readonly MessageKind[],
   from?: NodeId,
@@ -32,7 +32,7 @@ export const VOTES: readonly MessageKind[] = [MessageKind.preVote, MessageKind.v
 export const APPENDS: readonly MessageKind[] = [MessageKind.append];
 export const APPEND_REPLIES: readonly MessageKind[] = [MessageKind.appendReply];
 
-/** Writes one after the other, each in a turn of its own. */
+/** Writes `count` entries, each in its own turn. */
 export function writeEach(cluster: SimCluster, nodeId: NodeId, count: number): void {
   for (let i = 0; i < count; i++) {
     cluster.write(nodeId);

@@ -7,7 +7,7 @@ function others(cluster: SimCluster, node: SimNode): number[] {
   return cluster.nodes.filter((other) => other !== node).map(({ id }) => id);
 }
 
-test("E7 without pre-vote a node that comes back costs one election at most, then all is stable", () => {
+test("E7 without pre-vote, a returning node causes at most one election", () => {
   const cluster = ledByFirst({ core: { preVote: false } });
   cluster.network.cut([3], [1, 2]);
   cluster.run(20 * cluster.electionMs);
@@ -23,7 +23,7 @@ test("E7 without pre-vote a node that comes back costs one election at most, the
   expect(cluster.invariants.elections).toBe(elections);
 });
 
-test("E8 the pre-vote of a node that is behind in terms counts: a leader within three timeouts", () => {
+test("E8 the pre-vote of a node with a lower term counts, so a leader is elected within three timeouts", () => {
   forSeeds(10, (seed) => {
     const logs = new Map([
       [1, preloadedLog([1], { term: 7 })],
@@ -41,14 +41,14 @@ test("E8 the pre-vote of a node that is behind in terms counts: a leader within 
   });
 });
 
-test("E9 with pre-vote on some nodes only, one stuck at a higher term with a shorter log, a leader is elected", () => {
+test("E9 a leader is elected with mixed pre-vote settings and one node with a higher term and a shorter log", () => {
   forSeeds(10, (seed) => {
     const logs = new Map([
       [1, preloadedLog([1, 1, 1], { term: 2 })],
       [2, preloadedLog([1, 1, 1], { term: 2 })],
       [3, preloadedLog([1], { term: 9 })],
     ]);
-    // Node 3 was started with pre-vote; the others do without.
+    // Only node 3 uses pre-vote.
     const cluster = new SimCluster({
       seed,
       nodeCount: 3,
@@ -62,7 +62,7 @@ test("E9 with pre-vote on some nodes only, one stuck at a higher term with a sho
   });
 });
 
-test("E10 a node that does not hear the leader, and is heard by all, deposes nobody", () => {
+test("E10 a node that can send but receives nothing from the leader does not depose it", () => {
   const cluster = ledByFirst();
   const { term } = cluster.leader!.core;
   cluster.network.cutOneWay(1, 3);
@@ -77,7 +77,7 @@ test("E10 a node that does not hear the leader, and is heard by all, deposes nob
   cluster.settle();
 });
 
-test("N1 links that lose, double, reorder and delay: all rules hold, and all is well when they end", () => {
+test("N1 invariants hold under loss, duplication, reordering and delay, and the group recovers", () => {
   const link = { delayMaxMs: 5000, lossRate: 0.3, duplicateRate: 0.5, ordered: false };
   forSeeds(3, (seed) => {
     const cluster = new SimCluster({ seed, nodeCount: 3, link });
@@ -87,14 +87,14 @@ test("N1 links that lose, double, reorder and delay: all rules hold, and all is 
     }
     expect(cluster.network.counts.reordered).toBeGreaterThan(100);
     cluster.network.setAllLinks(GOOD_LINK);
-    // What was under way still takes its time.
+    // Wait for the delayed messages that are still in flight.
     cluster.run(5000);
     cluster.settle();
     cluster.checkHistory();
   });
 });
 
-describe("N2 one node is cut off", () => {
+describe("N2 one node is partitioned", () => {
   test.each([
     ["both ways", true, true],
     ["so that nobody hears it", true, false],
@@ -146,7 +146,7 @@ test("N4 a link that flaps under load costs few terms and little throughput", ()
   expect(acknowledged(true)).toBeGreaterThanOrEqual(acknowledged(false) / 2);
 });
 
-test("N14 a link that drops what is too much says so: the follower is probed, and soon at full rate", () => {
+test("N14 an overloaded link reports drops, and the follower is probed and soon back at full rate", () => {
   const cluster = ledByFirst({ core: { maxAppendBytes: 1, windowAppends: 1000 } });
   cluster.reportUnreachable = true;
   cluster.network.clog(1, 3);
@@ -164,7 +164,7 @@ test("N14 a link that drops what is too much says so: the follower is probed, an
   expect(cluster.node(3).core.lastIndex).toBe(cluster.node(1).core.lastIndex);
 });
 
-test("R21 followers learn what is committed within a heartbeat", () => {
+test("R21 followers learn the commit index within a heartbeat", () => {
   const cluster = ledByFirst();
   writeEach(cluster, 1, 20);
   cluster.runUntil(() => cluster.node(1).core.commitIndex === 21, 100, "the commits");
@@ -172,7 +172,7 @@ test("R21 followers learn what is committed within a heartbeat", () => {
   expect(cluster.nodes.map(({ core }) => core.commitIndex)).toEqual([21, 21, 21]);
 });
 
-test("R23 no change of role touches a log: only an append that contradicts it does", () => {
+test("R23 a role change never modifies a log; only a conflicting append does", () => {
   const cluster = ledByFirst();
   cluster.network.cut([1], [3]);
   cluster.network.hold(messages(APPENDS, 1));

@@ -35,7 +35,7 @@ test("E2 split votes resolve: the median of 100 elections takes at most two time
   expect(times[50]).toBeLessThanOrEqual(2000);
 });
 
-test("E2 the timeout is drawn again for each round", () => {
+test("E2 each round draws a new timeout", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 2, host: { tickMs: 1 } });
   cluster.network.cut([1], [2]);
   const startsMs: number[] = [];
@@ -51,7 +51,7 @@ test("E2 the timeout is drawn again for each round", () => {
   expect(new Set(rounds.map((ms) => Math.round(ms / 10))).size).toBeGreaterThan(15);
 });
 
-test("E3 of two logs the one with the later last term wins, though it is shorter", () => {
+test("E3 the log with the later last term wins, even if it is shorter", () => {
   let refused = 0;
   forSeeds(20, (seed) => {
     const longer = preloadedLog([1, 1, 1, 1, 1], { term: 2 });

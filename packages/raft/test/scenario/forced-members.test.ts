@@ -3,8 +3,8 @@ import { FORCED_TERMS, planForcedMembers } from "../../src/node/recovery/forced-
 import { SimCluster } from "../../testing/index.ts";
 import { ask, hasMembers, prepare, rejection } from "./members.test.kit.ts";
 
-describe("M14 of two voters one dies before it hears of its removal", () => {
-  /** Node 1 with a joint configuration that nobody can commit. */
+describe("M14 one of two voters dies before it learns of its removal", () => {
+  /** Node 1 with a joint configuration that cannot be committed. */
   function stuck(seed: number): SimCluster {
     const cluster = new SimCluster({ seed, nodeCount: 2 });
     cluster.electLeader(1);
@@ -17,7 +17,7 @@ describe("M14 of two voters one dies before it hears of its removal", () => {
     return cluster;
   }
 
-  test("M14 the group stands still until it is back", () => {
+  test("M14 the group is unavailable until the voter returns", () => {
     const cluster = stuck(1);
     cluster.node(2).start();
     cluster.runUntil(() => hasMembers(cluster, [1]), 10 * cluster.electionMs, "the removal");
@@ -25,7 +25,7 @@ describe("M14 of two voters one dies before it hears of its removal", () => {
     cluster.run(10);
   });
 
-  test("M14 an operator who knows that it is gone for good makes the other one the group; its id is burnt", () => {
+  test("M14 an operator can force the survivor to be the only member, which retires the other id", () => {
     const cluster = stuck(2);
     const node = cluster.node(1);
     const { term } = node.core;
@@ -45,7 +45,7 @@ describe("M14 of two voters one dies before it hears of its removal", () => {
     expect(write.outcome).toBe("ok");
     expect(node.core.term).toBeGreaterThan(term + FORCED_TERMS);
     expect(rejection(cluster, 1, prepare(cluster, 1, [1], [2]))).toBe("invalid");
-    // Should it come back all the same it wins nothing as long as the group runs.
+    // If the removed node returns anyway, it wins no election while the group runs.
     cluster.script(() => cluster.node(2).start());
     cluster.run(20 * cluster.electionMs);
     expect(node.leads).toBe(true);

@@ -5,7 +5,7 @@ import { MessageKind } from "../../src/core/message.ts";
 import { SimCluster } from "../../testing/index.ts";
 import { ask, changeTo, hasMembers, prepare, rejection, threeOf } from "./members.test.kit.ts";
 
-test("M7 a removed node that never heard of it disturbs nobody, and stops when it is told", () => {
+test("M7 a node that missed its removal causes no disruption and stops when it is notified", () => {
   const cluster = threeOf(3);
   cluster.network.cut([3], [1, 2]);
   changeTo(cluster, [1, 2]);
@@ -23,7 +23,7 @@ test("M7 a removed node that never heard of it disturbs nobody, and stops when i
   expect(cluster.invariants.elections).toBe(1);
 });
 
-test("M7 nodes without pre-vote are told too before they disturb a term", () => {
+test("M7 a removed node without pre-vote is notified before it disrupts a term", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 3, core: { preVote: false } });
   cluster.electLeader(1);
   cluster.settle();
@@ -36,7 +36,7 @@ test("M7 nodes without pre-vote are told too before they disturb a term", () => 
   expect(cluster.leader?.id).toBe(1);
 });
 
-test("M8 an id does not come back: the same address takes another one, and the old one is not heard", () => {
+test("M8 a removed id cannot return: the address needs a new id, and the old id is ignored", () => {
   const cluster = threeOf(4);
   changeTo(cluster, [1, 2]);
   const again = prepare(cluster, 1, [1, 2], [3]);
@@ -59,7 +59,7 @@ test("M8 an id does not come back: the same address takes another one, and the o
   expect(cluster.node(1).core).toMatchObject({ term, role: Role.leader });
 });
 
-test("M8 a node that deleted its log comes back with its old id when the change says that it may", () => {
+test("M8 a node that deleted its log can return with its old id if the change allows it", () => {
   const cluster = threeOf(3);
   changeTo(cluster, [1, 2]);
   cluster.node(3).removeLog();
@@ -78,7 +78,7 @@ test("M8 a node that deleted its log comes back with its old id when the change 
   cluster.checkHistory();
 });
 
-test("M9 a former voter with a higher term deposes the leader once at most when it follows again", () => {
+test("M9 a former voter with a higher term deposes the leader at most once when it reconnects", () => {
   const cluster = new SimCluster({ seed: 3, nodeCount: 3, core: { preVote: false } });
   cluster.electLeader(1);
   cluster.settle();

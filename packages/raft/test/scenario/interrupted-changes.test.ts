@@ -5,7 +5,7 @@ import { messages } from "./cluster.test.kit.ts";
 import { ask, changeTo, hasMembers, prepare, threeOf } from "./members.test.kit.ts";
 
 describe("M4 a leader that dies in the middle of a change", () => {
-  test("M4 a before the joint configuration is on a quorum: the old members go on", () => {
+  test("M4 a before the joint configuration is on a quorum: the old members continue", () => {
     const cluster = threeOf(4);
     changeTo(cluster, [1, 2, 3], [4]);
     cluster.settle();
@@ -43,7 +43,7 @@ describe("M4 a leader that dies in the middle of a change", () => {
     expect(final.index).toBeGreaterThan(index + 1);
   });
 
-  test("M4 c with the final configuration on its own disk only: the next leader makes it again", () => {
+  test("M4 c with the final configuration only on its own disk: the next leader appends it again", () => {
     const cluster = threeOf(4);
     changeTo(cluster, [1, 2, 3], [4]);
     cluster.settle();
@@ -64,7 +64,7 @@ describe("M4 a leader that dies in the middle of a change", () => {
   });
 });
 
-test("M4 the last configuration reached only members that it takes the vote from: one of them is elected and ends the change", () => {
+test("M4 if only demoted members have the final configuration, one of them is elected and completes the change", () => {
   const cluster = new SimCluster({ seed: 4, nodeCount: 3 });
   cluster.electLeader(1);
   const call = ask(cluster, 1, prepare(cluster, 1, [3], [1, 2], { leavesByItself: false }));
@@ -84,7 +84,7 @@ test("M4 the last configuration reached only members that it takes the vote from
   expect(cluster.settle().id).toBe(3);
 });
 
-test("M11 a restart goes on with the newest configuration of the log, committed or not", () => {
+test("M11 a restart uses the log's newest configuration, whether or not it is committed", () => {
   const cluster = threeOf(4);
   cluster.network.cut([1], [2, 3, 4]);
   ask(cluster, 1, prepare(cluster, 1, [1, 2, 3], [4]));
@@ -97,7 +97,7 @@ test("M11 a restart goes on with the newest configuration of the log, committed 
   );
 });
 
-test("M12 a configuration that another leader cuts away is taken back everywhere, addresses too", () => {
+test("M12 a truncated configuration is reverted everywhere, including its addresses", () => {
   const cluster = threeOf(4);
   cluster.network.cut([1], [3, 4]);
   const moved = [
@@ -116,7 +116,7 @@ test("M12 a configuration that another leader cuts away is taken back everywhere
   cluster.node(2).stop();
   cluster.node(1).start();
   cluster.network.heal();
-  // 3 never had the entry; 1 had it and lost it: it was not synced.
+  // Node 3 never had the entry. Node 1 lost it because it was not synced.
   const isGone = cluster.node(1).core.configuration.index === 0;
   cluster.run(10 * cluster.electionMs);
   cluster.node(2).start();

@@ -3,7 +3,7 @@ import { Role } from "../../src/core/output.ts";
 import { writeEach } from "./cluster.test.kit.ts";
 import { ask, changeTo, hasMembers, prepare, rejection, threeOf } from "./members.test.kit.ts";
 
-test("M2 a member is replaced in one change; both majorities count meanwhile, the old one disturbs nobody", () => {
+test("M2 replacing a member in one change needs both majorities, and the old member causes no disruption", () => {
   const cluster = threeOf(4);
   changeTo(cluster, [1, 2, 3], [4]);
   cluster.settle();
@@ -13,7 +13,7 @@ test("M2 a member is replaced in one change; both majorities count meanwhile, th
   cluster.run(50);
   const { configuration } = cluster.node(1).core;
   expect(configuration).toMatchObject({ voters: [1, 2, 3], nextVoters: [1, 2, 4] });
-  // 1 and 3 are a majority of the old half, of the new one 1 alone is none.
+  // Nodes 1 and 3 are a majority of the old half but not of the new one.
   cluster.network.cut([2, 4], [1, 3]);
   const stuck = cluster.write(1);
   cluster.run(cluster.electionMs / 2);
@@ -53,7 +53,7 @@ test("M13 a voter that becomes an observer counts in the old half only and keeps
     .find(({ id }) => id === 3)!;
   expect(after.matchIndex).toBe(before.matchIndex);
   cluster.run(50);
-  // 1 and 3 are a majority of the old half; of the new one, {1, 2}, they are none.
+  // Nodes 1 and 3 are a majority of the old half but not of the new one, {1, 2}.
   cluster.network.cut([2], [1, 3]);
   const stuck = cluster.write(1);
   cluster.run(cluster.electionMs / 2);

@@ -5,7 +5,7 @@ import { SimCluster } from "../../testing/index.ts";
 import { messages } from "./cluster.test.kit.ts";
 import { ask, hasMembers, prepare, SteadyWriter, threeOf } from "./members.test.kit.ts";
 
-test("M5 a leader that removes itself does not count, hands over when that is committed, and is answered", () => {
+test("M5 a leader that removes itself is not counted, transfers leadership after the commit and responds", () => {
   const cluster = threeOf(3);
   const writer = new SteadyWriter(cluster);
   const call = ask(cluster, 1, prepare(cluster, 1, [2, 3]));
@@ -16,7 +16,7 @@ test("M5 a leader that removes itself does not count, hands over when that is co
     1000,
     "a successor",
   );
-  // Nobody waited for an election timeout.
+  // No election timeout has elapsed.
   expect(cluster.nowMs - startMs).toBeLessThan(cluster.electionMs / 2);
   writer.stop();
   cluster.run(30 * cluster.electionMs);
@@ -26,7 +26,7 @@ test("M5 a leader that removes itself does not count, hands over when that is co
   cluster.checkHistory();
 });
 
-test("M5 a leader that found nobody to hand over to tries again as soon as somebody answers", () => {
+test("M5 a removed leader without a successor retries the transfer as soon as a voter responds", () => {
   const cluster = new SimCluster({ seed: 5, nodeCount: 3, core: { checkQuorum: false } });
   cluster.electLeader(1);
   cluster.settle();
@@ -35,7 +35,7 @@ test("M5 a leader that found nobody to hand over to tries again as soon as someb
   ask(cluster, 1, prepare(cluster, 1, [2, 3]));
   const isOut = (): boolean => hasMembers(cluster, [2, 3]);
   cluster.runUntil(isOut, 2 * cluster.electionMs, "the removal of 1");
-  // They hear it, so that nobody campaigns, and it does not hear them.
+  // The followers still receive heartbeats and do not campaign, but their replies are lost.
   network.cutOneWay(2, 1);
   network.cutOneWay(3, 1);
   cluster.run(5 * cluster.electionMs);

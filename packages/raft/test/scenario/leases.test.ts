@@ -5,8 +5,8 @@ import { APPEND_REPLIES, forSeeds, messages } from "./cluster.test.kit.ts";
 import { prepare } from "./members.test.kit.ts";
 
 /**
- * A leader with a slow clock is cut off and goes on being read, while voters with fast clocks elect
- * another one as early as they may and write there. Returns how many reads the lease answered.
+ * Partitions a leader with a slow clock and keeps reading from it. Voters with fast clocks elect a
+ * new leader as early as possible and write to it. Returns the number of lease reads.
  */
 function playToTheEndOfALease(seed: number, slowest: number, fastest: number): number {
   const cluster = new SimCluster({
@@ -44,11 +44,11 @@ test("Q10 no read under a lease is stale while clocks drift within the bound", (
   forSeeds(12, (seed) => {
     answered += playToTheEndOfALease(seed, 0.95, 1.05);
   });
-  // Each lease lasts some 900 ms from the last answer on.
+  // Each lease lasts about 900 ms from the last response.
   expect(answered).toBeGreaterThan(12 * 250);
 });
 
-test("Q10 reads turn stale, and are found out, when clocks drift further than the bound", () => {
+test("Q10 the checker detects stale reads when clocks drift beyond the bound", () => {
   const broken: string[] = [];
   forSeeds(8, (seed) => {
     try {
@@ -61,7 +61,7 @@ test("Q10 reads turn stale, and are found out, when clocks drift further than th
   expect(new Set(broken)).toEqual(new Set(["I11"]));
 });
 
-test("Q10 a leader that votes no more has no lease: the voter left alone elects itself as it starts", () => {
+test("Q10 a demoted leader has no lease, because the sole remaining voter elects itself at startup", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 2 });
   cluster.electLeader(2);
   cluster.settle();

@@ -5,7 +5,7 @@ import { APPENDS, forSeeds, ledByFirst, messages } from "./cluster.test.kit.ts";
 
 describe("R1 the logs of figure 7 of the Raft paper", () => {
   const LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
-  /** The six followers' logs, and the terms in each that contradict the leader's. */
+  /** The six followers' logs, each with its number of terms that conflict with the leader's. */
   const FOLLOWERS: readonly [NodeId, number[], number][] = [
     [2, [1, 1, 1, 4, 4, 5, 5, 6, 6], 0],
     [3, [1, 1, 1, 4], 0],
@@ -29,7 +29,7 @@ describe("R1 the logs of figure 7 of the Raft paper", () => {
     cluster.settle();
     for (const [id, , contradicting] of FOLLOWERS) {
       expect(cluster.node(id).core.lastChain).toBe(leader.core.lastChain);
-      // Empty appends only tell what is committed when all entries are there.
+      // Exclude empty appends that only carry the commit index.
       const appends = sent.filter(messages(APPENDS, 1, id)).filter(isProbeOrEntries);
       expect(appends.length, `appends to ${id}`).toBeLessThanOrEqual(contradicting + 2);
     }
@@ -41,7 +41,7 @@ describe("R1 the logs of figure 7 of the Raft paper", () => {
   }
 });
 
-test("R2 an entry of an earlier term is committed only together with one of the leader's own", () => {
+test("R2 an entry of an earlier term is committed only together with one of the current term", () => {
   const logs = new Map([
     [1, preloadedLog([1, 1, 2], { term: 3 })],
     [2, preloadedLog([1, 1, 2], { term: 3 })],
@@ -74,7 +74,7 @@ test("R2 an entry of an earlier term is committed only together with one of the 
   expect(leader.core.commitIndex).toBe(4);
 });
 
-test("R3 uncommitted entries of a leader that was cut off are replaced, and nobody was told of them", () => {
+test("R3 a partitioned leader's uncommitted entries are replaced and never acknowledged", () => {
   const cluster = ledByFirst();
   const [first] = cluster.nodes;
   cluster.network.cut([1], [2, 3]);
@@ -118,7 +118,7 @@ function staleSuffix(seed: number): SimCluster {
   return cluster;
 }
 
-/** What node 1 may send to node 3 after the ninth entry. */
+/** An append from node 1 to node 3 that follows the ninth entry. */
 function appendAfterNine({ nodes }: SimCluster, batches: Append["batches"]): Append {
   const { clock } = nodes[0]!;
   return {
@@ -169,6 +169,6 @@ test("R4 a crash between the new term and the new entries leaves no commit of th
     cluster.settle();
     expect(stale.core).toMatchObject({ commitIndex: 11, lastIndex: 11 });
   });
-  // Nothing, the term, the cut, one entry and both of them got to the disk.
+  // Five outcomes: the disk got nothing, the term, the truncation, one entry or both entries.
   expect(kept.size).toBe(5);
 });

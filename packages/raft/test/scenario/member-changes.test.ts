@@ -95,7 +95,7 @@ test("M20 fifty changes under crashes and partitions end with the last committed
       expect(cluster.node(id).core.configuration).toEqual(configuration);
     }
     removals += configuration.removed.length;
-    // Whoever left runs still, and is heard of no more.
+    // Removed nodes are still running but cause no elections.
     const { elections } = cluster.invariants;
     cluster.run(30 * cluster.electionMs);
     expect([cluster.leader?.core.term, cluster.invariants.elections]).toEqual([term, elections]);

@@ -5,7 +5,7 @@ import { type AdminCall, type AdminRequest, SimCluster } from "../../testing/ind
 
 type Prepare = Extract<ConfigRequest, { action: "prepare" }>;
 
-/** Of `nodeCount` nodes the first three vote; node 1 leads. */
+/** A cluster of `nodeCount` nodes in which the first three vote and node 1 leads. */
 export function threeOf(nodeCount: number, seed = 1): SimCluster {
   const cluster = new SimCluster({ seed, nodeCount, voters: [1, 2, 3] });
   cluster.electLeader(1);
@@ -13,7 +13,7 @@ export function threeOf(nodeCount: number, seed = 1): SimCluster {
   return cluster;
 }
 
-/** The first step from what node `at` takes for the members to others. */
+/** Builds a prepare request from the current configuration of node `at`. */
 export function prepare(
   cluster: SimCluster,
   at: NodeId,
@@ -35,19 +35,19 @@ export function prepare(
   };
 }
 
-/** Asks, and runs until the answer is there. */
+/** Sends the request and runs until it has a response. */
 export function ask(cluster: SimCluster, at: NodeId, request: AdminRequest): AdminCall {
   const call = cluster.ask(at, request);
   cluster.runUntil(() => call.answer !== null, cluster.electionMs, "an answer");
   return call;
 }
 
-/** Why the request is refused; "" when it is not. */
+/** The rejection reason, or "" if the request is accepted. */
 export function rejection(cluster: SimCluster, at: NodeId, request: AdminRequest): string {
   return ask(cluster, at, request).answer?.refusal?.reason ?? "";
 }
 
-/** A leader has committed these members, and nothing else is on its way. */
+/** Whether a leader has committed these members and no change is in progress. */
 export function hasMembers(
   cluster: SimCluster,
   voters: readonly NodeId[],
@@ -63,7 +63,7 @@ export function hasMembers(
   );
 }
 
-/** Asks whoever leads, as often as it takes, until these are the members. */
+/** Retries at the current leader until these are the members. */
 export function changeTo(
   cluster: SimCluster,
   voters: readonly NodeId[],
@@ -84,7 +84,7 @@ export function changeTo(
   cluster.runUntil(isDone, limitMs, `voters ${String(voters)}, observers ${String(observers)}`);
 }
 
-/** New members first follow, then vote. */
+/** Adds new members as observers first, then promotes them. */
 export function changeByObserving(cluster: SimCluster, voters: readonly NodeId[]): void {
   const { leader } = cluster;
   const old = leader?.core.configuration.voters ?? [];
@@ -95,14 +95,14 @@ export function changeByObserving(cluster: SimCluster, voters: readonly NodeId[]
   changeTo(cluster, voters);
 }
 
-/** Writes at the leader every few milliseconds from now on; tells the longest time without an answer. */
+/** Writes at the leader every few milliseconds and records the longest gap between acknowledgments. */
 export class SteadyWriter {
   readonly #cluster: SimCluster;
   #lastOkMs: number;
   #isStopped = false;
   longestGapMs = 0;
   acknowledged = 0;
-  /** Calls whose outcome is open. */
+  /** Calls with an unknown outcome. */
   unknown = 0;
 
   constructor(cluster: SimCluster, everyMs = 10) {

@@ -9,7 +9,7 @@ import {
   threeOf,
 } from "./members.test.kit.ts";
 
-test("M1 a member is added as an observer, catches up and is made a voter; writes never pause", () => {
+test("M1 a member is added as an observer, catches up and is promoted without pausing writes", () => {
   const cluster = threeOf(4);
   writeEach(cluster, 1, 2000);
   cluster.run(10);
@@ -28,7 +28,7 @@ test("M1 a member is added as an observer, catches up and is made a voter; write
   cluster.checkHistory();
 });
 
-test("M17 who has not caught up is not made a voter; by force it is, and three of four serve", () => {
+test("M17 a lagging node is promoted only by force, and then three of four voters are needed", () => {
   const cluster = threeOf(4);
   cluster.network.cut([4], [1, 2, 3]);
   expect(rejection(cluster, 1, prepare(cluster, 1, [1, 2, 3, 4]))).toBe("behind");

@@ -3,8 +3,8 @@ import { Role } from "../../src/core/output.ts";
 import { type ClientCall, SimCluster } from "../../testing/index.ts";
 import { ledByFirst, messages, VOTES } from "./cluster.test.kit.ts";
 
-describe("R12 a proposal that cannot be taken is dropped at once, and never appears", () => {
-  /** Proposes on the node whatever its role is; the answer must come with the same output. */
+describe("R12 a proposal that cannot be accepted is dropped immediately and never applied", () => {
+  /** Proposes on the node in any role. The response must be in the same output. */
   function proposeNow(cluster: SimCluster, id: number): ClientCall {
     const call = cluster.draftWrite(id);
     cluster.script(() => {
@@ -35,7 +35,7 @@ describe("R12 a proposal that cannot be taken is dropped at once, and never appe
     cluster.settle();
   });
 
-  test("R12 by a leader, when it was made for another place in the log", () => {
+  test("R12 by a leader, if it was built for another log position", () => {
     const cluster = ledByFirst();
     const node = cluster.node(1);
     const stale = cluster.draftWrite(1);
@@ -51,7 +51,7 @@ describe("R12 a proposal that cannot be taken is dropped at once, and never appe
     expect(next.outcome).toBe("ok");
   });
 
-  test("R12 by a leader of before, when it was made in an earlier term", () => {
+  test("R12 by a former leader, if it was built in an earlier term", () => {
     const cluster = ledByFirst();
     const node = cluster.node(1);
     const call = cluster.draftWrite(1);
@@ -68,7 +68,7 @@ describe("R12 a proposal that cannot be taken is dropped at once, and never appe
   });
 });
 
-test("R22 of 10,000 writes of 100 clients each client's are applied in its order", () => {
+test("R22 10,000 writes from 100 clients are applied in each client's order", () => {
   const clients = 100;
   const cluster = ledByFirst({ host: { applyMaxMs: 2 } });
   const calls: ClientCall[][] = Array.from({ length: clients }, () => []);
@@ -87,7 +87,7 @@ test("R22 of 10,000 writes of 100 clients each client's are applied in its order
       expect(node.machine.read(client)).toBe(ofClient.at(-1)!.id);
     }
   }
-  // The history checks that each answer names the index at which its own entry was applied.
+  // The history checks that each response has the index at which its entry was applied.
   const all = new Set(calls.flat().map(({ index }) => index));
   expect(all.size).toBe(10_000);
   expect(leader.core.commitIndex).toBeGreaterThan(10_000);

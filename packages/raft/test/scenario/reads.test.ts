@@ -4,7 +4,7 @@ import { APPEND_REPLIES, ledByFirst, messages } from "./cluster.test.kit.ts";
 
 const WITHOUT_LEASE = { useLease: false, shareReads: false };
 
-test("Q1 a new leader answers reads only when it has committed in its own term", () => {
+test("Q1 a new leader serves reads only after committing in its own term", () => {
   const cluster = ledByFirst({ host: WITHOUT_LEASE });
   const { network } = cluster;
   // The others store the last write and do not learn that it is committed.
@@ -32,7 +32,7 @@ test.each([
   ["that steps down", true, 3, [1]],
   ["that goes on leading", false, 3, [1]],
   ["that goes on leading one follower", false, 5, [1, 2]],
-])("Q2 a leader %s answers no read when it is cut off from a quorum", (...parameters) => {
+])("Q2 a leader %s serves no read when it is partitioned from a quorum", (...parameters) => {
   const [, checkQuorum, nodeCount, side] = parameters;
   const cluster = ledByFirst({ nodeCount, host: WITHOUT_LEASE, core: { checkQuorum } });
   const before = cluster.write(1);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { SimCluster } from "../../testing/index.ts";
 import { ledByFirst } from "./cluster.test.kit.ts";
 
-/** The last write is on the disks of 1 and 2; then 2 deletes its log and starts anew, and 1 is gone. */
+/** The last write is stored on nodes 1 and 2. Then node 2 deletes its log and restarts, and node 1 is down. */
 function removeHolder(): { cluster: SimCluster; written: number } {
   const cluster = ledByFirst();
   cluster.network.cut([3], [1, 2]);
@@ -17,8 +17,8 @@ function removeHolder(): { cluster: SimCluster; written: number } {
   return { cluster, written };
 }
 
-describe("a voter that deletes its log and takes part again", () => {
-  test("helps nobody to lead who lacks what it had acknowledged", () => {
+describe("a voter that deletes its log and rejoins", () => {
+  test("does not vote for a candidate that lacks entries it had acknowledged", () => {
     const { cluster, written } = removeHolder();
     cluster.run(50 * cluster.electionMs);
     expect(cluster.leader).toBeNull();
@@ -30,7 +30,7 @@ describe("a voter that deletes its log and takes part again", () => {
     cluster.checkHistory();
   });
 
-  test("leads again when it has all of it", () => {
+  test("can lead again once it has caught up", () => {
     const { cluster } = removeHolder();
     cluster.node(1).start();
     cluster.settle();

@@ -6,7 +6,7 @@ import { ask, changeTo, prepare } from "./members.test.kit.ts";
 
 const REPLIES = messages([MessageKind.readIndexReply]);
 
-/** Nodes that do not lead ask who does; no lease shortens anything. */
+/** Followers forward reads to the leader, and leases are disabled. */
 const ASKING = { askLeader: true, useLease: false } as const;
 
 describe("Q6 a read on a follower", () => {
@@ -23,7 +23,7 @@ describe("Q6 a read on a follower", () => {
     cluster.checkHistory();
   });
 
-  test("Q6 fails, in bounded time, when the leader changes meanwhile; asked again it is served", () => {
+  test("Q6 fails in bounded time if the leader changes, and succeeds on retry", () => {
     const cluster = ledByFirst({ host: ASKING });
     cluster.network.hold(REPLIES);
     const lost = cluster.read(3);
@@ -45,7 +45,7 @@ describe("Q6 a read on a follower", () => {
     cluster.checkHistory();
   });
 
-  test("Q6 is asked for again when request or answer are lost, and ends within a timeout when all are", () => {
+  test("Q6 is retried if a request or response is lost, and times out if all are", () => {
     const cluster = ledByFirst({ host: ASKING });
     cluster.network.hold(REPLIES);
     const read = cluster.read(3);
@@ -60,7 +60,7 @@ describe("Q6 a read on a follower", () => {
     expect(unrepairable.outcome).toBe("refused");
   });
 
-  test("Q6 of an earlier run of the follower is not answered by a late answer to it", () => {
+  test("Q6 is not confirmed by a late response to an earlier run of the follower", () => {
     const cluster = ledByFirst({ host: ASKING });
     cluster.network.hold(REPLIES);
     cluster.read(3);
@@ -103,7 +103,7 @@ test("Q7 an observer serves reads and does not confirm them", () => {
   expect(unconfirmed.map(({ outcome }) => outcome)).toEqual(["ok", "ok"]);
 });
 
-test("Q8 in a joint configuration a read takes a majority of both halves", () => {
+test("Q8 a read in a joint configuration needs a majority of both halves", () => {
   const [a, b, c, d, e] = [1, 2, 3, 4, 5] as const;
   const cluster = new SimCluster({ seed: 1, nodeCount: 5, voters: [a, b, c], host: ASKING });
   cluster.electLeader(c);
@@ -123,7 +123,7 @@ test("Q8 in a joint configuration a read takes a majority of both halves", () =>
 });
 
 describe("a lease", () => {
-  test("Q11 ends the moment the successor is told, and does not come back in the term", () => {
+  test("Q11 ends when timeoutNow is sent and does not return in that term", () => {
     const cluster = ledByFirst();
     cluster.run(cluster.electionMs);
     const { core, clock } = cluster.node(1);
@@ -135,7 +135,7 @@ describe("a lease", () => {
     cluster.run(5 * cluster.electionMs);
     expect(core).toMatchObject({ transferTo: 0, leaderId: 1 });
     expect(core.leaseUntilMs()).toBe(0);
-    // Reads go on, each with a round of heartbeats.
+    // Reads continue, each with a round of heartbeats.
     const { leaseReads } = cluster.node(1).counts;
     const read = cluster.read(1);
     cluster.run(50);
@@ -143,7 +143,7 @@ describe("a lease", () => {
     expect(cluster.node(1).counts.leaseReads).toBe(leaseReads);
   });
 
-  test("Q12 is gone with the process that held it", () => {
+  test("Q12 does not survive a restart", () => {
     const cluster = ledByFirst();
     cluster.run(cluster.electionMs);
     cluster.node(1).crash();
@@ -157,7 +157,7 @@ describe("a lease", () => {
     expect(leader.core.leaseUntilMs()).toBeGreaterThan(leader.clock.nowMs());
   });
 
-  test("Q13 is judged by the clock of the moment: after a stall the read takes a round", () => {
+  test("Q13 is checked against the current time, so a read after a stall takes a round", () => {
     const cluster = ledByFirst();
     cluster.run(cluster.electionMs);
     const leader = cluster.node(1);
@@ -174,7 +174,7 @@ describe("a lease", () => {
     cluster.checkHistory();
   });
 
-  test("Q13 is not used at all when the options say so", () => {
+  test("Q13 is not used if it is disabled", () => {
     const cluster = ledByFirst({ core: { leaseReads: false } });
     cluster.run(cluster.electionMs);
     expect(cluster.node(1).core.leaseUntilMs()).toBe(0);
@@ -185,7 +185,7 @@ describe("a lease", () => {
   });
 });
 
-test("Q14 what was acknowledged is seen on every follower, however slow its link", () => {
+test("Q14 an acknowledged write is visible on every follower, however slow its link", () => {
   const cluster = ledByFirst({ host: ASKING });
   cluster.network.setLink(1, 3, { delayMinMs: 300, delayMaxMs: 400 });
   for (let i = 0; i < 10; i++) {
@@ -201,7 +201,7 @@ test("Q14 what was acknowledged is seen on every follower, however slow its link
   cluster.checkHistory();
 });
 
-test("Q15 a stale read says how old it is: a follower that is cut off grows older, then young again", () => {
+test("Q15 a partitioned follower reports growing staleness until it reconnects", () => {
   const cluster = ledByFirst();
   cluster.write(1);
   cluster.run(cluster.electionMs);
@@ -223,7 +223,7 @@ test("Q15 a stale read says how old it is: a follower that is cut off grows olde
   expect(cluster.node(3).core.appliedIndex).toBe(cluster.node(1).core.commitIndex);
 });
 
-test("Q15 a follower that hears its leader and gets no entries grows older", () => {
+test("Q15 a follower that gets heartbeats but no entries reports growing staleness", () => {
   const cluster = ledByFirst();
   cluster.write(1);
   cluster.run(cluster.electionMs);

@@ -5,7 +5,7 @@ import { forSeeds, ledByFirst } from "./cluster.test.kit.ts";
 import { ask, changeByObserving, hasMembers, prepare } from "./members.test.kit.ts";
 
 test.each([true, false])(
-  "B4 all members lose power in a joint configuration: a leader of both majorities ends it (by itself: %s)",
+  "B4 after all members lose power in a joint configuration, a leader of both majorities ends it (automatically: %s)",
   (leavesByItself) => {
     forSeeds(5, (seed) => {
       const cluster = new SimCluster({ seed, nodeCount: 5, voters: [1, 2, 3], observers: [4, 5] });
@@ -37,7 +37,7 @@ test.each([true, false])(
   },
 );
 
-test("B1 all nodes lose power at one instant, 1,000 times: nothing acknowledged is lost", () => {
+test("B1 no acknowledged write is lost in 1,000 simultaneous power failures of all nodes", () => {
   let crashes = 0;
   let lost = 0;
   forSeeds(10, (seed) => {
@@ -68,7 +68,7 @@ test("B1 all nodes lose power at one instant, 1,000 times: nothing acknowledged 
   expect(lost).toBeGreaterThan(100);
 });
 
-test("B9 a removed node that starts again with its old disk disturbs nobody", () => {
+test("B9 a removed node that restarts with its old disk causes no disruption", () => {
   const cluster = new SimCluster({ seed: 9, nodeCount: 3 });
   cluster.electLeader(1);
   cluster.settle();
@@ -83,7 +83,7 @@ test("B9 a removed node that starts again with its old disk disturbs nobody", ()
   expect(cluster.node(3).core.role).toBe(Role.follower);
 });
 
-test("E16 a node whose vote did not get to its disk gave none, and votes by its disk after the start", () => {
+test("E16 a vote that did not reach the disk is not granted, and a restart uses the stored vote", () => {
   let kept = 0;
   forSeeds(60, (seed) => {
     const cluster = new SimCluster({ seed, nodeCount: 3, core: { preVote: false } });
@@ -103,7 +103,7 @@ test("E16 a node whose vote did not get to its disk gave none, and votes by its 
   expect(kept).toBeLessThan(55);
 });
 
-test("E21 whatever happens to a voter, until the next term it repeats one vote", () => {
+test("E21 a voter never changes its vote within a term", () => {
   let given = 0;
   forSeeds(30, (seed) => {
     const core = { preVote: false, electionTimeoutMinMs: 300, electionTimeoutMaxMs: 400 };
@@ -132,7 +132,7 @@ test("E21 whatever happens to a voter, until the next term it repeats one vote",
   expect(given).toBeGreaterThan(15);
 });
 
-test("B10 nodes that stop at any moment of an election or a write start again and go on", () => {
+test("B10 nodes that stop at any point of an election or a write restart and continue", () => {
   const cluster = ledByFirst({ disk: { syncMaxMs: 20 } });
   for (let i = 0; i < 100; i++) {
     cluster.run(cluster.random.between(0, cluster.electionMs));

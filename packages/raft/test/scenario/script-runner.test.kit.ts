@@ -9,7 +9,7 @@ import {
 } from "../../testing/index.ts";
 import { prepare } from "./members.test.kit.ts";
 
-/** One command of a script with the transcript that is expected after it. */
+/** A script command and its expected transcript. */
 export interface ScriptStep {
   readonly command: string;
   readonly expected: string;
@@ -17,8 +17,8 @@ export interface ScriptStep {
 }
 
 /**
- * A script is a list of commands, each followed by `----` and what happens because of it, up to an
- * empty line. Lines that begin with `#` are comments and stay where they are.
+ * A script is a list of commands. Each is followed by `----` and its transcript, which ends at an
+ * empty line. Lines that start with `#` are comments and are preserved.
  */
 export function parseScript(text: string): (ScriptStep | string)[] {
   const lines = text.split("\n");
@@ -43,7 +43,7 @@ export function parseScript(text: string): (ScriptStep | string)[] {
   return parts;
 }
 
-/** The script's text with the transcript as it is now. */
+/** Formats a script with its current transcripts. */
 export function formatScript(parts: readonly (ScriptStep | string)[]): string {
   const text = parts.map((part) =>
     typeof part === "string"
@@ -53,10 +53,7 @@ export function formatScript(parts: readonly (ScriptStep | string)[]): string {
   return `${text.join("\n").trimEnd()}\n`;
 }
 
-/**
- * Runs commands on bare cores: no message moves, no time passes and no disk syncs but by command or,
- * for disks, at once.
- */
+/** Runs commands on bare cores. Messages and time advance only by command. Disks sync immediately or by command. */
 export class ScriptRunner {
   readonly #logs = new Map<number, StoredLog>();
   readonly #core: Record<string, unknown> = { leaseReads: false };
@@ -65,7 +62,7 @@ export class ScriptRunner {
   #voters: number[] | null = null;
   #cluster: SimCluster | null = null;
 
-  /** Carries out one command; returns what happened. Throws when an expectation fails. */
+  /** Runs one command and returns its transcript. Throws if an expectation fails. */
   run(command: string): string {
     this.#said.length = 0;
     const [name = "", ...words] = command.split(/\s+/u);
@@ -234,7 +231,9 @@ function kindOf({ kind }: Message): string {
   return KINDS.find((name) => MessageKind[name] === kind) ?? "";
 }
 
-/** `1>2`, `>2`, `1>` and names of kinds; a message has to fit one of each that is given. */
+/**
+ * Parses routes (`1>2`, `>2`, `1>`) and message kinds. A message must match one route and one kind, if any are given.
+ */
 function matchOf(words: readonly string[]): (message: Message) => boolean {
   const routes = words.filter((word) => word.includes(">"));
   const kinds = words.filter((word) => !word.includes(">"));

@@ -3,14 +3,14 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { formatScript, parseScript, ScriptRunner } from "./script-runner.test.kit.ts";
 
-/** The sources, not the build: UPDATE_SCRIPTS=1 writes the transcripts as they are now. */
+/** The source directory, so that UPDATE_SCRIPTS=1 can rewrite the transcripts. */
 const SCRIPTS = fileURLToPath(new URL("../../../test/scenario/scripts/", import.meta.url));
 const isUpdate = process.env["UPDATE_SCRIPTS"] !== undefined;
 
 describe("scripts on bare cores", () => {
   const files = readdirSync(SCRIPTS).filter((name) => name.endsWith(".txt"));
 
-  test("are there", () => {
+  test("are found", () => {
     expect(files.length).toBeGreaterThanOrEqual(12);
   });
 

@@ -3,7 +3,7 @@ import { MessageKind } from "../../src/core/message.ts";
 import { type AdminRequest, SimCluster, type SimClusterOptions } from "../../testing/index.ts";
 import { ledByFirst, messages, VOTES } from "./cluster.test.kit.ts";
 
-/** Led by node 1, and asleep. */
+/** A quiescent group led by node 1. */
 function asleep(options: Partial<SimClusterOptions> = {}): SimCluster {
   const cluster = ledByFirst({ ...options, host: { sleeps: true, ...options.host } });
   untilAsleep(cluster);
@@ -16,8 +16,8 @@ function untilAsleep(cluster: SimCluster): void {
   cluster.runUntil(areAsleep, 10 * electionMs, "sleep");
 }
 
-describe("G9 a group without work sleeps", () => {
-  test("G9 it sends nothing, and nobody campaigns", () => {
+describe("G9 an idle group becomes quiescent", () => {
+  test("G9 it sends nothing, and no node campaigns", () => {
     const cluster = asleep();
     const sent = cluster.network.record();
     cluster.run(100 * cluster.electionMs);
@@ -43,7 +43,7 @@ describe("G9 a group without work sleeps", () => {
     cluster.checkHistory();
   });
 
-  test("G9 it sleeps again after some time, and reads see every write", () => {
+  test("G9 it becomes quiescent again, and reads see every write", () => {
     const cluster = asleep();
     for (let i = 0; i < 5; i++) {
       const write = cluster.write(1);
@@ -58,7 +58,7 @@ describe("G9 a group without work sleeps", () => {
     cluster.checkHistory();
   });
 
-  test("G9 it sleeps on when a follower's node ends, and gives it what it missed when that is back", () => {
+  test("G9 it stays quiescent when a follower crashes, and the follower catches up after a restart", () => {
     const cluster = asleep();
     const sent = cluster.network.record();
     cluster.node(3).crash();
@@ -75,7 +75,7 @@ describe("G9 a group without work sleeps", () => {
     cluster.checkHistory();
   });
 
-  test("G9 a follower that is not heard any more, and hears the others, does not take their sleep for its own", () => {
+  test("G9 a follower that can receive but not send does not stay quiescent with the others", () => {
     const cluster = asleep();
     cluster.network.cutOneWay(3, 1);
     cluster.runUntil(() => !cluster.node(3).isAsleep, 2 * cluster.electionMs, "a wake-up");
@@ -87,7 +87,7 @@ describe("G9 a group without work sleeps", () => {
     cluster.checkHistory();
   });
 
-  test("G9 with a member that lags it stays awake", () => {
+  test("G9 it stays active while a member lags", () => {
     const cluster = ledByFirst({ host: { sleeps: true } });
     cluster.network.hold(messages([MessageKind.append], 1, 3));
     cluster.write(1);
@@ -97,7 +97,7 @@ describe("G9 a group without work sleeps", () => {
   });
 });
 
-test("G10 the end of a leader's node is noticed within an election timeout, and another one leads", () => {
+test("G10 a crash of the leader's node is detected within an election timeout, and another node leads", () => {
   const cluster = asleep();
   const { electionMs, nodes } = cluster;
   cluster.run(10 * electionMs);
@@ -110,7 +110,7 @@ test("G10 the end of a leader's node is noticed within an election timeout, and 
   cluster.checkHistory();
 });
 
-test("G11 a follower that the leader does not reach when it wakes does not sleep through the next election", () => {
+test("G11 a follower that the waking leader cannot reach still takes part in the next election", () => {
   const cluster = asleep();
   const { electionMs } = cluster;
   cluster.network.cut([1], [2]);
@@ -127,7 +127,7 @@ test("G11 a follower that the leader does not reach when it wakes does not sleep
   cluster.checkHistory();
 });
 
-test("G12 a member that starts again learns what is committed before it sleeps", () => {
+test("G12 a restarted member learns the commit index before it becomes quiescent", () => {
   const cluster = asleep();
   const write = cluster.write(1);
   cluster.runUntil(() => write.outcome === "ok", cluster.electionMs, "the write");
@@ -140,8 +140,8 @@ test("G12 a member that starts again learns what is committed before it sleeps",
   expect(cluster.invariants.elections).toBe(1);
 });
 
-describe("a group sleeps without a member that is away", () => {
-  /** Asleep, and node 3 knows nothing of it. */
+describe("a group becomes quiescent without an unreachable member", () => {
+  /** A group that became quiescent while node 3 was partitioned. */
   function withoutThird(seed: number): SimCluster {
     const cluster = new SimCluster({ seed, nodeCount: 3, host: { sleeps: true } });
     cluster.electLeader(1);
@@ -150,7 +150,7 @@ describe("a group sleeps without a member that is away", () => {
     return cluster;
   }
 
-  test("G9 it wakes when that one is back, and gives it what it missed", () => {
+  test("G9 it wakes when the member returns and catches it up", () => {
     const cluster = withoutThird(1);
     const write = cluster.write(1);
     cluster.runUntil(() => write.outcome === "ok", cluster.electionMs, "the write");
@@ -160,7 +160,7 @@ describe("a group sleeps without a member that is away", () => {
     cluster.runUntil(hasAll, cluster.electionMs, "the write at the third member");
   });
 
-  test("G9 a follower that starts again does not answer for the sleep that it knows nothing of", () => {
+  test("G9 a restarted follower does not confirm a quiescence that predates its restart", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = withoutThird(seed);
       const rival = cluster.node(3);

@@ -4,7 +4,7 @@ import type { Message } from "../../src/core/message.ts";
 import { SimCluster } from "../../testing/index.ts";
 import { forSeeds, VOTES } from "./cluster.test.kit.ts";
 
-test("C4 a follower that stood still for two election timeouts hears its heartbeats before it counts time", () => {
+test("C4 a follower paused for two election timeouts processes its heartbeats before it times out", () => {
   forSeeds(30, (seed) => {
     const cluster = new SimCluster({ seed, nodeCount: 3 });
     const leader = cluster.runUntilLeader();
@@ -25,7 +25,7 @@ test("C4 a follower that stood still for two election timeouts hears its heartbe
   });
 });
 
-test("C5 hosts whose turns take longer than a tick handle the ticks that gathered as one, and elect nobody", () => {
+test("C5 hosts whose turns outlast a tick coalesce the missed ticks and start no election", () => {
   forSeeds(10, (seed) => {
     const tickMs = 20;
     const cluster = new SimCluster({ seed, nodeCount: 5, host: { tickMs } });

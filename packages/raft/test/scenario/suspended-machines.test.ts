@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { DEFAULT_CORE_OPTIONS } from "../../src/core/options.ts";
 import { SimCluster } from "../../testing/index.ts";
 
-/** As a group is that nobody set an option of. */
+/** Use the default option. */
 const { leaseReads } = DEFAULT_CORE_OPTIONS;
 
-/** Node 1 leads, and stands still with its clocks until the others have a leader that has written. */
+/** Suspends leader 1, including its clocks, until another leader has committed a write. */
 function suspendedLeader(seed: number): SimCluster {
   const cluster = new SimCluster({ seed, nodeCount: 3, core: { leaseReads } });
   const old = cluster.electLeader(1);
@@ -25,7 +25,7 @@ function suspendedLeader(seed: number): SimCluster {
   return cluster;
 }
 
-test("a leader whose machine stood still serves nothing stale when it goes on", () => {
+test("a leader whose machine was suspended serves no stale read when it resumes", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const cluster = suspendedLeader(seed);
     const waiting = cluster.read(1);

@@ -12,7 +12,7 @@ function transfer(to: NodeId): { readonly action: "transfer"; readonly to: NodeI
   return { action: "transfer", to };
 }
 
-test("T1 an up-to-date target leads without anybody waiting for a timeout; no write is lost or doubled", () => {
+test("T1 an up-to-date target leads without an election timeout, and no write is lost or duplicated", () => {
   forSeeds(10, (seed) => {
     const cluster = ledByFirst({ seed });
     const calls: ClientCall[] = [];
@@ -32,8 +32,8 @@ test("T1 an up-to-date target leads without anybody waiting for a timeout; no wr
   });
 });
 
-describe("T2 a target that lags", () => {
-  test("T2 gets the entries first, and the word when it has them", () => {
+describe("T2 a lagging target", () => {
+  test("T2 gets the entries first and then timeoutNow", () => {
     const cluster = ledByFirst();
     cluster.network.cut([3], [1, 2]);
     writeEach(cluster, 1, 1000);
@@ -49,7 +49,7 @@ describe("T2 a target that lags", () => {
     cluster.runUntil(() => cluster.leader?.id === 3, cluster.electionMs, "node 3 as the leader");
   });
 
-  test("T2 and does not come after: the transfer ends within an election timeout, writes are taken again", () => {
+  test("T2 that never catches up ends the transfer within an election timeout, and writes resume", () => {
     const cluster = ledByFirst();
     cluster.network.cut([3], [1, 2]);
     writeEach(cluster, 1, 10);
@@ -66,7 +66,7 @@ describe("T2 a target that lags", () => {
   });
 });
 
-test("T3 a target that dies as it gets the word: within two timeouts somebody takes writes", () => {
+test("T3 if the target dies on receiving timeoutNow, writes resume within two timeouts", () => {
   const cluster = ledByFirst();
   cluster.network.hold(TIMEOUT_NOW);
   ask(cluster, 1, transfer(2));
@@ -80,8 +80,8 @@ test("T3 a target that dies as it gets the word: within two timeouts somebody ta
   expect(write.outcome).toBe("ok");
 });
 
-describe("T4 the word", () => {
-  test("T4 lost: the leader goes on", () => {
+describe("T4 timeoutNow", () => {
+  test("T4 lost: the leader continues", () => {
     const cluster = ledByFirst();
     cluster.network.hold(TIMEOUT_NOW);
     ask(cluster, 1, transfer(2));
@@ -91,7 +91,7 @@ describe("T4 the word", () => {
     expect(cluster.invariants.elections).toBe(1);
   });
 
-  test("T4 twice: one election", () => {
+  test("T4 duplicated: one election", () => {
     const cluster = ledByFirst();
     cluster.network.hold(TIMEOUT_NOW);
     ask(cluster, 1, transfer(2));
@@ -146,7 +146,7 @@ describe("T4 the word", () => {
 });
 
 describe("T5 a transfer", () => {
-  test("T5 to who cannot lead is refused with a reason", () => {
+  test("T5 to a node that cannot lead is rejected with a reason", () => {
     const cluster = new SimCluster({ seed: 1, nodeCount: 5, voters: [1, 2, 3], observers: [4] });
     cluster.electLeader(1);
     cluster.settle();
@@ -164,7 +164,7 @@ describe("T5 a transfer", () => {
     expect(cluster.node(1).core.transferTo).toBe(0);
   });
 
-  test("T5 to another node replaces the first, to the same one changes nothing", () => {
+  test("T5 to another node replaces the first, and one to the same node changes nothing", () => {
     const cluster = ledByFirst();
     cluster.network.hold(({ to }) => to !== 1);
     cluster.write(1);
@@ -180,7 +180,7 @@ describe("T5 a transfer", () => {
     cluster.runUntil(() => cluster.leader?.id === 3, cluster.electionMs, "node 3 as the leader");
   });
 
-  test("T5 again to the same one does not put off its end", () => {
+  test("T5 repeated to the same node does not extend the deadline", () => {
     const cluster = ledByFirst();
     cluster.network.cut([2], [1, 3]);
     ask(cluster, 1, transfer(2));
@@ -194,7 +194,7 @@ describe("T5 a transfer", () => {
     expect.fail("the transfer goes on");
   });
 
-  test("T5 to nobody in particular goes to who has most of the log", () => {
+  test("T5 without a target goes to the voter with the longest log", () => {
     const cluster = ledByFirst();
     cluster.network.cut([2], [1, 3]);
     cluster.write(1);
@@ -204,10 +204,10 @@ describe("T5 a transfer", () => {
   });
 });
 
-describe("T6 only the successor of a leader may disturb it", () => {
+describe("T6 only a leader's successor may disrupt it", () => {
   const head = { lastIndex: 99, lastTerm: 99, isSuccessor: true } as const;
 
-  test("T6 a vote with the mark is granted although the leader lives", () => {
+  test("T6 a vote request with isSuccessor is granted despite a live leader", () => {
     const cluster = ledByFirst();
     const { term } = cluster.node(1).core;
     const request = { kind: MessageKind.vote, from: 2, to: 3, term: term + 1, ...head };
@@ -217,7 +217,7 @@ describe("T6 only the successor of a leader may disturb it", () => {
     expect(cluster.node(3).core).toMatchObject({ term: term + 1, vote: 2 });
   });
 
-  test("T6 the mark of a node that is no voter is worth nothing", () => {
+  test("T6 isSuccessor from a non-voter is ignored", () => {
     const cluster = new SimCluster({ seed: 1, nodeCount: 4, voters: [1, 2, 3], observers: [4] });
     cluster.electLeader(1);
     cluster.settle();
@@ -230,7 +230,7 @@ describe("T6 only the successor of a leader may disturb it", () => {
   });
 });
 
-test("T7 under load every write is answered fast, and those acknowledged are there once", () => {
+test("T7 under load, every write gets a prompt response and acknowledged writes are applied once", () => {
   forSeeds(5, (seed) => {
     const cluster = ledByFirst({ seed });
     const calls: ClientCall[] = [];
@@ -254,7 +254,7 @@ test("T7 under load every write is answered fast, and those acknowledged are the
   });
 });
 
-test("T11 a late append of the old term does not call off the successor; it wins the first round", () => {
+test("T11 a late append of the old term does not stop the successor from winning the first round", () => {
   const cluster = ledByFirst();
   cluster.network.hold(messages([...APPENDS, MessageKind.heartbeat], 1, 2));
   cluster.run(2 * cluster.options.heartbeatMs);

@@ -11,7 +11,7 @@ test("E15 no term gets two leaders when nodes die 1,000 times between vote and s
     core: { preVote: false, electionTimeoutMinMs: 300, electionTimeoutMaxMs: 450 },
     disk: { syncMinMs: 5, syncMaxMs: 60 },
   });
-  /** A node whose vote in a new term is on its way to the disk. */
+  /** A node whose vote in a new term is not yet durable. */
   const undecided = (): SimNode | undefined =>
     cluster.nodes.find(({ disk: { issued, durable } }) => {
       const { term, vote } = issued.hardState;
@@ -45,7 +45,7 @@ test("E15 no term gets two leaders when nodes die 1,000 times between vote and s
 describe("E22 a proposal and a vote request in one batch", () => {
   type Event = "propose" | "persist" | "bump" | "vote";
 
-  /** What node 1, leader of term 1, makes of the events when they come in this order. */
+  /** Feeds the events in this order to node 1, the leader of term 1, and returns the outcome. */
   function play(order: readonly Event[], takeEach: boolean): { granted: boolean; kept: boolean } {
     const cluster = ledByFirst();
     const node = cluster.node(1);
@@ -60,7 +60,7 @@ describe("E22 a proposal and a vote request in one batch", () => {
         node.take();
         node.disk.flush();
       },
-      // The candidate answers a heartbeat and so tells of its term.
+      // The candidate's heartbeat reply carries its higher term.
       bump: () => receive(node, { ...reply, term: term + 1 }),
       vote: () => receive(node, { ...request, kind: MessageKind.vote }),
     };
@@ -102,7 +102,7 @@ describe("E22 a proposal and a vote request in one batch", () => {
   const all = orders(["propose", "persist", "bump", "vote"]);
 
   test.each(all.map((order) => [order.join(", "), order] as const))(
-    "E22 %s: never a grant on the old log and the entry kept too",
+    "E22 %s: never both grants a vote on the old log and keeps the entry",
     (_, order) => {
       for (const takeEach of [false, true]) {
         const { granted, kept } = play(order, takeEach);
@@ -111,7 +111,7 @@ describe("E22 a proposal and a vote request in one batch", () => {
     },
   );
 
-  test("E22 both happen, a grant and a kept entry, depending on the order", () => {
+  test("E22 either a grant or a kept entry occurs, depending on the order", () => {
     expect(play(["bump", "vote", "propose", "persist"], false).granted).toBe(true);
     expect(play(["propose", "vote", "persist", "bump"], false).kept).toBe(true);
   });

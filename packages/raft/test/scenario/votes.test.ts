@@ -7,8 +7,8 @@ import { messages, VOTES } from "./cluster.test.kit.ts";
 const WITHOUT_PRE_VOTE = { preVote: false };
 
 /**
- * Three nodes with the entry 1:1, of which 2 and 3 campaign in term 2 and node 1 has not heard of
- * it. The requests to node 1 are returned; everything else that was sent is gone.
+ * Three nodes with the entry 1:1. Nodes 2 and 3 campaign in term 2, and node 1 has received
+ * nothing. Returns the requests to node 1 and drops all other messages.
  */
 function twoCandidates(): { cluster: SimCluster; requests: Map<NodeId, Message> } {
   for (let seed = 1; ; seed++) {
@@ -32,7 +32,7 @@ function byFrom(message: Message): [NodeId, Message] {
   return [message.from, message];
 }
 
-/** Hands the request to node 1 and returns what it answers within a moment. */
+/** Delivers the request to node 1 and returns its reply, if one comes promptly. */
 function ask(cluster: SimCluster, request: Message): Message | undefined {
   cluster.network.inject(request);
   cluster.run(20);
@@ -40,8 +40,8 @@ function ask(cluster: SimCluster, request: Message): Message | undefined {
   return cluster.network.take(replies).at(-1);
 }
 
-describe("E4 a vote is given once per term", () => {
-  test("E4 the second candidate is refused, the first one is granted again", () => {
+describe("E4 a vote is granted once per term", () => {
+  test("E4 the second candidate is rejected, and the first is granted again", () => {
     const { cluster, requests } = twoCandidates();
     expect(ask(cluster, requests.get(2)!)).toMatchObject({ term: 2, granted: true });
     expect(ask(cluster, requests.get(3)!)).toMatchObject({ term: 2, granted: false });
@@ -55,7 +55,7 @@ describe("E4 a vote is given once per term", () => {
     cluster.node(3).stop();
     cluster.node(1).crash();
     cluster.node(1).start();
-    // The node refuses everybody for one timeout after it started; only then its vote decides.
+    // The node rejects all requests for one timeout after startup. Only then does its stored vote decide.
     cluster.run(cluster.electionMs);
     expect(cluster.node(1).core).toMatchObject({ term: 2, vote: 2, role: Role.follower });
     expect(ask(cluster, requests.get(3)!)).toMatchObject({ term: 2, granted: false });
@@ -63,10 +63,10 @@ describe("E4 a vote is given once per term", () => {
   });
 });
 
-describe("E5 a candidate that hears of a leader", () => {
+describe("E5 a candidate that receives a leader's message", () => {
   const fromLeader = [MessageKind.append, MessageKind.heartbeat] as const;
 
-  /** Node 2 leads term 2, node 3 is a candidate of term 2 that nothing has reached. */
+  /** Node 2 leads term 2. Node 3 is a candidate of term 2 that has received nothing. */
   function leaderAndCandidate(): SimCluster {
     const { cluster, requests } = twoCandidates();
     const grant = ask(cluster, requests.get(2)!);
@@ -84,7 +84,7 @@ describe("E5 a candidate that hears of a leader", () => {
   test.each([
     ["append", MessageKind.append],
     ["heartbeat", MessageKind.heartbeat],
-  ] as const)("E5 follows it at once after an %s of its own term", (_, kind) => {
+  ] as const)("E5 follows immediately after an %s of its own term", (_, kind) => {
     const cluster = leaderAndCandidate();
     const [message] = cluster.network.take(messages([kind], 2, 3));
     cluster.network.inject(message!);
@@ -92,7 +92,7 @@ describe("E5 a candidate that hears of a leader", () => {
     expect(cluster.node(3).core).toMatchObject({ role: Role.follower, term: 2, leaderId: 2 });
   });
 
-  test("E5 stays candidate and answers with its term when the message is of an older one", () => {
+  test("E5 stays candidate and responds with its term if the message has an older term", () => {
     const { cluster } = twoCandidates();
     const old = { from: 1, to: 3, term: 1, commitIndex: 0, sentAtMs: 1, readToken: 0 };
     cluster.network.inject({ ...old, kind: MessageKind.heartbeat, leaderCommitIndex: 0 });

@@ -23,7 +23,7 @@ const MACHINE: StateMachine<null> = {
 class WatchedLog extends MemoryLog {
   isOpened = false;
   isClosed = false;
-  /** What opening waits for. */
+  /** `open` waits for this. */
   opening: Promise<void> = Promise.resolve();
   closeError: Error | null = null;
 
@@ -42,7 +42,7 @@ class WatchedLog extends MemoryLog {
   }
 }
 
-/** Its only entry is damaged, and nobody else can have it. */
+/** A log whose only entry is corrupt and cannot be repaired. */
 class HopelessLog extends WatchedLog {
   override async open(): Promise<LogState> {
     const place = { file: "", offset: 0, reason: "" };
@@ -63,7 +63,7 @@ async function serverWith(config: Partial<RaftServerConfig> = {}): Promise<RaftS
   return server;
 }
 
-describe("a server refuses a group", () => {
+describe("a server rejects a group", () => {
   test.each([0, -1, 1.5, Number.NaN, 2 ** 32])("with the id %d", async (groupId) => {
     const server = await serverWith();
     const log = new WatchedLog();
@@ -87,7 +87,7 @@ describe("a server refuses a group", () => {
     expect(server.groups()).toEqual([]);
   });
 
-  test("whose id is taken, and the first one goes on", async () => {
+  test("whose id is in use, and the first group continues", async () => {
     const server = await serverWith();
     const log = new WatchedLog();
     const first = await server.addGroup({ groupId: 1, stateMachine: MACHINE, log });
@@ -98,7 +98,7 @@ describe("a server refuses a group", () => {
     expect(server.groups()).toHaveLength(1);
   });
 
-  test("whose id is being taken", async () => {
+  test("whose id is being added", async () => {
     const server = await serverWith();
     const log = new WatchedLog();
     const first = server.addGroup({ groupId: 1, stateMachine: MACHINE, log });
@@ -153,7 +153,7 @@ describe("a server refuses a group", () => {
     expect(log.isOpened).toBe(false);
   });
 
-  test("that is being opened when it closes, and leaves nothing open", async () => {
+  test("that is still opening when the server closes, and leaves nothing open", async () => {
     const server = await serverWith();
     const log = new WatchedLog();
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -168,7 +168,7 @@ describe("a server refuses a group", () => {
   });
 });
 
-test("a server whose log fails to close closes everything else, and says so", async () => {
+test("a server whose log fails to close still closes everything else and reports the error", async () => {
   const server = await serverWith();
   const logs = [new WatchedLog(), new WatchedLog()];
   for (const [i, log] of logs.entries()) {
@@ -188,7 +188,7 @@ test("a server whose log fails to close closes everything else, and says so", as
   expect(code).toBe("ECONNREFUSED");
 });
 
-test("a server closes a log that is too damaged to start with, and says when that fails", async () => {
+test("a server closes an unrepairable log and reports a failure to close it", async () => {
   const server = await serverWith();
   const log = new HopelessLog();
   const adding = server.addGroup({ groupId: 1, stateMachine: MACHINE, log });
@@ -199,7 +199,7 @@ test("a server closes a log that is too damaged to start with, and says when tha
   expect(log.isClosed).toBe(true);
 });
 
-test("a group that is removed while it gives up a damaged log frees its id", async () => {
+test("a group that is removed while it abandons a corrupt log frees its id", async () => {
   const server = await serverWith();
   const removals: Promise<void>[] = [];
   const snapshots = Object.assign(new MemorySnapshotStore(), {
@@ -220,11 +220,14 @@ test("a group that is removed while it gives up a damaged log frees its id", asy
   await server.addGroup({ groupId: 1, stateMachine: MACHINE, log: new MemoryLog() });
 });
 
-test.each([0, -1, 1.5, Number.NaN])("a server refuses %d snapshots at once", (count) => {
-  const config = { clusterId: "test", nodeId: 1, members: [] };
-  for (const slots of [{ maxSnapshotSends: count }, { maxSnapshotReceives: count }]) {
-    expect(() => new RaftServer({ ...config, ...slots })).toThrow(
-      expect.objectContaining({ code: "DT_RAFT_OPTIONS" }),
-    );
-  }
-});
+test.each([0, -1, 1.5, Number.NaN])(
+  "a server rejects a limit of %d concurrent snapshots",
+  (count) => {
+    const config = { clusterId: "test", nodeId: 1, members: [] };
+    for (const slots of [{ maxSnapshotSends: count }, { maxSnapshotReceives: count }]) {
+      expect(() => new RaftServer({ ...config, ...slots })).toThrow(
+        expect.objectContaining({ code: "DT_RAFT_OPTIONS" }),
+      );
+    }
+  },
+);

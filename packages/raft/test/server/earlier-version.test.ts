@@ -29,7 +29,7 @@ async function startNode(self: Member, members: readonly Member[]): Promise<Raft
   return group;
 }
 
-/** What the first release says of itself: nothing about levels. */
+/** The identity that the first release sends, without a feature level. */
 const earlier = (nodeId: number) => ({
   nodeId,
   clusterId: "test",
@@ -37,7 +37,7 @@ const earlier = (nodeId: number) => ({
   processId: String(nodeId).repeat(32),
 });
 
-test("a group that works at a level refuses members of an earlier version, and says what to install", async () => {
+test("a group at a feature level rejects members of an earlier version and reports what to install", async () => {
   const ports = await freePorts(3);
   const [one, two, three] = ports.map((port, i) => ({
     nodeId: i + 1,
@@ -52,14 +52,14 @@ test("a group that works at a level refuses members of an earlier version, and s
     });
   }
   await group.changeMembers({ voters: [one], observers: [two] });
-  // Node 2 comes back with the earlier version.
+  // Node 2 returns with the earlier version.
   const client = new RpcClient({ address: one, identity: earlier(2) });
   onTestFinished(() => client.close());
   const reason = `requires feature level ${KNOWN_LEVEL}, but node 2 supports only level 0; install version`;
   await expect(client.connect()).rejects.toThrow(
     expect.objectContaining({ message: expect.stringMatching(`DT_RAFT_LEVEL.*${reason}`) }),
   );
-  // Node 3 waits to be added with it.
+  // Node 3 runs the earlier version and waits to be added.
   const old = new RpcServer({ identity: earlier(3) });
   onTestFinished(() => old.close());
   await old.listen({ host: three.host, port: three.port });

@@ -34,7 +34,7 @@ async function add(endpoints: readonly Member[], groupId: number, amount: number
 }
 
 describe("a group", () => {
-  test("has members of its own, and its commands from the first request on", async () => {
+  test("has its own members and serves its commands from the first request", async () => {
     const { members, servers } = await startServers(3, []);
     const [first, second, third] = servers as [RaftServer, RaftServer, RaftServer];
     const join = (server: RaftServer, groupId: number) =>
@@ -53,7 +53,7 @@ describe("a group", () => {
     expect(voters).toEqual([1, 1, 2, 2].map((id) => [id, id + 1]));
   });
 
-  test("waits to be added where it is started without members", async () => {
+  test("waits to be added if it starts without members", async () => {
     const { members, servers } = await startServers(2);
     const [first, second] = servers as [RaftServer, RaftServer];
     const parts = () => ({ groupId: 1, stateMachine: new Sum(), log: new MemoryLog() });
@@ -70,7 +70,7 @@ describe("a group", () => {
     await until(() => added.configuration.voters.length === 2);
   });
 
-  test("is refused with members that make no sense, before anything is opened", async () => {
+  test("is rejected with invalid members before anything is opened", async () => {
     const { members, servers } = await startServers(2);
     const adding = servers[0]?.addGroup({
       groupId: 0,
@@ -84,7 +84,7 @@ describe("a group", () => {
     });
   });
 
-  test("has the commands that were added before it, also when its log had to be repaired", async () => {
+  test("keeps commands that were added before it, even after a log repair", async () => {
     const { members, servers } = await startServers(1);
     const [server] = servers as [RaftServer];
     server
@@ -97,7 +97,7 @@ describe("a group", () => {
     expect(await add(members, 1, 5)).toBe(1);
   });
 
-  test("whose commands cannot be added is closed, and its id is free again", async () => {
+  test("whose commands cannot be added is closed and frees its id", async () => {
     const { members, servers } = await startServers(1);
     const served = () => ({ groupId: 1, stateMachine: new Sum(), log: new MemoryLog() });
     const adding = servers[0]?.addGroup({

@@ -16,7 +16,7 @@ async function begin(server: RaftServer, log: MemoryLog, incarnation: number): P
   return { group: await server.addGroup<number>(served), sum };
 }
 
-/** Writes at whoever leads, until it is done. */
+/** Retries a write at the current leader until it succeeds. */
 async function add(lives: readonly Life[], amount: number): Promise<number> {
   const payload = Buffer.alloc(4);
   payload.writeUInt32BE(amount);
@@ -32,7 +32,7 @@ async function add(lives: readonly Life[], amount: number): Promise<number> {
   }
 }
 
-test("G7 a group under an old id sees nothing of the earlier one, whose last member is still there", async () => {
+test("G7 a group that reuses an id is isolated from a remaining member of the earlier group", async () => {
   const { servers } = await startServers(3);
   const logs = servers.map(() => new MemoryLog());
   const start = (server: RaftServer, incarnation: number): Promise<Life> =>
@@ -45,7 +45,7 @@ test("G7 a group under an old id sees nothing of the earlier one, whose last mem
   await Promise.all(others.map((server) => server.removeGroup(7)));
   const next = await Promise.all(others.map((server) => start(server, 2)));
   expect(await add(next, 1)).toBe(1);
-  // It has more entries, campaigns, and is a member by what the others started with.
+  // The remaining member has more entries, campaigns, and is among the others' initial members.
   const { foreign } = away.transport.counters;
   await until(() => away.transport.counters.foreign > foreign + 10);
   await until(() => others.every((server) => server.transport.counters.foreign > 2));
@@ -58,7 +58,7 @@ test("G7 a group under an old id sees nothing of the earlier one, whose last mem
   await until(() => last.sum.value === 2);
 });
 
-test("a group that every member has removed begins anew under its id, with term and vote of before", async () => {
+test("a group that every member has removed restarts under its id with the previous term and vote", async () => {
   const { servers } = await startServers(3);
   const logs = servers.map(() => new MemoryLog());
   const start = (incarnation: number): Promise<Life[]> =>
@@ -74,7 +74,7 @@ test("a group that every member has removed begins anew under its id, with term 
   }
 });
 
-test("a log of an earlier group is refused, and goes on as it was", async () => {
+test("a log of an earlier incarnation is rejected and left unchanged", async () => {
   const { servers } = await startServers(1);
   const [server] = servers as [RaftServer];
   const log = new MemoryLog();

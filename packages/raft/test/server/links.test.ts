@@ -15,7 +15,7 @@ interface Node {
   readonly groups: readonly RaftGroup<number>[];
 }
 
-/** A node with both groups that listens at `port`, wherever the others look for it. */
+/** A node with both groups that listens on `port`, regardless of its member address. */
 async function startNode(
   { nodeId }: Member,
   members: readonly Member[],
@@ -80,7 +80,7 @@ function read(group: RaftGroup<number>): Promise<void> {
 
 const lastOf = (group: RaftGroup<number> | undefined): number => group?.status().lastIndex ?? 0;
 
-test("N5 a node whose connections have ended without a word is connected anew and gets what it lacks", async () => {
+test("N5 a node whose connections hang is reconnected and catches up", async () => {
   const { nodes } = await startRelayed(3);
   const leaders = await Promise.all(GROUPS.map((groupId) => leaderOf(nodes, groupId)));
   await Promise.all(leaders.map((leader) => add(leader)));
@@ -88,7 +88,7 @@ test("N5 a node whose connections have ended without a word is connected anew an
   const { relay, groups } = lost ?? (nodes[0] as (typeof nodes)[0]);
   const { taken } = relay;
   relay.hang();
-  // No group waits for the node that is lost.
+  // No group waits for the unreachable node.
   for (let i = 0; i < 20; i++) {
     await Promise.all(GROUPS.map(async (groupId) => add(await leaderOf(nodes, groupId))));
   }
@@ -97,7 +97,7 @@ test("N5 a node whose connections have ended without a word is connected anew an
   expect(relay.taken).toBeGreaterThan(taken);
 });
 
-test("N9 heartbeats and reads overtake the entries that wait for a slow receiver", async () => {
+test("N9 heartbeats and reads overtake entries queued for a slow receiver", async () => {
   const { nodes } = await startRelayed(2);
   const leader = await leaderOf(nodes, 1);
   await add(leader);
@@ -110,14 +110,14 @@ test("N9 heartbeats and reads overtake the entries that wait for a slow receiver
   for (let i = 0; i < 10; i++) {
     await read(leader);
   }
-  // Each read was confirmed by the follower, which has not even the first of the entries.
+  // The follower confirmed each read before it received the first entry.
   expect(lastOf(follower)).toBeLessThan(lastOf(leader) - 7);
   relay.bytesPerSecond = Number.POSITIVE_INFINITY;
   await Promise.all(writes);
   expect(lastOf(follower)).toBe(lastOf(leader));
 });
 
-test("N13 a member that has moved is found when its groups are told where, and no other one restarts", async () => {
+test("N13 a moved member is reached once its groups have the new address, without other restarts", async () => {
   const { members, logs, nodes } = await startRelayed(3);
   const [moving, ...others] = nodes as [(typeof nodes)[0], ...typeof nodes];
   await Promise.all(GROUPS.map(async (groupId) => add(await leaderOf(nodes, groupId))));
@@ -125,7 +125,7 @@ test("N13 a member that has moved is found when its groups are told where, and n
   const [port = 0] = await freePorts(1);
   const voters = members.map((member) => (member.nodeId === 1 ? { ...member, port } : member));
   const moved = await startNode(voters[0] as Member, voters, port, logs[0] ?? []);
-  // It has said where it is, and may lead again before the groups are told.
+  // The node has announced its address and may lead before the groups are updated.
   const all = [moved, ...others];
   const leaders = await Promise.all(GROUPS.map((groupId) => leaderOf(all, groupId)));
   await Promise.all(leaders.map((leader) => leader.changeMembers({ voters, observers: [] })));
@@ -134,7 +134,7 @@ test("N13 a member that has moved is found when its groups are told where, and n
   );
 });
 
-test("a member that was away finds a leader that has moved meanwhile", async () => {
+test("a returning member finds a leader that has moved", async () => {
   const { members, logs, nodes } = await startRelayed(3);
   const [away, stays, moving] = nodes as [(typeof nodes)[0], (typeof nodes)[0], (typeof nodes)[0]];
   await Promise.all(GROUPS.map(async (groupId) => add(await leaderOf(nodes, groupId))));

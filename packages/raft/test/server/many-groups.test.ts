@@ -11,7 +11,7 @@ import {
 import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 
-/** More with GROUPS=1000. */
+/** Set GROUPS=1000 for a larger run. */
 const GROUPS = Number(process.env["GROUPS"] ?? 24);
 const FAST = { electionTimeoutMinMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40, tickMs: 10 };
 const ONE = Buffer.from([0, 0, 0, 1]);
@@ -22,7 +22,7 @@ function leads(group: RaftGroup<number>): boolean {
   return group.stopped === null && group.status().role === "leader";
 }
 
-/** Proposes a one; the sum after it, or null when it was refused. */
+/** Adds 1. Returns the new sum, or null if the write failed. */
 function addOne(group: RaftGroup<number>): Promise<number | null> {
   return new Promise((resolve) => {
     const proposal: Proposal<number> = { succeed: resolve, fail: () => resolve(null) };
@@ -30,7 +30,7 @@ function addOne(group: RaftGroup<number>): Promise<number | null> {
   });
 }
 
-test("G2 a host dies that leads a third of all groups: those get another leader, the others keep theirs", async () => {
+test("G2 when a host that leads a third of the groups dies, only those groups change leaders", async () => {
   const { servers } = await startServers(3);
   const groupsOf = async (groupId: number): Promise<RaftGroup<number>[]> =>
     Promise.all(
@@ -44,7 +44,7 @@ test("G2 a host dies that leads a third of all groups: those get another leader,
     all.map(async (members, i) => {
       const wanted = members[wantedOf(i + 1) - 1] as RaftGroup<number>;
       while (!leads(wanted)) {
-        // Who is slow, or leads no more, is asked again.
+        // Retry after a timeout or a leader change.
         await until(() => members.some(leads));
         await members
           .find(leads)
@@ -67,7 +67,7 @@ test("G2 a host dies that leads a third of all groups: those get another leader,
   expect(others.map((server) => server.groups().length)).toEqual([GROUPS, GROUPS]);
 }, 0);
 
-/** Its state comes from a snapshot when `gate` opens. */
+/** Restoring its snapshot waits for `gate`. */
 class SlowSum extends Sum implements StateMachine<number> {
   readonly #gate: Promise<void>;
 
@@ -96,7 +96,7 @@ class SlowSum extends Sum implements StateMachine<number> {
   }
 }
 
-test("G8 a node starts with many groups: none waits for the snapshot of another one", async () => {
+test("G8 at startup, no group waits for another group's snapshot", async () => {
   const { servers } = await startServers(1);
   const [server] = servers as [RaftServer];
   const stores = ids.map(() => ({ log: new MemoryLog(), snapshots: new MemorySnapshotStore() }));
@@ -125,7 +125,7 @@ test("G8 a node starts with many groups: none waits for the snapshot of another 
   expect((await first)?.sum.value).toBe(1);
 }, 0);
 
-test("G13 a busy group leaves the others their turn", async () => {
+test("G13 a busy group does not starve the others", async () => {
   const { servers } = await startServers(1);
   const [server] = servers as [RaftServer];
   const groups = await Promise.all(
@@ -166,7 +166,7 @@ test("G13 a busy group leaves the others their turn", async () => {
   expect(Math.max(...waits)).toBeLessThan(10 * UNDER_WAY);
 }, 0);
 
-test("G16 a host that is no member of a group disturbs it by nothing that it sends", async () => {
+test("G16 a host that is not a member of a group cannot disrupt it", async () => {
   const { members, servers } = await startServers(3);
   const [first, second, stranger] = servers as [RaftServer, RaftServer, RaftServer];
   const join = (server: RaftServer, groupId: number, of: typeof members) =>
@@ -177,7 +177,7 @@ test("G16 a host that is no member of a group disturbs it by nothing that it sen
       log: new MemoryLog(),
       options: FAST,
     });
-  // The three share a group, and its connections.
+  // The three hosts share another group, so they are connected.
   const shared = await Promise.all(servers.map((server) => join(server, 1, members)));
   const two = members.slice(0, 2);
   const pair = await Promise.all([first, second].map((server) => join(server, 2, two)));

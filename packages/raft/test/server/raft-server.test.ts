@@ -22,7 +22,7 @@ describe("raft server", () => {
     assert.equal(await runCounter(await freePorts(3)), 42);
   });
 
-  test("refuses a wrong member list with every problem", () => {
+  test("rejects an invalid member list and reports every problem", () => {
     const members = [
       { nodeId: 1, host: "a", port: 1 },
       { nodeId: 1, host: "a", port: 1 },
@@ -38,14 +38,14 @@ describe("raft server", () => {
   });
 
   test.each([undefined, {}, { members: "x" }, { members: [null] }])(
-    "refuses a configuration without members: %j",
+    "rejects a configuration without members: %j",
     (config) => {
       const make = (): RaftServer => new RaftServer(config as never);
       assert.throws(make, { code: "DT_RAFT_OPTIONS" });
     },
   );
 
-  test("N7 refuses peers of another cluster, unknown members and itself, and counts them", async () => {
+  test("N7 rejects and counts peers of another cluster, unknown members and its own id", async () => {
     const [port = 0] = await freePorts(1);
     const members = [{ nodeId: 1, host: "127.0.0.1", port }];
     const server = new RaftServer({ clusterId: "mine", nodeId: 1, members });
@@ -81,7 +81,7 @@ describe("raft server", () => {
     await server.close();
   });
 
-  test("answers who asks for an answer to a message between members", async () => {
+  test("responds with an error to a member message that is sent as a call", async () => {
     const [port = 0] = await freePorts(1);
     const members = [{ nodeId: 1, host: "127.0.0.1", port }];
     await using server = new TestServer({ clusterId: "mine", nodeId: 1, members });
@@ -112,7 +112,7 @@ describe("raft server", () => {
   test.each<[string, unknown]>([
     ["a promise", Promise.resolve(true)],
     ["nothing", undefined],
-  ])("takes nobody for a member when isMember answers with %s", async (_, answer) => {
+  ])("accepts no member if isMember returns %s", async (_, answer) => {
     const [port = 0] = await freePorts(1);
     const members = [{ nodeId: 1, host: "127.0.0.1", port }];
     const isMember = (): boolean => answer as boolean;
@@ -123,7 +123,7 @@ describe("raft server", () => {
     await assert.rejects(client.connect(), { remoteCode: "DT_RAFT_MEMBER_IDENTITY" });
   });
 
-  test("takes for members only those whose proved identity may be one", async () => {
+  test("accepts members only with a permitted authenticated identity", async () => {
     const [port = 0, other = 0] = await freePorts(2);
     const host = "127.0.0.1";
     const members = [

@@ -6,13 +6,13 @@ import type { Endpoint } from "../../src/index.ts";
 
 const SLICE_MS = 10;
 
-/** Takes connections for a server, and passes on what comes through them, both ways. */
+/** A TCP proxy in front of a server. */
 export class Relay {
-  /** Where the next connections lead; null: they get no answer. */
+  /** The target of new connections. If null, they get no response. */
   target: Endpoint | null;
-  /** Connections that it has taken. */
+  /** The number of accepted connections. */
   taken = 0;
-  /** What each connection lets through, in each direction. */
+  /** The bandwidth of each connection in each direction. */
   bytesPerSecond = Number.POSITIVE_INFINITY;
   #sockets = new Set<Socket>();
   readonly #hanging = new Set<Socket>();
@@ -33,7 +33,7 @@ export class Relay {
     return relay;
   }
 
-  /** From now on nothing comes through the connections that there are, not even their end. */
+  /** Stops forwarding data and closes on the existing connections. */
   hang(): void {
     for (const socket of this.#sockets) {
       this.#hanging.add(socket.pause());
@@ -79,7 +79,7 @@ export class Relay {
   }
 }
 
-/** Or closed, with an error or without. */
+/** Also resolves when the socket closes. */
 function untilDrained(socket: Socket): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

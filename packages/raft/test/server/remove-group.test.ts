@@ -12,7 +12,7 @@ import { startServers, Sum } from "./server.kit.ts";
 
 const FAST = { electionTimeoutMinMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40, tickMs: 10 };
 
-/** Adds a group to each server; the ids of the servers that lead it. */
+/** Adds a group to each server and tracks the ids of its leaders. */
 async function addTo(servers: readonly RaftServer[], groupId: number, options: GroupOptions) {
   const leaders = new Set<number>();
   const groups = await Promise.all(
@@ -36,7 +36,7 @@ async function addTo(servers: readonly RaftServer[], groupId: number, options: G
 }
 
 describe("a group that is removed from a server", () => {
-  test("has another leader at once, and its id is unknown there", async () => {
+  test("immediately has another leader, and its id is unknown on that server", async () => {
     const { members, servers } = await startServers(3);
     const { groups, leaders } = await addTo(servers, 7, FAST);
     await until(() => leaders.size === 1);
@@ -63,7 +63,7 @@ describe("a group that is removed from a server", () => {
     await client.close();
   });
 
-  test("N10 is refused what members still send to it, and takes part again when it is added again", async () => {
+  test("N10 has its messages rejected, and rejoins when it is added again", async () => {
     const { servers } = await startServers(3);
     const [first, ...others] = servers as [RaftServer, RaftServer, RaftServer];
     const { leaders } = await addTo(servers, 7, FAST);
@@ -78,7 +78,7 @@ describe("a group that is removed from a server", () => {
     await until(() => (groups[0]?.status().appliedIndex ?? 0) >= commitIndex);
   });
 
-  test("N10 is reported as not reachable there to the members that send to it", async () => {
+  test("N10 is reported as unreachable to the members that send to it", async () => {
     const { members, servers } = await startServers(2);
     const [first] = servers as [RaftServer];
     const lost: number[] = [];
@@ -91,7 +91,7 @@ describe("a group that is removed from a server", () => {
     expect(lost[0]).toBe(2);
   });
 
-  test("frees its id, whoever closes it, and however often and when it is asked for", async () => {
+  test("frees its id for any order and number of closes and removals", async () => {
     const { servers } = await startServers(1);
     const [server] = servers as [RaftServer];
     await server.removeGroup(7);
@@ -131,7 +131,7 @@ describe("a group that is removed from a server", () => {
     await add();
   });
 
-  test("can be tried again when its log cannot be deleted", async () => {
+  test("can be removed again if deleting its log fails", async () => {
     const { servers } = await startServers(1);
     const [server] = servers as [RaftServer];
     const log = new MemoryLog();
@@ -159,7 +159,7 @@ describe("a group that is removed from a server", () => {
     expect(await isEmpty()).toBe(true);
   });
 
-  test("new options are refused for one that is not there, or that does not fit into a frame", async () => {
+  test("rejects new options if it is not hosted or they exceed the frame size", async () => {
     const { servers } = await startServers(1);
     const [server] = servers as [RaftServer];
     await expect(server.updateGroup(7, {})).rejects.toThrow("does not host group 7");

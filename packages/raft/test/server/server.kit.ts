@@ -2,7 +2,7 @@ import { onTestFinished } from "vitest";
 import { RaftServer, type EntryCursor, type Member, type StateMachine } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
-/** Adds up what it is told to. */
+/** Sums the proposed values. */
 export class Sum implements StateMachine<number> {
   value = 0;
 
@@ -14,7 +14,7 @@ export class Sum implements StateMachine<number> {
   }
 }
 
-/** Servers that listen, without groups. `ofCluster` is what all know of the members; default all of them. */
+/** Starts listening servers without groups. `ofCluster` is their member list, by default all of them. */
 export async function startServers(count: number, ofCluster: readonly Member[] | null = null) {
   const members = (await freePorts(count)).map((port, i) => {
     return { nodeId: i + 1, host: "127.0.0.1", port };

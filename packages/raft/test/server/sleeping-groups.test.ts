@@ -6,7 +6,7 @@ import { startServers, Sum } from "./server.kit.ts";
 const GROUPS = 24;
 const FAST = { electionTimeoutMinMs: 600, electionTimeoutMaxMs: 700, heartbeatMs: 40, tickMs: 10 };
 
-/** Many groups on three servers, all asleep, with the messages that they get from now on. */
+/** Many quiescent groups on three servers, with a count of their subsequent messages. */
 async function sleepingGroups() {
   const { servers } = await startServers(3);
   const options = { ...FAST, leaseReads: true };
@@ -32,15 +32,15 @@ async function sleepingGroups() {
   return { servers, groups, areAsleep, messages: () => messages };
 }
 
-/** Many heartbeats would have been due: the nodes have exchanged some. */
+/** Waits for enough node heartbeats that many group heartbeats would have been due. */
 async function untilLater({ rpc: { counters } }: RaftServer): Promise<void> {
   const { framesIn } = counters;
   await until(() => counters.framesIn > framesIn + 60);
 }
 
-test("G1 groups without work send nothing: their nodes speak for all of them at once", async () => {
+test("G1 idle groups send nothing, and node heartbeats cover all of them", async () => {
   const { servers, areAsleep, messages } = await sleepingGroups();
-  // A machine that is busy otherwise may wake them now and then.
+  // A loaded machine may wake them occasionally.
   for (let before = -1; before !== messages();) {
     await until(areAsleep);
     before = messages();
@@ -49,7 +49,7 @@ test("G1 groups without work send nothing: their nodes speak for all of them at 
   expect(messages()).toBeGreaterThan(0);
 });
 
-test("G9 members of a group that sleeps know that they are up to date, and its leader keeps its lease", async () => {
+test("G9 members of a quiescent group stay fresh, and its leader keeps its lease", async () => {
   const { servers, groups, areAsleep, messages } = await sleepingGroups();
   const freshMs = (): number[] =>
     groups.map((group) => performance.now() - group.freshness().ageMs);

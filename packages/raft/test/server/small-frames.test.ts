@@ -7,7 +7,7 @@ import { SILENT_LOGGER } from "../../src/node/logger.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 import { RpcTransport } from "../../src/transport/peers/rpc-transport.ts";
 
-test("a message that is larger than a peer's frames is dropped, and takes nobody down", async () => {
+test("a message larger than a peer's frame limit is dropped without a crash", async () => {
   const clusterId = "test";
   const host = "127.0.0.1";
   const [own, peer] = [1, 2].map((nodeId) => {

@@ -32,7 +32,7 @@ test.each<[string, (group: RaftGroup<number>) => void]>([
   ["rejects at the result of its write", (group) => write(group, brokenLater as () => void)],
   ["throws at its read", (group) => read(group, broken)],
   ["rejects at its read", (group) => read(group, brokenLater as () => void)],
-])("a handler that %s harms its own request only, and is logged", async (_, handle) => {
+])("a handler that %s fails only its own request and is logged", async (_, handle) => {
   const [port = 0] = await freePorts(1);
   const members = [{ nodeId: 1, host: "127.0.0.1", port }];
   const logged: object[] = [];

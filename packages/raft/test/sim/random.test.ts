@@ -7,10 +7,10 @@ import {
   type RunReport,
 } from "../../testing/index.ts";
 
-/** Runs with the seeds from 1 on: some 12 seconds of one core. */
+/** Seeds start at 1. The default takes about 12 seconds on one core. */
 const DEFAULT_RUNS = 300;
 
-/** SIM_SEED replays one run; SIM_RUNS makes more, or fewer, of them. */
+/** SIM_SEED replays one run. SIM_RUNS sets the number of runs. */
 function seeds(): number[] {
   const onlySeed = process.env["SIM_SEED"];
   const runs = Number(process.env["SIM_RUNS"] ?? DEFAULT_RUNS);
@@ -21,7 +21,7 @@ function seeds(): number[] {
 
 type Count = Exclude<keyof RunReport, "focus" | "traceHash" | "seed">;
 
-/** What an average run does at least: a few times less than what it does as a rule. */
+/** Minimum averages per run, several times below the typical values. */
 const FLOORS: Partial<Record<Count, number>> = {
   steps: 500,
   writesOk: 8,
@@ -50,7 +50,7 @@ const FLOORS: Partial<Record<Count, number>> = {
   refusedConnections: 0.1,
 };
 
-/** Empty for a run that did without its fault: it shows nothing. */
+/** Returns no report for a run that did not exercise its fault. */
 function runUnlessRejected(seed: number, options?: RunOptions): readonly RunReport[] {
   try {
     return [runRandom(seed, options)];
@@ -62,7 +62,7 @@ function runUnlessRejected(seed: number, options?: RunOptions): readonly RunRepo
   }
 }
 
-/** What the runs together did too little of to prove anything about it. */
+/** Lists what the runs exercised too rarely to be meaningful. */
 function missing(reports: readonly RunReport[]): string[] {
   const focuses = new Set(reports.map(({ focus }) => focus));
   const rare = (Object.keys(FLOORS) as Count[]).filter((count) => {
@@ -72,14 +72,14 @@ function missing(reports: readonly RunReport[]): string[] {
   return [...FOCUSES.filter((focus) => !focuses.has(focus)), ...rare];
 }
 
-test("so do groups that begin with a first leader", () => {
+test("groups that start with a first leader keep every invariant", () => {
   for (let seed = 1; seed <= 60; seed++) {
     expect(runRandom(seed, { firstLeader: 1 + (seed % 3) }).elections).toBeGreaterThan(0);
   }
 });
 
-/** SIM_RUNS makes more of these, too. */
-test("a group with a witness changes its replicas and the witness, and loses one, under every fault", () => {
+/** SIM_RUNS also applies here. */
+test("a group with a witness survives replica changes, witness changes and a lost replica under every fault", () => {
   const runs = Number(process.env["SIM_RUNS"] ?? 25);
   const reports: RunReport[] = [];
   for (let seed = 1; seed <= runs; seed++) {
@@ -91,7 +91,7 @@ test("a group with a witness changes its replicas and the witness, and loses one
   expect(total("wipes")).toBeGreaterThan(runs / 5);
 }, 0);
 
-test("random runs keep every rule, and together meet every fault", () => {
+test("random runs keep every invariant and together cover every fault", () => {
   const tried = seeds();
   const reports = tried.flatMap((seed) => runUnlessRejected(seed));
   expect(tried.length - reports.length).toBeLessThanOrEqual(tried.length / 100);

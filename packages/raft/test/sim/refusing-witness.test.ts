@@ -5,7 +5,7 @@ import { SimCluster } from "../../testing/index.ts";
 const GROUP = { seed: 1, hasWitness: true, firstLeader: 1 };
 const WITH_OBSERVER = { nodeCount: 3, voters: [1, 2], observers: [3] };
 
-/** Node 1 leads, node 2 is down, and the witness follows. */
+/** Node 1 leads in degraded mode, and node 2 is down. */
 function leaveAlone(cluster: SimCluster): void {
   expect(cluster.settle().id).toBe(1);
   cluster.node(2).crash();
@@ -13,7 +13,7 @@ function leaveAlone(cluster: SimCluster): void {
   expectServed(cluster, 1);
 }
 
-/** Node 1 begins a change to these replicas, which stays joint; returns its index. */
+/** Node 1 starts a change to these replicas that stays joint. Returns its index. */
 function prepare(cluster: SimCluster, replicas: readonly number[]): number {
   const change = cluster.ask(1, {
     action: "prepare",
@@ -36,7 +36,7 @@ function expectServed(cluster: SimCluster, id: number): void {
 }
 
 describe.each([true, false])("with preVote %s", (preVote) => {
-  test("a replica that has once found the witness following the other one takes over when it does no more", () => {
+  test("a replica that the witness once rejected takes over after the witness is released", () => {
     const cluster = new SimCluster({ ...GROUP, nodeCount: 2, core: { preVote } });
     const [one, two] = [cluster.node(1), cluster.node(2)];
     leaveAlone(cluster);
@@ -62,7 +62,7 @@ describe.each([true, false])("with preVote %s", (preVote) => {
     cluster.checkHistory();
   });
 
-  test("a candidate that the witness refuses leaves time to the one that can win, though that is slower", () => {
+  test("a candidate that the witness rejects leaves time for a slower one that can win", () => {
     const cluster = new SimCluster({
       ...GROUP,
       ...WITH_OBSERVER,
@@ -71,14 +71,14 @@ describe.each([true, false])("with preVote %s", (preVote) => {
     });
     const [one, three] = [cluster.node(1), cluster.node(3)];
     leaveAlone(cluster);
-    // Node 3 takes the place of node 2. Until that is done, nobody wins without the witness.
+    // Node 3 replaces node 2. Until then, no election succeeds without the witness.
     prepare(cluster, [1, 3]);
     one.disk.timing = { ...one.disk.timing, syncMinMs: 500, syncMaxMs: 500 };
     cluster.write(1);
     cluster.run(100);
     one.crash();
     one.start();
-    // So node 1 votes for node 3, which the witness does not.
+    // Node 1 therefore votes for node 3, but the witness does not.
     expect(three.core.lastIndex).toBeGreaterThan(one.core.lastIndex);
 
     expectServed(cluster, 1);
@@ -86,7 +86,7 @@ describe.each([true, false])("with preVote %s", (preVote) => {
   });
 });
 
-/** Node 1 leads a joint configuration in which nodes 2 and 3 are to be the replicas. `commit` takes its vote. */
+/** Node 1 leads a joint configuration that changes the replicas to nodes 2 and 3. `commit` demotes node 1. */
 function replaceLeader(): { cluster: SimCluster; commit: () => void } {
   const cluster = new SimCluster({ ...GROUP, ...WITH_OBSERVER });
   expect(cluster.settle().id).toBe(1);
@@ -107,8 +107,8 @@ function expectSuccessor(cluster: SimCluster): void {
   cluster.checkHistory();
 }
 
-describe("M19 a leader that has lost its vote gets a successor", () => {
-  test("when the new replica is dead: it lets the witness go, and may end as soon as it leads no more", () => {
+describe("M19 a demoted leader gets a successor", () => {
+  test("when the new replica is dead, even if it crashes right after stepping down", () => {
     const { cluster, commit } = replaceLeader();
     cluster.node(3).crash();
     expectAlone(cluster);
@@ -119,7 +119,7 @@ describe("M19 a leader that has lost its vote gets a successor", () => {
   });
 
   test.each([false, true])(
-    "when the store is back only after it has stepped down; the other replica was down meanwhile: %s",
+    "when the store returns only after it has stepped down; other replica down meanwhile: %s",
     (isDown) => {
       const { cluster, commit } = replaceLeader();
       cluster.node(3).crash();
@@ -166,7 +166,7 @@ describe("M19 a leader that has lost its vote gets a successor", () => {
     expectSuccessor(cluster);
   });
 
-  test("when its last entry needs the witness, as the new replica acknowledges nothing any more", () => {
+  test("when its last entry needs the witness because the new replica stops acknowledging", () => {
     const { cluster, commit } = replaceLeader();
     const { disk } = cluster.node(3);
     disk.timing = { ...disk.timing, syncMinMs: 50, syncMaxMs: 50 };

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { runRandom, SimCluster, SimFailure } from "../../testing/index.ts";
 
-test("a seed replays to the same trace, another one does not", () => {
+test("a seed replays to the same trace, and another seed does not", () => {
   const first = runRandom(7);
   expect(runRandom(7)).toEqual(first);
   expect(runRandom(8).traceHash).not.toBe(first.traceHash);
 });
 
-test("a failure names its seed and shows what happened last", () => {
+test("a failure reports its seed and the last events", () => {
   const cluster = new SimCluster({ seed: 4711, nodeCount: 3 });
   cluster.runUntilLeader();
   const failing = (): void => cluster.runUntil(() => false, 50, "the impossible");

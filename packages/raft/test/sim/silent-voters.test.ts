@@ -4,7 +4,7 @@ import { SimCluster } from "../../testing/index.ts";
 
 type Prepare = Extract<ConfigRequest, { action: "prepare" }>;
 
-/** A healthy group some of whose voters died long ago, and a change of its voters by the leader. */
+/** The leader changes the voters of a healthy group in which some voters are long dead. */
 function change(
   all: readonly number[],
   dead: readonly number[],
@@ -45,25 +45,25 @@ function change(
 test.each([
   ["3 of three is dead; 2 is removed", [1, 2, 3], [3], [1, 3], [3]],
   ["4 and 5 of five are dead; 1 is removed", [1, 2, 3, 4, 5], [4, 5], [2, 3, 4, 5], [4, 5]],
-])("a change that costs the quorum is refused: %s", (_, all, dead, next, ids) => {
+])("a change that loses the quorum is rejected: %s", (_, all, dead, next, ids) => {
   const refused = { refusal: { reason: "silent", ids }, isAppended: false, isServed: true };
   expect(change(all, dead, next)).toEqual(refused);
 });
 
-test("it is made when it is forced, and then the group waits for the dead", () => {
+test("a forced change is applied, and the group then waits for the dead voters", () => {
   expect(change([1, 2, 3], [3], [1, 3], { isForced: true })).toMatchObject({
     refusal: null,
     isServed: false,
   });
 });
 
-test("the dead may be removed, as long as the others are a majority", () => {
+test("dead voters can be removed while the others are a majority", () => {
   expect(change([1, 2, 3], [3], [1, 2])).toMatchObject({ refusal: null, isServed: true });
   const five = change([1, 2, 3, 4, 5], [4, 5], [1, 2, 3]);
   expect(five).toMatchObject({ refusal: null, isServed: true });
 });
 
-test("a trial appends nothing", () => {
+test("a dry run appends nothing", () => {
   const asked = change([1, 2, 3], [3], [1, 2], { isTrial: true });
   expect(asked).toEqual({ refusal: null, isAppended: false, isServed: true });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { runRandom, SimCluster, type SimNode } from "../../testing/index.ts";
 
-/** A leader of three, a follower whose disk was wiped and that is up again, and the other follower. */
+/** A group of three in which one follower has restarted with a wiped disk. */
 function wipeOne(): { cluster: SimCluster; leader: SimNode; wiped: SimNode; other: SimNode } {
   const cluster = new SimCluster({ seed: 1, nodeCount: 3 });
   const leader = cluster.runUntilLeader();
@@ -14,7 +14,7 @@ function wipeOne(): { cluster: SimCluster; leader: SimNode; wiped: SimNode; othe
 }
 
 describe("B2 a node that lost its disk and comes back with its old id", () => {
-  test("is refused by all, hears nothing and is not counted", () => {
+  test("is rejected by all, receives nothing and is not counted", () => {
     const { cluster, leader, wiped, other } = wipeOne();
     cluster.network.cut([other.id], [leader.id, wiped.id]);
     const alone = cluster.write(leader.id);
@@ -29,7 +29,7 @@ describe("B2 a node that lost its disk and comes back with its old id", () => {
     expect([served.outcome, wiped.machine.appliedIndex]).toEqual(["ok", 0]);
   });
 
-  test("is refused also by who was started again since, because stores are remembered for good", () => {
+  test("is also rejected by nodes that have restarted, because store ids are persistent", () => {
     const { cluster, wiped } = wipeOne();
     for (const node of cluster.nodes) {
       node.crash();
@@ -40,7 +40,7 @@ describe("B2 a node that lost its disk and comes back with its old id", () => {
     expect(wiped.disk.durable.lastIndex).toBe(0);
   });
 
-  test("gets nothing that was on its way to what it was before", () => {
+  test("receives no messages that were in flight before the wipe", () => {
     const cluster = new SimCluster({ seed: 1, nodeCount: 3, link: { delayMinMs: 50 } });
     cluster.network.record();
     const leader = cluster.runUntilLeader();
@@ -55,7 +55,7 @@ describe("B2 a node that lost its disk and comes back with its old id", () => {
   });
 });
 
-test("a node that gets an old copy of its disk is refused, however often it starts", () => {
+test("a node with an old copy of its disk is rejected on every start", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 3 });
   cluster.runUntilLeader();
   cluster.settle();
@@ -78,7 +78,7 @@ test("a node that gets an old copy of its disk is refused, however often it star
   expect(cluster.settle().id).not.toBe(first.id);
 });
 
-test("a node that led alone and gets an old copy of its disk leads nobody, however often it starts", () => {
+test("a degraded leader with an old copy of its disk never leads again", () => {
   for (let seed = 1; seed <= 50; seed++) {
     const cluster = new SimCluster({ seed, nodeCount: 2, hasWitness: true });
     const first = cluster.settle();
@@ -86,7 +86,7 @@ test("a node that led alone and gets an old copy of its disk leads nobody, howev
     first.start();
     cluster.settle();
     cluster.nodes.find((node) => node !== first)?.crash();
-    // It stands for election alone, in a later term.
+    // It wins a later term without the other replica.
     first.crash();
     first.start();
     expect(cluster.runUntilLeader()).toBe(first);
@@ -105,7 +105,7 @@ test("a node that led alone and gets an old copy of its disk leads nobody, howev
   }
 });
 
-test("a run for wiped disks replays, and puts nodes with fresh ids in the place of those that lost theirs", () => {
+test("a run with wiped disks replays, and replaces the wiped nodes with new ids", () => {
   const lines: string[] = [];
   const first = runRandom(5, { focus: "wipe", onLine: (line) => lines.push(line) });
   expect(runRandom(5, { focus: "wipe" })).toEqual(first);

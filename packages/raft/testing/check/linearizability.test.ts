@@ -10,7 +10,7 @@ function read(value: number, startMs: number, endMs: number, key = 1): RegisterO
   return { kind: "read", key, value, startMs, endMs };
 }
 
-describe("good histories", () => {
+describe("linearizable histories", () => {
   test.each<[string, RegisterOperation[]]>([
     ["nothing", []],
     ["a first read finds the first value", [read(0, 1, 2), write(1, 3, 4), read(1, 5, 6)]],
@@ -26,7 +26,7 @@ describe("good histories", () => {
   });
 });
 
-describe("bad histories", () => {
+describe("non-linearizable histories", () => {
   test.each<[string, RegisterOperation[], RegExp]>([
     ["a stale read", [write(1, 1, 2), write(2, 3, 4), read(1, 5, 6)], /value 2 .* lies inside/],
     ["a read of the first value after a write", [write(1, 1, 2), read(0, 3, 4)], /value 1/],
@@ -51,7 +51,7 @@ describe("bad histories", () => {
   });
 });
 
-test("agrees with a search of all orders", () => {
+test("agrees with a brute-force search", () => {
   const time = fc.integer({ min: 0, max: 12 });
   const operation = fc.record({
     isWrite: fc.boolean(),
@@ -79,7 +79,7 @@ test("agrees with a search of all orders", () => {
   expect(bad).toBeGreaterThan(300);
 });
 
-/** Whether some order of what is left works, found by trying all: Wing and Gong's search. */
+/** Tries every order of the remaining operations (Wing and Gong's search). */
 function hasOrder(left: readonly RegisterOperation[], value: number): boolean {
   if (left.every(({ endMs }) => endMs === Infinity)) {
     return true;

@@ -5,7 +5,7 @@ import { type ClientCall, ClientHistory } from "./client-history.ts";
 import { Ledger } from "./ledger.ts";
 
 describe("the ledger", () => {
-  test("I1 knows one leader per term", () => {
+  test("I1 allows one leader per term", () => {
     const ledger = new Ledger();
     ledger.noteLeader(1, 2, [7]);
     ledger.noteLeader(2, 3, []);
@@ -13,7 +13,7 @@ describe("the ledger", () => {
     expect(() => ledger.noteLeader(1, 3, [])).toThrow("I1: nodes 2 and 3 both lead term 1");
   });
 
-  test("I2 knows one entry per term and index", () => {
+  test("I2 allows one entry per term and index", () => {
     const ledger = new Ledger();
     ledger.noteEntry(1, 5, 2, 77);
     ledger.noteEntry(2, 5, 2, 77);
@@ -21,7 +21,7 @@ describe("the ledger", () => {
     expect(() => ledger.noteEntry(3, 5, 2, 78)).toThrow("I2");
   });
 
-  test("I4 knows one committed entry per index, and who committed when", () => {
+  test("I4 allows one committed entry per index and records its commit term", () => {
     const ledger = new Ledger();
     ledger.noteCommitted(1, 1, 1, 11, 1);
     ledger.noteCommitted(1, 2, 1, 12, 3);
@@ -33,7 +33,7 @@ describe("the ledger", () => {
     expect([ledger.commitTermOf(2), ledger.commitTermOf(3)]).toEqual([3, Infinity]);
   });
 
-  test("I7 knows one state per index", () => {
+  test("I7 allows one state per index", () => {
     const ledger = new Ledger();
     ledger.noteDigest(1, 1, 100);
     ledger.noteDigest(2, 1, 100);
@@ -51,7 +51,7 @@ describe("the history of calls", () => {
     };
   }
 
-  test("a write is acknowledged where it was applied", () => {
+  test("a write is acknowledged with the index at which it was applied", () => {
     const { history, write } = begin();
     const call = write();
     history.noteApplied(call, 4);
@@ -68,7 +68,7 @@ describe("the history of calls", () => {
     expect(() => history.noteApplied(call, 5)).toThrow("I12");
   });
 
-  test("a refused write is never applied, before or after", () => {
+  test("a rejected write is never applied, before or after the rejection", () => {
     const { history, write } = begin();
     const [applied, refused] = [write(), write()];
     history.noteApplied(applied, 1);
@@ -77,7 +77,7 @@ describe("the history of calls", () => {
     expect(() => history.noteApplied(refused, 2)).toThrow("was rejected but applied at 2");
   });
 
-  test("I11 a read sees what had been answered before it began", () => {
+  test("I11 a read sees every write acknowledged before it began", () => {
     const { history, write, read } = begin();
     const early = read();
     const call = write();

@@ -9,7 +9,7 @@ const PIECES = 8;
 
 const SESSIONS: Buffer = Buffer.from("the sessions");
 
-/** A snapshot that is longer than what is read at once. */
+/** A snapshot that takes several reads. */
 function snapshotBytes(): Buffer {
   let left = PIECES;
   const next = (): Buffer | null => (left-- > 0 ? Buffer.alloc(PIECE_BYTES, left) : null);
@@ -21,7 +21,7 @@ function snapshotBytes(): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Takes a turn for each read, and fails those behind `goodBytes`. */
+/** Takes one turn per read and fails reads after `goodBytes`. */
 class SlowReader implements SnapshotReader {
   readonly meta: SnapshotReader["meta"];
   readonly #bytes: Buffer = snapshotBytes();
@@ -55,7 +55,7 @@ function targetOf(restoreState: RestoreTarget["restoreState"]): RestoreTarget {
   return { restoreState, restoreSessions: () => {}, checkSessions: () => {} };
 }
 
-it("a snapshot is read on while the state machine is busy with what came before", async () => {
+it("reads ahead while the state machine processes earlier chunks", async () => {
   const reader = new SlowReader();
   let count = 0;
   let isReadingFirst = false;
@@ -72,7 +72,7 @@ it("a snapshot is read on while the state machine is busy with what came before"
   expect(count).toBe(PIECES);
 });
 
-it("a state machine that copies its chunks gets the same bytes in the memory of two reads", async () => {
+it("a state machine that copies its chunks gets the same bytes through two reused buffers", async () => {
   const copies: Buffer[] = [];
   const memory = new Set<ArrayBufferLike>();
   let sessions = "";
@@ -94,7 +94,7 @@ it("a state machine that copies its chunks gets the same bytes in the memory of 
   expect([memory.size, sessions]).toEqual([2, String(SESSIONS)]);
 });
 
-it("a read that fails before its bytes are wanted fails the restore", async () => {
+it("a failed read-ahead fails the restore", async () => {
   const busy = targetOf(async (chunks) => {
     for await (const _ of chunks) {
       await setImmediate();
@@ -104,7 +104,7 @@ it("a read that fails before its bytes are wanted fails the restore", async () =
   await expect(restoreSnapshot(new SlowReader(1), busy)).rejects.toThrow("the disk is bad");
 });
 
-it("no read is under way when a restore has failed", async () => {
+it("no read is in flight after a failed restore", async () => {
   const reader = new SlowReader();
   const failing = targetOf(async (chunks) => {
     for await (const _ of chunks) {

@@ -16,14 +16,14 @@ const META = {
 };
 
 interface Built {
-  /** Meanwhile. */
+  /** Bytes applied during the build. */
   readonly appliedBytes: number;
   readonly urgentWrites: number;
-  /** That the state machine has made without a pause. */
+  /** The most bytes that the state machine produced without yielding. */
   readonly mostBytes: number;
 }
 
-/** A snapshot of a group that applies so many bytes whenever it gets a turn. */
+/** Builds a snapshot of a group that applies `turnBytes` per turn. */
 async function build(turnBytes: number): Promise<Built> {
   const built = { appliedBytes: 0, urgentWrites: 0, mostBytes: 0 };
   let [leftBytes, bytesInARow] = [STATE_BYTES, 0];
@@ -65,11 +65,11 @@ async function build(turnBytes: number): Promise<Built> {
   return built;
 }
 
-test("a snapshot beside few writes is made in small steps, and is never urgent", async () => {
+test("under light load, a snapshot is built in small steps and is never urgent", async () => {
   expect(await build(4 << 10)).toMatchObject({ urgentWrites: 0, mostBytes: 64 << 10 });
 });
 
-test("a snapshot beside many writes is whole before they have replaced much of the state", async () => {
+test("under heavy load, a snapshot completes before writes replace much of the state", async () => {
   const { appliedBytes, urgentWrites, mostBytes } = await build(200 << 10);
   expect(appliedBytes).toBeLessThan(STATE_BYTES / 5);
   expect(urgentWrites).toBeGreaterThan(0);

@@ -65,7 +65,7 @@ async function started() {
     target: {
       restoreState: async (chunks) => {
         for await (const _ of chunks) {
-          // Nothing is kept.
+          // Discard the data.
         }
         await new Promise<void>((resolve) => gates.push(resolve));
       },
@@ -86,7 +86,7 @@ async function started() {
       throw error;
     },
   });
-  /** Has the core take it, whose log then goes on behind it. */
+  /** Installs the snapshot in the core, whose log then continues after it. */
   const install = (index: number, sequence: number): void => {
     core.step({ kind: InputKind.snapshotReceived, base: { index, ...BASE } }, 0, 0);
     const base = core.take().snapshots?.install ?? null;
@@ -96,7 +96,7 @@ async function started() {
   return { installer, install, gates, restored, settle };
 }
 
-test("a snapshot that comes and is durable while another one is being restored is restored next", async () => {
+test("a snapshot that becomes durable during another restore is restored next", async () => {
   const { installer, install, gates, restored, settle } = await started();
   install(10, 1);
   installer.onPersisted(1);
@@ -110,7 +110,7 @@ test("a snapshot that comes and is durable while another one is being restored i
   expect(restored).toEqual([10, 20]);
 });
 
-test("a snapshot whose write is durable only when the group has stopped is not restored", async () => {
+test("a snapshot that becomes durable after the group has stopped is not restored", async () => {
   const { installer, install, gates, settle } = await started();
   install(10, 1);
   installer.close();
@@ -119,7 +119,7 @@ test("a snapshot whose write is durable only when the group has stopped is not r
   expect(gates).toHaveLength(0);
 });
 
-test("a snapshot that comes again while it is being restored is not restored again: entries behind it are applied then", async () => {
+test("a snapshot that is received again during its restore is restored only once", async () => {
   const { installer, install, gates, restored, settle } = await started();
   install(10, 1);
   installer.onPersisted(1);

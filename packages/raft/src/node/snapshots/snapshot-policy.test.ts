@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { SnapshotPolicy } from "./snapshot-policy.ts";
 
-test("a snapshot is due after so many entries, bytes or milliseconds, and never without an entry", () => {
+test("a snapshot is due by entries, bytes or time, but never without a new entry", () => {
   const options = { snapshotEveryEntries: 100, snapshotEveryBytes: 5000, snapshotEveryMs: 1000 };
   const policy = new SnapshotPolicy(options, 10, 0);
   expect(policy.isDue(109, 4999, 999)).toBe(false);

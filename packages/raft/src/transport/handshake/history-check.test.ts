@@ -42,33 +42,33 @@ function codeOf(
   return rejectHistory({ nodeId: 1, stores: own }, member(peer))?.code;
 }
 
-test("members of one history, or of none, are welcome to each other", () => {
+test("accepts members with the same history or none", () => {
   assert.equal(codeOf(registry(FIRST), registry(FIRST)), undefined);
   assert.equal(codeOf(registry(null), registry(null)), undefined);
   assert.equal(codeOf(registry(FIRST), undefined), undefined);
   assert.equal(codeOf(undefined, registry(FIRST)), undefined);
 });
 
-test("members of two histories are refused, as one is with data from before the restore", () => {
+test("rejects a member with a different history or with data from before a restore", () => {
   assert.equal(codeOf(registry(FIRST), registry(SECOND)), "DT_RAFT_WRONG_HISTORY");
   assert.equal(codeOf(registry(null), registry(FIRST)), "DT_RAFT_WRONG_HISTORY");
 });
 
-test("a new member takes over the history of the first that it meets, and is welcome from then on", () => {
+test("a new member adopts the history of its first peer and is then accepted", () => {
   const own = registry(null, true);
   assert.equal(codeOf(own, registry(FIRST)), "DT_RAFT_NEW_HISTORY");
   assert.equal(codeOf(own, registry(FIRST)), undefined);
   assert.equal(codeOf(own, registry(SECOND)), "DT_RAFT_WRONG_HISTORY");
 });
 
-test("a member that starts its cluster takes over no history, however empty it is", () => {
+test("an initial member adopts no history, even if it is empty", () => {
   const stores = registry(null, true);
   const own = { nodeId: 1, isFounding: true, stores };
   assert.equal(rejectHistory(own, member(registry(FIRST)))?.code, "DT_RAFT_WRONG_HISTORY");
   assert.equal(stores.ownHistory, null);
 });
 
-test("a member of the first release, which knows no histories, is refused once there is one", () => {
+test("rejects a first-release member once the cluster has a history", () => {
   const first = { ...member(undefined), capabilities: ["groups", `store:${"2".repeat(32)}`] };
   const judge = (stores: StoreRegistry): string | undefined =>
     rejectHistory({ nodeId: 1, stores }, first)?.code;

@@ -15,7 +15,7 @@ function unauthenticated(port: number): RpcError {
   return new RpcError({ code: "DT_RPC_UNAUTHENTICATED", address, reason: "wrong password" });
 }
 
-test("each reason to refuse a peer is logged once an hour, without a stack, with how often it came up", () => {
+test("logs each rejection reason once an hour, with a count and without a stack", () => {
   const lines: object[] = [];
   let nowMs = 0;
   const log = new RejectionLog(
@@ -35,7 +35,7 @@ test("each reason to refuse a peer is logged once an hour, without a stack, with
   assert.deepEqual(lines.at(-1), { code: err.code, reason: err.message, suppressed: 9 });
 });
 
-test("what is no refusal is logged as it comes", () => {
+test("logs other errors every time", () => {
   const lines: object[] = [];
   const logger = { ...SILENT_LOGGER, warn: (facts: object) => void lines.push(facts) };
   const log = new RejectionLog(logger, () => 0);

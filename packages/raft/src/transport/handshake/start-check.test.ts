@@ -15,7 +15,7 @@ function start(number: number, ...ids: readonly string[]): StoreStart {
   return { number, ids };
 }
 
-/** Lets members come one after the other; the codes that they get. */
+/** Connects a member once per start and returns the rejection codes. */
 function codes(...starts: readonly (StoreStart | null)[]): (string | undefined)[] {
   let known: StoreStart | null = null;
   const own: StoreRegistry = {
@@ -44,12 +44,12 @@ function member(stores: StoreRegistry): PeerInfo {
 
 const WRONG = "DT_RAFT_WRONG_STORE";
 
-test("a member is welcome as often as it connects, and with every start that goes on from the last", () => {
+test("accepts reconnects and every start that continues from the previous one", () => {
   const third = start(3, C, B, A);
   assert.deepEqual(codes(start(1, A), start(1, A), third, third), Array(4).fill(undefined));
 });
 
-test("an old copy is refused whatever it counts, and the member goes on", () => {
+test("rejects an old copy with any start count and still accepts the real member", () => {
   const [last, next] = [start(3, C, B, A), start(4, D, C, B, A)];
   const copies = [start(2, D, A), start(3, D, B, A), start(4, D, B, B, A), start(6, D, D, D, D, A)];
   assert.deepEqual(codes(last, ...copies, next), [
@@ -62,6 +62,6 @@ test("an old copy is refused whatever it counts, and the member goes on", () => 
   ]);
 });
 
-test("a start that is too long ago to be known, or that nobody counted, is no reason to refuse", () => {
+test("accepts a start that is uncounted or too far ahead to verify", () => {
   assert.deepEqual(codes(start(3, C, B, A), null, start(90, D, D)), Array(3).fill(undefined));
 });

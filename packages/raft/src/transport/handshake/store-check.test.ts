@@ -30,7 +30,7 @@ function member(nodeId: number, capabilities: readonly string[]): PeerInfo {
   };
 }
 
-test("B2 B3 a member is welcome with the store it came with first, and with no other", () => {
+test("B2 B3 accepts a member only with the store that it first connected with", () => {
   const known = new Map<number, string>();
   const first = storeCapabilities({ ...registry(known), ownStore: FIRST });
   assert.equal(rejectStore(registry(known), member(2, ["groups", ...first])), null);
@@ -42,14 +42,14 @@ test("B2 B3 a member is welcome with the store it came with first, and with no o
   assert.deepEqual([...known], [[2, FIRST]]);
 });
 
-test("a member with a copy of this node's directory is refused, seen before or not", () => {
+test("rejects a known or unknown member with a copy of this node's directory", () => {
   for (const known of [new Map<number, string>(), new Map([[2, FIRST]])]) {
     const rejection = rejectStore(registry(known), member(2, [`store:${OWN}`]));
     assert.match(rejection?.message ?? "", /is a copy/);
   }
 });
 
-test("nobody is refused who announces nothing that can be compared, or where nobody looks", () => {
+test("accepts a member without a valid store id, and any member without a registry", () => {
   for (const capabilities of [[], ["groups"], ["store:"], ["store:xyz"]]) {
     assert.equal(rejectStore(registry(new Map([[2, FIRST]])), member(2, capabilities)), null);
   }

@@ -126,7 +126,7 @@ function encode(value: Message, encodeBody = encodeMessageBody): Buffer {
   return writer.buf.subarray(0, writer.pos);
 }
 
-/** What a peer gets that knows no trailing fields. */
+/** The message as received by a peer without trailing fields. */
 function withoutTail(value: Message): Message {
   const unknown = { clockMs: 0, clockRun: 0 };
   switch (value.kind) {
@@ -157,7 +157,7 @@ function withoutTail(value: Message): Message {
 }
 
 describe("message bodies", () => {
-  test("every message comes back as it was", () => {
+  test("every message round-trips", () => {
     fc.assert(
       fc.property(message, fc.nat({ max: 50 }), (value, offset) => {
         const body = encode(value);
@@ -169,7 +169,7 @@ describe("message bodies", () => {
     );
   });
 
-  test("trailing fields come back, and those of a later version are ignored", () => {
+  test("trailing fields round-trip, and those of a later version are ignored", () => {
     fc.assert(
       fc.property(message, fc.nat({ max: 100 }), (value, laterBytes) => {
         const body = encode(value, encodeWithTail);
@@ -185,7 +185,7 @@ describe("message bodies", () => {
     );
   });
 
-  test("each message names the incarnation of its group, which is the first one without trailing fields", () => {
+  test("each message carries its group's incarnation, which is 1 without trailing fields", () => {
     fc.assert(
       fc.property(message, u64, (value, incarnation) => {
         const writer = new ByteWriter();
@@ -199,7 +199,7 @@ describe("message bodies", () => {
     );
   });
 
-  test("a body for a peer without trailing fields is the one of the first release", () => {
+  test("a body without trailing fields matches the first release", () => {
     const body = encode({
       kind: MessageKind.heartbeatReply,
       from: 1,
@@ -213,7 +213,7 @@ describe("message bodies", () => {
     assert.equal(body.toString("hex"), [...parts, "0000000000000004"].join(""));
   });
 
-  test("entries of a decoded append do not live in the receive buffer", () => {
+  test("entries of a decoded append do not reference the receive buffer", () => {
     const builder = new BatchBuilder(1 << 16);
     builder.add(EntryType.normal, 1, Buffer.from("payload"), 0, 7);
     const body = encode({
@@ -234,14 +234,14 @@ describe("message bodies", () => {
     assert.equal(JSON.stringify(decoded), before);
   });
 
-  test("N6 every truncation and every extra byte is refused", () => {
+  test("N6 every truncation and every extra byte is rejected", () => {
     fc.assert(
       fc.property(message, (value) => {
         const body = encode(value);
         for (let end = 0; end < body.length; end++) {
           const { fault, message: part } = decodeMessageBody(value.kind, body, 0, end);
-          // An append may end between two records: it is a shorter append then.
-          // An id may be shorter: the reply is then about another snapshot.
+          // An append truncated between records is a valid shorter append. A reply with a truncated
+          // id is a valid reply for another snapshot.
           const mayBeShorter =
             part?.kind === MessageKind.append || part?.kind === MessageKind.snapshotReply;
           assert.ok(fault !== null || mayBeShorter, `end ${end}`);
@@ -254,7 +254,7 @@ describe("message bodies", () => {
     );
   });
 
-  test("N6 garbage gives a fault, never an exception", () => {
+  test("N6 garbage returns a fault and never throws", () => {
     fc.assert(
       fc.property(fc.nat({ max: 20 }), fc.uint8Array({ maxLength: 200 }), (kind, bytes) => {
         const buf = Buffer.from(bytes);

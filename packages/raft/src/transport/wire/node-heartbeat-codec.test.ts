@@ -23,14 +23,14 @@ function encoded(heartbeat: NodeHeartbeat): Buffer {
   return Buffer.from(writer.buf.subarray(0, writer.pos));
 }
 
-test("a beat comes out as it went in", () => {
+test("a node heartbeat round-trips", () => {
   for (const heartbeat of [BEAT, { ...BEAT, hasMissed: false, notices: [] }]) {
     const bytes = Buffer.concat([Buffer.from("xx"), encoded(heartbeat), Buffer.from("y")]);
     expect(decodeNodeHeartbeat(bytes, 2, bytes.length - 1)).toEqual(heartbeat);
   }
 });
 
-test("nothing else is taken for a beat", () => {
+test("rejects invalid node heartbeats", () => {
   const bytes = encoded(BEAT);
   for (let length = 0; length < bytes.length; length++) {
     const isWhole = (length - 45) % 28 === 0 && length >= 45;

@@ -39,7 +39,7 @@ function write(
 }
 
 describe("writes", () => {
-  test("are readable at once and durable in order after their time", () => {
+  test("are readable immediately and become durable in order after the sync time", () => {
     const { queue, disk, reported, done } = bench([1], { syncMinMs: 10, syncMaxMs: 10 });
     disk.write(write(1, [entry(disk, 1, 1)]), done);
     disk.write(write(2, [entry(disk, 2, 1)]), done);
@@ -53,7 +53,7 @@ describe("writes", () => {
     expect([reported, disk.durable.lastIndex]).toEqual([[1, 2, 3], 4]);
   });
 
-  test("of one sync are reported by the last one where asked for", () => {
+  test("of one sync are reported only by the last one with reportLast", () => {
     const { queue, disk, reported, done } = bench([], { reportLast: true });
     for (let i = 1; i <= 3; i++) {
       disk.write(write(i, [entry(disk, i - 1, 1)]), done);
@@ -62,17 +62,17 @@ describe("writes", () => {
     expect(reported).toEqual([1, 3]);
   });
 
-  test("that do not follow the log are refused", () => {
+  test("that do not continue the log are rejected", () => {
     const { disk, done } = bench([1, 1]);
     expect(() => disk.write(write(1, [entry(disk, 1, 1)]), done)).toThrow(/does not follow/);
     expect(() => disk.write(write(1, [], null, 9), done)).toThrow(/truncation from 9/);
   });
 });
 
-describe("a death", () => {
+describe("a node exit", () => {
   const state = { term: 3, vote: 2, commitIndex: 1 };
 
-  test("by a stop keeps what was written, and reports nothing", () => {
+  test("by a stop keeps all writes and reports nothing", () => {
     const { queue, disk, reported, done } = bench([1, 1]);
     disk.write(write(1, [entry(disk, 1, 3)], state, 2), done);
     disk.stop();
@@ -82,7 +82,7 @@ describe("a death", () => {
     expect(reported).toEqual([]);
   });
 
-  test("by a crash keeps a beginning of what was under way, in its order", () => {
+  test("by a crash keeps a prefix of the writes in flight", () => {
     const kept = new Set<string>();
     for (let seed = 1; seed <= 60; seed++) {
       const { disk, done } = bench([1, 1], {}, seed);
@@ -102,7 +102,7 @@ describe("a death", () => {
     ]);
   });
 
-  test("leaves votes and entries known that were durable before", () => {
+  test("keeps the record of previously durable votes and entries", () => {
     const { queue, disk, done } = bench([1, 1]);
     const replaced = disk.durable.chainAt(2);
     disk.write(write(1, [entry(disk, 1, 3)], state, 2), done);
@@ -114,7 +114,7 @@ describe("a death", () => {
 });
 
 describe("a wipe", () => {
-  test("leaves an empty disk, and to others what it had promised them", () => {
+  test("leaves an empty disk but keeps what it had promised to other nodes", () => {
     const { queue, disk, reported, done } = bench([1, 1]);
     const chain = disk.durable.chainAt(2);
     disk.write(write(1, [], { term: 2, vote: 3, commitIndex: 0 }), done);
@@ -152,7 +152,7 @@ describe("a held disk", () => {
 });
 
 describe("reads", () => {
-  test("answer later, with at least one entry and no more than the limit", () => {
+  test("complete later, with at least one entry and within the limit", () => {
     const { queue, disk } = bench([1, 1, 2, 2], { readMinMs: 5, readMaxMs: 5 });
     const answers: string[] = [];
     for (const maxBytes of [1, 130, 1000]) {
@@ -166,7 +166,7 @@ describe("reads", () => {
     expect(answers).toEqual(["1:2..2", "1:2..2 2:3..4", "1:2..2 2:3..4"]);
   });
 
-  test("of entries that are not durable are refused", () => {
+  test("of non-durable entries are rejected", () => {
     const { disk, done } = bench([1]);
     disk.write(write(1, [entry(disk, 1, 1)]), done);
     expect(() => disk.read(1, 2, 100, () => undefined)).toThrow(/1 is durable/);
@@ -181,9 +181,9 @@ describe("reads", () => {
   });
 });
 
-describe("damage", () => {
+describe("corruption", () => {
   test.each(Array.from({ length: 30 }, (_, seed) => seed))(
-    "a flipped bit is met by reads and by the next start, until repaired (seed %i)",
+    "a flipped bit fails reads and the next start until it is repaired (seed %i)",
     (seed) => {
       const { queue, disk } = bench([1, 1, 2, 2], {}, seed);
       disk.flipBit(3);
@@ -200,7 +200,7 @@ describe("damage", () => {
     },
   );
 
-  test("a misdirected write is reported as done, and damages two places", () => {
+  test("a misdirected write is reported as done and corrupts two entries", () => {
     const { queue, disk, reported, done } = bench([1, 1, 2]);
     disk.misdirectNextWrite();
     disk.write(write(1, [entry(disk, 3, 2)]), done);
@@ -216,7 +216,7 @@ describe("damage", () => {
     expect(found.filter((length) => length === 0).length).toBe(2);
   });
 
-  test("an entry that is cut away takes its damage with it", () => {
+  test("truncating an entry removes its corruption", () => {
     const { queue, disk, done } = bench([1, 1, 2]);
     disk.flipBit(3);
     disk.write(write(1, [entry(disk, 2, 3)], null, 3), done);
@@ -225,7 +225,7 @@ describe("damage", () => {
     expect(disk.open()).toMatchObject({ lastIndex: 3 });
   });
 
-  test("a failed sync reports nothing and tells its node", () => {
+  test("a failed sync completes no write and notifies its node", () => {
     const { queue, disk, reported, done } = bench([1]);
     let failures = 0;
     disk.onFailure = () => failures++;

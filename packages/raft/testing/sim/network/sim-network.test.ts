@@ -45,7 +45,7 @@ describe("a link", () => {
     expect(bench.arrived).toEqual(HUNDRED);
   });
 
-  test("mixes up the order where it is not kept", () => {
+  test("reorders messages if it is unordered", () => {
     const bench = new Bench({ ordered: false });
     bench.send(100);
     bench.queue.runUntil(5);
@@ -54,7 +54,7 @@ describe("a link", () => {
     expect(bench.network.counts.reordered).toBeGreaterThan(20);
   });
 
-  test("loses and repeats as often as told", () => {
+  test("loses and duplicates messages at the configured rates", () => {
     const lossy = new Bench({ lossRate: 0.3 });
     lossy.send(1000);
     lossy.queue.runUntil(5);
@@ -67,7 +67,7 @@ describe("a link", () => {
     expect(repeating.arrived.length).toBe(1000 + repeating.network.counts.duplicated);
   });
 
-  test("can have faults of its own", () => {
+  test("can have its own faults", () => {
     const bench = new Bench();
     bench.network.setLink(1, 2, { lossRate: 1 });
     bench.send(5, 1, 2);
@@ -81,8 +81,8 @@ describe("a link", () => {
   });
 });
 
-describe("a cut", () => {
-  test("stops one direction, says so to the sender, and lets pass what is under way", () => {
+describe("a partition", () => {
+  test("blocks one direction, notifies the sender and delivers messages in flight", () => {
     const bench = new Bench();
     bench.send(1, 1, 2);
     bench.network.cutOneWay(1, 2);
@@ -97,7 +97,7 @@ describe("a cut", () => {
     expect(bench.arrived.length).toBe(5);
   });
 
-  test("between two sides stops both ways until healed", () => {
+  test("between two sides blocks both directions until healed", () => {
     const bench = new Bench();
     bench.network.cut([1], [2, 3]);
     bench.send(1, 1, 3);
@@ -113,7 +113,7 @@ describe("a cut", () => {
 });
 
 describe("held messages", () => {
-  test("arrive when delivered, the others as ever", () => {
+  test("arrive on demand, and other messages are unaffected", () => {
     const bench = new Bench();
     const sent = bench.network.record();
     bench.network.hold(({ to }) => to === 2);
@@ -132,7 +132,7 @@ describe("held messages", () => {
   });
 });
 
-test("nothing that was sent to a node is left once it is lost", () => {
+test("loseAllTo drops every message sent to a node", () => {
   const bench = new Bench();
   const recorded = bench.network.record();
   bench.send(2, 1, 2);
@@ -149,7 +149,7 @@ test("nothing that was sent to a node is left once it is lost", () => {
 });
 
 describe("a clogged link", () => {
-  test("keeps what is sent, and lets all of it go in order", () => {
+  test("queues messages and releases them in order", () => {
     const bench = new Bench();
     bench.network.clog(1, 2);
     bench.send(100);
@@ -162,7 +162,7 @@ describe("a clogged link", () => {
     expect(bench.network.counts.clogged).toBe(100);
   });
 
-  test("drops and reports what is too much", () => {
+  test("drops and reports messages over its limit", () => {
     const bench = new Bench();
     bench.network.clog(1, 2);
     bench.send(201);

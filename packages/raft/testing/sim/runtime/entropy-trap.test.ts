@@ -3,7 +3,7 @@ import { setTimeout as setNodeTimeout } from "node:timers";
 import { describe, expect, test } from "vitest";
 import { withoutEntropy } from "./entropy-trap.ts";
 
-describe("V2 what a seed does not fix", () => {
+describe("V2 sources of nondeterminism", () => {
   test.each<[string, () => unknown]>([
     ["the time of day", () => Date.now()],
     ["a new date", () => new Date()],
@@ -28,7 +28,7 @@ describe("V2 what a seed does not fix", () => {
     expect(() => withoutEntropy(use)).toThrow(/^entropy: /u);
   });
 
-  test("V2 all of it is back after the run, also after a failed one", () => {
+  test("V2 all globals are restored after a run, even a failed one", () => {
     const { random } = Math;
     const { Date: date, setTimeout: timer } = globalThis;
     expect(withoutEntropy(() => withoutEntropy(() => 3))).toBe(3);

@@ -4,7 +4,7 @@ import { EventQueue } from "./event-queue.ts";
 import { SimRandom } from "./sim-random.ts";
 
 describe("events", () => {
-  test("run in the order of time, then of scheduling", () => {
+  test("run in time order, then in scheduling order", () => {
     const queue = new EventQueue();
     const random = new SimRandom(3);
     const ran: { atMs: number; id: number }[] = [];
@@ -43,7 +43,7 @@ describe("events", () => {
 });
 
 describe("a node's clock", () => {
-  test("runs at its rate from its own origin, and goes on after a change of rate", () => {
+  test("runs at its rate from its own origin and stays continuous when the rate changes", () => {
     const queue = new EventQueue();
     queue.runUntil(100);
     const clock = new DriftingClock(queue, 5000, 1.1);
@@ -58,7 +58,7 @@ describe("a node's clock", () => {
     expect(clock.nowMs()).toBeCloseTo(7);
   });
 
-  test("has a wall clock that jumps without the other", () => {
+  test("has a wall clock that jumps independently", () => {
     const clock = new DriftingClock(new EventQueue(), 0, 1);
     clock.jumpWall(-86_400_000);
     expect(clock.wallMs()).toBe(SIM_EPOCH_MS - 86_400_000);

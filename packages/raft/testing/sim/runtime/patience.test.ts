@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Patience } from "./patience.ts";
 
-test("a wait is over after a limit in which nothing was applied", () => {
+test("a wait ends when nothing was applied within the limit", () => {
   let applied = 5;
   const patience = new Patience(100, 10, () => applied);
   expect(patience.isOver(110)).toBe(false);
@@ -11,7 +11,7 @@ test("a wait is over after a limit in which nothing was applied", () => {
   expect(patience.isOver(122)).toBe(true);
 });
 
-test("a wait in which entries are applied for ever is over, too", () => {
+test("a wait also ends if entries are applied forever", () => {
   let applied = 0;
   const patience = new Patience(0, 10, () => applied++);
   const isOver = (nowMs: number): boolean => patience.isOver(nowMs);
