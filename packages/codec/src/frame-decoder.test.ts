@@ -220,7 +220,7 @@ describe("FrameDecoder", () => {
 
   it("reports all invalid options together", () => {
     const sink = new Frames();
-    const refused = (options: object): string[] => {
+    const rejected = (options: object): string[] => {
       try {
         return [`accepted ${new FrameDecoder(options as FrameDecoderOptions, sink).heldBytes}`];
       } catch (error) {
@@ -228,9 +228,9 @@ describe("FrameDecoder", () => {
         return fault?.code === "DT_CODEC_OPTIONS" ? [...fault.problems] : ["another error"];
       }
     };
-    expect(refused({ maxFrameBytes: 0, minFrameBytes: 0 })).toHaveLength(1);
-    expect(refused({ maxFrameBytes: 2 ** 31, minFrameBytes: 0 })[0]).toContain("maxFrameBytes");
-    expect(refused({ maxFrameBytes: 10, minFrameBytes: 11 })[0]).toContain("minFrameBytes");
-    expect(refused({ maxFrameBytes: 1.5, minFrameBytes: -1, maxFrame: 1 })).toHaveLength(3);
+    expect(rejected({ maxFrameBytes: 0, minFrameBytes: 0 })).toHaveLength(1);
+    expect(rejected({ maxFrameBytes: 2 ** 31, minFrameBytes: 0 })[0]).toContain("maxFrameBytes");
+    expect(rejected({ maxFrameBytes: 10, minFrameBytes: 11 })[0]).toContain("minFrameBytes");
+    expect(rejected({ maxFrameBytes: 1.5, minFrameBytes: -1, maxFrame: 1 })).toHaveLength(3);
   });
 });

@@ -18,7 +18,7 @@ test("an interrupt ends a wait with a coded error, runs finally, and removes the
       world.trace.push("finally");
     }
     yield* sleep(5);
-    return "went on";
+    return "continued";
   });
   world.clock.advance(1);
   expect(fiber.interrupt("enough")).toBe(true);
@@ -26,7 +26,7 @@ test("an interrupt ends a wait with a coded error, runs finally, and removes the
   expect(world.clock.pendingTimerCount).toBe(0);
   const value = world.run(() => resultOf(fiber.result));
   expect(world.trace).toEqual(["DT_FIBER_INTERRUPTED", "enough", "finally"]);
-  expect(value).toBe("went on");
+  expect(value).toBe("continued");
   expect(fiber.interrupt()).toBe(false);
 });
 
@@ -54,14 +54,14 @@ test("an interrupt of a ready fiber preserves the wake-up and is thrown at the n
       world.trace.push(codeOfError(error));
     }
     yield* sleep(1);
-    world.trace.push("went on");
+    world.trace.push("continued");
   });
   world.clock.runUntilIdle();
   condition.signal();
   fiber.interrupt();
   expect(fiber.state).toBe("ready");
   world.clock.advance(5);
-  expect(world.trace).toEqual([true, "DT_FIBER_INTERRUPTED", "went on"]);
+  expect(world.trace).toEqual([true, "DT_FIBER_INTERRUPTED", "continued"]);
 });
 
 test("an interrupt before the first run is thrown at the first wait", () => {

@@ -156,7 +156,7 @@ test("an error is reported immediately, even if another fiber waits forever", ()
   expect([outcomes, world.group.isEnded]).toEqual([["DT_FIBER_UNCAUGHT"], false]);
   world.group.start("broken later", function* () {
     yield* sleep(1);
-    throw new Error("nobody is left to hear this");
+    throw new Error("unobserved");
   });
   expect(() => world.clock.advance(5)).toThrow("uncaught error in fiber broken later");
 });

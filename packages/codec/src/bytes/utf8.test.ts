@@ -38,13 +38,13 @@ describe("a string", () => {
 });
 
 const illFormed = {
-  "a continuation byte alone": [0x80],
+  "a lone continuation byte": [0x80],
   "a sequence cut short": [0x61, 0xe2, 0x82],
   "an overlong slash": [0xc0, 0xaf],
   "a surrogate": [0xed, 0xa0, 0x80],
   "a code point beyond U+10FFFF": [0xf4, 0x90, 0x80, 0x80],
   "a byte that never occurs": [0x61, 0xff, 0x61],
-  "an error behind a replacement character": [0xef, 0xbf, 0xbd, 0xff],
+  "an error after a replacement character": [0xef, 0xbf, 0xbd, 0xff],
 };
 
 describe("invalid UTF-8", () => {

@@ -13,7 +13,7 @@ it("matches the test vectors of RFC 3720, B.4", () => {
 it("reads exactly its range, whatever its length", () => {
   const data = Buffer.from(Array.from({ length: 1000 }, (_, at) => (at * 167) & 255));
   for (let length = 0; length < 900; length += length < 40 ? 1 : 37) {
-    const alone = Buffer.from(data.subarray(3, 3 + length));
-    expect(crc32c(data, 3, 3 + length)).toBe(crc32cByTables(alone, 0, length));
+    const copy = Buffer.from(data.subarray(3, 3 + length));
+    expect(crc32c(data, 3, 3 + length)).toBe(crc32cByTables(copy, 0, length));
   }
 });

@@ -66,9 +66,11 @@ describe("frames round-trip", () => {
 
   it("when they span many chunks", () => {
     fc.assert(
-      fc.property(large, fc.array(fc.nat(), { maxLength: 12 }), (payloads, places) => {
+      fc.property(large, fc.array(fc.nat(), { maxLength: 12 }), (payloads, positions) => {
         const bytes = stream(payloads);
-        const cuts = places.map((place) => place % (bytes.length + 1)).sort((a, b) => a - b);
+        const cuts = positions
+          .map((position) => position % (bytes.length + 1))
+          .sort((a, b) => a - b);
         const frames = decode(bytes, cuts);
         expect(frames.length).toBe(payloads.length);
         expect(payloads.every((payload, at) => frames[at]?.equals(payload))).toBe(true);

@@ -68,8 +68,8 @@ describe("any split of a message", () => {
 
   it("at many positions yields the same events", () => {
     fc.assert(
-      fc.property(encoded, fc.array(fc.nat(), { maxLength: 20 }), (buf, places) => {
-        const cuts = places.map((place) => place % (buf.length + 1)).sort((a, b) => a - b);
+      fc.property(encoded, fc.array(fc.nat(), { maxLength: 20 }), (buf, positions) => {
+        const cuts = positions.map((position) => position % (buf.length + 1)).sort((a, b) => a - b);
         expect(parse(buf, cuts)).toEqual(expectedEvents(buf));
       }),
     );

@@ -49,7 +49,7 @@ export function accepted(term: number, index: number, fields?: Fields<AppendRepl
   return appendReply({ term, accepted: true, index, ...fields });
 }
 
-export function refused(
+export function rejected(
   term: number,
   index: number,
   hintIndex: number,

@@ -39,13 +39,13 @@ test("a call that is still queued at its deadline is reported as not executed", 
     code: "DT_RPC_TIMEOUT",
     mayHaveExecuted: false,
   });
-  const answering = setInterval(() => {
+  const responding = setInterval(() => {
     for (const request of leader.stalled.splice(0)) {
       request.reply((writer, value: number) => writer.u32(value), 7);
     }
   }, 5);
   expect(await Promise.all(stalled)).toEqual(stalled.map(() => 7));
-  clearInterval(answering);
+  clearInterval(responding);
   expect(await write(client)).toBe(2);
 });
 
@@ -60,8 +60,8 @@ test("the number of queued calls is bounded", async () => {
     "rejected",
     "rejected",
   ]);
-  const [, , , refused] = calls;
-  const reason: unknown = refused?.status === "rejected" ? refused.reason : null;
+  const [, , , rejected] = calls;
+  const reason: unknown = rejected?.status === "rejected" ? rejected.reason : null;
   expect(reason).toBeInstanceOf(RpcError);
   expect(reason).toMatchObject({ code: "DT_RPC_FLOW_CONTROL", mayHaveExecuted: false });
 });

@@ -15,7 +15,7 @@ import { freePorts } from "../../testing/free-ports.ts";
 
 export const WRITE = 256;
 export const STALL = 257;
-export const REFUSE = 258;
+export const REJECT = 258;
 
 export class Counter implements StateMachine<number> {
   #count = 0;
@@ -79,7 +79,7 @@ export async function startNodes(count: number): Promise<Node[]> {
         .on(STALL, (request) => {
           stalled.push(request);
         })
-        .on(REFUSE, (request) => request.fail(Status.denied, "TEST_REFUSED", "no"));
+        .on(REJECT, (request) => request.fail(Status.denied, "TEST_REFUSED", "no"));
       await server.listen();
       return { server, group, counter, stalled };
     }),

@@ -178,9 +178,9 @@ test("each address of a name is a separate node", async () => {
 test("a client reconnects when a name moves away from a hung node", async () => {
   const [port = 0, inner = 0] = await freePorts(2);
   let host = "127.0.0.2";
-  const behind = { host: "127.0.0.1", port: inner };
-  await startNode({ nodeId: 1, host, port }, [1], behind);
-  const relay = await Relay.start({ host, port }, behind);
+  const backend = { host: "127.0.0.1", port: inner };
+  await startNode({ nodeId: 1, host, port }, [1], backend);
+  const relay = await Relay.start({ host, port }, backend);
   const client = clientOf(
     [{ host: "node.test", port }],
     lookupOf(() => [host]),

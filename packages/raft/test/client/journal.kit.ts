@@ -18,7 +18,7 @@ export const GROUP = 1;
 export const WRITE = 256;
 const FAST = { electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 40, tickMs: 10 };
 /** The interval at which a watch checks that its node still leads. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 export interface Line {
   readonly index: number;
@@ -153,7 +153,7 @@ export class JournalNode {
         }
         const value = this.values[index];
         if (value === undefined) {
-          await pause(LOOK_MS);
+          await pause(POLL_MS);
         } else {
           this.made++;
           const line = { index, value, ...(padding > 0 ? { text: "x".repeat(padding) } : {}) };

@@ -34,7 +34,7 @@ class Counter implements StateMachine<number>, KeptResults<number> {
   }
 }
 
-type Propose = (answer: (value: number) => void) => void;
+type Propose = (response: (value: number) => void) => void;
 
 /** A node whose handler decides when it proposes, and a client that writes in a session. */
 async function startNode(
@@ -47,9 +47,9 @@ async function startNode(
   const counter = new Counter();
   const group = await server.addGroup({ groupId: 1, stateMachine: counter, log: new MemoryLog() });
   server.commands(1).on(WRITE, (request) => {
-    void onWrite(request, (answer) =>
+    void onWrite(request, (response) =>
       group.propose(0, Buffer.alloc(0), 0, 0, {
-        succeed: answer,
+        succeed: response,
         fail: (error) => failRequest(request, error),
       }),
     );

@@ -10,7 +10,7 @@ import {
   decodeNumber,
   encodeNothing,
   leaderOf,
-  REFUSE,
+  REJECT,
   STALL,
   startNodes,
   until,
@@ -96,14 +96,14 @@ test("X5 after a lost response, a write is reported as unknown and a read is ret
 test("a coded rejection reaches the caller unchanged or converted by toError", async () => {
   const nodes = await startNodes(1);
   const client = clientOf(nodes);
-  const plain = client.call(REFUSE, 1, encodeNothing, null, decodeNumber);
+  const plain = client.call(REJECT, 1, encodeNothing, null, decodeNumber);
   await assert.rejects(
     plain,
     (error) => error instanceof RpcError && error.remoteCode === "TEST_REFUSED",
   );
   class OwnError extends Error {}
   const toError = (error: RpcError) => new OwnError(error.remoteCode ?? "");
-  const own = client.call(REFUSE, 1, encodeNothing, null, decodeNumber, { toError });
+  const own = client.call(REJECT, 1, encodeNothing, null, decodeNumber, { toError });
   await assert.rejects(
     own,
     (error) => error instanceof OwnError && error.message === "TEST_REFUSED",

@@ -216,8 +216,8 @@ describe("a write in a session", () => {
     const endpoints = [{ host: "127.0.0.1", port }];
     const client = new RaftClient({ endpoints, timeoutMs: 10_000_000 });
     onTestFinished(() => client.close());
-    const refused = { code: "DT_RAFT_NO_LEADER", mayHaveExecuted: false };
-    await expect(write(client, 50)).rejects.toMatchObject(refused);
+    const rejected = { code: "DT_RAFT_NO_LEADER", mayHaveExecuted: false };
+    await expect(write(client, 50)).rejects.toMatchObject(rejected);
   });
 
   test("waits for a session beyond the client's default timeout", async () => {
@@ -254,13 +254,13 @@ describe("a write in a session", () => {
   test.each([false, true])(
     "is rejected with the error that authorize throws; async: %s",
     async (isAsync) => {
-      const refuse = (): never => {
+      const reject = (): never => {
         throw new ServiceError(Status.unauthenticated, "LOGIN_ENDED", "log in again");
       };
       const { client } = await startNodes(
         1,
         (_identity, command) =>
-          command !== WRITE || (isAsync ? Promise.resolve().then(refuse) : refuse()),
+          command !== WRITE || (isAsync ? Promise.resolve().then(reject) : reject()),
       );
       await expect(write(client)).rejects.toMatchObject({ remoteCode: "LOGIN_ENDED" });
     },

@@ -261,10 +261,10 @@ test("a request stream restarts when the stream is reopened", async () => {
       });
     }
   });
-  const answers: (Renewal | undefined)[] = [(await renewals.next()).value];
+  const responses: (Renewal | undefined)[] = [(await renewals.next()).value];
   next();
-  answers.push((await renewals.next()).value);
-  const first = answers.map((one) => one?.lease ?? 0);
+  responses.push((await renewals.next()).value);
+  const first = responses.map((one) => one?.lease ?? 0);
   assert.equal(first[1], (first[0] ?? 0) + 1);
   (await leader()).cut();
   const again = (await renewals.next()).value?.lease ?? 0;
@@ -283,13 +283,13 @@ test("a non-retriable rejection ends the stream", async () => {
     asked++;
     throw new ServiceError(Status.denied, "TEST_REFUSED", "no");
   });
-  const refused = { command: 300, encode: () => {}, decode: () => null };
-  await assert.rejects(client.stream(refused, GROUP, () => null).next(), {
+  const rejected = { command: 300, encode: () => {}, decode: () => null };
+  await assert.rejects(client.stream(rejected, GROUP, () => null).next(), {
     remoteCode: "TEST_REFUSED",
   });
   class OwnError extends Error {}
   const toError = (): Error => new OwnError();
-  const own = client.stream(refused, GROUP, () => null, { toError });
+  const own = client.stream(rejected, GROUP, () => null, { toError });
   await assert.rejects(own.next(), OwnError);
   assert.equal(asked, 2);
 });

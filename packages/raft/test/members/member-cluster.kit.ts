@@ -79,7 +79,7 @@ export class MemberCluster {
   }
 
   /** Retries after timing-related errors, because the test machine can stall at any time. */
-  async handOverTo(id: number): Promise<void> {
+  async transferTo(id: number): Promise<void> {
     for (;;) {
       try {
         await this.admin.transferLeadership(id);

@@ -9,7 +9,7 @@ test("T1 no call fails during leadership transfers, and each acknowledged write 
   const writer = new Writer(cluster);
   for (let round = 0; round < 6; round++) {
     const before = (await cluster.leader()).member.nodeId;
-    await cluster.handOverTo((before % 3) + 1);
+    await cluster.transferTo((before % 3) + 1);
     const { acknowledged } = writer;
     await until(() => writer.acknowledged > acknowledged + 20);
   }
@@ -159,7 +159,7 @@ test("M15 invalid changes are rejected with a code and have no effect", async ()
   }
   const { member, group } = await cluster.leader();
   assert.equal(group.configuration.index, 0);
-  assert.equal(member.nodeId, first.member.nodeId, "nor has anybody handed over");
+  assert.equal(member.nodeId, first.member.nodeId, "leadership was not transferred");
 });
 
 test("M6 M16 manual changes run one at a time, end by commit or abort, and are idempotent", async () => {

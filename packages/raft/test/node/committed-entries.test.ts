@@ -76,7 +76,7 @@ describe("the committed entries of a group", () => {
     await cluster.runUntil("the session", () => opening.key !== null);
     const id = { ...(opening.key ?? { session: 0, secret: 0n }), sequence: 1, answered: 1 };
     const calls = [cluster.call(group, id, "once"), cluster.call(group, id, "once")];
-    await cluster.runUntil("the answers", () => calls.every(({ text }) => text === "result 1"));
+    await cluster.runUntil("the responses", () => calls.every(({ text }) => text === "result 1"));
     const found = await readAll(group, 1);
     expect(found.map((line) => line.replace(/^\d+: /, ""))).toEqual([
       "1 once of call 1",
@@ -94,7 +94,7 @@ describe("the committed entries of a group", () => {
     const { group, log } = await cluster.leader();
     const indexes = await write(cluster, group, TEXTS);
     const taken = group.takeSnapshot();
-    await cluster.runUntil("the cut", () => log.firstIndex > 1);
+    await cluster.runUntil("compaction", () => log.firstIndex > 1);
     const { index } = await taken;
     await cluster.run(200);
     await expect(group.entries(1, 1000)).rejects.toMatchObject({

@@ -237,7 +237,7 @@ describe("a leader whose disk hangs", () => {
     expect(codes(outcomes)).toContain("DT_RAFT_PROPOSALS_FULL");
     const kept = (leader.group.status().lastIndex - durableIndex) * text.length;
     expect(kept).toBeLessThan(1.5 * maxUnsyncedBytes);
-    const refused = outcomes.find(({ error }) => error?.code === "DT_RAFT_PROPOSALS_FULL");
-    expect(refused?.error?.mayHaveExecuted).toBe(false);
+    const rejected = outcomes.find(({ error }) => error?.code === "DT_RAFT_PROPOSALS_FULL");
+    expect(rejected?.error?.mayHaveExecuted).toBe(false);
   });
 });

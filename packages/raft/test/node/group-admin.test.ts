@@ -45,6 +45,6 @@ test("a signal ends the wait for a node that never catches up, and another chang
   expect(outcome).toMatchObject({ code: "DT_RAFT_MEMBERS_BEHIND" });
   let isDone = false;
   void group.changeMembers({ voters: own, observers: [] }).then(() => (isDone = true));
-  await cluster.runUntil("the members of before", () => isDone);
+  await cluster.runUntil("the former members", () => isDone);
   expect(group.configuration).toMatchObject({ voters: [1], observers: [] });
 });

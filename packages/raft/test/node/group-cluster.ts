@@ -33,9 +33,9 @@ import type { RaftError } from "../../src/errors.ts";
 export class ListMachine implements StateMachine<number> {
   items: string[] = [];
   /** Makes restores fail. */
-  isStubborn = false;
+  failsRestore = false;
   /** Makes `takeSnapshot` throw. */
-  isUnwilling = false;
+  failsSnapshot = false;
   snapshotsTaken = 0;
   /** A restore waits for this. */
   beforeRestore: () => Promise<void> = () => Promise.resolve();
@@ -51,7 +51,7 @@ export class ListMachine implements StateMachine<number> {
   }
 
   takeSnapshot(): SnapshotSource {
-    if (this.isUnwilling) {
+    if (this.failsSnapshot) {
       throw new Error("this machine begins no snapshot");
     }
     this.snapshotsTaken++;
@@ -64,7 +64,7 @@ export class ListMachine implements StateMachine<number> {
     for await (const chunk of chunks) {
       parts.push(Buffer.from(chunk));
     }
-    if (this.isStubborn) {
+    if (this.failsRestore) {
       throw new Error("this machine restores nothing");
     }
     this.items = Buffer.concat(parts).toString("utf8").split("\n").slice(0, -1);
@@ -137,7 +137,7 @@ export class Outcome implements Proposal<number>, ReadWaiter {
   }
 
   #end(text: string): void {
-    assert.equal(this.text, "waits", "an outcome is told once");
+    assert.equal(this.text, "waits", "an outcome is reported once");
     this.text = text;
   }
 }
@@ -167,13 +167,13 @@ export class GroupCluster {
   /** The network delay. */
   travelMs = 1;
   /** Each node's quiescent groups. Empty if quiescence is disabled. */
-  readonly sleeping = new Map<NodeId, QuiescentGroups>();
+  readonly quiescent = new Map<NodeId, QuiescentGroups>();
   slots = new SnapshotSlots();
   /** Shared by all nodes. */
   logger: Logger = SILENT_LOGGER;
   readonly memory = new NodeMemory();
   /** Sends to these nodes are rejected, as if their queue were full. */
-  readonly refusesTo = new Set<NodeId>();
+  readonly rejectsTo = new Set<NodeId>();
   readonly refused: Message[] = [];
   /** State machines keep results for sessions. */
   makesResults = true;
@@ -209,12 +209,12 @@ export class GroupCluster {
   }
 
   /** Enables quiescence. Call before starting the nodes. */
-  letSleep(): this {
+  enableQuiescence(): this {
     for (const { id } of this.nodes) {
-      const send = (to: NodeId, beat: NodeHeartbeat): void =>
-        this.#carry(id, to, () => this.sleeping.get(to)?.receive(id, beat));
+      const send = (to: NodeId, heartbeat: NodeHeartbeat): void =>
+        this.#carry(id, to, () => this.quiescent.get(to)?.receive(id, heartbeat));
       const parts = { run: id, clock: this.clock, send, isAble: () => true };
-      this.sleeping.set(id, new QuiescentGroups(parts));
+      this.quiescent.set(id, new QuiescentGroups(parts));
     }
     return this;
   }
@@ -335,7 +335,7 @@ export class GroupCluster {
   async #open(node: Node): Promise<void> {
     node.starts++;
     node.machine = this.makeMachine();
-    const sleeping = this.sleeping.get(node.id);
+    const quiescent = this.quiescent.get(node.id);
     const opening = RaftGroup.open<number>(
       {
         groupId: 1,
@@ -365,7 +365,7 @@ export class GroupCluster {
         drawSecret: () => (BigInt(this.#secrets.bits()) << 32n) | BigInt(this.#secrets.bits()),
         snapshotSlots: this.slots,
         memory: this.memory,
-        ...(sleeping === undefined ? {} : { sleeping }),
+        ...(quiescent === undefined ? {} : { quiescent }),
       },
     );
     let isOpen = false;
@@ -389,7 +389,7 @@ export class GroupCluster {
   #transportOf(from: NodeId): RaftTransport {
     return {
       send: (_groupId: number, message: Message) => {
-        if (this.refusesTo.has(message.to)) {
+        if (this.rejectsTo.has(message.to)) {
           this.refused.push(message);
           return false;
         }

@@ -4,37 +4,37 @@ import { GroupCluster, Outcome } from "./group-cluster.ts";
 
 /** Records each node's hook calls as `leads 2`, `leads no more` or `applied 7`. */
 function listen(cluster: GroupCluster): Map<NodeId, string[]> {
-  const told = new Map<NodeId, string[]>();
+  const events = new Map<NodeId, string[]>();
   for (const { id } of cluster.nodes) {
     const lines: string[] = [];
-    told.set(id, lines);
+    events.set(id, lines);
     cluster.hooksOf.set(id, {
       onLeading: (term) => lines.push(term === null ? "leads no more" : `leads ${term}`),
       onApplied: (index) => lines.push(`applied ${index}`),
     });
   }
-  return told;
+  return events;
 }
 
 describe("the hooks of a group", () => {
   test("report each leadership once the state is current, and report its end", async () => {
     const cluster = new GroupCluster(3);
-    const told = listen(cluster);
+    const events = listen(cluster);
     await cluster.start();
     const first = await cluster.leader();
     const { term } = first.group.status();
     const writes = ["a", "b", "c"].map((text) => cluster.propose(first.group, text));
     await cluster.runUntil("the writes", () => writes.every(({ text }) => text !== "waits"));
-    expect(told.get(first.id)).toEqual(["applied 1", `leads ${term}`, "applied 4"]);
+    expect(events.get(first.id)).toEqual(["applied 1", `leads ${term}`, "applied 4"]);
     cluster.isolate(first.id);
     const second = await cluster.runUntilOther(first.id);
-    await cluster.runUntil("the end", () => told.get(first.id)?.at(-1) === "leads no more");
+    await cluster.runUntil("the end", () => events.get(first.id)?.at(-1) === "leads no more");
     const later = second.group.status().term;
-    expect(told.get(second.id)?.slice(-2)).toEqual(["applied 5", `leads ${later}`]);
+    expect(events.get(second.id)?.slice(-2)).toEqual(["applied 5", `leads ${later}`]);
     const others = cluster.nodes.filter(({ id }) => id !== first.id && id !== second.id);
-    expect(told.get(others[0]?.id ?? 0)?.some((line) => line.startsWith("leads"))).toBe(false);
+    expect(events.get(others[0]?.id ?? 0)?.some((line) => line.startsWith("leads"))).toBe(false);
     await cluster.stop(second.id);
-    expect(told.get(second.id)?.at(-1)).toBe("leads no more");
+    expect(events.get(second.id)?.at(-1)).toBe("leads no more");
   });
 
   test("report leadership after a restart only when the whole log is applied", async () => {
@@ -58,10 +58,10 @@ describe("the hooks of a group", () => {
   test("can propose and close the group, and report the end of leadership once", async () => {
     const cluster = new GroupCluster(1);
     const outcome = new Outcome();
-    const told: (number | null)[] = [];
+    const events: (number | null)[] = [];
     cluster.hooksOf.set(1, {
       onLeading: (term) => {
-        told.push(term);
+        events.push(term);
         if (term !== null) {
           cluster.node(1).group?.propose(1, Buffer.from("first"), 0, 5, outcome);
         }
@@ -73,9 +73,9 @@ describe("the hooks of a group", () => {
       },
     });
     await cluster.start();
-    await cluster.runUntil("the end", () => told.length === 2);
+    await cluster.runUntil("the end", () => events.length === 2);
     await cluster.node(1).group?.close();
-    expect([outcome.text, told[1]]).toEqual(["result 1", null]);
+    expect([outcome.text, events[1]]).toEqual(["result 1", null]);
     expect(cluster.node(1).group?.stopped?.code).toBe("DT_RAFT_GROUP_STOPPED");
   });
 
@@ -83,7 +83,7 @@ describe("the hooks of a group", () => {
     const cluster = new GroupCluster(1);
     cluster.hooksOf.set(1, {
       onLeading: () => {
-        throw new Error("a mistake of the program");
+        throw new Error("an application bug");
       },
       onApplied: () => Promise.reject(new Error("another one")) as unknown as void,
     });
@@ -102,7 +102,7 @@ test("reject `close` with an error that `onFailed` throws during a turn, without
     onApplied: undefined,
     onFailed: (): void => {
       closed = group.close().catch((error: unknown) => error);
-      throw new Error("a fault of the program");
+      throw new Error("an application bug");
     },
   };
   cluster.hooksOf.set(1, hooks);

@@ -81,7 +81,7 @@ test("a leader that applies ahead of its slow disk compacts only durable entries
   await cluster.runUntil("a write", () => early.text !== "waits");
   await cluster.run(100);
   log.syncMs = 1500;
-  const late = cluster.propose(group, "on its way");
+  const late = cluster.propose(group, "in flight");
   await cluster.runUntil("a write", () => late.text !== "waits");
   const taken = group.takeSnapshot();
   let index = 0;
@@ -92,6 +92,6 @@ test("a leader that applies ahead of its slow disk compacts only durable entries
   await cluster.runUntil("a snapshot", () => index > 0, 1000);
   expect(group.status().durableIndex).toBeLessThan(index);
   expect(log.firstIndex).toBeLessThanOrEqual(group.status().durableIndex + 1);
-  await cluster.runUntil("the cut", () => log.firstIndex === index + 1, 5000);
+  await cluster.runUntil("the interruption", () => log.firstIndex === index + 1, 5000);
   expect(group.status().durableIndex).toBeGreaterThanOrEqual(index);
 });

@@ -38,14 +38,14 @@ test("the first writes of a 1 MB commit get responses before the last are applie
   await cluster.start();
   const { group, machine } = await cluster.leader();
   const writes = Array.from({ length: 32 }, () => cluster.propose(group, "x".repeat(32_000)));
-  const answered = new Set<number>();
+  const responded = new Set<number>();
   const apply = machine.applyBatch.bind(machine);
   machine.applyBatch = (entries: EntryCursor, results: number[]): void => {
-    cluster.clock.defer(() => answered.add(writes.filter(({ text }) => text !== "waits").length));
+    cluster.clock.defer(() => responded.add(writes.filter(({ text }) => text !== "waits").length));
     apply(entries, results);
   };
   await cluster.runUntil("the writes", () => writes.every(({ text }) => text !== "waits"));
-  expect([...answered]).toEqual([8, 16, 24, 32]);
+  expect([...responded]).toEqual([8, 16, 24, 32]);
 });
 
 test("a leader that is deposed in the turn that commits many writes responds to all of them", async () => {
@@ -78,14 +78,14 @@ test("a group that commits more per turn than one apply part still catches up an
   await cluster.start();
   const { group } = await cluster.leader();
   const payload = "x".repeat(32_000);
-  let behind = 0;
+  let laggingTurns = 0;
   let longest = 0;
   let turns = 0;
   const turn = (): void => {
     Array.from({ length: 12 }, () => cluster.propose(group, payload));
     const { appliedIndex, commitIndex } = group.status();
-    behind = appliedIndex < commitIndex ? behind + 1 : 0;
-    longest = Math.max(longest, behind);
+    laggingTurns = appliedIndex < commitIndex ? laggingTurns + 1 : 0;
+    longest = Math.max(longest, laggingTurns);
     if (++turns < 100) {
       cluster.clock.defer(turn);
     }

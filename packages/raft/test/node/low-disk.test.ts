@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { GroupCluster } from "./group-cluster.ts";
 
 async function fixture() {
-  const cluster = new GroupCluster(3).letSleep();
+  const cluster = new GroupCluster(3).enableQuiescence();
   await cluster.start();
   const leader = await cluster.leader();
   const follower = cluster.nodes.find(({ id }) => id !== leader.id) as typeof leader;
   const setLacking = (lacksSpace: boolean): void =>
     void Object.assign(follower.machine, { lacksSpace });
-  const isAsleep = (): boolean => cluster.sleeping.get(leader.id)?.count === 1;
+  const isAsleep = (): boolean => cluster.quiescent.get(leader.id)?.count === 1;
   return { cluster, leader: leader.group, follower, setLacking, isAsleep };
 }
 
@@ -22,7 +22,7 @@ test("a leader learns whether its followers lack space, even in an idle group", 
   await cluster.runUntil("the write", () => write.text === "result 1");
   setLacking(false);
   await cluster.runUntil("there is space", () => !leader.lacksSpace);
-  await cluster.runUntil("the group sleeps", isAsleep);
+  await cluster.runUntil("quiescence", isAsleep);
 });
 
 test("an unreachable follower does not count as lacking space", async () => {

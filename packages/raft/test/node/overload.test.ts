@@ -37,12 +37,12 @@ describe("one follower", () => {
     await cluster.start();
     const { id, group } = await cluster.leader();
     const silent = followerOf(cluster, id);
-    let unanswered = 0;
+    let unacknowledged = 0;
     cluster.onWay = (message) => {
       if (message.to !== silent) {
         return message;
       }
-      unanswered += message.kind === MessageKind.append && message.batches.length > 0 ? 1 : 0;
+      unacknowledged += message.kind === MessageKind.append && message.batches.length > 0 ? 1 : 0;
       return null;
     };
     let longestMs = 0;
@@ -53,7 +53,7 @@ describe("one follower", () => {
       await cluster.run(1000);
     }
     expect(longestMs).toBeLessThan(HEARTBEAT_MS / 3);
-    expect(unanswered).toBeLessThanOrEqual(8);
+    expect(unacknowledged).toBeLessThanOrEqual(8);
     expect(group.status().role).toBe("leader");
     cluster.onWay = (message) => message;
     await cluster.runUntil("the follower", () => {
@@ -115,11 +115,11 @@ describe("one follower", () => {
     const { id, group } = await cluster.leader();
     const slow = followerOf(cluster, id);
     await write(cluster, group, 5);
-    cluster.refusesTo.add(slow);
+    cluster.rejectsTo.add(slow);
     for (let i = 0; i < 20; i++) {
       await write(cluster, group, 10, `dropped${i}-`);
     }
-    cluster.refusesTo.clear();
+    cluster.rejectsTo.clear();
     // After the first rejection, it gets at most one probe per heartbeat.
     const kinds = cluster.refused.map(({ kind }) => kind);
     expect(kinds.filter((kind) => kind === MessageKind.append).length).toBeLessThan(4);

@@ -14,9 +14,9 @@ describe("R11 the limit on uncommitted writes", () => {
     const payload = "x".repeat(MIB - 64);
     const writes = Array.from({ length: 12 }, () => cluster.propose(group, payload));
     const waiting = writes.filter(({ text }) => text === "waits");
-    const refused = writes.filter((write) => !waiting.includes(write));
+    const rejected = writes.filter((write) => !waiting.includes(write));
     expect(waiting.length).toBe(8);
-    for (const { text, error } of refused) {
+    for (const { text, error } of rejected) {
       expect(text).toBe("DT_RAFT_PROPOSALS_FULL");
       expect(error?.mayHaveExecuted).toBe(false);
     }
@@ -63,14 +63,14 @@ test("R17 entries of zero, one and the maximum number of bytes round-trip, and l
   withoutPoison();
   const { group } = await cluster.leader();
   const before = group.status().lastIndex;
-  const refused = cluster.propose(group, "r".repeat(maxEntryBytes + 1));
-  expect(refused.text).toBe("DT_RAFT_ENTRY_TOO_LARGE");
-  expect(refused.error?.mayHaveExecuted).toBe(false);
+  const rejected = cluster.propose(group, "r".repeat(maxEntryBytes + 1));
+  expect(rejected.text).toBe("DT_RAFT_ENTRY_TOO_LARGE");
+  expect(rejected.error?.mayHaveExecuted).toBe(false);
   await cluster.run(100);
   expect(group.status().lastIndex).toBe(before);
   const texts = ["", "1", "\u0000", "m".repeat(maxEntryBytes), "", "end"];
   const writes = texts.map((text) => cluster.propose(group, text));
-  await cluster.runUntil("all answers", () => allEnded(writes));
+  await cluster.runUntil("all responses", () => allEnded(writes));
   expect(writes.map(({ text }) => text)).toEqual(texts.map((_, i) => `result ${i + 1}`));
   await cluster.runUntil("all nodes have them", () =>
     cluster.nodes.every(({ machine }) => machine.items.length === texts.length),
@@ -94,14 +94,14 @@ test("R17 entries of zero, one and the maximum number of bytes round-trip, and l
 test("R12 without a leader, every node rejects a write immediately and never applies it", async () => {
   const cluster = new GroupCluster(3);
   await cluster.start();
-  const refused = cluster.nodes.map(({ id, group }) => cluster.propose(group!, `early ${id}`));
+  const rejected = cluster.nodes.map(({ id, group }) => cluster.propose(group!, `early ${id}`));
   const leader = await cluster.leader();
   for (const { id } of cluster.nodes) {
     cluster.isolate(id);
   }
   await cluster.runUntil("the leader steps down", () => leader.group.status().role !== "leader");
-  refused.push(...cluster.nodes.map(({ id, group }) => cluster.propose(group!, `late ${id}`)));
-  for (const { text, error } of refused) {
+  rejected.push(...cluster.nodes.map(({ id, group }) => cluster.propose(group!, `late ${id}`)));
+  for (const { text, error } of rejected) {
     expect(text).toBe("DT_RAFT_NOT_LEADER");
     expect(error?.mayHaveExecuted).toBe(false);
   }
@@ -129,11 +129,11 @@ test("R22 each of 10,000 writes from 100 clients gets its own result, in client 
       await cluster.run(10);
     }
   }
-  await cluster.runUntil("all answers", () => allEnded(writes.map(({ outcome }) => outcome)));
+  await cluster.runUntil("all responses", () => allEnded(writes.map(({ outcome }) => outcome)));
   const lastIndex = new Map<number, number>();
   for (const { client, name, outcome } of writes) {
-    const place = Number(outcome.text.replace("result ", ""));
-    expect(machine.items[place - 1]).toBe(name);
+    const position = Number(outcome.text.replace("result ", ""));
+    expect(machine.items[position - 1]).toBe(name);
     expect(outcome.index).toBeGreaterThan(lastIndex.get(client) ?? 0);
     lastIndex.set(client, outcome.index);
   }

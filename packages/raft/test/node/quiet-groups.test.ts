@@ -63,13 +63,13 @@ describe("an idle group", () => {
   });
 
   test("G9 becomes quiescent even if responses take longer than a tick", async () => {
-    const cluster = new GroupCluster(3).letSleep();
+    const cluster = new GroupCluster(3).enableQuiescence();
     cluster.travelMs = 2 * DEFAULT_GROUP_OPTIONS.tickMs;
     await cluster.start();
     const { group } = await cluster.leader();
-    const areAsleep = (): boolean =>
-      [...cluster.sleeping.values()].every(({ count }) => count === 1);
-    await cluster.runUntil("sleep", areAsleep);
+    const areQuiescent = (): boolean =>
+      [...cluster.quiescent.values()].every(({ count }) => count === 1);
+    await cluster.runUntil("sleep", areQuiescent);
     const write = cluster.propose(group, "after");
     await cluster.runUntil("the write", () => write.text !== "waits");
     expect(write.text).toBe("result 1");

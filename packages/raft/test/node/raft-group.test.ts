@@ -40,7 +40,7 @@ describe("raft group", () => {
     await cluster.start();
     const leader = await cluster.leader();
     const outcomes = ["a", "b", "c"].map((text) => cluster.propose(leader.group, text));
-    await cluster.runUntil("three answers", () => !texts(outcomes).includes("waits"));
+    await cluster.runUntil("three responses", () => !texts(outcomes).includes("waits"));
     assert.deepEqual(texts(outcomes), ["result 1", "result 2", "result 3"]);
     assert.equal((outcomes[2]?.index ?? 0) - (outcomes[0]?.index ?? 0), 2);
     await cluster.runUntil("all nodes have applied", () =>
@@ -53,7 +53,7 @@ describe("raft group", () => {
     await cluster.start();
     const leader = await cluster.leader();
     const outcome = cluster.propose(leader.group, "alone");
-    await cluster.runUntil("the answer", () => outcome.text === "result 1");
+    await cluster.runUntil("the response", () => outcome.text === "result 1");
     assert.ok(leader.group.canReadNow());
   });
 
@@ -87,7 +87,7 @@ describe("raft group", () => {
     const next = await cluster.leader();
     assert.notEqual(next.id, old.id);
     const kept = cluster.propose(next.group, "kept");
-    await cluster.runUntil("the new leader's answer", () => kept.text === "result 1");
+    await cluster.runUntil("the new leader's response", () => kept.text === "result 1");
     cluster.heal();
     await cluster.runUntil("all logs agree", () =>
       cluster.nodes.every(({ machine }) => machine.items.join() === "kept"),
@@ -145,9 +145,9 @@ describe("raft group", () => {
     cluster.node(heartbeat.to).group?.onMessage(heartbeat);
     assert.equal(cluster.clock.pendingDeferCount, 0);
     cluster.clock.advance(1);
-    const answer = held.get(MessageKind.heartbeatReply);
-    assert.ok(answer);
-    leader.onMessage(answer);
+    const response = held.get(MessageKind.heartbeatReply);
+    assert.ok(response);
+    leader.onMessage(response);
     assert.equal(read.text, "ready");
     assert.equal(cluster.clock.pendingDeferCount, 0);
   });
@@ -220,7 +220,7 @@ describe("raft group", () => {
     const leader = await cluster.leader();
     const written = Array.from({ length: 200 }, (_, i) => `entry ${i}`);
     const outcomes = written.map((text) => cluster.propose(leader.group, text));
-    await cluster.runUntil("all answers", () => !texts(outcomes).includes("waits"));
+    await cluster.runUntil("all responses", () => !texts(outcomes).includes("waits"));
     await cluster.stop(1);
     await cluster.start(1);
     await cluster.leader();
@@ -236,7 +236,7 @@ describe("raft group", () => {
     const written = Array.from({ length: 300 }, (_, i) => `entry ${i}`);
     for (const text of written) {
       const outcome = cluster.propose(leader.group, text);
-      await cluster.runUntil("an answer", () => outcome.text !== "waits");
+      await cluster.runUntil("a response", () => outcome.text !== "waits");
     }
     cluster.heal();
     await cluster.runUntil(
@@ -267,20 +267,20 @@ describe("raft group", () => {
     await cluster.start();
     const leader = await cluster.leader();
     const before = cluster.propose(leader.group, "before");
-    await cluster.runUntil("the first answer", () => before.text === "result 1");
+    await cluster.runUntil("the first response", () => before.text === "result 1");
     log.error = withCode(NO_SPACE_CODE);
     const taken = cluster.propose(leader.group, "taken");
-    await cluster.runUntil("the refusal", () => taken.text !== "waits");
+    await cluster.runUntil("the rejection", () => taken.text !== "waits");
     assert.equal(taken.text, "DT_RAFT_NO_SPACE");
     assert.equal(taken.error?.mayHaveExecuted, true);
-    const refused = cluster.propose(leader.group, "refused");
-    assert.equal(refused.text, "DT_RAFT_NO_SPACE");
-    assert.equal(refused.error?.mayHaveExecuted, false);
+    const rejected = cluster.propose(leader.group, "refused");
+    assert.equal(rejected.text, "DT_RAFT_NO_SPACE");
+    assert.equal(rejected.error?.mayHaveExecuted, false);
     assert.ok(leader.group.canReadNow(), "reads go on");
     log.error = null;
     await cluster.runUntil("the disk is tried again", () => leader.machine.items.length === 2);
     const after = cluster.propose(leader.group, "after");
-    await cluster.runUntil("an answer", () => after.text === "result 3");
+    await cluster.runUntil("a response", () => after.text === "result 3");
     assert.deepEqual(leader.machine.items, ["before", "taken", "after"]);
   });
 

@@ -60,7 +60,7 @@ test("a drain times out on time while the group skips ticks", async () => {
 });
 
 test("a sole voter with a silent observer becomes quiescent", async () => {
-  const cluster = new GroupCluster(2).letSleep();
+  const cluster = new GroupCluster(2).enableQuiescence();
   await cluster.start();
   const { id, group } = await cluster.leader();
   const [voter, observer] = [id, 3 - id].map((nodeId) => ({
@@ -74,7 +74,7 @@ test("a sole voter with a silent observer becomes quiescent", async () => {
   cluster.isolate(observer.nodeId);
   cluster.propose(group, "a");
   await cluster.run(20_000);
-  expect(cluster.sleeping.get(id)?.count).toBe(1);
+  expect(cluster.quiescent.get(id)?.count).toBe(1);
 });
 
 test("a group that is closed during its own tick leaves no timer, even after later calls", async () => {

@@ -15,7 +15,7 @@ async function started(size = 3, options: GroupOptions = {}): Promise<GroupClust
 }
 
 async function end(cluster: GroupCluster, outcome: Outcome): Promise<string> {
-  await cluster.runUntil("an answer", () => outcome.text !== "waits");
+  await cluster.runUntil("a response", () => outcome.text !== "waits");
   return outcome.text;
 }
 
@@ -259,8 +259,8 @@ test("X1 calls that clients retry until they succeed are applied once under any 
     const session = await open(cluster, first.group);
     const results: string[] = [];
     for (let sequence = 1; sequence <= 30; sequence++) {
-      let answer = "";
-      while (!answer.startsWith("result")) {
+      let response = "";
+      while (!response.startsWith("result")) {
         const leader = await cluster.leader();
         const outcome = cluster.call(leader.group, id(session, sequence), `call ${sequence}`);
         if (random.chance(0.3)) {
@@ -271,9 +271,9 @@ test("X1 calls that clients retry until they succeed are applied once under any 
           cluster.heal();
         }
         // The response may be lost.
-        answer = random.chance(0.3) ? "lost" : await end(cluster, outcome);
+        response = random.chance(0.3) ? "lost" : await end(cluster, outcome);
       }
-      results.push(answer);
+      results.push(response);
     }
     await cluster.run(3000);
     const expected = Array.from({ length: 30 }, (_, i) => i + 1);
@@ -316,8 +316,8 @@ describe("sessions", () => {
     cluster.makesResults = false;
     await cluster.start(1);
     const again = await cluster.leader();
-    const refused = cluster.openSession(again.group);
-    expect(refused.text).toBe("DT_RAFT_NO_SESSIONS");
+    const rejected = cluster.openSession(again.group);
+    expect(rejected.text).toBe("DT_RAFT_NO_SESSIONS");
     expect(group.stopped?.code).toBe("DT_RAFT_GROUP_STOPPED");
   });
 });

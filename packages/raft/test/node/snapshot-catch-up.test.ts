@@ -106,7 +106,7 @@ describe("a follower that needs compacted entries", () => {
       return isCut && isOfTransfer ? null : message;
     };
     await cluster.start(3);
-    await cluster.runUntil("the cut", () => isCut);
+    await cluster.runUntil("the interruption", () => isCut);
     cluster.loseConnection(id, 3);
     await cluster.run(1000);
     const resumed: number[] = [];
@@ -132,7 +132,7 @@ describe("a follower that needs compacted entries", () => {
       return isCut && isChunk(message, 3) ? null : message;
     };
     await cluster.start(3);
-    await cluster.runUntil("the cut", () => isCut);
+    await cluster.runUntil("the interruption", () => isCut);
     await write(cluster, group, 10, "later");
     const newer = await compact(cluster, group);
     const first: Message[] = [];

@@ -101,7 +101,7 @@ describe("snapshot policy", () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();
     await write(cluster, group, 10);
-    machine.isUnwilling = true;
+    machine.failsSnapshot = true;
     let outcome = "";
     group.takeSnapshot().then(
       () => (outcome = "taken"),
@@ -110,7 +110,7 @@ describe("snapshot policy", () => {
     await cluster.runUntil("an outcome", () => outcome !== "");
     expect(outcome).toBe("DT_RAFT_SNAPSHOT_FAILED");
     await write(cluster, group, 10, "later");
-    machine.isUnwilling = false;
+    machine.failsSnapshot = false;
     await compact(cluster, group);
   });
 

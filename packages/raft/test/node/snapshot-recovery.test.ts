@@ -215,7 +215,7 @@ test("a state machine that rejects a valid snapshot stops its group with an erro
   await compact(cluster, group);
   await cluster.start(3);
   const third = cluster.node(3);
-  third.machine.isStubborn = true;
+  third.machine.failsRestore = true;
   await cluster.runUntil("the stop", () => third.group !== null && third.group.stopped !== null);
   expect(third.group?.stopped?.code).toBe("DT_RAFT_RESTORE_FAILED");
   await write(cluster, group, 5, "later");

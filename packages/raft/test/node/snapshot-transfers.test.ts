@@ -87,7 +87,7 @@ describe("an interrupted snapshot transfer", () => {
     const { group, snapshots, machine } = await cluster.leader();
     await write(cluster, group, 60);
     const bad = await compact(cluster, group);
-    machine.isUnwilling = true;
+    machine.failsSnapshot = true;
     snapshots?.damage(bad.id, 30);
     await cluster.start(3);
     await cluster.run(5000);
@@ -96,7 +96,7 @@ describe("an interrupted snapshot transfer", () => {
     let isGranted = false;
     cluster.slots.requestSend(() => void (isGranted = true));
     await cluster.runUntil("the slot", () => isGranted, 5000);
-    machine.isUnwilling = false;
+    machine.failsSnapshot = false;
     cluster.slots.releaseSend();
     await cluster.runUntil("the follower", () => items(cluster, 3).length === 60);
   });
@@ -108,18 +108,18 @@ describe("an interrupted snapshot transfer", () => {
     const { group } = await cluster.leader();
     await write(cluster, group, 200);
     await compact(cluster, group);
-    const answers: number[] = [];
+    const responses: number[] = [];
     cluster.onWay = (message) => {
       if (message.kind === MessageKind.snapshotReply) {
-        answers.push(message.status);
+        responses.push(message.status);
       }
       return message;
     };
     await cluster.start(5, 6, 7);
     const isDone = (id: number): boolean => items(cluster, id).length === 200;
     await cluster.runUntil("the followers", () => [5, 6, 7].every(isDone));
-    expect(answers).toContain(SnapshotStatus.busy);
-    expect(answers).not.toContain(SnapshotStatus.refused);
+    expect(responses).toContain(SnapshotStatus.busy);
+    expect(responses).not.toContain(SnapshotStatus.refused);
     expect(cluster.slots.maxSendsSeen).toBe(3);
   });
 });

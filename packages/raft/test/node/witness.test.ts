@@ -15,7 +15,7 @@ import { SimRandom } from "../../testing/index.ts";
 import { GroupCluster, type Outcome } from "./group-cluster.ts";
 
 const WITNESS = 9;
-const PLACE: WitnessKey = { groupId: 1, incarnation: 1, witness: WITNESS };
+const WITNESS_KEY: WitnessKey = { groupId: 1, incarnation: 1, witness: WITNESS };
 
 /** A witness store that can be unavailable or lose responses. */
 class UnsureStore implements WitnessStore {
@@ -23,39 +23,39 @@ class UnsureStore implements WitnessStore {
   isAway = false;
   /** The record of this witness is gone. */
   missing = 0;
-  losesAnswer: () => boolean = () => false;
+  losesResponse: () => boolean = () => false;
   /** Swaps are executed immediately, but their responses wait for this promise. */
   answering: Promise<void> = Promise.resolve();
   swaps = 0;
   reads = 0;
 
-  create(place: WitnessKey): Promise<void> {
-    return this.#store.create(place);
+  create(key: WitnessKey): Promise<void> {
+    return this.#store.create(key);
   }
 
-  async read(place: WitnessKey): Promise<Awaited<ReturnType<WitnessStore["read"]>>> {
+  async read(key: WitnessKey): Promise<Awaited<ReturnType<WitnessStore["read"]>>> {
     this.reads++;
     this.#check();
-    return place.witness === this.missing ? null : this.#store.read(place);
+    return key.witness === this.missing ? null : this.#store.read(key);
   }
 
-  async swap(place: WitnessKey, version: number, record: WitnessRecord): Promise<WitnessSwap> {
+  async swap(key: WitnessKey, version: number, record: WitnessRecord): Promise<WitnessSwap> {
     this.#check();
-    if (place.witness === this.missing) {
+    if (key.witness === this.missing) {
       return { isSwapped: false, state: null };
     }
     this.swaps++;
-    const answer = await this.#store.swap(place, version, record);
+    const respond = await this.#store.swap(key, version, record);
     await this.answering;
-    if (this.losesAnswer()) {
-      throw new Error("the answer was lost");
+    if (this.losesResponse()) {
+      throw new Error("the response was lost");
     }
-    return answer;
+    return respond;
   }
 
   #check(): void {
     if (this.isAway) {
-      throw new Error("the store is away");
+      throw new Error("the store is unavailable");
     }
   }
 }
@@ -68,7 +68,7 @@ class Pair extends GroupCluster {
   static async start(maxLevel: number = 0): Promise<Pair> {
     const pair = new Pair(2, { leaseReads: false, maxLevel });
     pair.witness = { store: pair.store, nodeId: WITNESS };
-    await pair.store.create(PLACE);
+    await pair.store.create(WITNESS_KEY);
     await pair.start();
     return pair;
   }
@@ -123,7 +123,7 @@ class Pair extends GroupCluster {
   }
 
   /** Asserts that the group stays unavailable. */
-  async standsStill(): Promise<void> {
+  async expectUnavailable(): Promise<void> {
     await this.run(15_000);
     assert.deepEqual(
       this.nodes.map(({ group }) => leads(group)),
@@ -221,7 +221,7 @@ describe("two replicas and a witness", () => {
     await pair.write();
     await pair.stop(first);
     await pair.start(second);
-    await pair.standsStill();
+    await pair.expectUnavailable();
     await pair.start(first);
     await pair.write();
     await pair.check();
@@ -261,7 +261,7 @@ describe("two replicas and a witness", () => {
       message.kind === MessageKind.append && message.to === second.id ? null : message;
     await pair.write();
     await pair.stop(first);
-    await pair.standsStill();
+    await pair.expectUnavailable();
     assert.ok(second.group);
     const { witnessFault, leaderlessMs, lastTimestampMs, lastStampMs } = second.group.status();
     assert.equal(witnessFault, "behind");
@@ -306,14 +306,14 @@ describe("two replicas and a witness", () => {
     const first = await pair.leading();
     const second = 3 - first;
     // The swap is executed, but its response arrives after the peer's vote.
-    let answer: () => void = () => undefined;
-    pair.store.answering = new Promise((resolve) => (answer = resolve));
+    let respond: () => void = () => undefined;
+    pair.store.answering = new Promise((resolve) => (respond = resolve));
     pair.travelMs = 1.5 * DEFAULT_GROUP_OPTIONS.heartbeatMs;
     const { swaps } = pair.store;
     void pair.node(first).group?.transferLeadership(second);
     await pair.runUntil("the other leader", () => leads(pair.node(second).group));
     assert.equal(pair.store.swaps, swaps + 1);
-    answer();
+    respond();
     pair.travelMs = 1;
     await pair.write();
     await pair.runUntil("a pair", () => pair.isPair());
@@ -333,7 +333,7 @@ describe("two replicas and a witness", () => {
     await pair.write();
     await pair.run(20_000);
     const { term, configuration } = group.status();
-    await pair.store.create({ ...PLACE, witness: WITNESS - 1 });
+    await pair.store.create({ ...WITNESS_KEY, witness: WITNESS - 1 });
     pair.store.missing = WITNESS;
     const voters = configuration.members;
     let isOver = false;
@@ -366,7 +366,7 @@ describe("two replicas and a witness", () => {
     await pair.write();
     const first = await pair.leading();
     await pair.stop(3 - first);
-    await pair.standsStill();
+    await pair.expectUnavailable();
     pair.store.isAway = false;
     await pair.write();
     await pair.check();
@@ -375,9 +375,9 @@ describe("two replicas and a witness", () => {
   test("start only together", async () => {
     const pair = new Pair(2, { leaseReads: false });
     pair.witness = { store: pair.store, nodeId: WITNESS };
-    await pair.store.create(PLACE);
+    await pair.store.create(WITNESS_KEY);
     await pair.start(1);
-    await pair.standsStill();
+    await pair.expectUnavailable();
     await pair.start(2);
     await pair.write();
   });
@@ -393,7 +393,7 @@ describe("two replicas and a witness", () => {
     second.starts = 0;
     await pair.stop(first);
     await pair.start(second.id);
-    await pair.standsStill();
+    await pair.expectUnavailable();
   });
 
   test("a degraded leader continues when its group is reopened in the same process", async () => {
@@ -428,7 +428,7 @@ describe("two replicas and a witness", () => {
     for (const back of [1, 1, 0]) {
       first.starts -= back;
       await pair.start(first.id);
-      await pair.standsStill();
+      await pair.expectUnavailable();
       assert.equal(first.group?.status().witnessFault, "behind");
       await pair.stop(first.id);
     }
@@ -438,7 +438,7 @@ describe("two replicas and a witness", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const random = new SimRandom(seed);
       const pair = await Pair.start();
-      pair.store.losesAnswer = () => random.int(0, 4) === 0;
+      pair.store.losesResponse = () => random.int(0, 4) === 0;
       await pair.write();
       for (let round = 0; round < 12; round++) {
         const id = 1 + random.int(0, 1);

@@ -4,12 +4,12 @@ import { GroupCluster, Outcome } from "./group-cluster.ts";
 const TEXT = Buffer.from("text");
 
 test.each<[string, number, Buffer, number, number]>([
-  ["a kind that is that of another record", 2 * 0x1_0000 + 1, TEXT, 0, 4],
+  ["the kind of another record type", 2 * 0x1_0000 + 1, TEXT, 0, 4],
   ["a negative kind", -1, TEXT, 0, 4],
-  ["a kind that is no integer", 0.5, TEXT, 0, 4],
-  ["more bytes than there are", 0, TEXT, 0, 40],
+  ["a non-integer kind", 0.5, TEXT, 0, 4],
+  ["an end past the buffer", 0, TEXT, 0, 40],
   ["an end before the start", 0, TEXT, 3, 1],
-  ["a part of a byte", 0, TEXT, 0, 2.5],
+  ["a fractional offset", 0, TEXT, 0, 2.5],
   ["a negative start", 0, TEXT, -1, 2],
   ["a text", 0, "text" as never, 0, 4],
   ["nothing", 0, undefined as never, 0, 0],

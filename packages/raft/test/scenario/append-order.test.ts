@@ -27,9 +27,9 @@ test("R5 a redelivered old append truncates nothing", () => {
   cluster.run(20);
   expect(follower.core).toMatchObject({ lastIndex: 20, lastChain });
   expect(cluster.invariants.truncations).toBe(0);
-  const answers = network.held.filter(acks) as AppendReply[];
-  expect(answers.length).toBe(2);
-  for (const { accepted, index } of answers) {
+  const responses = network.held.filter(acks) as AppendReply[];
+  expect(responses.length).toBe(2);
+  for (const { accepted, index } of responses) {
     expect(accepted).toBe(true);
     expect(index).toBeGreaterThanOrEqual(8);
   }
@@ -91,10 +91,10 @@ test("R9 a follower that stops acknowledging gets the window and then one empty 
 
   sent.length = 0;
   cluster.run(5 * cluster.options.heartbeatMs);
-  const answers = sent.filter(messages([MessageKind.heartbeatReply], 3, 1));
-  expect(answers.length).toBeGreaterThanOrEqual(4);
+  const responses = sent.filter(messages([MessageKind.heartbeatReply], 3, 1));
+  expect(responses.length).toBeGreaterThanOrEqual(4);
   expect(appends().every(({ batches }) => batches.length === 0)).toBe(true);
-  expect(Math.abs(appends().length - answers.length)).toBeLessThanOrEqual(1);
+  expect(Math.abs(appends().length - responses.length)).toBeLessThanOrEqual(1);
 
   sent.length = 0;
   const held = network.take(acks) as AppendReply[];

@@ -33,16 +33,16 @@ describe("M15 invalid changes are rejected before anything is appended", () => {
   const cases: [string, (cluster: SimCluster) => Parameters<typeof rejection>[2], string][] = [
     ["no voters", (c) => prepare(c, 1, []), "invalid"],
     ["a voter twice", (c) => prepare(c, 1, [1, 2, 2]), "invalid"],
-    ["a voter that observes too", (c) => prepare(c, 1, [1, 2, 3], [3]), "invalid"],
+    ["a voter that is also an observer", (c) => prepare(c, 1, [1, 2, 3], [3]), "invalid"],
     ["an id of 0", (c) => prepare(c, 1, [1, 2, 3], [0]), "invalid"],
     ["a node without an address", (c) => prepare(c, 1, [1, 2, 3], [4], { members: [] }), "invalid"],
     [
-      "an address for nobody",
+      "an address for a non-member",
       (c) => prepare(c, 1, [1, 2], [], { members: [{ nodeId: 9, host: "x", port: 1 }] }),
       "invalid",
     ],
     [
-      "an address of another",
+      "a duplicate address",
       (c) =>
         prepare(c, 1, [1, 2, 3], [4, 5], {
           members: [
@@ -63,7 +63,7 @@ describe("M15 invalid changes are rejected before anything is appended", () => {
       "invalid",
     ],
     [
-      "an address with a port that there is not",
+      "an address with an invalid port",
       (c) => prepare(c, 1, [1, 2, 3], [4], { members: [{ nodeId: 4, host: "x", port: 70_000 }] }),
       "invalid",
     ],
@@ -72,8 +72,8 @@ describe("M15 invalid changes are rejected before anything is appended", () => {
       (c) => prepare(c, 1, [1, 2], [], { old: { voters: [1, 2], observers: [3] } }),
       "oldMembers",
     ],
-    ["a commit of nothing", () => ({ action: "commit", prepareIndex: 7 }), "prepareIndex"],
-    ["an abort of nothing", () => ({ action: "abort", prepareIndex: 7 }), "prepareIndex"],
+    ["a commit without a prepare", () => ({ action: "commit", prepareIndex: 7 }), "prepareIndex"],
+    ["an abort without a prepare", () => ({ action: "abort", prepareIndex: 7 }), "prepareIndex"],
   ];
   for (const [name, request, reason] of cases) {
     test(`M15 ${name}`, () => {

@@ -97,8 +97,8 @@ test("N1 invariants hold under loss, duplication, reordering and delay, and the 
 describe("N2 one node is partitioned", () => {
   test.each([
     ["both ways", true, true],
-    ["so that nobody hears it", true, false],
-    ["so that it hears nobody", false, true],
+    ["outbound", true, false],
+    ["inbound", false, true],
   ])("N2 %s: one election for a leader, none for a follower", (_, mute, deaf) => {
     for (const isLeader of [true, false]) {
       const cluster = ledByFirst({ nodeCount: 5 });

@@ -52,7 +52,7 @@ test("E2 each round draws a new timeout", () => {
 });
 
 test("E3 the log with the later last term wins, even if it is shorter", () => {
-  let refused = 0;
+  let rejected = 0;
   forSeeds(20, (seed) => {
     const longer = preloadedLog([1, 1, 1, 1, 1], { term: 2 });
     const newer = preloadedLog([1, 1, 1, 2]);
@@ -64,12 +64,12 @@ test("E3 the log with the later last term wins, even if it is shorter", () => {
     const sent = cluster.network.record();
     expect(cluster.runUntilLeader().id).toBe(3);
     expect(cluster.invariants.elections).toBe(1);
-    refused += sent.filter(messages(VOTES, 2)).length;
+    rejected += sent.filter(messages(VOTES, 2)).length;
     for (const message of sent.filter(
       messages([MessageKind.preVoteReply, MessageKind.voteReply], 3, 2),
     )) {
       expect(message).toMatchObject({ granted: false });
     }
   });
-  expect(refused).toBeGreaterThan(0);
+  expect(rejected).toBeGreaterThan(0);
 });

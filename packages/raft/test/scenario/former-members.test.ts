@@ -14,7 +14,7 @@ test("M7 a node that missed its removal causes no disruption and stops when it i
   const removed = cluster.node(3);
   expect(removed.core).toMatchObject({ role: Role.preCandidate, isRemoved: false });
   cluster.network.heal();
-  cluster.runUntil(() => removed.core.isRemoved, 5 * cluster.electionMs, "word of the removal");
+  cluster.runUntil(() => removed.core.isRemoved, 5 * cluster.electionMs, "the removal notice");
   expect(removed.core.role).toBe(Role.follower);
   cluster.network.hold(({ from }) => from === 3);
   cluster.run(100 * cluster.electionMs);
@@ -31,7 +31,11 @@ test("M7 a removed node without pre-vote is notified before it disrupts a term",
   changeTo(cluster, [1, 2]);
   cluster.run(5 * cluster.electionMs);
   cluster.network.heal();
-  cluster.runUntil(() => cluster.node(3).core.isRemoved, 5 * cluster.electionMs, "the word");
+  cluster.runUntil(
+    () => cluster.node(3).core.isRemoved,
+    5 * cluster.electionMs,
+    "the removal notice",
+  );
   expect(cluster.invariants.elections).toBe(1);
   expect(cluster.leader?.id).toBe(1);
 });
@@ -68,7 +72,7 @@ test("M8 a node that deleted its log can return with its old id if the change al
   cluster.node(3).start();
   const back = prepare(cluster, 1, [1, 2], [3], { mayReturn: true });
   expect(rejection(cluster, 1, back)).toBe("");
-  cluster.runUntil(() => hasMembers(cluster, [1, 2], [3]), 1000, "the member of before");
+  cluster.runUntil(() => hasMembers(cluster, [1, 2], [3]), 1000, "the former member");
   cluster.settle();
   expect(cluster.leader?.core.configuration.removed).toEqual([]);
   changeTo(cluster, [1, 2, 3]);

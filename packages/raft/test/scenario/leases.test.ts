@@ -40,12 +40,12 @@ function playToTheEndOfALease(seed: number, slowest: number, fastest: number): n
 }
 
 test("Q10 no read under a lease is stale while clocks drift within the bound", () => {
-  let answered = 0;
+  let responded = 0;
   forSeeds(12, (seed) => {
-    answered += playToTheEndOfALease(seed, 0.95, 1.05);
+    responded += playToTheEndOfALease(seed, 0.95, 1.05);
   });
   // Each lease lasts about 900 ms from the last response.
-  expect(answered).toBeGreaterThan(12 * 250);
+  expect(responded).toBeGreaterThan(12 * 250);
 });
 
 test("Q10 the checker detects stale reads when clocks drift beyond the bound", () => {
@@ -65,11 +65,12 @@ test("Q10 a demoted leader has no lease, because the sole remaining voter elects
   const cluster = new SimCluster({ seed: 1, nodeCount: 2 });
   cluster.electLeader(2);
   cluster.settle();
-  const isAlone = (id: number): boolean => cluster.node(id).core.configuration.voters.length === 1;
+  const isSoleVoter = (id: number): boolean =>
+    cluster.node(id).core.configuration.voters.length === 1;
   cluster.ask(2, prepare(cluster, 2, [1]));
-  cluster.runUntil(() => isAlone(2), 1000, "the last configuration");
+  cluster.runUntil(() => isSoleVoter(2), 1000, "the last configuration");
   cluster.network.hold(messages(APPEND_REPLIES));
-  cluster.runUntil(() => isAlone(1), 100, "the last configuration at the voter");
+  cluster.runUntil(() => isSoleVoter(1), 100, "the last configuration at the voter");
   cluster.run(10);
   cluster.network.cut([1], [2]);
   cluster.node(1).crash();

@@ -88,7 +88,7 @@ test("M20 fifty changes under crashes and partitions end with the last committed
         members.every((id) => cluster.node(id).core.appliedIndex === core.lastIndex)
       );
     };
-    cluster.runUntil(isOver, 60 * cluster.electionMs, "rest of all members");
+    cluster.runUntil(isOver, 60 * cluster.electionMs, "all members to settle");
     const { configuration, term } = cluster.leader!.core;
     const members = [...configuration.voters, ...configuration.observers];
     for (const id of members) {

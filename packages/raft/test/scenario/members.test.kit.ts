@@ -38,7 +38,7 @@ export function prepare(
 /** Sends the request and runs until it has a response. */
 export function ask(cluster: SimCluster, at: NodeId, request: AdminRequest): AdminCall {
   const call = cluster.ask(at, request);
-  cluster.runUntil(() => call.answer !== null, cluster.electionMs, "an answer");
+  cluster.runUntil(() => call.answer !== null, cluster.electionMs, "a response");
   return call;
 }
 

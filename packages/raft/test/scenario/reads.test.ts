@@ -30,8 +30,8 @@ test("Q1 a new leader serves reads only after committing in its own term", () =>
 
 test.each([
   ["that steps down", true, 3, [1]],
-  ["that goes on leading", false, 3, [1]],
-  ["that goes on leading one follower", false, 5, [1, 2]],
+  ["that keeps leading", false, 3, [1]],
+  ["that keeps leading one follower", false, 5, [1, 2]],
 ])("Q2 a leader %s serves no read when it is partitioned from a quorum", (...parameters) => {
   const [, checkQuorum, nodeCount, side] = parameters;
   const cluster = ledByFirst({ nodeCount, host: WITHOUT_LEASE, core: { checkQuorum } });

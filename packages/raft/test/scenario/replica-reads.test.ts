@@ -68,7 +68,7 @@ describe("Q6 a read on a follower", () => {
     const late = cluster.network.take();
     cluster.node(3).crash();
     cluster.node(3).start();
-    cluster.runUntil(() => cluster.node(3).core.leaderId === 1, 1000, "word of the leader");
+    cluster.runUntil(() => cluster.node(3).core.leaderId === 1, 1000, "a known leader");
     const write = cluster.write(1);
     cluster.run(10);
     expect(write.outcome).toBe("ok");
@@ -130,7 +130,7 @@ describe("a lease", () => {
     expect(core.leaseUntilMs()).toBeGreaterThan(clock.nowMs());
     cluster.network.hold(messages([MessageKind.timeoutNow]));
     ask(cluster, 1, { action: "transfer", to: 2 });
-    cluster.runUntil(() => cluster.network.held.length > 0, 1000, "the word");
+    cluster.runUntil(() => cluster.network.held.length > 0, 1000, "timeoutNow");
     expect(core.leaseUntilMs()).toBe(0);
     cluster.run(5 * cluster.electionMs);
     expect(core).toMatchObject({ transferTo: 0, leaderId: 1 });

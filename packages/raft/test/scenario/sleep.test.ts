@@ -4,21 +4,21 @@ import { type AdminRequest, SimCluster, type SimClusterOptions } from "../../tes
 import { ledByFirst, messages, VOTES } from "./cluster.test.kit.ts";
 
 /** A quiescent group led by node 1. */
-function asleep(options: Partial<SimClusterOptions> = {}): SimCluster {
+function quiescentCluster(options: Partial<SimClusterOptions> = {}): SimCluster {
   const cluster = ledByFirst({ ...options, host: { sleeps: true, ...options.host } });
-  untilAsleep(cluster);
+  untilQuiescent(cluster);
   return cluster;
 }
 
-function untilAsleep(cluster: SimCluster): void {
+function untilQuiescent(cluster: SimCluster): void {
   const { nodes, electionMs } = cluster;
-  const areAsleep = (): boolean => nodes.every((node) => !node.isUp || node.isAsleep);
-  cluster.runUntil(areAsleep, 10 * electionMs, "sleep");
+  const areQuiescent = (): boolean => nodes.every((node) => !node.isUp || node.isAsleep);
+  cluster.runUntil(areQuiescent, 10 * electionMs, "sleep");
 }
 
 describe("G9 an idle group becomes quiescent", () => {
   test("G9 it sends nothing, and no node campaigns", () => {
-    const cluster = asleep();
+    const cluster = quiescentCluster();
     const sent = cluster.network.record();
     cluster.run(100 * cluster.electionMs);
     expect(sent).toEqual([]);
@@ -32,10 +32,10 @@ describe("G9 an idle group becomes quiescent", () => {
     ["a read at a follower", (cluster) => cluster.read(2)],
     ["a campaign", (cluster) => cluster.ask(3, { action: "campaign" })],
     ["a transfer", (cluster) => cluster.ask(1, { action: "transfer", to: 2 } as AdminRequest)],
-    ["a member that starts again", (cluster) => restart(cluster, 3)],
+    ["a member restart", (cluster) => restart(cluster, 3)],
   ];
   test.each(wakers)("G9 %s wakes it", (_, disturb) => {
-    const cluster = asleep({ host: { askLeader: true } });
+    const cluster = quiescentCluster({ host: { askLeader: true } });
     disturb(cluster);
     const areAwake = (): boolean => cluster.nodes.every((node) => !node.isAsleep);
     cluster.runUntil(areAwake, cluster.electionMs, "that all are awake");
@@ -44,22 +44,22 @@ describe("G9 an idle group becomes quiescent", () => {
   });
 
   test("G9 it becomes quiescent again, and reads see every write", () => {
-    const cluster = asleep();
+    const cluster = quiescentCluster();
     for (let i = 0; i < 5; i++) {
       const write = cluster.write(1);
       cluster.settle();
-      untilAsleep(cluster);
+      untilQuiescent(cluster);
       const read = cluster.read(1);
       cluster.settle();
       expect([write.outcome, read.outcome, read.value]).toEqual(["ok", "ok", write.id]);
-      untilAsleep(cluster);
+      untilQuiescent(cluster);
     }
     expect(cluster.invariants.elections).toBe(1);
     cluster.checkHistory();
   });
 
   test("G9 it stays quiescent when a follower crashes, and the follower catches up after a restart", () => {
-    const cluster = asleep();
+    const cluster = quiescentCluster();
     const sent = cluster.network.record();
     cluster.node(3).crash();
     cluster.run(20 * cluster.electionMs);
@@ -67,7 +67,7 @@ describe("G9 an idle group becomes quiescent", () => {
     expect([cluster.node(1).isAsleep, cluster.node(2).isAsleep]).toEqual([true, true]);
     const write = cluster.write(1);
     cluster.runUntil(() => write.outcome === "ok", cluster.electionMs, "the write");
-    untilAsleep(cluster);
+    untilQuiescent(cluster);
     cluster.node(3).start();
     const hasAll = (): boolean => cluster.node(3).machine.appliedIndex === write.index;
     cluster.runUntil(hasAll, 3 * cluster.electionMs, "the write at the third member");
@@ -76,7 +76,7 @@ describe("G9 an idle group becomes quiescent", () => {
   });
 
   test("G9 a follower that can receive but not send does not stay quiescent with the others", () => {
-    const cluster = asleep();
+    const cluster = quiescentCluster();
     cluster.network.cutOneWay(3, 1);
     cluster.runUntil(() => !cluster.node(3).isAsleep, 2 * cluster.electionMs, "a wake-up");
     const write = cluster.write(1);
@@ -98,7 +98,7 @@ describe("G9 an idle group becomes quiescent", () => {
 });
 
 test("G10 a crash of the leader's node is detected within an election timeout, and another node leads", () => {
-  const cluster = asleep();
+  const cluster = quiescentCluster();
   const { electionMs, nodes } = cluster;
   cluster.run(10 * electionMs);
   cluster.node(1).crash();
@@ -111,7 +111,7 @@ test("G10 a crash of the leader's node is detected within an election timeout, a
 });
 
 test("G11 a follower that the waking leader cannot reach still takes part in the next election", () => {
-  const cluster = asleep();
+  const cluster = quiescentCluster();
   const { electionMs } = cluster;
   cluster.network.cut([1], [2]);
   const write = cluster.write(1);
@@ -128,12 +128,12 @@ test("G11 a follower that the waking leader cannot reach still takes part in the
 });
 
 test("G12 a restarted member learns the commit index before it becomes quiescent", () => {
-  const cluster = asleep();
+  const cluster = quiescentCluster();
   const write = cluster.write(1);
   cluster.runUntil(() => write.outcome === "ok", cluster.electionMs, "the write");
   const sent = cluster.network.record();
   restart(cluster, 3);
-  untilAsleep(cluster);
+  untilQuiescent(cluster);
   const { core } = cluster.node(3);
   expect([core.commitIndex, core.appliedIndex]).toEqual([write.index, write.index]);
   expect(sent.filter(messages(VOTES))).toEqual([]);

@@ -41,7 +41,7 @@ describe("T2 a lagging target", () => {
     cluster.network.hold(TIMEOUT_NOW);
     expect(rejection(cluster, 1, transfer(3))).toBe("");
     cluster.network.heal();
-    cluster.runUntil(() => cluster.network.held.length > 0, cluster.electionMs, "the word");
+    cluster.runUntil(() => cluster.network.held.length > 0, cluster.electionMs, "timeoutNow");
     const { lastIndex } = cluster.node(1).core;
     expect(cluster.node(3).disk.durable.lastIndex).toBe(lastIndex);
     cluster.network.unhold();
@@ -70,7 +70,7 @@ test("T3 if the target dies on receiving timeoutNow, writes resume within two ti
   const cluster = ledByFirst();
   cluster.network.hold(TIMEOUT_NOW);
   ask(cluster, 1, transfer(2));
-  cluster.runUntil(() => cluster.network.held.length > 0, 1000, "the word");
+  cluster.runUntil(() => cluster.network.held.length > 0, 1000, "timeoutNow");
   cluster.network.unhold();
   cluster.network.deliverHeld();
   cluster.node(2).crash();
@@ -95,13 +95,13 @@ describe("T4 timeoutNow", () => {
     const cluster = ledByFirst();
     cluster.network.hold(TIMEOUT_NOW);
     ask(cluster, 1, transfer(2));
-    cluster.runUntil(() => cluster.network.held.length > 0, 1000, "the word");
-    const [word] = cluster.network.take();
+    cluster.runUntil(() => cluster.network.held.length > 0, 1000, "timeoutNow");
+    const [timeoutNow] = cluster.network.take();
     cluster.network.unhold();
-    cluster.network.inject(word!);
-    cluster.network.inject(word!);
+    cluster.network.inject(timeoutNow!);
+    cluster.network.inject(timeoutNow!);
     cluster.settle();
-    cluster.network.inject(word!);
+    cluster.network.inject(timeoutNow!);
     cluster.run(5 * cluster.electionMs);
     expect(cluster.invariants.elections).toBe(2);
     expect(cluster.leader?.id).toBe(2);
@@ -112,14 +112,14 @@ describe("T4 timeoutNow", () => {
     cluster.network.hold(TIMEOUT_NOW);
     ask(cluster, 1, transfer(2));
     cluster.run(2 * cluster.electionMs);
-    const [word] = cluster.network.take();
+    const [timeoutNow] = cluster.network.take();
     cluster.network.unhold();
     ask(cluster, 1, transfer(3));
     cluster.runUntil(() => cluster.leader?.id === 3, cluster.electionMs, "node 3 as the leader");
     cluster.settle();
     const { elections } = cluster.invariants;
     cluster.run(10 * cluster.electionMs);
-    cluster.network.inject(word!);
+    cluster.network.inject(timeoutNow!);
     cluster.run(10 * cluster.electionMs);
     expect(cluster.invariants.elections).toBe(elections);
   });
@@ -130,10 +130,10 @@ describe("T4 timeoutNow", () => {
     ask(cluster, 1, transfer(2));
     cluster.run(10 * cluster.electionMs);
     expect(cluster.node(1).core.leaseUntilMs()).toBe(0);
-    const [word] = cluster.network.take();
+    const [timeoutNow] = cluster.network.take();
     cluster.network.unhold();
     cluster.network.cut([1], [2, 3]);
-    cluster.network.inject(word!);
+    cluster.network.inject(timeoutNow!);
     cluster.runUntil(() => cluster.leader?.id === 2, cluster.electionMs, "node 2 as the leader");
     cluster.write(2);
     const stale = cluster.read(1);
@@ -191,7 +191,7 @@ describe("T5 a transfer", () => {
         return;
       }
     }
-    expect.fail("the transfer goes on");
+    expect.fail("the transfer never ended");
   });
 
   test("T5 without a target goes to the voter with the longest log", () => {
@@ -263,7 +263,7 @@ test("T11 a late append of the old term does not stop the successor from winning
   cluster.network.unhold();
   cluster.network.hold(TIMEOUT_NOW);
   ask(cluster, 1, transfer(2));
-  cluster.runUntil(() => cluster.network.held.length > 0, 1000, "the word");
+  cluster.runUntil(() => cluster.network.held.length > 0, 1000, "timeoutNow");
   cluster.network.unhold();
   cluster.network.deliverHeld();
   cluster.runUntil(() => cluster.node(2).core.role === Role.candidate, 100, "a candidate");

@@ -43,11 +43,11 @@ class WatchedLog extends MemoryLog {
 }
 
 /** A log whose only entry is corrupt and cannot be repaired. */
-class HopelessLog extends WatchedLog {
+class UnrepairableLog extends WatchedLog {
   override async open(): Promise<LogState> {
-    const place = { file: "", offset: 0, reason: "" };
+    const position = { file: "", offset: 0, reason: "" };
     const range = { firstIndex: 1, lastIndex: 1, prevTerm: 0, prevChain: 0, chain: 1 };
-    return { ...(await super.open()), damaged: [{ ...range, ...place }] };
+    return { ...(await super.open()), damaged: [{ ...range, ...position }] };
   }
 
   repair(): Promise<LogState> {
@@ -73,12 +73,9 @@ describe("a server rejects a group", () => {
   });
 
   test.each<[string, object | undefined]>([
-    ["nothing at all", undefined],
+    ["no options", undefined],
     ["no state machine", { groupId: 1, log: new MemoryLog() }],
-    [
-      "a state machine that applies nothing",
-      { groupId: 1, stateMachine: {}, log: new MemoryLog() },
-    ],
+    ["a state machine without applyBatch", { groupId: 1, stateMachine: {}, log: new MemoryLog() }],
     ["no log", { groupId: 1, stateMachine: MACHINE }],
   ])("with %s", async (_, served) => {
     const server = await serverWith();
@@ -190,7 +187,7 @@ test("a server whose log fails to close still closes everything else and reports
 
 test("a server closes an unrepairable log and reports a failure to close it", async () => {
   const server = await serverWith();
-  const log = new HopelessLog();
+  const log = new UnrepairableLog();
   const adding = server.addGroup({ groupId: 1, stateMachine: MACHINE, log });
   await expect(adding).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });
   expect(log.isClosed).toBe(false);
@@ -210,7 +207,7 @@ test("a group that is removed while it abandons a corrupt log frees its id", asy
   const adding = server.addGroup({
     groupId: 1,
     stateMachine: MACHINE,
-    log: new HopelessLog(),
+    log: new UnrepairableLog(),
     snapshots,
   });
   await expect(adding).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });

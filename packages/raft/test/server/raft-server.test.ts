@@ -112,10 +112,10 @@ describe("raft server", () => {
   test.each<[string, unknown]>([
     ["a promise", Promise.resolve(true)],
     ["nothing", undefined],
-  ])("accepts no member if isMember returns %s", async (_, answer) => {
+  ])("accepts no member if isMember returns %s", async (_, response) => {
     const [port = 0] = await freePorts(1);
     const members = [{ nodeId: 1, host: "127.0.0.1", port }];
-    const isMember = (): boolean => answer as boolean;
+    const isMember = (): boolean => response as boolean;
     await using server = new RaftServer({ clusterId: "mine", nodeId: 1, members, isMember });
     await server.listen();
     const identity = { clusterId: "mine", role: MEMBER_ROLE, nodeId: 2 };

@@ -20,8 +20,8 @@ export async function startServers(count: number, ofCluster: readonly Member[] |
     return { nodeId: i + 1, host: "127.0.0.1", port };
   });
   const servers = members.map(({ nodeId, host, port }) => {
-    const place = { clusterId: "test", nodeId, listen: { host, port } };
-    return new RaftServer({ ...place, members: ofCluster ?? members });
+    const position = { clusterId: "test", nodeId, listen: { host, port } };
+    return new RaftServer({ ...position, members: ofCluster ?? members });
   });
   onTestFinished(async () => {
     await Promise.all(servers.map((server) => server.close(0)));

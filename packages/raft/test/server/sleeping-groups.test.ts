@@ -7,7 +7,7 @@ const GROUPS = 24;
 const FAST = { electionTimeoutMinMs: 600, electionTimeoutMaxMs: 700, heartbeatMs: 40, tickMs: 10 };
 
 /** Many quiescent groups on three servers, with a count of their subsequent messages. */
-async function sleepingGroups() {
+async function quiescentGroups() {
   const { servers } = await startServers(3);
   const options = { ...FAST, leaseReads: true };
   const groups: RaftGroup<number>[] = [];
@@ -24,12 +24,12 @@ async function sleepingGroups() {
       groups.push(group);
     }
   }
-  const areAsleep = (): boolean =>
+  const areQuiescent = (): boolean =>
     servers.every(
-      (server) => server.quiescentGroups === GROUPS && server.sleepingGroups === GROUPS,
+      (server) => server.quiescentGroups === GROUPS && server.quiescentGroups === GROUPS,
     );
-  await until(areAsleep);
-  return { servers, groups, areAsleep, messages: () => messages };
+  await until(areQuiescent);
+  return { servers, groups, areQuiescent, messages: () => messages };
 }
 
 /** Waits for enough node heartbeats that many group heartbeats would have been due. */
@@ -39,10 +39,10 @@ async function untilLater({ rpc: { counters } }: RaftServer): Promise<void> {
 }
 
 test("G1 idle groups send nothing, and node heartbeats cover all of them", async () => {
-  const { servers, areAsleep, messages } = await sleepingGroups();
+  const { servers, areQuiescent, messages } = await quiescentGroups();
   // A loaded machine may wake them occasionally.
   for (let before = -1; before !== messages();) {
-    await until(areAsleep);
+    await until(areQuiescent);
     before = messages();
     await untilLater(servers[0] as RaftServer);
   }
@@ -50,7 +50,7 @@ test("G1 idle groups send nothing, and node heartbeats cover all of them", async
 });
 
 test("G9 members of a quiescent group stay fresh, and its leader keeps its lease", async () => {
-  const { servers, groups, areAsleep, messages } = await sleepingGroups();
+  const { servers, groups, areQuiescent, messages } = await quiescentGroups();
   const freshMs = (): number[] =>
     groups.map((group) => performance.now() - group.freshness().ageMs);
   const leaders = groups.filter((group) => group.status().role === "leader");
@@ -58,7 +58,7 @@ test("G9 members of a quiescent group stay fresh, and its leader keeps its lease
     freshMs().every((ms, i) => ms > (before[i] as number)) &&
     leaders.every((group) => group.canReadNow());
   for (let before = -1; before !== messages();) {
-    await until(areAsleep);
+    await until(areQuiescent);
     before = messages();
     const sinceMs = freshMs();
     await untilLater(servers[0] as RaftServer);

@@ -6,7 +6,7 @@ const GROUP = { seed: 1, hasWitness: true, firstLeader: 1 };
 const WITH_OBSERVER = { nodeCount: 3, voters: [1, 2], observers: [3] };
 
 /** Node 1 leads in degraded mode, and node 2 is down. */
-function leaveAlone(cluster: SimCluster): void {
+function degrade(cluster: SimCluster): void {
   expect(cluster.settle().id).toBe(1);
   cluster.node(2).crash();
   cluster.run(5 * cluster.electionMs);
@@ -39,7 +39,7 @@ describe.each([true, false])("with preVote %s", (preVote) => {
   test("a replica that the witness once rejected takes over after the witness is released", () => {
     const cluster = new SimCluster({ ...GROUP, nodeCount: 2, core: { preVote } });
     const [one, two] = [cluster.node(1), cluster.node(2)];
-    leaveAlone(cluster);
+    degrade(cluster);
     for (let i = 0; i < 3; i++) {
       one.crash();
       one.start();
@@ -70,7 +70,7 @@ describe.each([true, false])("with preVote %s", (preVote) => {
       coreOf: (id) => (id === 1 ? { electionTimeoutMinMs: 1900 } : { electionTimeoutMaxMs: 1700 }),
     });
     const [one, three] = [cluster.node(1), cluster.node(3)];
-    leaveAlone(cluster);
+    degrade(cluster);
     // Node 3 replaces node 2. Until then, no election succeeds without the witness.
     prepare(cluster, [1, 3]);
     one.disk.timing = { ...one.disk.timing, syncMinMs: 500, syncMaxMs: 500 };
@@ -94,7 +94,7 @@ function replaceLeader(): { cluster: SimCluster; commit: () => void } {
   return { cluster, commit: () => void cluster.ask(1, { action: "commit", prepareIndex }) };
 }
 
-function expectAlone(cluster: SimCluster): void {
+function expectDegraded(cluster: SimCluster): void {
   const one = cluster.node(1);
   cluster.run(3 * cluster.electionMs);
   expect(cluster.witness?.followersOf(one, one.core.term)).toEqual([4]);
@@ -111,7 +111,7 @@ describe("M19 a demoted leader gets a successor", () => {
   test("when the new replica is dead, even if it crashes right after stepping down", () => {
     const { cluster, commit } = replaceLeader();
     cluster.node(3).crash();
-    expectAlone(cluster);
+    expectDegraded(cluster);
     commit();
     cluster.runUntil(() => !cluster.node(1).leads, cluster.electionMs);
     cluster.node(1).crash();
@@ -123,7 +123,7 @@ describe("M19 a demoted leader gets a successor", () => {
     (isDown) => {
       const { cluster, commit } = replaceLeader();
       cluster.node(3).crash();
-      expectAlone(cluster);
+      expectDegraded(cluster);
       cluster.witness?.cut([1, 2, 3]);
       commit();
       cluster.run(cluster.electionMs / 2);
@@ -142,7 +142,7 @@ describe("M19 a demoted leader gets a successor", () => {
   test("when it reaches neither the store nor the new replica, and the two replicas reach each other", () => {
     const { cluster, commit } = replaceLeader();
     cluster.network.cut([1], [3]);
-    expectAlone(cluster);
+    expectDegraded(cluster);
     cluster.witness?.cut([1, 2, 3]);
     commit();
     expectSuccessor(cluster);
@@ -152,7 +152,7 @@ describe("M19 a demoted leader gets a successor", () => {
     const { cluster, commit } = replaceLeader();
     const [one, two] = [cluster.node(1), cluster.node(2)];
     cluster.node(3).crash();
-    expectAlone(cluster);
+    expectDegraded(cluster);
     two.disk.timing = { ...two.disk.timing, syncMinMs: 50, syncMaxMs: 50 };
     commit();
     cluster.run(25);

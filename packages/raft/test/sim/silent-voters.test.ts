@@ -46,8 +46,8 @@ test.each([
   ["3 of three is dead; 2 is removed", [1, 2, 3], [3], [1, 3], [3]],
   ["4 and 5 of five are dead; 1 is removed", [1, 2, 3, 4, 5], [4, 5], [2, 3, 4, 5], [4, 5]],
 ])("a change that loses the quorum is rejected: %s", (_, all, dead, next, ids) => {
-  const refused = { refusal: { reason: "silent", ids }, isAppended: false, isServed: true };
-  expect(change(all, dead, next)).toEqual(refused);
+  const rejected = { refusal: { reason: "silent", ids }, isAppended: false, isServed: true };
+  expect(change(all, dead, next)).toEqual(rejected);
 });
 
 test("a forced change is applied, and the group then waits for the dead voters", () => {

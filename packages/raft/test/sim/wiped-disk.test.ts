@@ -17,9 +17,9 @@ describe("B2 a node that lost its disk and comes back with its old id", () => {
   test("is rejected by all, receives nothing and is not counted", () => {
     const { cluster, leader, wiped, other } = wipeOne();
     cluster.network.cut([other.id], [leader.id, wiped.id]);
-    const alone = cluster.write(leader.id);
+    const unreplicated = cluster.write(leader.id);
     cluster.run(10 * cluster.electionMs);
-    expect(alone.outcome).not.toBe("ok");
+    expect(unreplicated.outcome).not.toBe("ok");
     expect([wiped.core.term, wiped.disk.durable.lastIndex]).toEqual([0, 0]);
     expect(cluster.handshakes.refused).toBeGreaterThanOrEqual(4);
     cluster.network.heal();

@@ -17,10 +17,16 @@ describe("linearizable histories", () => {
     ["a read during a write finds the old value", [write(1, 1, 9), read(0, 2, 3)]],
     ["a read during a write finds the new value", [write(1, 1, 9), read(1, 2, 3)]],
     ["writes at the same time in either order", [write(1, 1, 5), write(2, 2, 6), read(1, 7, 8)]],
-    ["an unanswered write happened late", [write(1, 1, Infinity), read(0, 5, 6), read(1, 9, 10)]],
-    ["an unanswered write never happened", [write(1, 1, 2), write(2, 3, Infinity), read(1, 9, 10)]],
+    [
+      "a write without a response happened late",
+      [write(1, 1, Infinity), read(0, 5, 6), read(1, 9, 10)],
+    ],
+    [
+      "a write without a response never happened",
+      [write(1, 1, 2), write(2, 3, Infinity), read(1, 9, 10)],
+    ],
     ["registers do not order each other", [write(1, 1, 2, 1), write(2, 3, 4, 2), read(0, 1, 2, 2)]],
-    ["what ends and starts at one instant is at the same time", [write(1, 1, 2), read(0, 2, 3)]],
+    ["operations that meet at one instant are concurrent", [write(1, 1, 2), read(0, 2, 3)]],
   ])("%s", (_, history) => {
     expect(checkLinearizable(history)).toBeNull();
   });
@@ -31,7 +37,7 @@ describe("non-linearizable histories", () => {
     ["a stale read", [write(1, 1, 2), write(2, 3, 4), read(1, 5, 6)], /value 2 .* lies inside/],
     ["a read of the first value after a write", [write(1, 1, 2), read(0, 3, 4)], /value 1/],
     [
-      "a read of what nobody wrote",
+      "a read of a value that was never written",
       [write(1, 1, 2), read(7, 3, 4)],
       /returned a value that was never written/,
     ],

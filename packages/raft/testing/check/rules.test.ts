@@ -70,11 +70,11 @@ describe("the history of calls", () => {
 
   test("a rejected write is never applied, before or after the rejection", () => {
     const { history, write } = begin();
-    const [applied, refused] = [write(), write()];
+    const [applied, rejected] = [write(), write()];
     history.noteApplied(applied, 1);
     expect(() => history.refuse(applied)).toThrow("was rejected but applied");
-    history.refuse(refused);
-    expect(() => history.noteApplied(refused, 2)).toThrow("was rejected but applied at 2");
+    history.refuse(rejected);
+    expect(() => history.noteApplied(rejected, 2)).toThrow("was rejected but applied at 2");
   });
 
   test("I11 a read sees every write acknowledged before it began", () => {

@@ -47,7 +47,7 @@ function started(timeoutMs: number): Started {
 }
 
 /** Fails an attempt that may have been executed, so that the call waits to retry. */
-function loseAnswer(call: ClientCall): void {
+function loseResponse(call: ClientCall): void {
   call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: true }));
   call.route.waiting.clear();
 }
@@ -61,7 +61,7 @@ const UNKNOWN = { code: "DT_RAFT_OUTCOME_UNKNOWN", mayHaveExecuted: true };
 
 test("reports an unknown outcome if the first attempt may have been executed and later ones were not", async () => {
   const { call, ended } = started(50);
-  loseAnswer(call);
+  loseResponse(call);
   call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
   await expect(ended).rejects.toMatchObject(UNKNOWN);
 });
@@ -74,14 +74,14 @@ test.each([
   new RpcError({ code: "DT_RPC_FLOW_CONTROL", waitingCalls: 1, limit: 1 }),
 ])("still reports an unknown outcome when a later attempt fails with $message", async (error) => {
   const { call, ended } = started(300);
-  loseAnswer(call);
+  loseResponse(call);
   call.onFail(error);
   await expect(ended).rejects.toMatchObject({ ...UNKNOWN, cause: error });
 });
 
 test("returns a service's rejection of a later attempt", async () => {
   const { call, ended } = started(10_000);
-  loseAnswer(call);
+  loseResponse(call);
   const error = rejection(Status.invalid, "TEST_REFUSED");
   call.onFail(error);
   await expect(ended).rejects.toBe(error);
@@ -92,11 +92,11 @@ test("closing the client preserves an unknown outcome", async () => {
   waiting.call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: true }));
   waiting.router.close();
   await expect(waiting.ended).rejects.toMatchObject(UNKNOWN);
-  const underWay = started(10_000);
-  loseAnswer(underWay.call);
-  underWay.router.close();
-  underWay.call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
-  await expect(underWay.ended).rejects.toMatchObject(UNKNOWN);
+  const inFlight = started(10_000);
+  loseResponse(inFlight.call);
+  inFlight.router.close();
+  inFlight.call.onFail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
+  await expect(inFlight.ended).rejects.toMatchObject(UNKNOWN);
 });
 
 test("a call without a timeout waits no longer for one node than other calls", () => {

@@ -12,17 +12,17 @@ test("tracks a name's addresses as nodes for as long as it resolves to them", as
     callback(null, found);
   };
   const moved: string[] = [];
-  const look = async (...found: string[]): Promise<string[]> => {
+  const resolveTo = async (...found: string[]): Promise<string[]> => {
     hosts = found;
     // Use a new instance each time, because an instance resolves a name at most once per second.
     await new EndpointNames(links, lookup, ({ name }) => moved.push(name)).spread();
     return links.all().map(({ name }) => name);
   };
   const name = "nodes.test:1";
-  expect(await look("127.0.0.2", "127.0.0.3")).toEqual([name, "127.0.0.2:1", "127.0.0.3:1"]);
-  expect(await look("127.0.0.3", "127.0.0.4")).toEqual([name, "127.0.0.3:1", "127.0.0.4:1"]);
+  expect(await resolveTo("127.0.0.2", "127.0.0.3")).toEqual([name, "127.0.0.2:1", "127.0.0.3:1"]);
+  expect(await resolveTo("127.0.0.3", "127.0.0.4")).toEqual([name, "127.0.0.3:1", "127.0.0.4:1"]);
   // The name temporarily resolves to nothing.
-  expect(await look()).toEqual([name, "127.0.0.3:1", "127.0.0.4:1"]);
-  expect(await look("127.0.0.4")).toEqual([name, "127.0.0.4:1"]);
+  expect(await resolveTo()).toEqual([name, "127.0.0.3:1", "127.0.0.4:1"]);
+  expect(await resolveTo("127.0.0.4")).toEqual([name, "127.0.0.4:1"]);
   expect(moved).toEqual(["127.0.0.2:1", "127.0.0.3:1"]);
 });

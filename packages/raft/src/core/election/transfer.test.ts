@@ -3,7 +3,7 @@ import { entries } from "../entries.test.kit.ts";
 import { type HandDriven, ofKind } from "../hand-driven.test.kit.ts";
 import { InputKind } from "../input.ts";
 import { MessageKind, type NodeId, type TimeoutNow } from "../message.ts";
-import { accepted, heartbeatReply, refused } from "../messages.test.kit.ts";
+import { accepted, heartbeatReply, rejected } from "../messages.test.kit.ts";
 import { DropReason, type Output } from "../output.ts";
 import { leaderOfTwo, progressOf } from "../replication/replication.test.kit.ts";
 
@@ -75,7 +75,7 @@ describe("a leadership transfer", () => {
     });
     node.step({ kind: InputKind.applied, index: node.core.commitIndex });
     node.step({ kind: InputKind.headDropped, firstIndex: 8 });
-    node.receive({ ...refused(2, 9, 2, 1), from: 3 });
+    node.receive({ ...rejected(2, 9, 2, 1), from: 3 });
     expect(progressOf(node, 3).state).toBe("snapshot");
     expect(words(transfer(node, 3))).toEqual([]);
     for (let passed = 0; passed < 1000; passed += 50) {

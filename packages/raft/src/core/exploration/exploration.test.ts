@@ -132,12 +132,12 @@ test("a follower whose entries are replaced while their write is in flight", () 
 const isLong = process.env["SIM_WORLDS"] === "all";
 type Scope = [what: string, isQuick: boolean, budget: Budget];
 const scopesOf = (scopes: Scope[]): Scope[] => scopes.filter(([, isQuick]) => isQuick || isLong);
-const NOTHING = { ticks: [1, 2], proposals: 0, duplicates: 0, crashes: 0, lostAnswers: 0 };
+const NOTHING = { ticks: [1, 2], proposals: 0, duplicates: 0, crashes: 0, lostResponses: 0 };
 
 test.each(
   scopesOf([
     ["an election and a rival", true, NOTHING],
-    ["and a lost answer of the store", false, { ...NOTHING, lostAnswers: 1 }],
+    ["and a lost store response", false, { ...NOTHING, lostResponses: 1 }],
     ["and a proposal", false, { ...NOTHING, proposals: 1 }],
   ]),
 )("two nodes and a witness, all states: %s", (_, __, budget) => {
@@ -147,18 +147,18 @@ test.each(
 
 test.each(
   scopesOf([
-    ["with a lost answer of the store", true, { ...NOTHING, lostAnswers: 1 }],
-    ["and with a crash", false, { ...NOTHING, lostAnswers: 1, crashes: 1 }],
+    ["with a lost store response", true, { ...NOTHING, lostResponses: 1 }],
+    ["and with a crash", false, { ...NOTHING, lostResponses: 1, crashes: 1 }],
   ]),
 )("either node may return first after degraded mode, all states: %s", (_, __, budget) => {
-  const alone = { term: 2, leader: { storeId: "1", starts: 1 }, index: Infinity };
+  const degraded = { term: 2, leader: { storeId: "1", starts: 1 }, index: Infinity };
   const world = ExploredWorld.of(
     [
       { log: entries(1, 2, 2), term: 2, vote: 1 },
       { log: entries(1, 2), term: 2 },
     ],
     budget,
-  ).withRecord(alone);
+  ).withRecord(degraded);
   expect(explore(world, Infinity)).toMatchObject({ isWhole: true, leaders: 1 });
 });
 
@@ -184,7 +184,7 @@ test("two nodes and a witness: long random walks", () => {
         proposals: 8,
         duplicates: 3,
         crashes: 3,
-        lostAnswers: 4,
+        lostResponses: 4,
       },
     ).withRecord(released);
     for (let step = 0; step < 250; step++) {

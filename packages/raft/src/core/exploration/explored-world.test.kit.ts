@@ -33,7 +33,7 @@ export interface Budget {
   readonly duplicates: number;
   readonly crashes: number;
   /** Lost responses of the witness store. */
-  readonly lostAnswers?: number;
+  readonly lostResponses?: number;
 }
 
 export type Action =
@@ -101,7 +101,7 @@ export class ExploredWorld {
     const actions: Action[] = [];
     for (const [key, sent] of calls) {
       actions.push({ kind: "serve", key, sent });
-      if (sent.isAwaited && (budget.lostAnswers ?? 0) > 0) {
+      if (sent.isAwaited && (budget.lostResponses ?? 0) > 0) {
         actions.push({ kind: "lose", key, sent });
       }
     }
@@ -153,7 +153,7 @@ export class ExploredWorld {
       case "serve":
         return this.#serve(action.key, action.sent);
       case "lose":
-        return this.#spend({ lostAnswers: (budget.lostAnswers ?? 0) - 1 }).#lose(
+        return this.#spend({ lostResponses: (budget.lostResponses ?? 0) - 1 }).#lose(
           action.key,
           action.sent,
         );
@@ -165,7 +165,7 @@ export class ExploredWorld {
     const { nodes, messages, budget, leaders, committed, record, calls } = this.#parts;
     const parts = nodes.map((node) => node.name);
     parts.push(nameOf(describeState(record)), ...[...calls.keys()].toSorted((a, b) => a - b), -1);
-    parts.push(budget.lostAnswers ?? 0);
+    parts.push(budget.lostResponses ?? 0);
     parts.push(...[...messages.keys()].toSorted((a, b) => a - b), -1, ...budget.ticks, -1);
     parts.push(budget.proposals, budget.duplicates, budget.crashes);
     for (const [term, leader] of leaders) {

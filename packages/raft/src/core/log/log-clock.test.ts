@@ -11,7 +11,7 @@ import type { RaftCore } from "../raft-core.ts";
 test("timestamps follow the wall clock, never decrease, and advance at half speed until it catches up", () => {
   const clock = new LogClock();
   clock.startAfter(5000, 0);
-  const stamps = [
+  const timestamps = [
     [5100, 100],
     [5200, 200],
     // Set back by a second.
@@ -22,7 +22,7 @@ test("timestamps follow the wall clock, never decrease, and advance at half spee
     [6050, 2050],
     [7300, 3300],
   ].map(([wallMs = 0, nowMs = 0]) => clock.next(wallMs, nowMs));
-  expect(stamps).toEqual([5100, 5200, 5250, 5250, 5251, 5600, 6050, 7300]);
+  expect(timestamps).toEqual([5100, 5200, 5250, 5250, 5251, 5600, 6050, 7300]);
 });
 
 const NOW_MS = 1_800_000_000_000;
@@ -81,7 +81,7 @@ test("a leader uses its own clock if it is within a minute of its peers' or they
   const near = new Candidate(NOW_MS - 50_000);
   near.win(NOW_MS);
   expect(near.stampMs).toBe(NOW_MS - 50_000 + near.nowMs);
-  const alone = new Candidate(IN_2099);
-  alone.win(0);
-  expect(alone.stampMs).toBe(IN_2099 + alone.nowMs);
+  const single = new Candidate(IN_2099);
+  single.win(0);
+  expect(single.stampMs).toBe(IN_2099 + single.nowMs);
 });

@@ -111,8 +111,8 @@ describe("the state of a follower", () => {
     expect(asked).toMatchObject({ to: 2 });
     const { run, token } = asked!;
     node.nowMs += 700;
-    const answer = { kind: MessageKind.readIndexReply, from: 2, to: 1, term: 1, run, token };
-    expect(node.receive({ ...answer, index: 1 }).readGrants).toEqual([]);
+    const response = { kind: MessageKind.readIndexReply, from: 2, to: 1, term: 1, run, token };
+    expect(node.receive({ ...response, index: 1 }).readGrants).toEqual([]);
     expect(node.core.freshMs(node.nowMs)).toBe(1100);
   });
 });

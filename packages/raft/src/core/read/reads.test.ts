@@ -178,8 +178,8 @@ test("forwarded reads do not accumulate while the leader is unconfirmed, and all
   node.receive(heartbeatReply(1, { from: 4, readToken: 1000 }));
   const confirmed = node.receive(heartbeatReply(1, { from: 5, readToken: 1000 }));
   // A response covers all earlier requests from the same member.
-  const answered = ofKind(confirmed.messages, MessageKind.readIndexReply);
-  expect(answered.map(({ to, token }) => [to, token])).toEqual([
+  const responded = ofKind(confirmed.messages, MessageKind.readIndexReply);
+  expect(responded.map(({ to, token }) => [to, token])).toEqual([
     [2, 1],
     [3, 1],
     [2, 100],
@@ -193,7 +193,7 @@ test("a read forwarded by a voter confirms itself if that voter and the leader f
     node.nowMs += 10_000;
     return node.receive({ kind: MessageKind.readIndex, from: 2, to: 1, term: 1, run: 7, token: 5 });
   };
-  const answer = [{ to: 2, run: 7, token: 5, index: 1 }];
-  expect(ofKind(asks([1, 2, 3]).messages, MessageKind.readIndexReply)).toMatchObject(answer);
+  const response = [{ to: 2, run: 7, token: 5, index: 1 }];
+  expect(ofKind(asks([1, 2, 3]).messages, MessageKind.readIndexReply)).toMatchObject(response);
   expect(ofKind(asks([1, 2, 3, 4]).messages, MessageKind.readIndexReply)).toEqual([]);
 });

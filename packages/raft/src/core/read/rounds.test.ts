@@ -21,7 +21,7 @@ function asked({ messages }: Output): [to: number, readToken: number][] {
 }
 
 /** Delivers the heartbeat response of `from` after `afterMs`. */
-function answer(node: HandDriven, from: number, readToken: number, afterMs: number): Output {
+function respond(node: HandDriven, from: number, readToken: number, afterMs: number): Output {
   const sentAtMs = node.nowMs;
   node.nowMs += afterMs;
   return node.receive(heartbeatReply(1, { from, readToken, sentAtMs }) as Message);
@@ -45,8 +45,8 @@ describe("a round of heartbeats", () => {
     expect(round()).toMatchObject([{ kind: MessageKind.heartbeat, to: 2, readToken: 1 }]);
     expect(round()).toEqual([]);
     node.feed({ kind: InputKind.read, token: 2 });
-    const answered = heartbeatReply(1, { readToken: 1, sentAtMs: node.nowMs });
-    node.feed({ kind: InputKind.message, message: answered });
+    const responded = heartbeatReply(1, { readToken: 1, sentAtMs: node.nowMs });
+    node.feed({ kind: InputKind.message, message: responded });
     expect(round()).toEqual([]);
     const { messages, readGrants } = node.take();
     expect(readGrants).toEqual([{ token: 1, index: 1 }]);
@@ -58,10 +58,10 @@ describe("a round of heartbeats", () => {
     node.read(1);
     expect(asked(node.read(2))).toEqual([]);
     expect(asked(node.read(3))).toEqual([]);
-    const first = answer(node, 2, 1, 0.1);
+    const first = respond(node, 2, 1, 0.1);
     expect(first.readGrants).toEqual([{ token: 1, index: 1 }]);
     expect(asked(first)).toEqual([[2, 3]]);
-    expect(answer(node, 2, 3, 0.1).readGrants).toHaveLength(2);
+    expect(respond(node, 2, 3, 0.1).readGrants).toHaveLength(2);
     expect(node.core.hasOutput).toBe(false);
   });
 
@@ -76,7 +76,7 @@ describe("a round of heartbeats", () => {
     ]);
     expect(node.core.roundDueMs).toBe(Infinity);
     expect(asked(node.tick(3))).toEqual([]);
-    expect(answer(node, 3, 1, 0).readGrants).toHaveLength(1);
+    expect(respond(node, 3, 1, 0).readGrants).toHaveLength(1);
   });
 
   test("does not wait for the previous round on a slow link", () => {
@@ -95,7 +95,7 @@ describe("a round of heartbeats", () => {
     const node = leader();
     node.read(1);
     node.tick(2);
-    expect(answer(node, 3, 1, 0.1).readGrants).toHaveLength(1);
+    expect(respond(node, 3, 1, 0.1).readGrants).toHaveLength(1);
     expect(asked(node.read(2))).toEqual([[3, 2]]);
   });
 });

@@ -35,10 +35,10 @@ describe("a node that knows of committed entries missing from its log", () => {
   test.each([
     ["a heartbeat", heartbeat(2, { leaderCommitIndex: 2, commitTerm: 2 })],
     ["an append", append({ term: 2, prevIndex: 2, prevTerm: 2, commitIndex: 2, commitTerm: 2 })],
-  ])("does not assume that a longer log of an earlier term has them, after %s", (_, told) => {
+  ])("does not assume that a longer log of an earlier term has them, after %s", (_, message) => {
     const setup = { log: entries(1, 1, 1), heardCommit: { index: 0, term: 0 } };
     const before = new HandDriven(setup);
-    before.receive(told);
+    before.receive(message);
     const restarted = new HandDriven({ ...LAGGING, heardCommit: before.core.heardCommit });
     for (const node of [before, restarted]) {
       node.pass(10_000);

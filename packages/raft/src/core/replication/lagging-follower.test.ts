@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { batchOf, entries, entriesAfter } from "../entries.test.kit.ts";
 import { type CoreSetup, HandDriven } from "../hand-driven.test.kit.ts";
 import { InputKind } from "../input.ts";
-import { accepted, heartbeat, heartbeatReply, refused } from "../messages.test.kit.ts";
+import { accepted, heartbeat, heartbeatReply, rejected } from "../messages.test.kit.ts";
 import type { Output } from "../output.ts";
 import { ProgressState } from "./progress.ts";
 import { appends, leaderOfTwo, progressOf, sentRanges } from "./replication.test.kit.ts";
@@ -17,7 +17,7 @@ describe("a follower that needs entries no longer in memory", () => {
     const node = new HandDriven({ log, options });
     node.win();
     node.persistAll();
-    const output = node.receive(refused(2, 6, 1, 1));
+    const output = node.receive(rejected(2, 6, 1, 1));
     node.receive(accepted(2, 1));
     return [node, output];
   }
@@ -120,7 +120,7 @@ describe("a follower that needs entries no longer in memory", () => {
     node.nowMs += 1000;
     node.win();
     node.persistAll();
-    node.receive(refused(4, 7, 1, 1));
+    node.receive(rejected(4, 7, 1, 1));
     node.receive(accepted(4, 1));
     expect(appends(node.step(logRead(2, entriesAfter(first, 1, 2))))).toEqual([]);
   });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { entries } from "../entries.test.kit.ts";
 import { HandDriven } from "../hand-driven.test.kit.ts";
 import { type Input, InputKind } from "../input.ts";
-import { accepted, append, heartbeatReply, refused } from "../messages.test.kit.ts";
+import { accepted, append, heartbeatReply, rejected } from "../messages.test.kit.ts";
 import type { LogReadRequest } from "../output.ts";
 import { ProgressState } from "./progress.ts";
 import { appends, leaderOfTwo, progressOf, sentRanges } from "./replication.test.kit.ts";
@@ -40,22 +40,22 @@ describe("probing", () => {
   test("a rejection triggers the next probe immediately, skipping whole terms on both sides", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 4, 4, 5, 5, 6, 6, 6) });
     node.win();
-    const output = node.receive(refused(7, 10, 10, 3));
+    const output = node.receive(rejected(7, 10, 10, 3));
     expect(appends(output)).toMatchObject([{ prevIndex: 3, prevTerm: 1 }]);
   });
 
   test("a rejection of an outdated probe is ignored", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 4, 4) });
     node.win();
-    node.receive(refused(5, 5, 5, 3));
-    expect(node.receive(refused(5, 5, 1, 1)).messages).toEqual([]);
+    node.receive(rejected(5, 5, 5, 3));
+    expect(node.receive(rejected(5, 5, 1, 1)).messages).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({ state: ProgressState.probe, nextIndex: 4 });
   });
 
   test("a rejection of a matched index triggers no probe", () => {
     const node = leaderOfTwo();
     node.step({ kind: InputKind.unreachable, peer: 2 });
-    expect(node.receive(refused(1, 1, 0, 0)).messages).toEqual([]);
+    expect(node.receive(rejected(1, 1, 0, 0)).messages).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 1, nextIndex: 2 });
   });
 
@@ -63,11 +63,11 @@ describe("probing", () => {
     const log = entries(1, 1, 1);
     const follower = new HandDriven({ id: 2, log, hardState: { term: 3 } });
     const late = append({ from: 1, to: 2, term: 1, prevIndex: 3, prevTerm: 1 });
-    const [answer] = follower.receive(late).messages;
+    const [response] = follower.receive(late).messages;
     const node = new HandDriven({ log, hardState: { term: 2 } });
     node.win();
-    expect(answer).toMatchObject({ term: node.core.term, accepted: false, index: 3 });
-    expect(node.receive(answer!).messages).toEqual([]);
+    expect(response).toMatchObject({ term: node.core.term, accepted: false, index: 3 });
+    expect(node.receive(response!).messages).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({ state: ProgressState.probe, nextIndex: 4 });
   });
 
@@ -79,8 +79,8 @@ describe("probing", () => {
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 4 });
     const asked = node.receive(heartbeatReply(2, { clockMs: 10, clockRun: 72 }));
     expect(appends(asked)).toMatchObject([{ prevIndex: 4 }]);
-    const answer = { ...refused(2, 4, 3, 1), clockMs: 11, clockRun: 72 };
-    expect(sentRanges(node.receive(answer))).toEqual([[[4, 4]]]);
+    const response = { ...rejected(2, 4, 3, 1), clockMs: 11, clockRun: 72 };
+    expect(sentRanges(node.receive(response))).toEqual([[[4, 4]]]);
   });
 
   test("acks from a follower's previous run are ignored once its new run has responded", () => {
@@ -100,7 +100,7 @@ describe("probing", () => {
   test("a rejection whose hint matches the leader's log ends the search", () => {
     const node = new HandDriven({ log: entries(1, 1, 1, 4, 4) });
     node.win();
-    node.receive(refused(5, 5, 3, 1));
+    node.receive(rejected(5, 5, 3, 1));
     expect(progressOf(node, 2)).toMatchObject({
       state: ProgressState.replicate,
       matchIndex: 0,
@@ -111,7 +111,7 @@ describe("probing", () => {
   test("a rejection whose hint does not match the leader's log continues the search", () => {
     const node = new HandDriven({ log: entries(1, 2, 2, 5) });
     node.win();
-    node.receive(refused(6, 4, 3, 3));
+    node.receive(rejected(6, 4, 3, 3));
     expect(progressOf(node, 2)).toMatchObject({ state: ProgressState.probe, nextIndex: 4 });
   });
 });

@@ -3,7 +3,7 @@ import { entries } from "../entries.test.kit.ts";
 import { HandDriven, sentTo } from "../hand-driven.test.kit.ts";
 import { InputKind } from "../input.ts";
 import { MessageKind } from "../message.ts";
-import { accepted, heartbeatReply, refused } from "../messages.test.kit.ts";
+import { accepted, heartbeatReply, rejected } from "../messages.test.kit.ts";
 import { ProgressState } from "./progress.ts";
 import { appends, leaderOfTwo, progressOf, sentRanges } from "./replication.test.kit.ts";
 
@@ -102,7 +102,7 @@ describe("replicating", () => {
     node.propose();
     node.propose();
     expect(appends(node.receive(heartbeatReply(1)))).toMatchObject([{ prevIndex: 3, batches: [] }]);
-    const output = node.receive(refused(1, 3, 1, 1));
+    const output = node.receive(rejected(1, 3, 1, 1));
     expect(appends(output)).toMatchObject([{ prevIndex: 1 }]);
     expect(sentRanges(output)).toEqual([
       [
@@ -117,9 +117,9 @@ describe("replicating", () => {
     for (let i = 0; i < 5; i++) {
       node.propose();
     }
-    expect(appends(node.receive(refused(1, 2, 1, 1)))).toHaveLength(1);
+    expect(appends(node.receive(rejected(1, 2, 1, 1)))).toHaveLength(1);
     for (const prevIndex of [3, 4, 5]) {
-      expect(appends(node.receive(refused(1, prevIndex, 1, 1)))).toEqual([]);
+      expect(appends(node.receive(rejected(1, prevIndex, 1, 1)))).toEqual([]);
     }
     expect(progressOf(node, 2)).toMatchObject({ state: ProgressState.probe, nextIndex: 2 });
   });
@@ -129,7 +129,7 @@ describe("replicating", () => {
     node.propose();
     node.propose();
     node.receive(accepted(1, 2));
-    expect(node.receive(refused(1, 2, 1, 1)).messages).toEqual([]);
+    expect(node.receive(rejected(1, 2, 1, 1)).messages).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({
       state: ProgressState.replicate,
       matchIndex: 2,
@@ -151,7 +151,7 @@ describe("replicating", () => {
     const node = new HandDriven({ log: entries(3) });
     node.win();
     node.receive(accepted(3, 2));
-    node.receive(refused(3, 1, 0, 0));
+    node.receive(rejected(3, 1, 0, 0));
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 0, nextIndex: 2 });
   });
 

@@ -4,7 +4,7 @@ import { batchOf, entries, entriesAfter } from "../entries.test.kit.ts";
 import { HandDriven, ofKind } from "../hand-driven.test.kit.ts";
 import { InputKind } from "../input.ts";
 import { MessageKind, type SnapshotChunk, type SnapshotReply, SnapshotStatus } from "../message.ts";
-import { accepted, append, heartbeat, heartbeatReply, refused } from "../messages.test.kit.ts";
+import { accepted, append, heartbeat, heartbeatReply, rejected } from "../messages.test.kit.ts";
 import { Role, type Output, type SnapshotBase } from "../output.ts";
 import { appends, leaderOfTwo, progressOf } from "./replication.test.kit.ts";
 
@@ -82,9 +82,9 @@ describe("a leader", () => {
 
   test("S1 sends a snapshot for compacted entries and resumes after any acknowledged index", () => {
     const node = compactedLeader();
-    const output = node.receive({ ...refused(1, 9, 2, 1), from: 3 });
+    const output = node.receive({ ...rejected(1, 9, 2, 1), from: 3 });
     expect(output.snapshots).toBeNull();
-    const sent = node.receive({ ...refused(2, 9, 2, 1), from: 3 });
+    const sent = node.receive({ ...rejected(2, 9, 2, 1), from: 3 });
     expect(sent.snapshots?.sends).toEqual([3]);
     expect(progressOf(node, 3).state).toBe("snapshot");
     const beat = node.receive(heartbeatReply(2, { from: 3 }));
@@ -113,14 +113,14 @@ describe("a leader", () => {
 
   test("continues the transfer after an ack within the compacted prefix", () => {
     const node = compactedLeader();
-    node.receive({ ...refused(2, 9, 2, 1), from: 3 });
+    node.receive({ ...rejected(2, 9, 2, 1), from: 3 });
     node.receive(accepted(2, 5, { from: 3 }));
     expect(progressOf(node, 3)).toMatchObject({ state: "snapshot", matchIndex: 5 });
   });
 
   test("S2 leaves the snapshot state after a failed transfer and retries when the follower responds", () => {
     const node = compactedLeader();
-    node.receive({ ...refused(2, 9, 2, 1), from: 3 });
+    node.receive({ ...rejected(2, 9, 2, 1), from: 3 });
     const failed = node.step({ kind: InputKind.snapshotSent, to: 3, index: 0 });
     expect(failed.snapshots).toBeNull();
     expect(progressOf(node, 3).state).toBe("probe");
@@ -137,7 +137,7 @@ describe("a leader", () => {
     node.step({ kind: InputKind.applied, index: node.core.commitIndex });
     node.step({ kind: InputKind.headDropped, firstIndex: 11 });
     expect(node.core).toMatchObject({ firstIndex: 11, lastIndex: 10 });
-    const sent = node.receive({ ...refused(2, 9, 2, 1), from: 3 });
+    const sent = node.receive({ ...rejected(2, 9, 2, 1), from: 3 });
     expect(sent.snapshots?.sends).toEqual([3]);
     const done = node.step({ kind: InputKind.snapshotSent, to: 3, index: 10 });
     expect(appends(done, 3)).toMatchObject([{ prevIndex: 10, batches: [] }]);
@@ -199,11 +199,11 @@ describe("a follower", () => {
 
   test("S7 ignores a snapshot below its commit index and reports that index", () => {
     const node = follower(90, 80);
-    const answer = node.receive(chunkAt(50));
-    expect(answer.snapshots).toBeNull();
-    expect(answer.write).toBeNull();
-    expect(acks(answer)).toEqual([80]);
-    expect(ofKind(answer.messages, MessageKind.snapshotReply)).toMatchObject([
+    const response = node.receive(chunkAt(50));
+    expect(response.snapshots).toBeNull();
+    expect(response.write).toBeNull();
+    expect(acks(response)).toEqual([80]);
+    expect(ofKind(response.messages, MessageKind.snapshotReply)).toMatchObject([
       { status: SnapshotStatus.installed, index: 80 },
     ]);
     expect(install(node, baseAt(50)).write).toBeNull();
@@ -326,11 +326,11 @@ describe("a follower", () => {
     const node = follower(20, 15);
     node.step({ kind: InputKind.headDropped, firstIndex: 11 });
     const old = entriesAfter(entries(1, 1, 1, 1)[0]!, 1, 1, 1, 1);
-    const answer = node.receive(
+    const response = node.receive(
       append({ term: TERM, prevIndex: 4, prevTerm: 1, batches: old, commitIndex: 8 }),
     );
-    expect(answer.write?.batches ?? []).toEqual([]);
-    expect(acks(answer)).toEqual([15]);
+    expect(response.write?.batches ?? []).toEqual([]);
+    expect(acks(response)).toEqual([15]);
     const across = entriesAfter(entries(1, 1, 1, 1, 1, 1, 1, 1)[0]!, 1, 1, 1, 1);
     const second = node.receive(
       append({ term: TERM, prevIndex: 8, prevTerm: 1, batches: across, commitIndex: 15 }),

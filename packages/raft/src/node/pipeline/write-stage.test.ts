@@ -30,7 +30,7 @@ class ScriptedLog implements RaftLog {
     return Promise.resolve();
   }
   /** Completes all queued writes, oldest first. */
-  answer(error: Error | null): void {
+  complete(error: Error | null): void {
     for (const { done } of this.queued.splice(0)) {
       done(error);
     }
@@ -73,7 +73,7 @@ describe("write stage", () => {
     submit(1);
     submit(2);
     assert.deepEqual(log.sequences(), [1, 2]);
-    log.answer(null);
+    log.complete(null);
     assert.deepEqual(events, ["persisted 1", "persisted 2"]);
   });
 
@@ -84,16 +84,16 @@ describe("write stage", () => {
     log.queued.shift()?.done(NO_SPACE);
     submit(3);
     stage.retry();
-    assert.deepEqual(log.sequences(), [2], "nothing is repeated while an answer is out");
-    log.answer(NO_SPACE);
+    assert.deepEqual(log.sequences(), [2], "no retry while a write is pending");
+    log.complete(NO_SPACE);
     submit(4);
     assert.ok(stage.isFull);
     assert.deepEqual(log.sequences(), []);
     stage.retry();
     assert.deepEqual(log.sequences(), [1, 2, 3, 4]);
-    log.answer(NO_SPACE);
+    log.complete(NO_SPACE);
     stage.retry();
-    log.answer(null);
+    log.complete(null);
     assert.deepEqual(events, [
       "full",
       "space",
@@ -109,7 +109,7 @@ describe("write stage", () => {
     const { log, events, stage, submit } = setUp();
     submit(1);
     submit(2);
-    log.answer(new Error("sync failed"));
+    log.complete(new Error("sync failed"));
     submit(3);
     stage.retry();
     assert.deepEqual(log.sequences(), []);
@@ -122,12 +122,12 @@ describe("write stage", () => {
     clock.nowMs = 5000;
     submit(1);
     clock.nowMs += 40;
-    log.answer(null);
+    log.complete(null);
     assert.equal(stage.writeMs(), 40);
     submit(2);
     clock.nowMs += 7000;
     assert.equal(stage.writeMs(), 7000);
-    log.answer(null);
+    log.complete(null);
     clock.nowMs += 20_000;
     assert.equal(stage.writeMs(), 0);
   });

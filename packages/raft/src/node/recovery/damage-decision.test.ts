@@ -47,10 +47,10 @@ function payloadOf(voters: number[], observers: number[] = [], nextVoters: numbe
 
 function snapshot(index: number, voters: number[]): SnapshotMeta {
   const id = String(index);
-  const place = { id, index, term: 1, chain: 1, timestampMs: 0, byteLength: 0 };
+  const position = { id, index, term: 1, chain: 1, timestampMs: 0, byteLength: 0 };
   return voters.length === 0
-    ? { ...place, membership: Buffer.alloc(0), membershipIndex: 0 }
-    : { ...place, membership: payloadOf(voters), membershipIndex: 5 };
+    ? { ...position, membership: Buffer.alloc(0), membershipIndex: 0 }
+    : { ...position, membership: payloadOf(voters), membershipIndex: 5 };
 }
 
 const withConfig = (state: LogState, index: number, payload: Buffer): LogState => ({

@@ -94,7 +94,7 @@ describe("forced members", () => {
     ["with a voter twice", wanted(1, [1, 1]), /twice/],
     ["without anybody", wanted(1, []), /node 1/],
     [
-      "with an address that nobody can dial",
+      "with an unreachable address",
       { ...wanted(1, [1]), voters: [{ nodeId: 1, host: "", port: 0 }] },
       /node 1: the host .*node 1: the port 0/,
     ],

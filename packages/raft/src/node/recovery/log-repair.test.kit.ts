@@ -19,9 +19,9 @@ export class DamagedLog extends MemoryLog {
   isClosed = false;
 
   override async open(): Promise<LogState> {
-    const place = { file: "", offset: 0, reason: "" };
+    const position = { file: "", offset: 0, reason: "" };
     const range = { firstIndex: 1, lastIndex: 1, prevTerm: 0, prevChain: 0, chain: 1 };
-    return { ...(await super.open()), damaged: [{ ...range, ...place }] };
+    return { ...(await super.open()), damaged: [{ ...range, ...position }] };
   }
 
   repair(): Promise<LogState> {
@@ -35,7 +35,7 @@ export class DamagedLog extends MemoryLog {
 }
 
 /** A log with one entry of term 1 followed by entries of term 2, and with the given corrupt ranges. */
-export class CuttableLog extends MemoryLog {
+export class TruncatableLog extends MemoryLog {
   readonly #ranges: readonly (readonly [number, number])[];
   readonly #entries: readonly EntryBatch[];
   filled: number[] = [];
@@ -91,10 +91,10 @@ export class CuttableLog extends MemoryLog {
 
 /** One single-entry batch per term, starting at index 1. */
 export function made(...terms: number[]): EntryBatch[] {
-  return behind([], ...terms);
+  return extended([], ...terms);
 }
 
-export function behind(before: readonly EntryBatch[], ...terms: number[]): EntryBatch[] {
+export function extended(before: readonly EntryBatch[], ...terms: number[]): EntryBatch[] {
   const batches = [...before];
   for (const term of terms) {
     const payload = Buffer.from(`${batches.length}`);
@@ -139,7 +139,7 @@ export function holder(batches: readonly EntryBatch[]) {
 export function opening(
   log: MemoryLog,
   closing: AbortSignal,
-  answer: (
+  respond: (
     request: EntryRequest,
     peer: NodeId,
   ) => FetchResult | EntryResponse | Promise<EntryResponse>,
@@ -163,8 +163,8 @@ export function opening(
     transport: {
       send: () => false,
       fetch: async (_groupId, peer, request) => {
-        const answered = answer(request, peer);
-        return typeof answered === "number" ? { result: answered, batches: [] } : answered;
+        const responded = respond(request, peer);
+        return typeof responded === "number" ? { result: responded, batches: [] } : responded;
       },
       register: () => {},
       setMembers: () => {},

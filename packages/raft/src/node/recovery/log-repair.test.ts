@@ -5,8 +5,8 @@ import { configsOf } from "../../log/batch-configs.ts";
 import { MemoryLog } from "../../log/memory-log.ts";
 import { type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
 import {
-  behind,
-  CuttableLog,
+  extended,
+  TruncatableLog,
   DamagedLog,
   holder,
   made,
@@ -70,42 +70,42 @@ describe("D9 corrupt entries past the end of the other members' logs", () => {
   const { signal } = new AbortController();
 
   test("are truncated if the other member has none of them", async () => {
-    const log = new CuttableLog(mine, [4, 5]);
+    const log = new TruncatableLog(mine, [4, 5]);
     await opening(log, signal, holder(mine.slice(0, 3))).opened;
     expect(log.cuts).toBe(1);
   });
 
   test("are truncated if the other member has entries of a later leader", async () => {
-    const log = new CuttableLog(mine, [4, 5]);
+    const log = new TruncatableLog(mine, [4, 5]);
     const theirs = made(1, 2, 2, 3, 3);
     await opening(log, signal, holder(theirs)).opened;
     expect(log.cuts).toBe(1);
   });
 
   test("are kept if the other member has the first of them, which made a majority", async () => {
-    const log = new CuttableLog(mine, [3, 5]);
+    const log = new TruncatableLog(mine, [3, 5]);
     const { opened } = opening(log, signal, holder(mine.slice(0, 3)));
     await expect(opened).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });
     expect(log.cuts).toBe(0);
   });
 
   test("are kept if the other member diverges after the first of them", async () => {
-    const log = new CuttableLog(mine, [3, 5]);
+    const log = new TruncatableLog(mine, [3, 5]);
     const { opened } = opening(log, signal, holder(made(1, 2, 2, 3, 3)));
     await expect(opened).rejects.toMatchObject({ code: "DT_RAFT_LOG_DAMAGED" });
     expect(log.cuts).toBe(0);
   });
 
   test("are truncated, while earlier corrupt entries are fetched only once", async () => {
-    const log = new CuttableLog(mine, [2, 2], [5, 5]);
+    const log = new TruncatableLog(mine, [2, 2], [5, 5]);
     await opening(log, signal, holder(mine.slice(0, 3))).opened;
     expect(log.filled).toEqual([2]);
     expect(log.cuts).toBe(1);
   });
 
   test("are not truncated before asking a voter that a just-repaired entry names", async () => {
-    const entries = behind(withVoters(made(1), [1, 3]), 2, 2, 2);
-    const log = new CuttableLog(entries, [2, 2], [4, 5]);
+    const entries = extended(withVoters(made(1), [1, 3]), 2, 2, 2);
+    const log = new TruncatableLog(entries, [2, 2], [4, 5]);
     const holders = new Map([
       [2, holder(entries.slice(0, 3))],
       [3, holder(entries)],
@@ -117,12 +117,12 @@ describe("D9 corrupt entries past the end of the other members' logs", () => {
   });
 
   test("are decided without an unresponsive former member", async () => {
-    const entries = behind(withVoters(made(1), [1, 3]), 2, 2, 2);
+    const entries = extended(withVoters(made(1), [1, 3]), 2, 2, 2);
     for (const [third, cuts] of [
       [holder(entries.slice(0, 3)), 1],
       [() => FetchResult.damaged, 0],
     ] as const) {
-      const log = new CuttableLog(entries, [4, 5]);
+      const log = new TruncatableLog(entries, [4, 5]);
       log.configs = entries.slice(0, 3).flatMap(configsOf);
       const { opened } = opening(log, signal, (request, peer) =>
         peer === 3 ? third(request) : FetchResult.unknown,
@@ -163,8 +163,8 @@ describe("a log that may have lost its last entries", () => {
   });
 
   test.each([
-    ["says how much it has in memory", 50],
-    ["does not", undefined],
+    ["reports its last index", 50],
+    ["does not report it", undefined],
   ])("opens while the other voter keeps appending and %s", async (_name, endIndex) => {
     const entries = made(1, ...Array.from({ length: 200 }, () => 2));
     const log = new EndlessLog();

@@ -68,7 +68,7 @@ async function recovered({ start, configs = {}, commitIndex = 10, inSnapshot }: 
 }
 
 describe("a compacted log without a valid snapshot", () => {
-  const refused = { code: "DT_RAFT_SNAPSHOT_MISSING" };
+  const rejected = { code: "DT_RAFT_SNAPSHOT_MISSING" };
 
   test.each<Case>([
     { start: [1, 2, 3] },
@@ -87,6 +87,6 @@ describe("a compacted log without a valid snapshot", () => {
     { start: [1, 2, 3], inSnapshot: [1] },
     { start: [], configs: { 15: [1, 2], 20: [1] }, commitIndex: 22 },
   ])("is rejected if no other node can lead: %o", async (given) => {
-    await expect(recovered(given)).rejects.toMatchObject(refused);
+    await expect(recovered(given)).rejects.toMatchObject(rejected);
   });
 });

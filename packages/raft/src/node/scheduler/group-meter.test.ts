@@ -4,11 +4,11 @@ import { Role } from "../../core/output.ts";
 import { type GroupMeter, TurnTimes } from "./group-meter.ts";
 
 describe("group timings", () => {
-  const told: string[] = [];
+  const events: string[] = [];
   const meter: GroupMeter = {
-    committed: (groupId, ms) => void told.push(`${groupId} committed ${ms}`),
-    applied: (groupId, ms) => void told.push(`${groupId} applied ${ms}`),
-    leaderChanged: (groupId) => void told.push(`${groupId} leader`),
+    committed: (groupId, ms) => void events.push(`${groupId} committed ${ms}`),
+    applied: (groupId, ms) => void events.push(`${groupId} applied ${ms}`),
+    leaderChanged: (groupId) => void events.push(`${groupId} leader`),
     failed: () => {},
   };
   let nowMs = 0;
@@ -16,7 +16,7 @@ describe("group timings", () => {
   let times = new TurnTimes(7, meter, core, () => nowMs);
 
   beforeEach(() => {
-    told.length = 0;
+    events.length = 0;
     nowMs = 0;
     core = { commitIndex: 5, lastIndex: 9, leaderId: 1, role: Role.leader, term: 3 };
     times = new TurnTimes(7, meter, core, () => nowMs);
@@ -32,7 +32,7 @@ describe("group timings", () => {
     times.afterTurn(110);
     core.commitIndex = 20;
     times.afterTurn(111);
-    assert.deepEqual(told, ["7 leader", "7 committed 10", "7 committed 8"]);
+    assert.deepEqual(events, ["7 leader", "7 committed 10", "7 committed 8"]);
   });
 
   test("entries of an earlier leadership are not measured", () => {
@@ -44,7 +44,7 @@ describe("group timings", () => {
     times.afterTurn(102);
     Object.assign(core, { role: Role.leader, leaderId: 1, term: 5, commitIndex: 15 });
     times.afterTurn(103);
-    assert.deepEqual(told, ["7 leader", "7 leader", "7 leader"]);
+    assert.deepEqual(events, ["7 leader", "7 leader", "7 leader"]);
   });
 
   test("tracks only uncommitted entries under continuous load", () => {
@@ -53,8 +53,8 @@ describe("group timings", () => {
       core.commitIndex = core.lastIndex - 1;
       times.afterTurn(turn);
     }
-    assert.equal(told.length, 1 + 9999);
-    assert.equal(told.at(-1), "7 committed 1");
+    assert.equal(events.length, 1 + 9999);
+    assert.equal(events.at(-1), "7 committed 1");
   });
 
   test("an apply is measured when it moved the applied index", () => {
@@ -68,6 +68,6 @@ describe("group timings", () => {
     };
     times.run(applies);
     times.run(applies);
-    assert.deepEqual(told, ["7 leader", "7 applied 2"]);
+    assert.deepEqual(events, ["7 leader", "7 applied 2"]);
   });
 });

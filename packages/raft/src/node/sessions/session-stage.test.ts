@@ -14,9 +14,9 @@ const CODEC = {
 test("an entry gets its own result, even after an entry without a waiter", () => {
   const stage = new SessionStage(new SessionTable(SESSION_LIMITS), CODEC, 1);
   const proposals = new ProposalQueue<string>(1 << 20);
-  const answers: string[] = [];
+  const responses: string[] = [];
   const waiter = {
-    succeed: (result: string, index: number) => void answers.push(`${result}@${index}`),
+    succeed: (result: string, index: number) => void responses.push(`${result}@${index}`),
     fail: () => undefined,
   };
   proposals.add(1, Buffer.from("b"), 0, 1, waiter);
@@ -26,5 +26,5 @@ test("an entry gets its own result, even after an entry without a waiter", () =>
   builder.add(EntryType.normal, 1, Buffer.from("b"), 0, 1);
   const [batch] = builder.seal(1, 1, 0, 0) as [EntryBatch];
   stage.settle(batch, ["first", "second"], proposals);
-  expect(answers).toEqual(["second@2"]);
+  expect(responses).toEqual(["second@2"]);
 });

@@ -154,16 +154,16 @@ describe("a held disk", () => {
 describe("reads", () => {
   test("complete later, with at least one entry and within the limit", () => {
     const { queue, disk } = bench([1, 1, 2, 2], { readMinMs: 5, readMaxMs: 5 });
-    const answers: string[] = [];
+    const responses: string[] = [];
     for (const maxBytes of [1, 130, 1000]) {
       disk.read(2, 4, maxBytes, (batches) =>
-        answers.push(batches.map((b) => `${b.term}:${b.firstIndex}..${b.lastIndex}`).join(" ")),
+        responses.push(batches.map((b) => `${b.term}:${b.firstIndex}..${b.lastIndex}`).join(" ")),
       );
     }
     queue.runUntil(4);
-    expect(answers).toEqual([]);
+    expect(responses).toEqual([]);
     queue.runUntil(5);
-    expect(answers).toEqual(["1:2..2", "1:2..2 2:3..4", "1:2..2 2:3..4"]);
+    expect(responses).toEqual(["1:2..2", "1:2..2 2:3..4", "1:2..2 2:3..4"]);
   });
 
   test("of non-durable entries are rejected", () => {

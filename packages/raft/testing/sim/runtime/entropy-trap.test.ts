@@ -11,7 +11,7 @@ describe("V2 sources of nondeterminism", () => {
     ["the clock of the process", () => process.hrtime.bigint()],
     ["a random number", () => Math.random()],
     ["random bytes", () => randomBytes(4)],
-    ["random bytes of the web", () => crypto.getRandomValues(new Uint8Array(4))],
+    ["Web Crypto random bytes", () => crypto.getRandomValues(new Uint8Array(4))],
     ["a random id", () => crypto.randomUUID()],
     ["a timer", () => setTimeout(() => undefined, 1)],
     ["a timer of the module", () => setNodeTimeout(() => undefined, 1)],
