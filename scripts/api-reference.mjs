@@ -30,9 +30,6 @@ const app = await Application.bootstrap(
     excludeInternal: true,
     excludeExternals: true,
     skipErrorChecking: true,
-    validation: { notDocumented: true, notExported: false },
-    packagesRequiringDocumentation: manifests.map(({ name }) => name),
-    requiredToBeDocumented: ["Class", "Enum", "Function", "Interface", "TypeAlias", "Variable"],
   },
   [],
 );
@@ -41,8 +38,19 @@ const project = await app.convert();
 for (const module of project.children) {
   module.name = entries.find(({ file }) => file === `${module.name}/index.d.ts`).name;
 }
-app.validate(project);
+const undocumented = project.children.flatMap(({ name: module, children }) =>
+  // A type and a value may share a name. One comment is enough.
+  [...Map.groupBy(children, ({ name }) => name)]
+    .filter(([, declarations]) => !declarations.some(isDocumented))
+    .map(([name]) => `${module}: ${name} needs a doc comment or @internal`),
+);
+undocumented.forEach((line) => app.logger.error(line));
 if (!process.argv.includes("--check")) {
   await app.generateDocs(project, join(root, "docs", "api"));
 }
-process.exitCode = app.logger.hasErrors() || app.logger.validationWarningCount > 0 ? 1 : 0;
+process.exitCode = app.logger.hasErrors() ? 1 : 0;
+
+function isDocumented(declaration) {
+  const parts = [declaration, ...(declaration.signatures ?? [])];
+  return declaration.isReference() || parts.some((part) => part.hasComment());
+}

@@ -10,10 +10,13 @@ interface ClassOf<C extends new (...args: never[]) => T, T> {
 }
 
 // Each name is an interface as a type, and the class that implements it as a value.
+/** An established connection. `ConnectionApi` lists its members. */
 export type Connection = api.Connection;
 export const Connection: ClassOf<typeof ConnectionClass, Connection> = ConnectionClass;
+/** Handlers by command number. `CommandTableApi` lists its members. */
 export type CommandTable = api.CommandTable;
 export const CommandTable: ClassOf<typeof CommandTableClass, CommandTable> = CommandTableClass;
+/** A request or one-way message from the peer. `IncomingRequestApi` lists its members. */
 export type IncomingRequest = api.IncomingRequest;
 export const IncomingRequest: ClassOf<typeof IncomingRequestClass, IncomingRequest> =
   IncomingRequestClass;

@@ -38,7 +38,7 @@ export class Terminal {
     const command = {
       run: `${source}; set +e; echo 0`,
       fails: `(${source}); echo $?`,
-      background: `set -m; (trap wait EXIT; ${source}) & set +m; echo $!`,
+      background: `set -m; (trap wait EXIT; ${source}) > /dev/null & set +m; echo $!`,
     }[kind];
     const result = await this.#ask(command);
     if (kind === "background") {

@@ -97,7 +97,7 @@ export type Input =
    * Liveness from the node heartbeats received while the group was quiescent. Must be the first input after it wakes.
    */
   | { readonly kind: typeof InputKind.heard; readonly signs: readonly NodeLiveness[] }
-  /** @deprecated Has no effect, and must report no batches. */
+  /** Deprecated. Has no effect, and must report no batches. */
   | {
       readonly kind: typeof InputKind.cruised;
       readonly report: {
