@@ -5,7 +5,7 @@ import { GroupsCluster } from "../src/raft/groups-cluster.ts";
 const GROUPS = 150;
 const ROUNDS = 40;
 
-test("servers where many groups write at once lose no acknowledged write when one is killed", async () => {
+test("loses no acknowledged write when a server is killed while many groups write", async () => {
   const options = { nodes: 3, groups: GROUPS, directory: tmpdir(), nodeFlags: [] };
   const cluster = await GroupsCluster.start(options);
   onTestFinished(() => cluster.close());
@@ -20,7 +20,7 @@ test("servers where many groups write at once lose no acknowledged write when on
           killed = cluster.kill(victim);
         }
         const key = `key-${round}`;
-        // One that was under way may fail, with an outcome that nobody knows.
+        // A write in flight may fail with an unknown outcome.
         const isAcknowledged = await tree.put(key, key).then(Boolean, () => false);
         acknowledged.push(...(isAcknowledged ? [key] : []));
       }

@@ -15,7 +15,7 @@ function scratch(): string {
   return directory;
 }
 
-describe.skipIf(version === null)("beside a real redis-server", () => {
+describe.skipIf(version === null)("comparison with a real redis-server", () => {
   test.each(["put", "get"] as const)("%ss have no errors and leave no data", async (op) => {
     const directory = scratch();
     const { workload, config, ours, peer } = await compareWithRedis({
@@ -38,7 +38,7 @@ describe.skipIf(version === null)("beside a real redis-server", () => {
     assert.deepEqual(readdirSync(directory), []);
   });
 
-  test("a value comes back as its bytes, and calls fail once the server is gone", async () => {
+  test("returns a value byte for byte, and calls fail after the server exits", async () => {
     const redis = await RedisTarget.open(REDIS_PROGRAM, 2, scratch());
     try {
       const value = Buffer.from([0xff, 0, 13, 10]);
@@ -62,14 +62,14 @@ describe.skipIf(version === null)("beside a real redis-server", () => {
 test.each([
   ["is not there", "no-such-redis-server", /did not become ready.*ENOENT/u],
   ["ends at once", process.execPath, /did not become ready.*--bind/u],
-])("a server that %s says why and leaves no data", async (_name, program, reason) => {
+])("reports the reason and leaves no data when the server %s", async (_name, program, reason) => {
   const directory = scratch();
   assert.equal(redisVersion(program), null);
   await assert.rejects(RedisTarget.open(program, 1, directory), reason);
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test("gets find every key filled, and fail without the whole value", async () => {
+test("prefills every key for gets, and fails a get that returns an incomplete value", async () => {
   const lengths = new Map<string, number>();
   const store: Store<number | null> = {
     put: (_slot, key, value) => Promise.resolve(lengths.set(key, value.length)),

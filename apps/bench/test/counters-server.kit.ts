@@ -1,5 +1,5 @@
-// A user's server with many counters, written against the released version: it runs with that one and with this one.
-// argv[2] is a CountersOptions as JSON. It answers every message of its parent with the counts that it has applied,
+// An application server with many counters. It uses only the released API, so it runs with both versions.
+// argv[2] is a CountersOptions as JSON. The server responds to each message from its parent with the applied counts,
 // except for "cruising", which asks how many groups of a21dfb20 use bundles.
 import {
   failRequest,
@@ -14,9 +14,9 @@ export interface CountersOptions {
   readonly nodeId: number;
   readonly members: readonly Member[];
   readonly path: string;
-  /** With the ids from 1 on. */
+  /** The number of groups. Their ids start at 1. */
   readonly groups: number;
-  /** Adds one, and answers with the count. */
+  /** The command that increments a counter and returns the count. */
   readonly command: number;
 }
 

@@ -3,7 +3,7 @@ import { describe, test } from "vitest";
 import { WriteLedger } from "../src/kv/write-ledger.ts";
 
 describe("write ledger", () => {
-  test("what was acknowledged last must be there", () => {
+  test("requires the last acknowledged write to be present", () => {
     const ledger = new WriteLedger(2);
     ledger.attempt(0, 5);
     ledger.acknowledge(0, 5);
@@ -13,7 +13,7 @@ describe("write ledger", () => {
     assert.equal(ledger.check(1, 0), null, "a key that was never written may be missing");
   });
 
-  test("a write without an answer may be there or not, nothing beyond it may", () => {
+  test("allows an unacknowledged write, but none that was never attempted", () => {
     const ledger = new WriteLedger(1);
     ledger.attempt(0, 1);
     ledger.acknowledge(0, 1);

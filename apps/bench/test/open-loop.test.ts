@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { runOpenLoop } from "../src/harness/open-loop.ts";
 import { pause } from "../src/harness/wait.ts";
 
-test("an operation that holds up others makes them late, too", async () => {
+test("counts the delay that a slow operation causes for later ones", async () => {
   let started = 0;
   let free = Promise.resolve();
   const result = await runOpenLoop(
     () => {
       started++;
-      // One after the other; the first one that is measured takes its time.
+      // Operations run sequentially, and the first measured one is slow.
       free = started === 100 ? free.then(() => pause(300)) : free.then(() => undefined);
       return free;
     },
@@ -16,6 +16,6 @@ test("an operation that holds up others makes them late, too", async () => {
   );
   expect(started).toBe(299);
   expect(result).toMatchObject({ opsPerSec: 1000, errors: 0 });
-  // All that were due within 200 ms have waited for it.
+  // Every operation scheduled within the 200 ms waited for the slow one.
   expect(result.p50Us).toBeGreaterThan(100_000);
 });

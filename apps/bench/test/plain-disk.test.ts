@@ -11,7 +11,7 @@ test.each<[DiskSpace, number[]]>([
   ["new", [2, 1]],
   ["fresh", [1]],
   ["allocated", [2]],
-])("three halves of a file, written to %s space, leave files of %j halves", async (space, left) => {
+])("writing three half files to %s space leaves files of %j halves", async (space, left) => {
   const directory = mkdtempSync(join(tmpdir(), "dt-plain-"));
   const disk = new PlainDisk(directory, "disk", space);
   try {

@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { onTestFinished, test } from "vitest";
 import { RawBounce } from "../src/rpc/echo/raw-bounce.ts";
 
-test("a bounce sends back the same bytes, whatever the chunks are", async () => {
+test("echoes the same bytes regardless of chunk boundaries", async () => {
   const server = createServer({ noDelay: true });
   onTestFinished(() => void server.close());
   server.listen(0, "127.0.0.1");

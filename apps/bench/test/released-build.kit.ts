@@ -10,9 +10,8 @@ const runFile = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
 /**
- * Builds the command line of a released commit, and with it its server, in `directory`. It takes the tools and packages that are
- * installed here, which makes it a matter of seconds. Resolves with its `dt.mjs`, or null where the repository does not have
- * the commit.
+ * Builds the CLI and server of a released commit in `directory`. It reuses the installed tools and packages, so it
+ * takes only seconds. Resolves with the path of `dt.mjs`, or null if the repository does not have the commit.
  */
 export async function buildReleased(commit: string, directory: string): Promise<string | null> {
   try {
@@ -34,7 +33,7 @@ export async function buildReleased(commit: string, directory: string): Promise<
       }
     }
   }
-  // What it needs of its own tests is not there, nor wanted.
+  // The dependencies of the release's tests are not installed, so skip type checking.
   const compiler = join(ROOT, "node_modules", ".bin", "tsc");
   await runFile(compiler, ["-b", "--noCheck", join("apps", "cli")], { cwd: directory });
   return join(directory, "apps", "cli", "bin", "dt.mjs");

@@ -21,7 +21,7 @@ const scratch = mkdtempSync(join(tmpdir(), "dt-released-"));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 const builds = new Map<string, Promise<string | null>>();
 
-/** The `dt.mjs` of a release, which is built once. */
+/** Returns the `dt.mjs` of a release. Each release is built once. */
 async function programOf(release: string, { skip }: TestContext): Promise<string> {
   const build = builds.get(release) ?? buildReleased(release, join(scratch, release));
   builds.set(release, build);
@@ -49,7 +49,7 @@ async function ask(server: ChildProcess, question: "counts" | "cruising"): Promi
   return answer;
 }
 
-/** Keeps one call under way in each group until `stop`. Each answer has to be the count before it plus one. */
+/** Keeps one call in flight per group until `stop`. Each response must be the previous count plus one. */
 function countUp(client: RaftClient): { counts: number[]; stop(): Promise<unknown> } {
   const counts = Array.from({ length: GROUPS }, () => 0);
   let isOver = false;
@@ -69,7 +69,7 @@ function countUp(client: RaftClient): { counts: number[]; stop(): Promise<unknow
       }
     }),
   );
-  done.catch(() => {}); // Whoever stops it hears.
+  done.catch(() => {}); // `stop` reports the error.
   return {
     counts,
     stop: () => {
@@ -86,7 +86,7 @@ const UPGRADES = [
 ] as const;
 
 test.for(RELEASES)(
-  "a cluster of %s is upgraded node by node: no call of either version fails, and nothing acknowledged is lost",
+  "upgrades a cluster of %s node by node without failed calls or lost writes",
   { timeout: 300_000 },
   async (release, context) => {
     const { report, problems } = await runUpgrade({
@@ -105,12 +105,12 @@ test.for(RELEASES)(
 );
 
 test.for(UPGRADES)(
-  "many busy groups of %s are upgraded after a crash of %s: each write counts once, on every node",
+  "upgrades many busy groups of %s after a crash of %s, and applies each write once on every node",
   { timeout: 300_000 },
   async ([release, crashed], context) => {
     const dt = await programOf(release, context);
     const directory = mkdtempSync(join(scratch, "data-"));
-    // There it finds the packages of that version.
+    // At this path, the program resolves the packages of the released version.
     const released = join(dirname(dt), "..", "..", "bench", "counters-server.mjs");
     copyFileSync(PROGRAM, released);
     const ports = await freePorts(3);

@@ -20,7 +20,7 @@ const REPORT: Report = {
 };
 
 describe("report", () => {
-  test("json has the agreed fields first and what is special behind", () => {
+  test("prints the common JSON fields before the workload's own", () => {
     assert.deepEqual(Object.keys(JSON.parse(formatReport(REPORT, "json")) as object), [
       "workload",
       "config",
@@ -44,7 +44,7 @@ describe("report", () => {
 });
 
 describe("histogram", () => {
-  test("percentiles are within three digits of the truth, beyond a minute counts as a minute", () => {
+  test("percentiles have three significant digits and are capped at one minute", () => {
     const histogram = new LatencyHistogram();
     for (let us = 1; us <= 1000; us++) {
       histogram.recordMs(us / 1000);
@@ -57,7 +57,7 @@ describe("histogram", () => {
 });
 
 describe("closed loop", () => {
-  test("keeps each slot busy with one operation, counts failures apart and waits for the last ones", async () => {
+  test("keeps one operation in flight per slot, counts failures separately and waits for the last operations", async () => {
     const busy = new Set<number>();
     let most = 0;
     let failures = 0;

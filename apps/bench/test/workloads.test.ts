@@ -32,7 +32,7 @@ function assertPlausible(report: Report): void {
 }
 
 describe("workloads", () => {
-  test("rpc echo, over groups and TLS, beside bare sockets", async () => {
+  test("rpc echo with groups and TLS, compared with raw sockets", async () => {
     const options = { size: 128, inFlight: 50, seconds: 0.3, rounds: 1, nodeFlags: [] };
     const report = await runRpcBench({ ...options, groups: 3, tls: true });
     assertPlausible(report);
@@ -44,7 +44,7 @@ describe("workloads", () => {
     }
   });
 
-  test("rpc echo beside grpc-js", async () => {
+  test("rpc echo compared with grpc-js", async () => {
     const options = { size: 128, inFlight: 10, seconds: 0.3, rounds: 1, nodeFlags: [] };
     const { ours, peer, ratio, p50Ratio, p99Ratio } = await compareWithGrpc(options);
     assert.ok(ours.opsPerSec > 0 && peer.opsPerSec > 0);
@@ -52,7 +52,7 @@ describe("workloads", () => {
     assert.ok(ratio > 0 && p50Ratio > 0 && p99Ratio > 0);
   });
 
-  test("two builds in turns", async () => {
+  test("two builds in alternating runs", async () => {
     const program = fileURLToPath(new URL("../../../cli/bin/dt.mjs", import.meta.url));
     const side = {
       program,
@@ -75,7 +75,7 @@ describe("workloads", () => {
     assert.equal(report.connections, 50);
   });
 
-  test("rpc under cuts: every call is accounted for", async () => {
+  test("rpc with dropped connections accounts for every call", async () => {
     const points: SoakPoint[] = [];
     const report = await runSoakBench({
       seconds: 2,
@@ -93,7 +93,7 @@ describe("workloads", () => {
     assert.ok(failed > 0);
   });
 
-  test("more connections than files are refused with the number to raise", () => {
+  test("rejects more connections than the open file limit allows, and names the required limit", () => {
     assert.equal(openFilesProblem(900, 1000), null);
     assert.equal(openFilesProblem(901, null), null);
     assert.match(
@@ -102,7 +102,7 @@ describe("workloads", () => {
     );
   });
 
-  test("a heap that grows is noticed", () => {
+  test("detects heap growth", () => {
     const curve = (clientHeapBytes: (index: number) => number): SoakPoint[] =>
       Array.from({ length: 30 }, (_, index) => ({
         second: index,
@@ -152,7 +152,7 @@ describe("workloads", () => {
     assert.ok(report.openMs > 0 && report.openAfterCrashMs > 0 && report.readyMs > 0);
   });
 
-  test("kv put at depth one, beside the disk, with every key read back", async () => {
+  test("kv put at depth one, compared with the raw disk, with every key verified", async () => {
     const { report, problems } = await runKvBench({
       op: "put",
       valueSize: 64,
@@ -176,7 +176,7 @@ describe("workloads", () => {
     assert.equal(report.extra["lostWrites"], 0);
   });
 
-  test("a write that disappears behind the back of the load is reported, and nothing is left behind", async () => {
+  test("reports a write that was removed externally, and leaves no files", async () => {
     const target = await KvTarget.open({ nodes: 1, endpoints: "", directory, nodeFlags: [] });
     try {
       const ledger = new WriteLedger(10);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { formatBytes, formatTime, parseBytes, parseTime } from "./amount.ts";
 
-it("reads times and sizes with a unit, and writes them back", () => {
+it("parses and formats durations and sizes with units", () => {
   for (const text of ["90s", "12h", "7d", "1500ms", "none"]) {
     expect(formatTime(parseTime(text))).toBe(text);
   }

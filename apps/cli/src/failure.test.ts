@@ -31,7 +31,7 @@ function exitCode(error: unknown): number {
 }
 
 describe("a failed call", () => {
-  it("is told by its code, the leader and what to do next", () => {
+  it("is reported with its code, the leader and a hint", () => {
     expect(lines(refusal(Status.denied, "DT_RAFT_NO_SPACE"))).toEqual([
       "DT_RAFT_NO_SPACE: because",
       "leader: node 2 at b:2; 0 of 1 nodes respond: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
@@ -44,20 +44,20 @@ describe("a failed call", () => {
     ]);
   });
 
-  it("for one group says so when the cluster has a leader", () => {
+  it("points to the group when the cluster itself has a leader", () => {
     const error = new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs: 1, tried: 0 });
     expect(lines(error)[2]).toContain("dt cluster groups");
     expect(lines(error, NOBODY)[2]).toContain("is the cluster running?");
   });
 
-  it("of which the outcome is not known says so, with what the cluster answered", () => {
+  it("reports an unknown outcome together with its cause", () => {
     const cause = refusal(Status.internal, "DT_RAFT_LEADERSHIP_LOST");
     const unknown = new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: 32 }, { cause });
     expect(exitCode(unknown)).toBe(CliExit.outcomeUnknown);
     expect(lines(unknown)[0]).toMatch(/^DT_RAFT_OUTCOME_UNKNOWN: .*\(DT_RAFT_LEADERSHIP_LOST: /u);
   });
 
-  it("that only read leaves no write to be found out about", () => {
+  it("does not mention a write if the command was read-only", () => {
     const unknown = new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: 33 });
     const { exitCode: code, text } = describeFailure(new CallFailure(unknown, LED, "", true));
     expect(code).toBe(CliExit.unavailable);
@@ -71,13 +71,13 @@ describe("a failed call", () => {
     [CliExit.failed, refusal(Status.flowControl, "DT_RAFT_PROPOSALS_FULL")],
     [CliExit.failed, new KvError({ code: "DT_KV_IS_DIRECTORY", reason: "it is" })],
     [CliExit.outcomeUnknown, new KvError({ code: "DT_KV_BAD_REPLY" })],
-  ])("ends with %i for %s", (code, error) => {
+  ])("exits with %i for %s", (code, error) => {
     expect(exitCode(error)).toBe(code);
   });
 });
 
-describe("another failure", () => {
-  it("of a call is told without the leader where nobody asked for it", () => {
+describe("other failures", () => {
+  it("omit the leader if it was not looked up", () => {
     expect(describeFailure(refusal(Status.denied, "DT_RAFT_NO_SPACE")).text.split("\n  ")).toEqual([
       "DT_RAFT_NO_SPACE: because",
       "free disk space on the leader, then retry",
@@ -92,11 +92,11 @@ describe("another failure", () => {
       new CliError({ code: "DT_CLI_COMPARE_FAILED", key: "a", modRevision: 1 }),
     ],
     [CliExit.failed, new TypeError("a bug")],
-  ])("ends with %i for %s", (code, error) => {
+  ])("exit with %i for %s", (code, error) => {
     expect(describeFailure(error).exitCode).toBe(code);
   });
 
-  it("shows at most twenty problems of a document", () => {
+  it("show at most twenty problems of a document", () => {
     const problems = Array.from({ length: 25 }, (_, i) => ({ path: `p${i}`, message: "bad" }));
     const error = new CliError({ code: "DT_CLI_TREE", subject: "it", problems });
     const { text } = describeFailure(error);

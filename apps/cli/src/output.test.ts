@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { formatTable } from "./output.ts";
 
-it("pads columns to what their cells take in a terminal", () => {
+it("pads columns to the display width of their cells", () => {
   const rows = [
     ["日本", "e\u0301", 1],
     ["👩‍👧", "two\nlines", 2],
@@ -17,7 +17,7 @@ it("pads columns to what their cells take in a terminal", () => {
   expect(formatTable(["key", "value"], [])).toBe("KEY  VALUE\n");
 });
 
-it("prints more rows than a call takes arguments", () => {
+it("prints more rows than the argument limit of a function call", () => {
   const rows = Array.from({ length: 200_000 }, (_, at) => [at]);
   expect(formatTable(["n"], rows)).toMatch(/\n199999\n$/u);
 });

@@ -11,13 +11,13 @@ function stopSignal() {
   return { stop, clock, events };
 }
 
-/** Lets the promises that are settled call back. */
+/** Runs the callbacks of settled promises. */
 async function settle(): Promise<void> {
   await Promise.resolve();
 }
 
-describe("the wish to stop", () => {
-  it("is heard once, however often one Ctrl-C arrives", async () => {
+describe("a stop signal", () => {
+  it("is reported once when one Ctrl-C is delivered several times", async () => {
     const { stop, clock, events } = stopSignal();
     expect(stop.signal.aborted).toBe(false);
     process.emit("SIGINT", "SIGINT");
@@ -28,7 +28,7 @@ describe("the wish to stop", () => {
     expect(events).toEqual(["requested"]);
   });
 
-  it("is a command when it comes again", async () => {
+  it("forces the stop when it is repeated later", async () => {
     const { clock, events } = stopSignal();
     process.emit("SIGHUP", "SIGHUP");
     clock.nowMs = 1000;

@@ -14,12 +14,12 @@ const RECORDING = fileURLToPath(
 
 const DOCUMENT = fileURLToPath(new URL("../../test/released/bdf1e77/export.yaml", import.meta.url));
 
-/** Less than what a command takes that goes by a default instead: at least 5 s. */
+/** Shorter than any default timeout, which is at least 5 s. */
 const QUICK_MS = 4000;
-/** A machine may stand still for a while: a command that once is quick does not go by a default. */
+/** The machine may stall. One quick run proves that the command does not use a default timeout. */
 const TRIES = 8;
 
-/** Nobody listens on this port of the loopback interface. */
+/** Nothing listens on this loopback port. */
 const NOBODY = "127.0.0.1:1";
 
 describe("arguments", () => {
@@ -34,7 +34,7 @@ describe("arguments", () => {
     ["a limit that is no number", ["kv", "list", "--limit", "few"], "Expected a positive integer"],
     ["too many nodes", ["dev", "--nodes", "10"], "At most 9"],
     ["a port that there is not", ["dev", "--port", "70000"], "At most 65535"],
-  ])("are refused with 2 for %s", async (_name, argv, message) => {
+  ])("are rejected with exit code 2 for %s", async (_name, argv, message) => {
     const { code, stdout, stderr } = await dt(argv);
     expect(stderr + stdout).toContain(message);
     expect(code).toBe(CliExit.usage);
@@ -45,13 +45,13 @@ describe("arguments", () => {
     ["a value and a file", ["kv", "put", "a", "b", "--file", "c"]],
     ["no expectation", ["kv", "cas", "a", "b"]],
     ["two expectations", ["kv", "cas", "a", "b", "--expect-absent", "--expect-value", "c"]],
-  ])("are refused with 2 for %s", async (_name, argv) => {
+  ])("are rejected with exit code 2 and DT_CLI_USAGE for %s", async (_name, argv) => {
     const { code, stderr } = await dt([...argv, "--endpoints", NOBODY]);
     expect(stderr).toContain("DT_CLI_USAGE");
     expect(code).toBe(CliExit.usage);
   });
 
-  it("are explained, with every command and the exit codes", async () => {
+  it("--help lists every command and the exit codes", async () => {
     const { code, stdout } = await dt(["--help"]);
     expect(code).toBe(CliExit.ok);
     for (const word of ["dev", "server", "kv", "cluster", "log", "bench", "Exit codes"]) {
@@ -64,13 +64,13 @@ describe("arguments", () => {
   });
 });
 
-it("the version is that of the package", async () => {
+it("--version prints the package version", async () => {
   const file = new URL("../../package.json", import.meta.url);
   const { version } = JSON.parse(readFileSync(file, "utf8")) as { version: string };
   expect(await dt(["--version"])).toEqual({ code: 0, stdout: `${version}\n`, stderr: "" });
 });
 
-describe("a node that accepts connections and never answers", () => {
+describe("a node that accepts connections and never responds", () => {
   it.each([
     ["kv get a"],
     ["kv put a b --exactly-once"],
@@ -99,7 +99,7 @@ describe("a node that accepts connections and never answers", () => {
     ["backup save DIRECTORY/tree.backup"],
     ["rpc replay RECORDING --endpoint ADDRESS"],
   ])(
-    "holds up %s for its time alone",
+    "blocks %s only until its timeout",
     async (line) => {
       const silent = createServer((socket) => socket.on("error", () => undefined));
       silent.listen(0, "127.0.0.1");
@@ -130,8 +130,8 @@ describe("a node that accepts connections and never answers", () => {
   );
 });
 
-describe("a cluster that does not answer", () => {
-  it("is reported with its addresses and what to do, and 5", async () => {
+describe("an unreachable cluster", () => {
+  it("is reported with its addresses, a hint and exit code 5", async () => {
     const argv = ["kv", "get", "a", "--endpoints", NOBODY, "--timeout", "300"];
     const { code, stderr } = await dt(argv);
     expect(code).toBe(CliExit.unavailable);
@@ -142,7 +142,7 @@ describe("a cluster that does not answer", () => {
     expect(stderr).toContain("Start one with dt dev");
   });
 
-  it("has a status all the same, and 5", async () => {
+  it("still has a status table, with exit code 5", async () => {
     const { code, stdout, stderr } = await dt(["cluster", "status", "--endpoints", NOBODY]);
     expect(code).toBe(CliExit.unavailable);
     expect(stdout).toContain("unreachable: DT_RPC_CONNECT");
@@ -179,13 +179,13 @@ describe("the addresses of a cluster", () => {
     expect(run.stderr).toContain(`(addresses from ${from})`);
   });
 
-  it("are refused when they are not addresses", async () => {
+  it("are rejected if they are malformed", async () => {
     const { code, stderr } = await dt(["kv", "get", "a", "--endpoints", "localhost"]);
     expect(code).toBe(CliExit.usage);
     expect(stderr).toContain("DT_CLI_ENDPOINTS");
   });
 
-  it("are refused when the file that names them is damaged", async () => {
+  it("are rejected if the cluster file is corrupt", async () => {
     const { code, stderr } = await dt(["kv", "get", "a"], { cwd: directoryWith("{") });
     expect(code).toBe(CliExit.failed);
     expect(stderr).toContain("DT_SERVER_CLUSTER_FILE");
@@ -193,7 +193,7 @@ describe("the addresses of a cluster", () => {
 });
 
 describe("the program as a process", () => {
-  it("passes exit codes and both outputs on", async () => {
+  it("propagates the exit code, stdout and stderr", async () => {
     const help = await new DtProcess(["kv", "get", "--help"]).finished();
     expect(help.code).toBe(CliExit.ok);
     expect(help.stdout).toContain("Usage: dt kv get");
@@ -202,7 +202,7 @@ describe("the program as a process", () => {
     expect(wrong.stderr).toContain("unknown command 'fetch'");
   });
 
-  it("hands the arguments of dt server to the server", async () => {
+  it("passes the arguments of dt server to the server", async () => {
     const help = await new DtProcess(["server", "--help"]).finished();
     expect(help.code).toBe(0);
     expect(help.stdout).toContain("usage: dt server --config FILE");

@@ -26,7 +26,7 @@ async function produce(topic: string, from: number, to: number): Promise<void> {
   await done(old, "mq", "produce", topic, ...values);
 }
 
-/** Each message of a topic with one partition, with its offset. */
+/** Returns each message of a single-partition topic with its offset. */
 async function messagesOf(cluster: Cluster, topic: string): Promise<[number, string][]> {
   const text = await done(cluster, "mq", "consume", topic, "-o", "json");
   const lines = text.split("\n").filter((line) => line !== "");
@@ -41,12 +41,12 @@ async function placeOf(cluster: Cluster, group: string): Promise<object[]> {
   return (JSON.parse(text) as { partitions: object[] }).partitions;
 }
 
-it("takes the messages of topics into a new cluster, where offsets and consumer groups go on", async () => {
+it("restores messages into a new cluster, where offsets and consumer groups continue", async () => {
   await done(old, "mq", "topic", "create", "orders");
   await done(old, "mq", "topic", "create", "bills");
   await produce("bills", 0, 7);
   await produce("orders", 0, 10);
-  // Snapshots within the log, one of them before the first message that is left.
+  // Creates snapshots within the log, one of them before the first retained message.
   await done(old, "backup", "save", "first.backup", "--messages", "all");
   await produce("orders", 10, 20);
   await done(old, "backup", "save", "second.backup", "--messages", "orders,bills");
@@ -87,7 +87,7 @@ it("takes the messages of topics into a new cluster, where offsets and consumer 
   expect(await done(cluster, "mq", "produce", "bills", "new")).toContain("offset 7");
   expect(await messagesOf(cluster, "bills")).toEqual([[7, "new"]]);
 
-  // A new node gets all of it from the others, and leads then.
+  // A new node replicates everything and then becomes the leader.
   const joining = await cluster.startJoining();
   await done(cluster, "cluster", "replace", "1", `4=${formatAddress(joining)}`, "--yes");
   await done(cluster, "cluster", "drain", "2", "--yes");

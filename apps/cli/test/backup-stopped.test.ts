@@ -22,7 +22,7 @@ import { dt as run, type Finished } from "./run-dt.kit.ts";
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 const { cluster: old, directory } = await shareCluster(QUICK);
-/** Only node 2 has it. */
+/** Only node 2 has this group. */
 const FLAT = { groupId: 50, flat: true };
 const JOBS = { topic: "orders", messages: 4, pendingJobs: [{ queue: "mail", jobs: 3 }] };
 
@@ -59,7 +59,7 @@ function fingerprint(): string[] {
   return files.map((file) => (file.endsWith("reserve") ? file : `${file} ${hash(file)}`));
 }
 
-/** A copy of a node's directory, in which the entry with this text is damaged. */
+/** Copies a node's directory and corrupts the entry that contains `text`. */
 function damaged(nodeId: number, text: string): string[] {
   const copy = join(directory, `damaged-${nodeId}-${text}`);
   cpSync(old.node(nodeId).dataDir, copy, {
@@ -86,7 +86,7 @@ async function restored(file: string, more: { program?: string } = {}): Promise<
   return cluster;
 }
 
-/** Node 1 misses the last writes. No group has a snapshot with them, and all nodes are killed. */
+/** Node 1 misses the last writes. No snapshot contains them, and all nodes are killed. */
 beforeAll(async () => {
   await using raft = new RaftClient({ endpoints: old.nodes, timeoutMs: 60_000 });
   await ask(old, "mq", "topic", "create", "orders");
@@ -145,7 +145,7 @@ describe("dt backup save --data", () => {
     );
     expect(JSON.parse(offsets)).toMatchObject({ partitions: [{ offset: 2 }] });
 
-    // The topic had three replicas. It reports the one that it has now, and gets more with each node.
+    // The topic had three replicas. It reports the one that it has now, and gains one with each new node.
     const topics = async (): Promise<unknown> =>
       JSON.parse((await ask(cluster, "mq", "topic", "list", "-o", "json")).stdout);
     expect(await topics()).toMatchObject([{ replicas: 1, wantedReplicas: 3 }]);
@@ -170,7 +170,7 @@ describe("dt backup save --data", () => {
     expect((await json("backup", "save", "two.backup", ...data(1, 2))).warnings).toEqual([]);
   });
 
-  it("takes a group from another directory where one replica is damaged", async () => {
+  it("reads a group from another directory if one replica is corrupt", async () => {
     const nodes = [...damaged(2, "early-message"), ...damaged(3, "second-value")];
     const saved = await json("backup", "save", "intact.backup", ...nodes, "--messages", "all");
     expect(saved.leftOut).toEqual([]);
@@ -179,7 +179,7 @@ describe("dt backup save --data", () => {
     expect((await ask(cluster, "mq", "consume", "orders")).stdout).toContain("early-message");
   });
 
-  it("saves the entries before the damage where no replica is intact, and warns", async () => {
+  it("saves the entries before the corruption if no replica is intact, and warns", async () => {
     const saved = await json(
       "backup",
       "save",
@@ -221,7 +221,7 @@ describe("dt backup save --data", () => {
     expect(readdirSync(directory).filter((name) => name.startsWith("running"))).toEqual([]);
   });
 
-  it("makes a file that cannot put uncommitted entries into a node of the old cluster", async () => {
+  it("creates a file that cannot put uncommitted entries into a node of the old cluster", async () => {
     await dt("backup", "save", "replayed.backup", ...data(2, 3));
     const [, copy = ""] = damaged(3, "nothing");
     await dt("log", "adopt", copy, "--yes");
@@ -230,7 +230,7 @@ describe("dt backup save --data", () => {
   });
 });
 
-describe("what was left out", () => {
+describe("data omitted from a backup", () => {
   const expected = { leftOut: [{ groupId: 50, kind: "flat" }], leftOutMessages: [JOBS] };
   const lines = /: group 50 \(flat\).*etcd.*\n.*orders\n.*: 3 pending jobs of queue mail/u;
 

@@ -40,18 +40,18 @@ async function revisionOf(cluster: Cluster, key: string): Promise<number> {
   return (JSON.parse(stdout) as { modRevision: number }).modRevision;
 }
 
-/** A new cluster, with the name of the old one where that is wanted. */
+/** Prepares a new cluster, optionally with the id of the old one. */
 async function prepare(name: string, clusterId: string): Promise<Cluster> {
   const cluster = await prepareNew(join(directory, name));
   rename(cluster, clusterId);
   return cluster;
 }
 
-/** Resolves when the log of a node has the text. */
+/** Resolves when the node's log file contains the text. */
 async function untilLogged({ logFile }: ClusterNode, text: string): Promise<void> {
   const isLogged = new AbortController();
   const changes = watch(logFile, { signal: isLogged.signal })[Symbol.asyncIterator]();
-  // Asked for before the file is read, so that none is missed.
+  // Start watching before reading the file, so that no change is missed.
   let change = changes.next();
   while (!readFileSync(logFile, "utf8").includes(text)) {
     await change;
@@ -62,8 +62,8 @@ async function untilLogged({ logFile }: ClusterNode, text: string): Promise<void
 }
 
 describe("dt backup", () => {
-  it("makes a new cluster of the old one's name, which old nodes neither join nor are joined by", async () => {
-    // The members have changed, so that a snapshot of the old cluster names them.
+  it("restores into a cluster with the same id, and old and new nodes reject each other", async () => {
+    // Change the membership, so that a snapshot of the old cluster contains the members.
     const [port = 0] = await freePorts(1);
     const observing = ["cluster", "add", `4=127.0.0.1:${port}`, "--observer"];
     expect(await dt(old, ...observing)).toMatchObject({ code: 0 });
@@ -73,7 +73,7 @@ describe("dt backup", () => {
     expect(saved).toMatchObject({ code: 0, stderr: "" });
     const verified = await dt(null, "backup", "verify", "tree.backup", "-o", "json");
     expect(JSON.parse(verified.stdout)).toMatchObject({ cluster: old.clusterId, keys: 3 });
-    // Written after the backup: the new cluster must not take its revision for one of its own.
+    // Written after the backup. The new cluster must not mistake this revision for one of its own.
     await dt(old, "kv", "put", "app/count", "2");
     const late = await revisionOf(old, "app/count");
     const before = await revisionOf(old, "app/name");
@@ -94,7 +94,7 @@ describe("dt backup", () => {
       expect(await dt(cluster, ...cas)).toMatchObject({ code: CliExit.compareFailed });
     }
 
-    // A node of the old cluster comes in the place of a new one: neither side lets the other in.
+    // An old node takes the address of a new one. Each side rejects the other.
     const [first, , third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
     const [, , was] = old.nodes as [ClusterNode, ClusterNode, ClusterNode];
     await third.kill("SIGTERM");
@@ -108,7 +108,7 @@ describe("dt backup", () => {
     expect(await dt(cluster, "kv", "get", "app/count")).toMatchObject({ stdout: "1" });
   });
 
-  it("does not let nodes without the backup take part", async () => {
+  it("rejects nodes that did not restore the backup", async () => {
     await dt(old, "backup", "save", "alone.backup");
     const cluster = await prepare("alone", "alone");
     const [first, ...others] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
@@ -122,7 +122,7 @@ describe("dt backup", () => {
     expect((await dt(null, ...alone, ...endpoints)).code).not.toBe(CliExit.ok);
   });
 
-  it("says where the data is of a cluster that has no leader", async () => {
+  it("suggests an offline save if the cluster has no leader", async () => {
     const cluster = await startCluster({ directory: join(directory, "halved"), nodeCount: 2 });
     onTestFinished(() => cluster.close());
     await cluster.nodes[1]?.kill();
@@ -139,7 +139,7 @@ describe("dt backup", () => {
     expect(readdirSync(directory).filter((name) => name.startsWith("halved"))).toEqual(["halved"]);
   });
 
-  it("restores what the first release has saved", async () => {
+  it("restores a backup from the first release", async () => {
     const place = ["--data", "released", "--cluster", "now", "--node", "1"];
     const alike = ["--members", "1=127.0.0.1:7001"];
     const done = await dt(null, "backup", "restore", RELEASED, ...place, ...alike);
@@ -148,7 +148,7 @@ describe("dt backup", () => {
     expect(listed.stdout).toMatch(/ good$/mu);
   });
 
-  it("makes a cluster that takes in new nodes", async () => {
+  it("restores a cluster that accepts new nodes", async () => {
     await dt(old, "backup", "save", "one.node");
     expect((await dt(old, "backup", "save", "one.node")).stderr).toContain(
       "the file already exists",
@@ -164,7 +164,7 @@ describe("dt backup", () => {
     expect(added.stdout).toMatch(/2 +\S+ +voter/u);
   });
 
-  it("refuses what would mix two restores, and says how to go on", async () => {
+  it("rejects mixing two restores, and explains how to continue", async () => {
     await dt(old, "backup", "save", "one.backup");
     await dt(old, "kv", "put", "more", "than before");
     await dt(old, "backup", "save", "two.backup");

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { DtProcess } from "./run-dt.kit.ts";
 
-test("dt bench exits with what it has found wrong", async () => {
+test("dt bench reports an unknown commit and exits with 69", async () => {
   const bench = new DtProcess(["bench", "all", "--against", "no-such-commit"]);
   expect(await bench.exit).toBe(69);
   expect(bench.stderr).toContain("no-such-commit");
 });
 
-test("dt bench compare redis says so when the program is missing", async () => {
+test("dt bench compare redis reports a missing redis-server", async () => {
   const bench = new DtProcess(["bench", "compare", "redis", "--redis-server", "no-such-redis"]);
   expect(await bench.exit).toBe(69);
   expect(bench.stderr).toContain("no-such-redis is not installed");

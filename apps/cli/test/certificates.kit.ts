@@ -7,7 +7,7 @@ export interface Certificate {
 
 const DAY_MS = 86_400_000;
 
-/** An authority of a test, and certificates of it for this machine. */
+/** A test certificate authority that issues certificates for this machine. */
 export class Authority {
   readonly cert: string;
   readonly #key: string;
@@ -30,7 +30,7 @@ export class Authority {
     return new Authority(cert, key);
   }
 
-  /** One that begins a day ago; `days` is when it ends from today on. */
+  /** Issues a certificate that is valid from a day ago until `days` from now. */
   async issue(name: string, days = 365): Promise<Certificate> {
     const { cert, private: key } = await generate([{ name: "commonName", value: name }], {
       keyType: "ec",

@@ -25,7 +25,7 @@ describe("cluster status", () => {
     });
   });
 
-  it("shows a node that is gone", async () => {
+  it("shows an unreachable node", async () => {
     const leader = await cluster.leader();
     const follower = cluster.nodes.find((node) => node !== leader);
     await follower?.kill();
@@ -38,7 +38,7 @@ describe("cluster status", () => {
 });
 
 describe("cluster snapshot", () => {
-  it("has every node take one, and says what it stands for", async () => {
+  it("takes a snapshot on every node and prints its index and size", async () => {
     const { code, stdout } = await dt(["cluster", "snapshot", "-o", "json"]);
     expect(code).toBe(CliExit.ok);
     const answers = JSON.parse(stdout) as { index: number; bytes: number; reason: string }[];
@@ -48,7 +48,7 @@ describe("cluster snapshot", () => {
     }
   });
 
-  it("names the nodes that did not, and fails", async () => {
+  it("fails and names the nodes that took no snapshot", async () => {
     const leader = await cluster.leader();
     const follower = cluster.nodes.find((node) => node !== leader);
     await follower?.kill();

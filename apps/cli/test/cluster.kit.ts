@@ -3,12 +3,12 @@ import { startCluster, type Cluster, type NodeSettings } from "@dt/server";
 import { afterAll } from "vitest";
 import { sharedDirectory } from "./scratch.kit.ts";
 
-/** Elections that are soon over. */
+/** Settings for fast elections. */
 export const QUICK: NodeSettings = {
   raft: { electionTimeoutMinMs: 300, electionTimeoutMaxMs: 600, heartbeatMs: 60, tickMs: 20 },
 };
 
-/** Three nodes for all tests of the file that calls this, and a directory for what those write. */
+/** Starts a three-node cluster and creates a directory. All tests of the calling file share them. */
 export async function shareCluster(
   settings: NodeSettings = {},
 ): Promise<{ readonly cluster: Cluster; readonly directory: string }> {

@@ -36,7 +36,7 @@ const LINES: readonly (readonly [line: string, replies: readonly string[]])[] = 
 ];
 
 describe.runIf(has("bash"))("completion in bash", () => {
-  it.each(LINES)("of %j", (line, replies) => {
+  it.each(LINES)("completes %j", (line, replies) => {
     const words = line.split(" ");
     const setUp = `source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _dt; printf '%s\\n' "\${COMPREPLY[@]}"`;
     const out = execFileSync("bash", ["-c", setUp, scriptOf("bash"), ...words], { cwd: directory });
@@ -49,7 +49,7 @@ describe.runIf(has("bash"))("completion in bash", () => {
 });
 
 describe.runIf(has("fish"))("completion in fish", () => {
-  it.each(LINES)("of %j", (line, replies) => {
+  it.each(LINES)("completes %j", (line, replies) => {
     const setUp = `source ${scriptOf("fish")}; complete -C '${line}'`;
     const out = execFileSync("fish", ["--no-config", "-c", setUp], { cwd: directory });
     const found = out
@@ -61,7 +61,7 @@ describe.runIf(has("fish"))("completion in fish", () => {
 });
 
 describe.runIf(has("zsh") && hasTerminal)("completion in zsh", () => {
-  it("fills in commands, options and their values", async () => {
+  it("completes commands, options and their values", async () => {
     const load = `autoload -Uz compinit; compinit -u -D; source ${scriptOf("zsh")}; PS1='REA''DY>'; dt() { echo "GOT($*)"; }\r`;
     const seen = await typeInto(
       ["zsh", "-f", "-i"],

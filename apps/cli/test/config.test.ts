@@ -29,7 +29,7 @@ async function out(...argv: string[]): Promise<string> {
   return stdout;
 }
 
-/** An application in the zone eu, or another one. */
+/** Starts an application instance in the given zone. */
 async function startApplication(zone: string): Promise<{ readonly port: () => unknown }> {
   const endpoints = cluster.endpoints.split(",").map((address) => {
     const [host = "", port] = address.split(":");
@@ -53,7 +53,7 @@ async function startApplication(zone: string): Promise<{ readonly port: () => un
   return { port: () => settings.current.port };
 }
 
-it("changes a setting, publishes it to one instance, then to all, and takes it back", async () => {
+it("edits a setting, publishes it as a canary, promotes it and rolls it back", async () => {
   const [eu, us] = await Promise.all([startApplication("eu"), startApplication("us")]);
   const ports = (): unknown[] => [eu.port(), us.port()];
 
@@ -101,7 +101,7 @@ it("changes a setting, publishes it to one instance, then to all, and takes it b
   ]);
 });
 
-it("releases the documents of a directory, once", async () => {
+it("publishes the documents of a directory, once", async () => {
   const write = (name: string, text: string): void => {
     const file = join(directory, "settings", name);
     mkdirSync(dirname(file), { recursive: true });
@@ -130,7 +130,7 @@ it("releases the documents of a directory, once", async () => {
   expect(await out("publish", "shop", "--from", "settings")).toMatch(
     /^nothing to publish: no changes since release 1, published by ci at /u,
   );
-  // The edits of others are for the next release.
+  // Other users' draft edits are kept for the next release.
   expect(await out("draft", "shop")).toBe("+ more: 1\n");
 
   write("b/c.yml", "db: [");
@@ -155,7 +155,7 @@ it("prints JSON", async () => {
   expect(await json("rollback", "api")).toEqual({ release: 1, rules: [] });
 });
 
-it("keeps text as text, and shows it as one line", async () => {
+it("escapes control characters and shows each value on one line", async () => {
   await out("draft", "odd", "a=\u001B[31m<b>\r\nx", "--file", "b=-", "-o", "json");
   expect(await out("publish", "odd", "-m", "\u001B[2J")).toBe(
     String.raw`+ a: \u001b[31m<b>\r\nx` +
@@ -167,7 +167,7 @@ it("keeps text as text, and shows it as one line", async () => {
   expect(await out("diff", "odd")).toBe("");
 });
 
-it("refuses what makes no sense, and changes nothing", async () => {
+it("rejects invalid commands and changes nothing", async () => {
   for (const line of [
     "draft none port",
     "draft none =1",

@@ -9,10 +9,10 @@ import { dt } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
 const FIXTURE = fileURLToPath(new URL("../../test/fixtures/shop.yaml", import.meta.url));
-/** Of each of two clients. */
+/** Per client. There are two clients. */
 const WRITES = 300;
 
-/** What is below a directory: the text of each value, and null for a directory. */
+/** The contents of a directory: the text of each value, or null for a subdirectory. */
 type State = Map<string, string | null>;
 
 const directory = sharedDirectory();
@@ -48,7 +48,7 @@ async function readState(kv: KvClient): Promise<State> {
   return state;
 }
 
-/** What somebody holds who has followed the tree up to `revision`. */
+/** The state of a watcher that has received all changes up to `revision`. */
 async function followedState(watch: KvWatch, revision: number): Promise<State> {
   const state: State = new Map();
   for await (const change of watch) {
@@ -67,7 +67,7 @@ async function followedState(watch: KvWatch, revision: number): Promise<State> {
   return state;
 }
 
-/** Changes, adds and deletes keys; every client has its own share of them, and all write to `shop/shared`. */
+/** Updates, adds and deletes keys. Each client has its own keys, and all clients write to `shop/shared`. */
 async function writeSome(kv: KvClient, name: string, keys: readonly string[]): Promise<void> {
   for (let i = 0; i < WRITES; i++) {
     const key = keys[(i * 7) % keys.length] ?? "";
@@ -84,7 +84,7 @@ async function writeSome(kv: KvClient, name: string, keys: readonly string[]): P
   await kv.delete(`shop/added/${name}`, { recursive: true });
 }
 
-it("is the same at each step: imported, changed by two clients, watched, restored elsewhere, rolled back", async () => {
+it("stays consistent through import, concurrent writes, watches, restore and rollback", async () => {
   const [one, other, reader] = [connect(cluster), connect(cluster), connect(cluster)];
   await run(cluster, `kv import ${FIXTURE} --prefix shop`);
   const text = await run(cluster, "kv export - --prefix shop");

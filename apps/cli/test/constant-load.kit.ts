@@ -3,7 +3,7 @@ import { RaftClient } from "@dt/raft";
 import type { Cluster } from "@dt/server";
 import { expect } from "vitest";
 
-/** Writes and reads groups all the time, as a client that only knew the first nodes. */
+/** Continuously writes to and reads from groups, with a client that was given only the initial nodes. */
 export class ConstantLoad {
   readonly failures: unknown[] = [];
   readonly #counts = new Map<number, number>();
@@ -19,7 +19,7 @@ export class ConstantLoad {
     this.#loops.set(groupId, this.#run(groupId));
   }
 
-  /** Resolves when the last call has its answer. */
+  /** Resolves when the last call has completed. */
   async end(groupId: number): Promise<void> {
     this.#ended.add(groupId);
     await this.#loops.get(groupId);

@@ -4,7 +4,7 @@ import { CliExit } from "../src/exit-code.ts";
 import { dt as run, type Finished } from "./run-dt.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
 
-it("shows what consumer groups have still to read, and has them go on elsewhere", async () => {
+it("shows the lag of consumer groups and seeks them to other offsets", async () => {
   const directory = scratchDirectory();
   const cluster = await startCluster({ directory, nodeCount: 1 });
   onTestFinished(() => cluster.close());

@@ -10,7 +10,7 @@ import { DtProcess, dt } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
 const PAUSE_MS = 20;
-/** Far more than anything takes, because a machine may stand still for a while. */
+/** Generous, because the machine may stall. */
 const PATIENCE_MS = 60_000;
 
 vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
@@ -41,8 +41,8 @@ beforeEach(() => {
   }
 });
 
-describe("a file that holds nothing of what it is for", () => {
-  it("is no configuration, whatever else lets clients in", async () => {
+describe("a credential file without usable content", () => {
+  it("is a configuration error, even if clients can authenticate in another way", async () => {
     write("ca.crt", "");
     write("node.crt", "# to be filled\n");
     write("node.key", "\n");
@@ -70,7 +70,7 @@ describe("a file that holds nothing of what it is for", () => {
     ]);
   });
 
-  it("is none where users and tokens may come later", async () => {
+  it("is accepted where users and tokens may be added later", async () => {
     write("users", "# nobody yet\n");
     write("tokens", "");
     const config = write(
@@ -90,7 +90,7 @@ describe("a file that holds nothing of what it is for", () => {
     [["--tls-ca", "empty"], "no certificate in PEM format"],
     [["--tls-ca", ""], "--tls-ca"],
     [["--tls-ca", "ca.crt", "--token-file", "empty"], "the token is empty"],
-  ])("is an error of the command line: %j", async (flags, message) => {
+  ])("is a usage error: %j", async (flags, message) => {
     write("empty", "\n");
     const result = await dt(["kv", "get", "x", ...flags], { cwd: directory });
     expect(result).toMatchObject({ code: CliExit.usage, stdout: "" });
@@ -99,7 +99,7 @@ describe("a file that holds nothing of what it is for", () => {
   });
 });
 
-it("a user and a password are stored in the form in which they log in", async () => {
+it("normalizes user names and passwords in the same way as the login", async () => {
   const file = (name: string): string => join(directory, name);
   write("password", "wonder\u00a0land \n");
   const flags = ["--password-file", "password"];
@@ -121,7 +121,7 @@ it("a user and a password are stored in the form in which they log in", async ()
   );
 });
 
-it("a node warns before its certificate ends, and keeps what it has at SIGHUP when files are bad", async () => {
+it("a node warns before its certificate expires, and keeps its credentials if SIGHUP finds invalid files", async () => {
   const file = (name: string): string => join(directory, name);
   await using cluster = await startCluster({
     directory: join(directory, "cluster"),

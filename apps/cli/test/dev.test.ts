@@ -7,7 +7,7 @@ import { dt, DtProcess } from "./run-dt.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
 import { until, PATIENCE_MS } from "./until.kit.ts";
 
-/** Far more than anything takes, because a machine may stand still for a while. */
+/** Generous, because the machine may stall. */
 
 vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
 
@@ -18,7 +18,7 @@ interface DevNode {
   readonly pid: number;
 }
 
-/** `dt dev` in a directory of its own, from the moment when it says that it serves. */
+/** A `dt dev` process in its own directory. `start` resolves when the cluster is serving. */
 class Dev {
   readonly process: DtProcess;
   nodes: DevNode[] = [];
@@ -44,7 +44,7 @@ class Dev {
     return dev;
   }
 
-  /** The commands that it suggests. */
+  /** The commands that `dt dev` suggests. */
   get commands(): string[] {
     return [...this.process.stdout.matchAll(/^ {2}npx dt (.*)$/gmu)].map(([, text = ""]) => text);
   }
@@ -102,7 +102,7 @@ describe("dt dev", () => {
     expect(dev.alive).toEqual([]);
   });
 
-  it("takes commands that are typed, and the same from another terminal", async () => {
+  it("accepts commands on stdin and from another terminal", async () => {
     const cwd = scratchDirectory();
     const dev = await Dev.start(cwd);
     const run = async (...words: readonly string[]): Promise<string> => {
@@ -143,7 +143,7 @@ describe("dt dev", () => {
     expect(await again.stop("SIGINT")).toBe(0);
   });
 
-  it("finds its data and its ports again, once at a time and in the same size", async () => {
+  it("reuses its data and ports, and rejects a second instance or a different node count", async () => {
     const cwd = scratchDirectory();
     const first = await Dev.start(cwd, ["--nodes", "1", "--port", "22001"]);
     expect((await dt(["kv", "put", "kept", "yes"], { cwd })).code).toBe(0);
@@ -163,7 +163,7 @@ describe("dt dev", () => {
     expect(larger.stderr).toContain("DT_SERVER_NODE_COUNT");
   });
 
-  it("takes another port when one is taken, in a directory of one's choice", async () => {
+  it("picks another port if one is in use, and accepts a custom data directory", async () => {
     const cwd = scratchDirectory();
     const thief = createServer().listen(0, "127.0.0.1");
     onTestFinished(() => void thief.close());
@@ -183,14 +183,14 @@ describe("dt dev", () => {
     expect(await dev.stop("SIGINT")).toBe(0);
   });
 
-  it("ends with 1 when all of its nodes have ended", async () => {
+  it("exits with 1 when all of its nodes have exited", async () => {
     const dev = await Dev.start(scratchDirectory(), ["--nodes", "1"]);
     process.kill(dev.nodes[0]?.pid ?? 0, "SIGKILL");
     expect(await dev.process.exit).toBe(1);
     expect(dev.process.stderr).toContain("DT_CLI_CLUSTER_ENDED");
   });
 
-  it("leaves no process behind when it is killed", async () => {
+  it("leaves no process running when it is killed", async () => {
     const dev = await Dev.start(scratchDirectory(), ["--nodes", "1"]);
     await dev.stop("SIGKILL");
     await until(
@@ -199,7 +199,7 @@ describe("dt dev", () => {
     );
   });
 
-  it("stops while it starts, with nothing left", async () => {
+  it("stops during startup and leaves no process running", async () => {
     const cwd = scratchDirectory();
     const dev = new Dev(cwd);
     const log = join(cwd, ".dt-data", "node-1", "server.log");
@@ -213,13 +213,13 @@ describe("dt dev", () => {
   });
 });
 
-/** The process id in the first line of a server's log; null while there is none. */
+/** The process id from a server's log, or null if it has not been logged yet. */
 function pidIn(log: string): number | null {
   let text: string;
   try {
     text = readFileSync(log, "utf8");
   } catch {
-    // Not made yet.
+    // The file does not exist yet.
     return null;
   }
   const pid = /"pid":(\d+)/u.exec(text)?.[1];

@@ -7,13 +7,13 @@ import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
-/** A way to a node that loses the first answer to what mentions a text, and the connection with it. */
+/** A proxy that drops the first response to a request containing a given text, and closes the connection. */
 class LossyWay {
   readonly #port: number;
   readonly #node: { readonly host: string; readonly port: number };
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  /** What is lost next; empty for nothing. */
+  /** The text of the next request whose response is dropped. Empty for none. */
   loses = "";
   losses = 0;
 
@@ -88,7 +88,7 @@ function dt(argv: readonly string[]) {
   return run([...argv, "--timeout", "60000", "--endpoints", way.address], { cwd: directory });
 }
 
-it("a write whose answer is lost is reported as unknown, with --exactly-once it is answered", async () => {
+it("reports an unknown outcome for a lost response, and the actual result with --exactly-once", async () => {
   way.loses = "twice/key";
   const unknown = await dt(["kv", "cas", "twice/key", "value", "--expect-absent"]);
   expect([unknown.code, way.losses]).toEqual([CliExit.outcomeUnknown, 1]);

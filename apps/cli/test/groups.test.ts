@@ -31,7 +31,7 @@ async function groups(): Promise<GroupRow[]> {
   return JSON.parse(stdout) as GroupRow[];
 }
 
-it("adds a group that serves at once, lists it, and removes it when it is told twice", async () => {
+it("adds a group that serves immediately, lists it, and removes it after confirmation", async () => {
   const added = await dt("add-group", "--kind", "tree");
   expect(added).toMatchObject({ code: CliExit.ok, stderr: "" });
   expect(added.stdout).toMatch(/^2 +tree +wanted +1,2,3 +[123] +\d+ +\d+ +1 +running 1,2,3$/mu);
@@ -53,7 +53,7 @@ it("adds a group that serves at once, lists it, and removes it when it is told t
   expect(await groups()).toHaveLength(1);
 });
 
-it("refuses what makes no sense before anything changes, with a code", async () => {
+it("rejects invalid requests with a code before anything changes", async () => {
   const refused = async (code: string, text: string, ...argv: readonly string[]): Promise<void> => {
     const { stderr, code: exit } = await dt(...argv);
     expect(stderr).toContain(code);
@@ -71,7 +71,7 @@ it("refuses what makes no sense before anything changes, with a code", async () 
   expect(await groups()).toHaveLength(2);
 });
 
-it("gives an id again while a node is away that had the earlier group, and lets go of it later", async () => {
+it("reuses a group id while a node with the old group is down, and that node drops the old group later", async () => {
   expect(await dt("add-group", "--id", "60")).toMatchObject({ code: CliExit.ok });
   const [, , last] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   await last.kill("SIGKILL");
@@ -88,12 +88,12 @@ it("gives an id again while a node is away that had the earlier group, and lets 
   await expect.poll(nodesOf, { timeout: 60_000, interval: 200 }).toEqual([1, 2]);
 });
 
-/** Runs groups of the kind `counter`, too, which take no snapshots. */
+/** A server that also runs `counter` groups, which take no snapshots. */
 const COUNTER_SERVER = fileURLToPath(
   new URL("../test/e2e/counter-server.kit.js", import.meta.resolve("@dt/server")),
 );
 
-it("has the groups of a backup in a restored cluster, on other nodes", async () => {
+it("restores the groups of a backup on different nodes", async () => {
   const at = (of: Cluster, ...argv: readonly string[]) =>
     run([...argv], { cwd: directory, env: { DT_ENDPOINTS: of.endpoints } });
   const old = await startCluster({ directory: join(directory, "old"), program: COUNTER_SERVER });
@@ -109,7 +109,7 @@ it("has the groups of a backup in a restored cluster, on other nodes", async () 
   onTestFinished(() => raft.close());
   const revision = await new KvClient(raft, { groupId: 2 }).put("b", "in group 2");
   await new KvClient(raft, { groupId: 3 }).put("b", "in group 3");
-  // Where any text is a key, as for clients of etcd.
+  // In a flat group, any string is a key, as in etcd.
   const flat = new KvClient(raft, { groupId: 5, flat: true });
   await expect.poll(() => flat.put("/b//", "flat").catch(() => 0), { timeout: 60_000 }).not.toBe(0);
   const flatRevision = (await flat.get("/b//"))?.modRevision ?? 0;
@@ -154,12 +154,12 @@ it("has the groups of a backup in a restored cluster, on other nodes", async () 
   expect(found).toMatchObject({ value: Buffer.from("in group 2") });
   expect(found?.modRevision).toBeGreaterThan(revision + 1_000_000);
   expect(await new KvClient(client, { groupId: 3 }).get("b")).toBeNull();
-  // A comparison with a revision of before must not hold.
+  // A comparison with a revision from before the restore must fail.
   const restoredFlat = new KvClient(client, { groupId: 5, flat: true });
   const moved = await restoredFlat.get("/b//");
   expect(moved).toMatchObject({ value: Buffer.from("flat") });
   expect(moved?.modRevision).toBeGreaterThan(flatRevision + 1_000_000);
-  // It is a whole life: the group goes on after a restart, and can be removed.
+  // The restored group is fully functional: it survives a restart and can be removed.
   await node.restart();
   expect(await second.put("c", "written later")).toBeGreaterThan(revision + 1_000_000);
   expect(await at(fresh, "cluster", "remove-group", "2", "--yes", ...timeout)).toMatchObject({
@@ -167,7 +167,7 @@ it("has the groups of a backup in a restored cluster, on other nodes", async () 
   });
 });
 
-it("notices that a backup of several groups has lost its end", async () => {
+it("detects a truncated backup of several groups", async () => {
   await dt("add-group", "--id", "70");
   const saved = await run(["backup", "save", "whole.backup"], {
     cwd: directory,
@@ -175,7 +175,7 @@ it("notices that a backup of several groups has lost its end", async () => {
   });
   expect(saved.code).toBe(0);
   const bytes = readFileSync(join(directory, "whole.backup"));
-  // Where the first group ends, after the last one, and in its middle.
+  // Truncate after the first group, after the last group, and inside the trailer.
   const cuts = [bytes.indexOf("DTSNAPF1", 1), bytes.indexOf("DTSNAPE1"), bytes.length - 1];
   for (const end of cuts) {
     writeFileSync(join(directory, "cut.backup"), bytes.subarray(0, end));

@@ -23,7 +23,7 @@ async function put(key: string, value: string): Promise<number> {
   return Number((await run(`kv put ${key} ${value} -o raw`)).stdout);
 }
 
-it("shows what a key and a directory have been, and brings it back", async () => {
+it("shows the history of a key and a directory, and rolls it back", async () => {
   const first = await put("app/db/host", "one");
   await put("app/old/a", "1");
   const then = await put("app/kind", "text");
@@ -61,7 +61,7 @@ it("shows what a key and a directory have been, and brings it back", async () =>
   const dry = (await run(`kv rollback ${then} /app --dry-run`)).stdout;
   expect(dry).toContain("- app/new: 3\n");
   expect(dry).toContain("nothing was stored\n");
-  // A value cannot take the place of a directory in one write.
+  // A value cannot replace a directory in a single write.
   expect((await run(`kv rollback ${then} /app`)).stdout).toMatch(
     /^rolled back 6 keys to revision \d+: 2 writes, revision \d+\n$/u,
   );
@@ -69,7 +69,7 @@ it("shows what a key and a directory have been, and brings it back", async () =>
   expect((await run(`kv rollback ${then}`)).stdout).toBe("nothing to roll back\n");
 });
 
-it("prints JSON of what is in a directory, and of what a rollback does", async () => {
+it("prints a directory tree and a rollback as JSON", async () => {
   const json = async (line: string): Promise<unknown> =>
     JSON.parse((await run(`${line} -o json`)).stdout);
   const then = await put("json/a/b", "1");
@@ -87,7 +87,7 @@ it("prints JSON of what is in a directory, and of what a rollback does", async (
   expect(await json(rollback)).toEqual({ writes: 0, revision: null, changes: [] });
 });
 
-it("lists all pages of one revision, as long as the history has it", async () => {
+it("lists all pages at one revision while the history retains it", async () => {
   const endpoints = cluster.nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   await using raft = new RaftClient({ endpoints });
   const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
@@ -108,7 +108,7 @@ it("lists all pages of one revision, as long as the history has it", async () =>
   expect(await read(forget)).toEqual(["old", "old", "newer"]);
 });
 
-it("says which revisions there are when it is asked for another one", async () => {
+it("names the available revisions when an unavailable one is requested", async () => {
   const last = await put("old/a", "1");
   const future = (await run(`kv diff ${last + 1000}`)).stderr.split("\n  ");
   expect(future[0]).toBe("dt: DT_KV_FUTURE_REVISION: the requested revision is a future revision");
@@ -126,7 +126,7 @@ it("says which revisions there are when it is asked for another one", async () =
   expect(lease.stderr).toMatch(/^dt: DT_KV_LEASE_TTL: .*\n {2}leader: .*\n$/u);
 });
 
-it("rolls back many keys only when it is told so", async () => {
+it("requires --yes to roll back many keys", async () => {
   const before = await put("many/0", "0");
   const puts = Array.from({ length: 120 }, (_, i) => ({ op: "put", key: `many/${i}`, value: "x" }));
   await run("kv txn -", JSON.stringify({ success: puts }));
@@ -137,7 +137,7 @@ it("rolls back many keys only when it is told so", async () => {
   expect((await run("kv list many -o raw")).stdout).toBe("many/0\n");
 });
 
-it("says by its exit code which way a transaction went, and what is wrong with one", async () => {
+it("reports the branch of a transaction in the exit code, and explains an invalid transaction", async () => {
   const txn = {
     compare: [{ key: "txn", exists: false }],
     success: [{ op: "put", key: "txn", value: "1" }],
@@ -151,7 +151,7 @@ it("says by its exit code which way a transaction went, and what is wrong with o
   expect(wrong.stderr).toContain("sucess");
 });
 
-it("keeps as much history as it is told to", async () => {
+it("applies the configured history retention", async () => {
   const first = await put("kept", "1");
   for (const value of ["2", "3", "4"]) {
     await put("kept", value);

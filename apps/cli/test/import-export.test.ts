@@ -13,7 +13,7 @@ const FIXTURE = fileURLToPath(new URL("../../test/fixtures/shop.yaml", import.me
 const { cluster, directory } = await shareCluster(QUICK);
 const env = { DT_ENDPOINTS: cluster.endpoints };
 
-/** YAML of few lines with a leaf that stands in it a thousand million times. */
+/** A short YAML document whose aliases expand to a billion copies of a leaf. */
 function manyCopies(leaf: string): string {
   const lines = [`a0: &a0 ${leaf}`];
   for (let i = 1; i <= 9; i++) {
@@ -27,7 +27,7 @@ function dt(argv: readonly string[], options: RunOptions = {}) {
 }
 
 describe("import and export", () => {
-  it("bring a real file of more than 1,000 leaves back equal, through the program itself", async () => {
+  it("round-trip a real file of more than 1,000 leaves through the executable", async () => {
     const options = { cwd: directory, env };
     const imported = await new DtProcess(
       ["kv", "import", FIXTURE, "--prefix", "shop"],
@@ -42,13 +42,13 @@ describe("import and export", () => {
     const file = join(directory, "out", "tree.yaml");
     expect(exported.stdout).toBe(`1662 leaves written to ${file}\n`);
     const [output = "", original = ""] = [file, FIXTURE].map((name) => readFileSync(name, "utf8"));
-    // Its characters are kept, which are not those of a number's usual text.
+    // The source text is kept, and it is not the canonical form of the number.
     const input = original.replace("0x1F", '"0x1F"');
     expect(parse(output)).toEqual(parse(input));
     expect(parse(output, { mapAsMap: true })).toEqual(parse(input, { mapAsMap: true }));
   });
 
-  it("show their progress on a terminal, and end a printed value with a line there", async () => {
+  it("show progress on a terminal, where a printed value ends with a newline", async () => {
     const options = { stdin: "a: 1\nb: 2\n", isTerminal: true };
     const imported = await dt(["kv", "import", "-", "--prefix", "seen"], options);
     expect(imported.stderr).toContain("import ");
@@ -59,7 +59,7 @@ describe("import and export", () => {
     expect(got.stdout).toBe("1\n");
   });
 
-  it("bring JSON back equal, from the standard input to the standard output", async () => {
+  it("round-trip JSON from stdin to stdout", async () => {
     const input = { list: [1, "1", null, [], {}], "a/b": { "": true }, long: "x".repeat(5000) };
     await dt(["kv", "import", "-", "--prefix", "json", "--format", "json"], {
       stdin: JSON.stringify(input),
@@ -69,14 +69,14 @@ describe("import and export", () => {
     expect((await dt(["kv", "get", "json/list/@1"])).stdout).toBe('"1"');
   });
 
-  it("bring a document of one value back", async () => {
+  it("round-trip a document with a single value", async () => {
     await dt(["kv", "import", "-", "--prefix", "single"], { stdin: "just this\n" });
     expect((await dt(["kv", "get", "single"])).stdout).toBe("just this");
     const { stdout } = await dt(["kv", "export", "-", "--prefix", "single"]);
     expect(parse(stdout)).toBe("just this");
   });
 
-  it("name every problem of a document, and then store nothing of it", async () => {
+  it("report every problem of a document and store none of it", async () => {
     const big = "x".repeat(MAX_VALUE_BYTES + 1);
     const stdin = JSON.stringify({ fine: 1, big, ["k".repeat(9000)]: 1, bad: "\ud800" });
     const argv = ["kv", "import", "-", "--prefix", "problems", "--format", "json"];
@@ -97,7 +97,7 @@ describe("import and export", () => {
     ["yaml", "a: *nothing\n", /line 1: the alias \*nothing is not defined/u],
     ["yaml", "? !!binary gA==\n: 2\n", /line 1: binary data cannot be a key/u],
     ["json", '{"a": }', /not JSON/u],
-  ])("refuse %s that is not a tree: %j", async (format, stdin, message) => {
+  ])("reject %s that is not a tree: %j", async (format, stdin, message) => {
     const argv = ["kv", "import", "-", "--prefix", "broken", "--format", format];
     const { code, stderr } = await dt(argv, { stdin });
     expect(code).toBe(CliExit.usage);
@@ -108,14 +108,14 @@ describe("import and export", () => {
     ["values", "x", /the document has more than 1000000 leaves/u],
     ["what cannot be stored", String.raw`"\ud800"`, /the string is not valid Unicode/u],
     ["what cannot be read", "{[]: 1}", /a map or a list cannot be a key/u],
-  ])("refuse aliases that make a thousand million of %s", async (_name, leaf, message) => {
+  ])("reject aliases that expand to a billion copies of %s", async (_name, leaf, message) => {
     const argv = ["kv", "import", "-", "--prefix", "copies"];
     const { code, stderr } = await dt(argv, { stdin: manyCopies(leaf) });
     expect(code).toBe(CliExit.usage);
     expect(stderr).toMatch(message);
   });
 
-  it("say which leaves were refused, and that the others are stored", async () => {
+  it("report the rejected leaves and store the others", async () => {
     await dt(["kv", "put", "mixed/a", "a value where the document has a map"]);
     const stdin = "a: { b: 1 }\nc: 2\n";
     const { code, stderr } = await dt(["kv", "import", "-", "--prefix", "mixed"], { stdin });
@@ -125,7 +125,7 @@ describe("import and export", () => {
     expect((await dt(["kv", "get", "mixed/c"])).stdout).toBe("2");
   });
 
-  it("write a file anew with the rights that it had", async () => {
+  it("preserve the permissions of an overwritten file", async () => {
     await dt(["kv", "put", "again/a", "1"]);
     const argv = ["kv", "export", "again", "--prefix", "again"];
     await dt(argv);
@@ -135,7 +135,7 @@ describe("import and export", () => {
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
-  it("do not write what makes no document", async () => {
+  it("reject a tree that cannot be represented as a document", async () => {
     await dt(["kv", "put", "odd/list/@0", "item"]);
     await dt(["kv", "put", "odd/list/name", "key"]);
     const { code, stderr } = await dt(["kv", "export", "odd", "--prefix", "odd"]);
@@ -145,7 +145,7 @@ describe("import and export", () => {
     expect(nothing.code).toBe(CliExit.notFound);
   });
 
-  it("do not write to JSON what it has no word for", async () => {
+  it("reject values that JSON cannot represent", async () => {
     await dt(["kv", "import", "-", "--prefix", "infinite"], { stdin: "a: [.inf]\n" });
     const argv = ["kv", "export", "-", "--prefix", "infinite"];
     expect((await dt([...argv, "--format", "json"])).stderr).toContain(
@@ -166,7 +166,7 @@ describe("import", () => {
     return nodes.map(({ key, value = "/" }) => `${key}=${value}`);
   }
 
-  it.each(["yaml", "json"])("brings binary values back through %s", async (format) => {
+  it.each(["yaml", "json"])("round-trips binary values through %s", async (format) => {
     const bytes = Buffer.from([0, 0xff, 0x80, 10]);
     await dt(["kv", "put", "binary/in/a", "-"], { stdin: bytes });
     await dt(["kv", "put", "binary/in/b", '"quoted"']);
@@ -178,7 +178,7 @@ describe("import", () => {
     expect((await dt(["kv", "get", `binary/${format}/b`])).stdout).toBe('"quoted"');
   });
 
-  it("knows by the name of a file what it is written in", async () => {
+  it("detects the format from the file name", async () => {
     writeFileSync(join(directory, ".env"), "export HOST='10.0.0.5'\nPORT=8080\n");
     writeFileSync(join(directory, "tsconfig.json"), '{ // ours\n "strict": true, }\n');
     writeFileSync(join(directory, "app.properties"), "db.host = x\\\n  y\n");
@@ -193,7 +193,7 @@ describe("import", () => {
     ]);
   });
 
-  it("that is interrupted says how much is stored", async () => {
+  it("reports how much was stored when it is interrupted", async () => {
     const big = Object.fromEntries(
       Array.from({ length: 60_000 }, (_, i) => [`k${i}`, "x".repeat(900)]),
     );
@@ -202,7 +202,7 @@ describe("import", () => {
     const running = new DtProcess(argv, { cwd: directory, env });
     const listing = ["kv", "list", "interrupted", "--limit", "1"];
     while ((await dt(listing)).code !== CliExit.ok) {
-      // Its first leaves are on their way.
+      // Wait until the first leaves are stored.
     }
     running.kill("SIGINT");
     const { code, stderr } = await running.finished();
@@ -212,7 +212,7 @@ describe("import", () => {
     expect(stdout.trimEnd().split("\n")).toHaveLength(Number(stored));
   });
 
-  it("of nothing stores nothing, and says so", async () => {
+  it("stores nothing for an empty document, and reports that", async () => {
     const { code, stdout } = await importText("# later\n", "--prefix", "empty");
     expect({ code, stdout }).toEqual({ code: 0, stdout: "- is empty: nothing was stored\n" });
     expect((await dt(["kv", "get", "empty"])).code).toBe(CliExit.notFound);
@@ -221,7 +221,7 @@ describe("import", () => {
     expect(pruned.stderr).toContain("dt kv del -r listed");
   });
 
-  it("shows with --dry-run what it would do, and does nothing", async () => {
+  it("shows the planned changes with --dry-run and applies none", async () => {
     await importText("same: 1\nother: old\ngone: {a: 1}\n", "--prefix", "dry");
     const before = await listed("dry");
     const next = "same: 1\nother: new\nmore: {}\nlong: |\n  a\n  b\n";
@@ -243,7 +243,7 @@ describe("import", () => {
     expect(blocked.stderr).toContain("1 stored keys conflict with the document, such as dry/other");
   });
 
-  it("and export say as JSON what they do", async () => {
+  it("prints its result as JSON, as does export", async () => {
     const json = (text: string): unknown => JSON.parse(text);
     const argv = ["--prefix", "told", "-o", "json"];
     const first = await importText("a: 1\nb: {}\nc: 3\n", ...argv);
@@ -268,7 +268,7 @@ describe("import", () => {
     expect(json(nothing.stdout)).toEqual({ stored: 0, removed: 0 });
   });
 
-  it("removes with --prune what the document does not have, and what is in its way", async () => {
+  it("removes absent and conflicting keys with --prune", async () => {
     await importText("a: 1\nb: {c: 1, d: 2}\ne: {f: {g: 1}}\nh: {}\n", "--prefix", "prune");
     const { stdout } = await importText(
       "a: {x: 1}\nb: {c: 3}\ne: 5\n",
@@ -286,7 +286,7 @@ describe("import", () => {
     ]);
   });
 
-  it("removes many keys only when it is told so", async () => {
+  it("requires --yes to remove many keys", async () => {
     const many = Object.fromEntries(Array.from({ length: 11 }, (_, i) => [`k${i}`, i]));
     await importText(JSON.stringify(many), "--prefix", "many");
     const argv = ["--prefix", "many", "--prune"];
@@ -304,7 +304,7 @@ describe("a prefix with two slashes", () => {
   it.each([
     ["import", "-"],
     ["export", "-"],
-  ])("is refused like any key with an empty name: %s", async (command, file) => {
+  ])("is rejected like any key with an empty segment: %s", async (command, file) => {
     await dt(["kv", "put", "slashes/host", "here"]);
     const argv = ["kv", command, file, "--prefix", "//slashes"];
     const { code, stdout, stderr } = await dt(argv, { stdin: "host: there\n" });

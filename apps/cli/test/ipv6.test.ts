@@ -28,7 +28,7 @@ it.runIf(hasIpv6)("members at IPv6 addresses are added, changed and removed", as
   const dt = (...argv: readonly string[]) =>
     run(argv, { cwd: directory, env: { DT_ENDPOINTS: `[${HOST}]:${port}` } });
   while ((await dt("cluster", "status")).code !== CliExit.ok) {
-    // It starts.
+    // Wait for the server to start.
   }
 
   const added = await dt("cluster", "add", `2=[${HOST}]:${other}`, "--observer");
@@ -37,7 +37,7 @@ it.runIf(hasIpv6)("members at IPv6 addresses are added, changed and removed", as
   const changed = await dt("cluster", "change", "--voter", `1=[${HOST}]:${port}`);
   expect(changed).toMatchObject({ code: CliExit.ok, stderr: "" });
 
-  // Nobody runs there: it follows from when it does.
+  // No node runs at this address, so the new member cannot catch up.
   const halfway = await dt("cluster", "add", `3=[${HOST}]:${other}`, "--timeout", "5000");
   expect(halfway.code).toBe(CliExit.failed);
   expect(halfway.stderr).toContain("node 3 has not caught up and remains a non-voting observer");

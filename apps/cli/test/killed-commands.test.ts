@@ -15,7 +15,7 @@ function sorted(ids: readonly number[]): string {
 }
 
 it(
-  "commands that are killed after each change that they make end their work when they are repeated, and no call fails",
+  "commands that are killed after each step complete when rerun, and no call fails",
   async () => {
     const directory = scratchDirectory();
     const cluster = await startCluster({ directory, settings: QUICK });
@@ -25,7 +25,7 @@ it(
     const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
     const { endpoints } = cluster;
 
-    /** Who is a member of what, and who is about to be. */
+    /** The current and pending members of each group. */
     const look = async () => {
       const { nodes, groups } = await admin.look();
       return {
@@ -37,7 +37,7 @@ it(
         ]),
       };
     };
-    /** How often it had to be killed. */
+    /** Reruns a command until it completes. Returns how often it was killed. */
     const insist = async (...words: readonly string[]): Promise<number> => {
       for (let kills = 0; ; kills++) {
         const before = JSON.stringify(await look());

@@ -13,7 +13,7 @@ function dt(argv: readonly string[], options: RunOptions = {}) {
 }
 
 describe("watch", () => {
-  it("prints what is written until it is stopped", async () => {
+  it("prints changes until it is stopped", async () => {
     const put = await dt(["kv", "put", "seen/a", "1"]);
     const from = String(Number(put.stdout.split(" ")[1]));
     const watch = new DtProcess(["kv", "watch", "seen", "-r", "--from", from], { env });
@@ -28,7 +28,7 @@ describe("watch", () => {
     );
   });
 
-  it("prints a line of JSON for each write, beginning with what is there", async () => {
+  it("prints one JSON line per write, starting with the current state", async () => {
     await dt(["kv", "put", "told/a", "1"]);
     const argv = ["kv", "watch", "told/a", "--initial", "--limit", "1", "-o", "json"];
     const { code, stdout } = await dt(argv);
@@ -41,7 +41,7 @@ describe("watch", () => {
 });
 
 describe("put, get and del", () => {
-  it("say in JSON who has answered", async () => {
+  it("include the responding member in the JSON header", async () => {
     const ask = async (argv: readonly string[]): Promise<unknown> =>
       JSON.parse((await dt(["kv", ...argv, "-o", "json"])).stdout);
     const header = { clusterId: expect.any(String), memberId: expect.any(Number) };
@@ -61,7 +61,7 @@ describe("put, get and del", () => {
     expect((await dt(["kv", "del", "basic/key"])).code).toBe(CliExit.notFound);
   });
 
-  it("take a value from the standard input and from a file, byte for byte", async () => {
+  it("read a value from stdin and from a file, byte for byte", async () => {
     await dt(["kv", "put", "input/stdin", "-"], { stdin: "two\nlines\n" });
     expect((await dt(["kv", "get", "input/stdin"])).stdout).toBe("two\nlines\n");
     const bytes = Buffer.from([0, 1, 0xff, 0x0a]);
@@ -85,7 +85,7 @@ describe("put, get and del", () => {
     expect(table.split("\n")[0]).toMatch(/^KEY\s+VALUE\s+REVISION\s+VERSION\s+UPDATED$/u);
   });
 
-  it("explain a refusal by its code, who leads and what to do", async () => {
+  it("report a rejection with its code, the leader and a hint", async () => {
     await dt(["kv", "put", "refused/dir/key", "x"]);
     const put = await dt(["kv", "put", "refused/dir", "x"]);
     expect(put.code).toBe(CliExit.failed);
@@ -105,7 +105,7 @@ describe("put, get and del", () => {
 });
 
 describe("list", () => {
-  it("prints a directory, everything below it, or keys alone", async () => {
+  it("prints a directory, its whole subtree, or only keys", async () => {
     for (const key of ["b", "a/x", "a/y", "c"]) {
       await dt(["kv", "put", `listed/${key}`, key]);
     }
@@ -125,7 +125,7 @@ describe("list", () => {
     expect(value.stderr).toContain("DT_KV_NOT_DIRECTORY");
   });
 
-  it("goes on over all pages", async () => {
+  it("continues across all pages", async () => {
     const tree = Object.fromEntries(Array.from({ length: 2500 }, (_, i) => [`key-${i}`, i]));
     const imported = await dt(["kv", "import", "-", "--prefix", "pages", "--format", "json"], {
       stdin: JSON.stringify(tree),
@@ -139,7 +139,7 @@ describe("list", () => {
 });
 
 describe("cas", () => {
-  it("stores only over what is expected", async () => {
+  it("stores only if the expectation holds", async () => {
     const cas = (...argv: string[]) => dt(["kv", "cas", "swap/key", ...argv, "-o", "raw"]);
     const first = await cas("one", "--expect-absent");
     expect(first.code).toBe(CliExit.ok);

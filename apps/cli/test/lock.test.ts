@@ -10,7 +10,7 @@ let env: NodeJS.ProcessEnv;
 beforeAll(async () => {
   cluster = await startCluster({ directory, nodeCount: 1 });
   env = { DT_ENDPOINTS: cluster.endpoints };
-  // A new cluster has locks as soon as its members know each other's versions.
+  // A new cluster supports locks once its members know each other's versions.
   await vi.waitFor(async () => {
     expect(await dt(["kv", "lock", "ready", "--", "true"], { env })).toMatchObject({ code: 0 });
   }, 60_000);
@@ -18,12 +18,12 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.close());
 
-/** Prints the token, and goes on until its input ends, or for ever. */
+/** Runs a shell script under the lock `job`. */
 function locked(script: string): DtProcess {
   return new DtProcess(["kv", "lock", "job", "--", "sh", "-c", script], { env });
 }
 
-it("lock runs one command at a time, with a token, and ends as it does", async () => {
+it("lock runs one command at a time, passes a token and exits with the command's code", async () => {
   const first = locked("echo $DT_LOCK_TOKEN; exec sleep 1000");
   await vi.waitFor(() => expect(first.stdout).toMatch(/^\d+\n$/u), 60_000);
   const refused = await dt(["kv", "lock", "job", "--no-wait", "--", "true"], { env });
@@ -36,7 +36,7 @@ it("lock runs one command at a time, with a token, and ends as it does", async (
   expect(Number(stdout)).toBeGreaterThan(Number(first.stdout));
 });
 
-it("lock ends its command when the lock is lost", async () => {
+it("lock terminates its command when the lock is lost", async () => {
   const holder = locked("echo $DT_LOCK_KEY; exec sleep 1000");
   await vi.waitFor(() => expect(holder.stdout).toContain("job@"), 60_000);
   await dt(["kv", "del", holder.stdout.trim()], { env });
@@ -45,7 +45,7 @@ it("lock ends its command when the lock is lost", async () => {
   expect(stderr).toContain("DT_KV_LOCK_LOST");
 });
 
-it("lock says that there is no such command, and leaves the lock to others", async () => {
+it("lock reports a missing command and releases the lock", async () => {
   const missing = await dt(["kv", "lock", "none", "--", "/no/such/command"], { env });
   expect(missing).toMatchObject({
     code: 2,
@@ -55,7 +55,7 @@ it("lock says that there is no such command, and leaves the lock to others", asy
   expect(next).toMatchObject({ code: 0 });
 });
 
-it("elect without a command prints who leads", async () => {
+it("elect without a command prints the leader", async () => {
   expect(await dt(["kv", "elect", "boss", "--limit", "1"], { env })).toMatchObject({
     code: 0,
     stdout: "nobody\n",

@@ -28,9 +28,9 @@ const GROUP = 2;
 /** A data directory after a crash. */
 interface Crashed {
   readonly packed: Buffer;
-  /** Of the groups from 1 on. */
+  /** One sum per group, starting at group 1. */
   readonly sums: readonly number[];
-  /** The only place that has the last entries. */
+  /** Matches the only files that contain the last entries. */
   readonly place: RegExp;
 }
 
@@ -52,7 +52,7 @@ function amount(value: number): Buffer {
   return payload;
 }
 
-/** Appends each payload in a flush of its own. */
+/** Appends each payload in a separate flush. */
 async function append(log: FileLog, payloads: readonly Buffer[]): Promise<number[]> {
   const chains = [(await log.open()).lastChain];
   for (const payload of payloads) {
@@ -98,7 +98,7 @@ function filesIn(path: string): string[] {
   return names.filter((name) => lstatSync(join(path, name)).isFile()).toSorted();
 }
 
-/** Every name, with its content, its mode and the time of its last change. */
+/** Lists every file with its content, mode and modification time. */
 function fingerprint(path: string): string[] {
   const names = ["", ...readdirSync(path, { recursive: true, encoding: "utf8" })];
   return names.toSorted().map((name) => {
@@ -140,7 +140,7 @@ async function dump(path: string, groupId: number): Promise<Buffer[]> {
   );
 }
 
-/** Flips a bit in the last place where a file has `bytes`. */
+/** Flips a bit in the last occurrence of `bytes` in a file. */
 function damage(path: string, name: string, bytes: Buffer): Buffer {
   const content = readFileSync(join(path, name));
   const at = content.lastIndexOf(bytes);
@@ -150,7 +150,7 @@ function damage(path: string, name: string, bytes: Buffer): Buffer {
   return content.subarray(at - 16, at + bytes.length);
 }
 
-/** Damages an entry of `GROUP` that no segment has, and that later writes follow. Returns the damaged bytes. */
+/** Corrupts an entry of `GROUP` that is in no segment and is followed by later writes. Returns the corrupt bytes. */
 async function damageNewEntry(path: string, fixture: Crashed): Promise<Buffer> {
   const clean = await unpack(fixture);
   await dt(["log", "repair", clean, "--yes"]);
@@ -162,7 +162,7 @@ async function damageNewEntry(path: string, fixture: Crashed): Promise<Buffer> {
   return damage(path, names[0] ?? "", record.subarray(16));
 }
 
-/** Starts the groups on this node alone, and returns what they have applied. */
+/** Starts the groups as a single-node cluster and returns the applied sums. */
 async function startAlone(path: string, groupCount: number): Promise<number[]> {
   const { clusterId = "" } = (await readIdentity(nodeFileSystem, path)) ?? {};
   const data = await DataDirectory.open({ path, clusterId, nodeId: 1 });
@@ -192,7 +192,7 @@ async function startAlone(path: string, groupCount: number): Promise<number[]> {
 describe.each(["the journal", "bundles"])("after a crash with entries only in %s", (name) => {
   const fixture = (): Crashed => crashed.get(name) as Crashed;
 
-  test.each(["intact", "damaged"])("no command that only looks changes %s data", async (state) => {
+  test.each(["intact", "damaged"])("read-only commands do not modify %s data", async (state) => {
     const path = await unpack(fixture());
     if (state === "damaged") {
       await damageNewEntry(path, fixture());
@@ -228,7 +228,7 @@ describe.each(["the journal", "bundles"])("after a crash with entries only in %s
     expect((await dt(["log", "verify", path, "-o", "json"])).stdout).toBe(verified.stdout);
   });
 
-  test("dump, verify and repair report damage there", async () => {
+  test("dump, verify and repair report corruption in those entries", async () => {
     const path = await unpack(fixture());
     await damageNewEntry(path, fixture());
     const dumped = await dt(["log", "dump", path, "--group", `${GROUP}`]);
@@ -247,7 +247,7 @@ describe.each(["the journal", "bundles"])("after a crash with entries only in %s
     expect(await startAlone(path, sums.length)).toEqual(sums);
   });
 
-  test("recover names the damage and keeps a copy of it, and the node starts", async () => {
+  test("recover reports the corruption and keeps a copy of it, and the node starts", async () => {
     const path = await unpack(fixture());
     const { sums } = fixture();
     const payloads = await dump(path, GROUP);
@@ -274,7 +274,7 @@ test("recover keeps all entries of groups whose status is missing or unreadable"
   expect(await startAlone(path, sums.length)).toEqual(sums);
 });
 
-test("recover does not say done while a group of another program is unreadable", async () => {
+test("recover reports an incomplete result if a group of another program is unreadable", async () => {
   const path = await unpack(crashed.get("the journal") as Crashed);
   writeFileSync(join(path, "3", "log", "00000000000000000001.log"), "");
   const { code, stdout } = await dt(["log", "recover", path, ...RECOVER, ...CONFIRM]);
@@ -290,10 +290,10 @@ test("dump shows the entries that a running node has only in its journal", () =>
 describe.each([
   ["recover", [...RECOVER, ...CONFIRM]],
   ["repair", ["--keep-whole", "--confirm", "group 2 loses all entries from 3 on"]],
-])("%s of a log with damage in an old segment", (command, flags) => {
+])("%s of a log with corruption in an old segment", (command, flags) => {
   const payloads = Array.from({ length: 40 }, (_, at) => Buffer.alloc(500, `<entry ${at + 1}>`));
 
-  /** Entry 3 of `GROUP` is damaged. */
+  /** Creates a data directory in which entry 3 of `GROUP` is corrupt. */
   async function stored(snapshotIndex: number, kind: string): Promise<string> {
     const path = join(root, String(count++));
     const data = await DataDirectory.open({ path, clusterId: "crash", nodeId: 1 });

@@ -11,7 +11,7 @@ import { payloadDecoder } from "../src/log/payload-decoder.ts";
 import { dt } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
-/** A snapshot of another cluster, in a file that does not say so. */
+/** A snapshot of another cluster, in a file that does not record the cluster id. */
 const RELEASED = fileURLToPath(
   new URL("../../test/released/bdf1e77/snapshot.file", import.meta.url),
 );
@@ -48,7 +48,7 @@ function only(path: string, suffix: string): string {
 }
 
 describe("log repair", () => {
-  it("finds nothing to do in a directory that was closed", async () => {
+  it("finds nothing to repair after a clean shutdown", async () => {
     const { code, stdout } = await run("log", "repair", "cluster/node-1");
     expect(code).toBe(CliExit.ok);
     expect(stdout).toMatch(/ good$/mu);
@@ -57,20 +57,20 @@ describe("log repair", () => {
   it.each([
     ["verify", ["log", "verify", "cluster/node-1"]],
     ["repair", ["log", "repair", "cluster/node-1"]],
-  ])("%s shows how far it is, on a terminal only", async (_, argv) => {
+  ])("%s shows progress only on a terminal", async (_, argv) => {
     const watched = await dt(argv, { cwd: directory, isTerminal: true });
     expect(watched.code).toBe(CliExit.ok);
     expect(watched.stderr).toMatch(/segments .* 100% 1\/1/u);
     expect((await run(...argv)).stderr).toBe("");
   });
 
-  it("refuses a directory in use", () => {
+  it("rejects a directory in use", () => {
     const [repair] = whileRunning;
     expect(repair?.code).toBe(CliExit.failed);
     expect(repair?.stderr).toContain("DT_LOG_IN_USE");
   });
 
-  it("cuts a torn end, but only when it is told to", async () => {
+  it("truncates a torn tail only with --yes", async () => {
     const group = await copy("torn");
     const segment = only(join(group, "log"), ".log");
     const bytes = Buffer.concat([readFileSync(segment), Buffer.alloc(200)]);
@@ -92,7 +92,7 @@ describe("log repair", () => {
     expect((await run("log", "verify", "torn")).code).toBe(CliExit.ok);
   });
 
-  it("says that damaged entries come from others", async () => {
+  it("reports that corrupt entries are fetched from peers", async () => {
     const group = await copy("damaged");
     const segment = only(join(group, "log"), ".log");
     const bytes = readFileSync(segment);
@@ -105,7 +105,7 @@ describe("log repair", () => {
     expect(both.code).toBe(CliExit.usage);
   });
 
-  it("keeps what is whole where no other member has the rest, after a sentence that names what is lost", async () => {
+  it("keeps the intact prefix with --keep-whole, after a confirmation that names the loss", async () => {
     const group = await copy("alone");
     const segment = only(join(group, "log"), ".log");
     const bytes = readFileSync(segment);
@@ -127,7 +127,7 @@ describe("log repair", () => {
 });
 
 describe("log adopt", () => {
-  it("takes over a copy of a directory, but only when it is told to", async () => {
+  it("adopts a copied directory only with --yes", async () => {
     cpSync(join(directory, "cluster/node-1"), join(directory, "cloned"), { recursive: true });
     const refused = await run("log", "repair", "cloned", "--yes");
     expect(refused.code).toBe(CliExit.failed);
@@ -151,7 +151,7 @@ describe("snapshot", () => {
     expect(stdout).toMatch(/ good$/mu);
   });
 
-  it("ends with 1 at a damaged block, and does not save it", async () => {
+  it("exits with 1 for a corrupt block, and does not save it", async () => {
     const group = await copy("rotten");
     const data = join(only(join(group, "snapshot"), ""), "data");
     const bytes = readFileSync(data);
@@ -166,7 +166,7 @@ describe("snapshot", () => {
     expect(readdirSync(directory)).not.toContain("rotten.snapshot");
   });
 
-  it("saves to a file and restores it, but only when it is told to", async () => {
+  it("saves to a file, and restores it only with --yes", async () => {
     expect((await run("snapshot", "save", "cluster/node-1", "a.snapshot")).code).toBe(CliExit.ok);
     const again = await run("snapshot", "save", "cluster/node-1", "a.snapshot");
     expect(again.code).toBe(CliExit.usage);
@@ -185,7 +185,7 @@ describe("snapshot", () => {
     expect(restored.length).toBeGreaterThan(8);
   });
 
-  it("is not restored into a node of another cluster, or of another past", async () => {
+  it("is not restored into a node of another cluster or history", async () => {
     await run("snapshot", "save", "cluster/node-1", "c.snapshot");
     const path = join(directory, "other");
     await (await DataDirectory.open({ path, clusterId: "other", nodeId: 1 })).close();
@@ -204,7 +204,7 @@ describe("snapshot", () => {
     }
   });
 
-  it("refuses a file of which any part is wrong", async () => {
+  it("rejects a truncated or corrupt file", async () => {
     await run("snapshot", "save", "cluster/node-1", "b.snapshot");
     const whole = readFileSync(join(directory, "b.snapshot"));
     const wrongs = [
@@ -237,7 +237,7 @@ describe("snapshot", () => {
 describe("log dump", () => {
   const record = { file: "", offset: 0, index: 1, term: 1, bizType: 1, timestampMs: 0, chain: 0 };
 
-  it("decodes configurations, and other payloads by a .proto file", async () => {
+  it("decodes configuration entries, and other payloads with a .proto file", async () => {
     const file = join(directory, "thing.proto");
     const source =
       'syntax = "proto3"; package a; message Thing { string name = 1; uint64 size = 2; }';
@@ -255,7 +255,7 @@ describe("log dump", () => {
     expect(decode({ ...record, type: EntryType.config, payload: garbage })).toBeNull();
   });
 
-  it("refuses a type without a file and a file without the type", async () => {
+  it("rejects --message without --proto, and a missing .proto file", async () => {
     const alone = await run("log", "dump", "cluster/node-1", "--message", "a.Thing");
     expect(alone.code).toBe(CliExit.usage);
     const missing = await run("log", "dump", "cluster/node-1", "--proto", "x", "--message", "a.B");

@@ -46,7 +46,7 @@ function damagedCopy(name: string, text: string): void {
 }
 
 describe("log verify", () => {
-  it("finds the copies of a cluster equal", async () => {
+  it("reports that the replicas of a cluster are equal", async () => {
     const { code, stdout, stderr } = await run("log", "verify", ...NODES);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout.match(/ good$/gmu)).toHaveLength(3);
@@ -57,14 +57,14 @@ describe("log verify", () => {
     ]);
   });
 
-  it("names the file and the offset of damage, and ends with 1", async () => {
+  it("names the file and offset of corruption, and exits with 1", async () => {
     damagedCopy("damaged", "value");
     const { code, stdout } = await run("log", "verify", "damaged", NODES[1] ?? "");
     expect(code).toBe(CliExit.failed);
     expect(stdout).toMatch(/DT_LOG_CORRUPT: \S*damaged\S+\.log at offset \d+/u);
   });
 
-  it("finds what is gone of a log although the rest of it is good", async () => {
+  it("detects missing entries even if the rest of the log is intact", async () => {
     const segmentsOf = (name: string): string[] => {
       cpSync(join(directory, NODES[0] ?? ""), join(directory, name), { recursive: true });
       const log = join(directory, name, "data", String(KV_GROUP_ID), "log");
@@ -100,7 +100,7 @@ describe("log verify", () => {
     expect(stderr).toMatch(/belongs to cluster .*, but expected cluster /u);
   });
 
-  it("refuses what is no data directory", async () => {
+  it("rejects a path that is not a data directory", async () => {
     const { code, stderr } = await run("log", "verify", "cluster");
     expect(code).toBe(CliExit.usage);
     expect(stderr).toContain("DT_CLI_NO_DATA: cluster is not the data directory of a node");
@@ -108,7 +108,7 @@ describe("log verify", () => {
 });
 
 describe("log dump", () => {
-  it("prints entries, one a line", async () => {
+  it("prints one entry per line", async () => {
     const { code, stdout } = await run("log", "dump", NODES[0] ?? "");
     expect(code).toBe(CliExit.ok);
     expect(stdout).toMatch(/^1 {2}term \d+ .* level {2}\d+ bytes/mu);
@@ -118,7 +118,7 @@ describe("log dump", () => {
     expect(stdout).toMatch(/ normal delete /u);
   });
 
-  it("prints a part of them as JSON", async () => {
+  it("prints a range of entries as JSON", async () => {
     const { stdout } = await run(
       "log",
       "dump",
@@ -140,7 +140,7 @@ describe("log dump", () => {
     expect(Buffer.from(put?.payloadBase64 ?? "", "base64").toString()).toContain("its\tvalue");
   });
 
-  it("ends with an error at damage, behind what is good", async () => {
+  it("prints the intact entries and then fails at the corruption", async () => {
     damagedCopy("torn", "other");
     const { code, stdout, stderr } = await run("log", "dump", "torn");
     expect(code).toBe(CliExit.failed);

@@ -28,7 +28,7 @@ async function members(): Promise<MemberView> {
 }
 
 describe("dt cluster", () => {
-  it("adds, moves the leadership, replaces and removes, on real processes", async () => {
+  it("adds, replaces and removes members and transfers leadership, on real processes", async () => {
     await dt("kv", "put", "before", "changes");
     const place = `${joining.nodeId}=${formatAddress(joining)}`;
     expect((await members()).members.map(({ role }) => role)).toEqual(["voter", "voter", "voter"]);
@@ -42,7 +42,7 @@ describe("dt cluster", () => {
     expect(moved).toMatchObject({ code: CliExit.ok });
     expect((await members()).leaderId).toBe(4);
 
-    // Its leader goes: somebody else leads first, and the command is answered.
+    // Removing the leader transfers leadership first, so the command gets a response.
     expect(await dt("cluster", "remove", "4")).toMatchObject({ code: CliExit.ok });
     const after = await members();
     expect(after.members.map(({ nodeId }) => nodeId)).toEqual([1, 2, 3]);
@@ -50,7 +50,7 @@ describe("dt cluster", () => {
     expect(await dt("kv", "get", "before")).toMatchObject({ stdout: "changes" });
   });
 
-  it("says of a node that is down what became of it, and how to go on", async () => {
+  it("reports the state of an added node that is down, and how to continue", async () => {
     const [port = 0] = await freePorts(1);
     const place = `7=127.0.0.1:${port}`;
     const halfway = await dt("cluster", "add", place, "--timeout", "5000");
@@ -64,7 +64,7 @@ describe("dt cluster", () => {
     expect(await dt("cluster", "remove", "7")).toMatchObject({ code: CliExit.ok, stderr: "" });
   });
 
-  it("says that nobody is where a node is said to have moved, and where it was", async () => {
+  it("warns if a node does not respond at its new address, and names the old address", async () => {
     const [port = 0] = await freePorts(1);
     const { address = "" } = (await members()).members.find(({ nodeId }) => nodeId === 3) ?? {};
     const moved = await dt("cluster", "add", `3=127.0.0.1:${port}`);
@@ -74,7 +74,7 @@ describe("dt cluster", () => {
     expect(await dt("cluster", "add", `3=${address}`)).toMatchObject({ code: 0, stderr: "" });
   });
 
-  it("refuses with a code that names what is wrong", async () => {
+  it("rejects invalid changes with a specific code", async () => {
     const again = await dt("cluster", "add", `4=${formatAddress(joining)}`);
     expect(again.code).toBe(CliExit.failed);
     expect(again.stderr).toContain("DT_RAFT_MEMBERS_INVALID");

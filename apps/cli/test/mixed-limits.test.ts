@@ -18,10 +18,10 @@ it("stores or rejects each write where the nodes have different limits", async (
   await cluster.waitUntilServing();
   const env = { DT_ENDPOINTS: cluster.endpoints };
   const put = (bytes: number) => dt(["kv", "put", "file", "x".repeat(bytes)], { env });
-  // This fails if node 1 leads already.
+  // This fails if node 1 is already the leader.
   await dt(["cluster", "transfer", "1"], { env });
 
-  // Each write needs node 2. This one is larger than its segments, and the next one larger than its frames.
+  // Each write needs node 2. This write is larger than its segments, and the next is larger than its frames.
   expect(await put(500_000)).toMatchObject({ code: 0 });
   expect((await put(1_048_000)).stderr).toContain("DT_RAFT_ENTRY_TOO_LARGE");
   expect(await put(10)).toMatchObject({ code: 0 });

@@ -41,7 +41,7 @@ it("creates a topic, and prints the messages that were sent", async () => {
   expect((await dt(["consume", "orders"])).stdout).toBe("line 4999\n");
 });
 
-it("takes back what it has printed as JSON, byte for byte", async () => {
+it("accepts its own JSON output as input, byte for byte", async () => {
   await dt(["topic", "create", "copy", "--partitions", "2"]);
   await dt(["produce", "copy", "text", "--key", "k", "--header", "a=b"]);
   writeFileSync(join(directory, "bytes"), Buffer.from([0, 255, 10, 1]));
@@ -75,7 +75,7 @@ it("takes back what it has printed as JSON, byte for byte", async () => {
     printed.stdout.split("\n").toSorted(),
   );
 
-  // What is named with the command holds for each message.
+  // Command-line options apply to every message.
   await dt(["topic", "create", "copy3"]);
   const named = ["--partition", "0", "--key", "all", "--header", "from=copy"];
   await dt(["produce", "copy3", "--format", "json", ...named], { stdin: printed.stdout });
@@ -87,7 +87,7 @@ it("takes back what it has printed as JSON, byte for byte", async () => {
   expect(moved.filter((line) => line.includes('"a":"b"'))).toHaveLength(2);
 });
 
-it("says how many messages are stored when a later line is bad", async () => {
+it("reports how many messages were stored when a later line is invalid", async () => {
   await dt(["topic", "create", "part"]);
   const lines = Array.from({ length: 4500 }, (_, at) => `{"value":"${at}"}\n`).join("");
   const produce = ["produce", "part", "--format", "json"];
@@ -98,14 +98,14 @@ it("says how many messages are stored when a later line is bad", async () => {
   expect(read.stdout.trim().split("\n")).toHaveLength(4500);
   expect((await dt(produce, { stdin: "bad" })).code).toBe(CliExit.usage);
 
-  // What is behind a message that the cluster refuses may be on its way by then.
+  // Messages after a rejected one may already be in flight.
   const refused = `{"value":"","partition":9}\n${lines}`;
   expect((await dt(produce, { stdin: refused })).stderr).toMatch(
     /: \d+ messages are stored, not necessarily the first ones: DT_MQ_PARTITION_UNKNOWN: /u,
   );
 });
 
-it("changes, lists and deletes topics, and says what it cannot do", async () => {
+it("alters, lists and deletes topics, and reports invalid requests", async () => {
   await dt(["topic", "create", "short", "--retention", "1h"]);
   const more = await dt([
     "topic",
@@ -134,7 +134,7 @@ it("changes, lists and deletes topics, and says what it cannot do", async () => 
   expect(await dt(["consume", "short"])).toMatchObject({ code: CliExit.ok, stdout: "" });
 });
 
-it("goes on printing what comes", async () => {
+it("tails new messages", async () => {
   await dt(["topic", "create", "live"]);
   await dt(["produce", "live", "one", "two", "three"]);
   const argv = ["mq", "tail", "live", "-n", "2"];
@@ -146,7 +146,7 @@ it("goes on printing what comes", async () => {
   expect(await process.exit).not.toBe(0);
 });
 
-it("sends what a pipe brings, and reads as a member of a group, which goes on where it was", async () => {
+it("produces from a pipe, and resumes from the committed offset of a consumer group", async () => {
   await dt(["topic", "create", "piped"]);
   const argv = ["mq", "produce", "piped"];
   const process = new DtProcess(argv, { env: { DT_ENDPOINTS: cluster.endpoints }, isTyped: true });
@@ -160,7 +160,7 @@ it("sends what a pipe brings, and reads as a member of a group, which goes on wh
   expect((await read("--partition", "0")).stderr).toContain("DT_CLI_USAGE");
 });
 
-it("runs a command for each message, and again when it fails", async () => {
+it("runs a command for each message, and retries it on failure", async () => {
   await dt(["topic", "create", "jobs"]);
   await dt(["topic", "create", "dead"]);
   await dt(["produce", "jobs", "good", "bad", "--tag", "eu"]);
@@ -203,7 +203,7 @@ it("runs a command for each message, and again when it fails", async () => {
   expect((await dt(["queue", "delete", "jobs", "q"])).stdout).toBe("no such queue: q\n");
 });
 
-it("leaves the messages in the queue when it cannot deal with any", async () => {
+it("leaves messages in the queue if the worker cannot process any", async () => {
   await dt(["topic", "create", "kept"]);
   await dt(["topic", "create", "buried"]);
   await dt(["produce", "kept", "one", "two"]);
@@ -222,13 +222,13 @@ it("leaves the messages in the queue when it cannot deal with any", async () => 
 
   expect((await dt(["consume", "buried"])).stdout).toBe("");
   const { stdout } = await dt(["queue", "list", "kept"]);
-  // The second message was given to nobody, the first one is not done.
+  // The second message was never delivered, and the first one is not acknowledged.
   expect(stdout.match(/^[bc] +1 +1$/gmu)).toHaveLength(2);
-  // No message was taken for a command that is not there.
+  // No message was claimed for the missing command.
   expect(stdout).not.toMatch(/^a /mu);
 });
 
-it("goes on when a command cannot be started for a moment, or loses a connection of its own", async () => {
+it("continues when a command temporarily cannot start, or gets SIGPIPE from its own connection", async () => {
   await dt(["topic", "create", "odd"]);
   const words = Array.from({ length: 100 }, (_, at) => `word ${at}`);
   await dt(["produce", "odd", ...words]);
@@ -252,7 +252,7 @@ it("goes on when a command cannot be started for a moment, or loses a connection
   expect(stderr).toContain("sh exited with SIGPIPE at odd/0/");
 });
 
-it("records what its other commands do before it ends because nobody reads its output", async () => {
+it("records the results of its other commands before it exits on a closed output pipe", async () => {
   await dt(["topic", "create", "both"]);
   await dt(["produce", "both", "cut", "slow"]);
   const script = `

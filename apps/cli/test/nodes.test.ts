@@ -19,7 +19,7 @@ async function json<T>(name: string, ...argv: readonly string[]): Promise<T> {
   return JSON.parse(stdout) as T;
 }
 
-it("adds no group with fewer members than usual because a node is down", async () => {
+it("does not add an under-replicated group because a node is down", async () => {
   const last = cluster.node(3);
   await last.stop(60_000);
   const refused = await dt("add-group");
@@ -28,7 +28,7 @@ it("adds no group with fewer members than usual because a node is down", async (
   await last.start();
 });
 
-it("drains a node after it has said what its absence means, and says so until that ends", async () => {
+it("warns about reduced fault tolerance when it drains a node, and shows the drain until it ends", async () => {
   expect(await dt("add-group", "--id", "7")).toMatchObject({ code: CliExit.ok });
   const drained = await dt("drain", "1");
   expect(drained.stderr).toBe(
@@ -44,11 +44,11 @@ it("drains a node after it has said what its absence means, and says so until th
   expect((await dt("status")).stdout).not.toContain("drained");
 });
 
-it("shows what balancing would do, and does it", async () => {
+it("shows the balancing plan and applies it", async () => {
   expect(await dt("add-group", "--id", "8")).toMatchObject({ code: CliExit.ok });
   const leads = async (): Promise<number[]> =>
     (await json<NodeRow[]>("nodes")).map((node) => node.leads);
-  // One node gets the lead of everything; what it leads already it cannot be given.
+  // Make one node the leader of all groups. A transfer fails for a group that the node already leads.
   for (const group of ["1", "7", "8"]) {
     await dt("transfer", "2", "--group", group);
   }
@@ -64,7 +64,7 @@ it("shows what balancing would do, and does it", async () => {
   expect(await dt("balance", "--dry-run")).toMatchObject({ stdout: "nothing to move\n" });
 });
 
-it("balances by itself only for those who leave it running", async () => {
+it("rebalances periodically while balance --every runs", async () => {
   const argv = ["cluster", "balance", "--leaders", "--every", "1", "--timeout", "60000"];
   const balancing = new DtProcess(argv, { env: { DT_ENDPOINTS: cluster.endpoints } });
   const seen = (): string => balancing.stdout + balancing.stderr;
@@ -81,7 +81,7 @@ it("balances by itself only for those who leave it running", async () => {
   expect(await balancing.exit).toBe("SIGINT");
 });
 
-it("replaces a node in every group, and removes one after it has said what that means", async () => {
+it("replaces a node in every group, and warns before it removes one", async () => {
   const joining = await cluster.startJoining();
   const place = `4=${formatAddress(joining)}`;
   const replaced = await dt("replace", "2", place);
@@ -92,7 +92,7 @@ it("replaces a node in every group, and removes one after it has said what that 
     [3, 3],
     [4, 3],
   ]);
-  // To repeat it does no harm.
+  // The command is idempotent.
   expect(await dt("replace", "2", place)).toMatchObject({ code: CliExit.ok, stderr: "" });
   const unknown = await dt("replace", "9", "8=127.0.0.1:1");
   expect(unknown.stderr).toContain("node 9: not a member");

@@ -73,7 +73,7 @@ async function scratch(nodeCount: number) {
       await dt("mq", "produce", name, "old0", "old1", "old2");
       return groupId;
     },
-    /** Adds a group that stores its id. */
+    /** Adds a group and stores the group's id in it. */
     add: async (members: number[], more: Partial<NewGroup> = {}): Promise<number> => {
       const { groupId } = await metadata.add({ kind: "tree", members, ...more });
       if (more.kind === "flat") {
@@ -99,7 +99,7 @@ async function scratch(nodeCount: number) {
         ...keep.flatMap((id) => ["--keep", places[id - 1] ?? ""]),
         ...places.flatMap((place) => ["--start", place]),
       ]),
-    /** Waits until every group has a leader and votes on the nodes that the cluster metadata names. */
+    /** Waits until every group has a leader, and its voters match the cluster metadata. */
     settled: () =>
       vi.waitUntil(async () => {
         const rows = await groups();
@@ -115,7 +115,7 @@ function segmentOf(dataDir: string, groupId: number): string {
   return join(log, readdirSync(log).find((name) => name.endsWith(".log")) ?? "");
 }
 
-test("one command recovers every group of the only survivor, and new nodes widen them again", async () => {
+test("one command recovers every group of the only survivor, and new nodes restore the replica counts", async () => {
   const { cluster, raft, dt, tree, valueIn, add, addTopic, crash, recover, settled } =
     await scratch(3);
   await dt("mq", "topic", "create", "orders");
@@ -155,7 +155,7 @@ test("one command recovers every group of the only survivor, and new nodes widen
   ];
   expect(plan.stdout).toContain(`--confirm "${confirm[1]}"`);
 
-  // A directory in the place of a temporary file interrupts the command in the middle.
+  // A directory at the path of a temporary file interrupts the command halfway.
   const obstacle = join(dataDir, String(own), "group.json.tmp");
   mkdirSync(obstacle);
   expect((await recover(1, [1], "--confirm", nodesOnly)).code).not.toBe(CliExit.ok);
@@ -214,7 +214,7 @@ test("one command recovers every group of the only survivor, and new nodes widen
   expect(await valueIn(pair)).toBe(`<value ${pair}>`);
 });
 
-test("with two survivors, it leaves groups with a majority alone and names those of the other survivor", async () => {
+test("with two survivors, recovery skips groups with a majority and names those of the other survivor", async () => {
   const { cluster, raft, metadata, groups, valueIn, add, addTopic, crash, recover, settled } =
     await scratch(5);
   const majority = await add([1, 2, 3]);

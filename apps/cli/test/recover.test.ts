@@ -22,7 +22,7 @@ import { scratchDirectory } from "./scratch.kit.ts";
 const PATIENCE_MS = 60_000;
 vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
 
-/** Three nodes, and the command as it is run beside their directory `cluster`. */
+/** Starts three nodes in the subdirectory `cluster`, and returns a `dt` that runs in its parent. */
 async function scratch() {
   const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
   const cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 3 });
@@ -35,7 +35,7 @@ async function scratch() {
   return { directory, cluster, dt };
 }
 
-test("M14 when a majority is gone for good a survivor is made the group, after a sentence that names who is given up", async () => {
+test("M14 recovers from a survivor after a permanent majority loss, with a confirmation that names the lost nodes", async () => {
   const { directory, cluster, dt } = await scratch();
   await dt("kv", "put", "kept", "its value");
   const survivor = (await cluster.leader()) ?? cluster.nodes[0]!;
@@ -76,7 +76,7 @@ test("M14 when a majority is gone for good a survivor is made the group, after a
   expect(JSON.parse(stdout)).toMatchObject({ members: [{ nodeId: survivor.nodeId }] });
 });
 
-test("M14 a pair elects nobody by what its witness said before the cluster's own group was recovered", async () => {
+test("M14 a two-replica group elects no leader based on a witness record from before the config group's recovery", async () => {
   const { cluster, dt } = await scratch();
   const groups = async (): Promise<GroupRow[]> => {
     const { stdout } = await dt("cluster", "groups", "-o", "json");
@@ -94,7 +94,7 @@ test("M14 a pair elects nobody by what its witness said before the cluster's own
   await vi.waitUntil(isPair, { timeout: PATIENCE_MS, interval: 200 });
   const leaderId = (await groups()).find(({ groupId }) => groupId === 2)?.leaderId ?? 0;
 
-  // Neither the write nor the word of the witness that allowed it has come to the node that is left.
+  // The survivor receives neither the write nor the witness record that allowed it.
   const survivor = cluster.node(5 - leaderId);
   await survivor.kill();
   await tree.put("alone", "2");
@@ -129,7 +129,7 @@ test("M14 a pair elects nobody by what its witness said before the cluster's own
 const MEMBER = { nodeId: 1, host: "127.0.0.1", port: 7001 };
 const IDENTITY = { clusterId: "tested", nodeId: MEMBER.nodeId };
 
-/** Runs group 1 with the data in `path`, until it has everything and `use` is over. */
+/** Runs group 1 on the data in `path` until it has applied all entries and `use` has completed. */
 async function runGroup<R>(
   path: string,
   stateMachine: StateMachine<R>,
@@ -168,7 +168,7 @@ async function recoverAlone(directory: string): Promise<string> {
   return stdout;
 }
 
-test("M14 the state machine of another program gets nothing that it has not written", async () => {
+test("M14 recovery applies no foreign entries to the state machine of another program", async () => {
   const directory = scratchDirectory();
   const path = join(directory, "data");
   const before = new SnappedSum();
@@ -183,7 +183,7 @@ test("M14 the state machine of another program gets nothing that it has not writ
   expect(after.sum).toBe(before.sum);
 });
 
-test("M14 what witnesses have said is forgotten also where only a snapshot has it", async () => {
+test("M14 recovery also discards witness records that are only in a snapshot", async () => {
   const directory = scratchDirectory();
   const path = join(directory, "data");
   const writer = new ByteWriter();
@@ -192,7 +192,7 @@ test("M14 what witnesses have said is forgotten also where only a snapshot has i
   const wordsIn = ({ directory: tree }: KvStateMachine) => [...valuesIn(tree, "witnesses/2/1")];
   const before = new KvStateMachine();
   await runGroup(path, before, async (propose, group) => {
-    // Refused until the group has the level of directories.
+    // The entry is rejected until the group reaches the feature level for cluster metadata.
     const isStored = async (): Promise<boolean> => {
       await propose(DIRECTORY_KINDS + EntryKind.cas, entry).catch(() => {});
       return wordsIn(before).length === 1;
@@ -236,34 +236,42 @@ class SnappedSum extends SummingMachine {
 test.each([
   ["that ends before its newest snapshot", 0],
   ["with another entry where its snapshot ends", 3],
-])("M14 a log %s is forced after the snapshot, so that the start keeps it", async (_, count) => {
-  const directory = scratchDirectory();
-  const identity = { clusterId: "tested", nodeId: 1 };
-  const data = await DataDirectory.open({ path: join(directory, "data"), ...identity });
-  const log = data.log(1);
-  await log.open();
-  const builder = new BatchBuilder(1024);
-  for (let i = 0; i < count; i++) {
-    builder.add(EntryType.normal, 0, Buffer.from("x"), 0, 1);
-  }
-  const hardState = { term: 2, vote: 0, commitIndex: 0 };
-  const entries = { reset: null, truncateFrom: 0, batches: builder.seal(1, 1, 1, 0) };
-  await new Promise<void>((resolve, reject) => {
-    log.write({ io: { term: 2, sequence: 1 }, hardState, ...entries }, (error) =>
-      error === null ? resolve() : reject(error),
-    );
-  });
-  const snapshots = data.snapshots(1);
-  await snapshots.open();
-  const place = { index: 2, term: 2, chain: 7, timestampMs: 1 };
-  const ofTheStart = { membership: Buffer.alloc(0), membershipIndex: 0 };
-  const writer = await snapshots.create({ id: "a", ...place, ...ofTheStart });
-  await writer.write(Buffer.from("state"));
-  await writer.finish();
-  await data.close();
-  await recoverAlone(directory);
-  const recovered = await DataDirectory.open({ path: join(directory, "data"), ...identity });
-  onTestFinished(() => recovered.close());
-  const state = await recovered.log(1).open();
-  expect(state).toMatchObject({ prevIndex: 2, prevTerm: 2, prevChain: 7, configs: [{ index: 3 }] });
-});
+])(
+  "M14 a log %s gets its forced entry after the snapshot, so that startup keeps it",
+  async (_, count) => {
+    const directory = scratchDirectory();
+    const identity = { clusterId: "tested", nodeId: 1 };
+    const data = await DataDirectory.open({ path: join(directory, "data"), ...identity });
+    const log = data.log(1);
+    await log.open();
+    const builder = new BatchBuilder(1024);
+    for (let i = 0; i < count; i++) {
+      builder.add(EntryType.normal, 0, Buffer.from("x"), 0, 1);
+    }
+    const hardState = { term: 2, vote: 0, commitIndex: 0 };
+    const entries = { reset: null, truncateFrom: 0, batches: builder.seal(1, 1, 1, 0) };
+    await new Promise<void>((resolve, reject) => {
+      log.write({ io: { term: 2, sequence: 1 }, hardState, ...entries }, (error) =>
+        error === null ? resolve() : reject(error),
+      );
+    });
+    const snapshots = data.snapshots(1);
+    await snapshots.open();
+    const place = { index: 2, term: 2, chain: 7, timestampMs: 1 };
+    const ofTheStart = { membership: Buffer.alloc(0), membershipIndex: 0 };
+    const writer = await snapshots.create({ id: "a", ...place, ...ofTheStart });
+    await writer.write(Buffer.from("state"));
+    await writer.finish();
+    await data.close();
+    await recoverAlone(directory);
+    const recovered = await DataDirectory.open({ path: join(directory, "data"), ...identity });
+    onTestFinished(() => recovered.close());
+    const state = await recovered.log(1).open();
+    expect(state).toMatchObject({
+      prevIndex: 2,
+      prevTerm: 2,
+      prevChain: 7,
+      configs: [{ index: 3 }],
+    });
+  },
+);

@@ -38,7 +38,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-/** What `dt cluster status` prints when the others serve, and has all of this in it. */
+/** Polls `dt cluster status` until it succeeds and its output contains all `texts`. Returns the output. */
 async function statusWith(...texts: readonly string[]): Promise<string> {
   for (;;) {
     const { code, stdout } = await run(["cluster", "status"], {
@@ -51,7 +51,7 @@ async function statusWith(...texts: readonly string[]): Promise<string> {
   }
 }
 
-it("a node whose login is refused says so in dt cluster status", async () => {
+it("dt cluster status shows a node whose login is rejected", async () => {
   replaceInConfig(refused, RIGHT, WRONG);
   await cluster.start();
   const status = await statusWith("DT_RPC_UNAUTHENTICATED");
@@ -61,7 +61,7 @@ it("a node whose login is refused says so in dt cluster status", async () => {
   await refused.start();
 });
 
-it("a node that is kept out for its wiped disk says so in dt cluster status, and its peers", async () => {
+it("dt cluster status shows, from both sides, a node that is rejected for its wiped disk", async () => {
   await cluster.waitUntilServing();
   await refused.kill("SIGTERM");
   rmSync(refused.dataDir, { recursive: true });

@@ -73,7 +73,7 @@ function replay(endpoint: string, ...more: string[]) {
   return dt(["rpc", "replay", FILE, "--endpoint", endpoint, ...more], { cwd: directory });
 }
 
-/** Records the traffic of a server to a topic: one call for each text. */
+/** Records the traffic of a server to a topic, with one call per text. */
 async function recordTo(sink: TopicSink, texts: readonly string[]): Promise<void> {
   const recorder = new TrafficRecorder(sink);
   const server = new RpcServer({}, { interceptors: [recorder] });
@@ -88,7 +88,7 @@ async function recordTo(sink: TopicSink, texts: readonly string[]): Promise<void
 }
 
 describe("dt rpc replay", () => {
-  it("takes the newest recording of a topic, or the one that is named", async () => {
+  it("replays the newest recording of a topic, or the named one", async () => {
     const cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 1 });
     onTestFinished(() => cluster.close());
     const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
@@ -115,20 +115,20 @@ describe("dt rpc replay", () => {
     expect((await run()).stderr).toContain("DT_CLI_USAGE");
   }, 120_000);
 
-  it("finds the same answers on a server that is the same", async () => {
+  it("reports equal responses from an identical server", async () => {
     const { code, stdout } = await replay(await serve(upper), "-o", "json");
     expect(JSON.parse(stdout)).toMatchObject({ requests: REQUESTS, equal: REQUESTS, missing: 0 });
     expect(code).toBe(CliExit.ok);
   });
 
-  it("shows what is different on one that is not, and fails", async () => {
+  it("shows the differences from another server, and fails", async () => {
     const { code, stdout } = await replay(await serve(lower), "--in-flight", "3");
     expect(code).toBe(CliExit.failed);
     expect(stdout).toMatch(/different +250\n/);
     expect(stdout).toMatch(/300 +0 +ok {2}6 +ok {2}6/);
   });
 
-  it("shows a progress bar on a terminal, at the recorded pace too", async () => {
+  it("shows a progress bar on a terminal, also at the recorded speed", async () => {
     const endpoint = await serve(upper);
     const args = ["rpc", "replay", FILE, "--endpoint", endpoint, "--speed", "recorded"];
     const { code, stderr } = await dt(args, { cwd: directory, isTerminal: true });
@@ -137,7 +137,7 @@ describe("dt rpc replay", () => {
     expect(code).toBe(CliExit.ok);
   });
 
-  it("reads a torn recording as far as it goes, and says how much is left out", async () => {
+  it("replays the intact part of a torn recording, and reports the unread bytes", async () => {
     const endpoint = await serve(upper);
     const torn = join(directory, "torn.dtr");
     copyFileSync(join(directory, FILE), torn);
@@ -152,7 +152,7 @@ describe("dt rpc replay", () => {
   it.each([
     ["a record", (size: number) => size / 2],
     ["the length of a record", () => 24],
-  ])("fails on a recording that is damaged, in %s", async (_name, placeOf) => {
+  ])("fails on a recording with corruption in %s", async (_name, placeOf) => {
     const endpoint = await serve(upper);
     const bytes = readFileSync(join(directory, FILE));
     const at = Math.floor(placeOf(bytes.length));
@@ -166,7 +166,7 @@ describe("dt rpc replay", () => {
     expect(code).toBe(CliExit.usage);
   });
 
-  it("logs in where the server wants it", async () => {
+  it("logs in if the server requires it", async () => {
     const secret = await makeScramSecret("wonderland");
     const users = new Map([["alice", parseScramSecret(secret)]]);
     const server = new RpcServer({
@@ -182,7 +182,7 @@ describe("dt rpc replay", () => {
     expect(served).toMatchObject({ code: CliExit.ok, stderr: "" });
   });
 
-  it("says what is wrong with the file, the address or the server", async () => {
+  it("reports errors in the file, the address and the server", async () => {
     const endpoint = await serve(upper);
     const missing = ["rpc", "replay", "nothing.dtr", "--endpoint", endpoint];
     expect(await dt(missing, { cwd: directory })).toMatchObject({ code: CliExit.usage });

@@ -9,14 +9,14 @@ import {
 import { expect, onTestFinished } from "vitest";
 import { dt } from "./run-dt.kit.ts";
 
-/** The configurations of a new cluster, which has no data yet. */
+/** Writes the configuration of a new cluster, which has no data yet. */
 export async function prepareNew(directory: string, settings: NodeSettings = {}): Promise<Cluster> {
   const cluster = await prepareCluster({ directory, nodeCount: 3, settings });
   onTestFinished(() => cluster.close());
   return cluster;
 }
 
-/** Gives the first nodes of a cluster another name for it. */
+/** Changes the cluster id in the configuration of the initial nodes. */
 export function rename(cluster: Cluster, clusterId: string): void {
   for (const { configFile } of cluster.nodes) {
     const config = readFileSync(configFile, "utf8");
@@ -28,7 +28,7 @@ export function membersOf(cluster: Cluster): string {
   return cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`).join(",");
 }
 
-/** As docs/operations/backup.md says: the first node, then each command that it prints, on the machine of its node. */
+/** Follows docs/operations/backup.md: restores the first node, then runs each printed command for its node. */
 export async function restore(
   file: string,
   cluster: Cluster,

@@ -37,7 +37,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.close());
 
-/** What a command prints, or its exit code and the first line of its error. */
+/** Returns the output of a command, or its exit code and the first line of its error. */
 async function run(user: string, line: string): Promise<string> {
   const { code, stdout, stderr } = await dt(line.split(" "), {
     cwd: directory,
@@ -46,7 +46,7 @@ async function run(user: string, line: string): Promise<string> {
   return code === 0 || stdout !== "" ? stdout : `${code} ${stderr.split("\n")[0]}`;
 }
 
-it("gives a user rights to keys, shows them, and takes them", async () => {
+it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(await run("root", "auth grant dev write /app/db")).toBe("done\n");
   expect(await run("root", "auth user scram:alice --add dev,ops")).toBe("done\n");
   expect(await run("root", "auth user scram:alice --remove ops")).toBe("done\n");

@@ -16,13 +16,13 @@ export interface RunOptions {
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
   readonly stdin?: string | Buffer;
-  /** `type` follows; only of a process. */
+  /** Keeps stdin open for `type`. Applies only to `DtProcess`. */
   readonly isTyped?: boolean;
-  /** Whether both outputs are a terminal; only where the command runs in this process. */
+  /** Whether stdout and stderr are terminals. Applies only to commands that run in this process. */
   readonly isTerminal?: boolean;
 }
 
-/** Runs a command in this process, with a terminal of its own. */
+/** Runs a command in this process, with separate standard streams. */
 export async function dt(argv: readonly string[], options: RunOptions = {}): Promise<Finished> {
   const isTTY = options.isTerminal ?? false;
   const stdout = Object.assign(new PassThrough(), { isTTY });
@@ -41,7 +41,7 @@ export async function dt(argv: readonly string[], options: RunOptions = {}): Pro
   return { code, stdout: out, stderr: err };
 }
 
-/** The program as a process of its own. */
+/** Runs the CLI as a child process. */
 export class DtProcess {
   stdout = "";
   stderr = "";
@@ -73,7 +73,7 @@ export class DtProcess {
     this.#child.stdin?.write(`${line}\n`);
   }
 
-  /** As `| head` does when it has seen enough. */
+  /** Closes stdout, as `| head` does. */
   closeOutput(): void {
     this.#child.stdout?.destroy();
   }

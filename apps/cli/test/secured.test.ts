@@ -11,7 +11,7 @@ import { sharedDirectory } from "./scratch.kit.ts";
 import { until, PATIENCE_MS } from "./until.kit.ts";
 import { QUICK } from "./cluster.kit.ts";
 
-/** Far more than anything takes, because a machine may stand still for a while. */
+/** Generous, because the machine may stall. */
 
 vi.setConfig({ testTimeout: 2 * PATIENCE_MS, hookTimeout: 2 * PATIENCE_MS });
 
@@ -86,7 +86,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-/** The common name of the certificate that a node shows. */
+/** The common name of the certificate that a node presents. */
 async function shownBy({ host, port }: ClusterNode): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const socket = connectTls({ host, port, ca: authority.cert }, () => {
@@ -98,10 +98,10 @@ async function shownBy({ host, port }: ClusterNode): Promise<string> {
 }
 
 describe("a cluster of three processes over TLS and SCRAM", () => {
-  it("elects, replicates and serves who logs in", async () => {
+  it("elects a leader, replicates and serves authenticated users", async () => {
     expect(await dt(["kv", "put", "app/host", "10.0.0.5"])).toMatchObject({ code: 0, stderr: "" });
     expect(await dt(["kv", "get", "app/host"])).toMatchObject({ code: 0, stdout: "10.0.0.5" });
-    // A follower hears of a commit with the next message of its leader.
+    // A follower learns of a commit from the leader's next message.
     await until("every node has committed it", async () => {
       const status = await dt(["cluster", "status", "-o", "json"]);
       const { nodes } = JSON.parse(status.stdout) as { nodes: { commitIndex?: number }[] };
@@ -109,7 +109,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     });
   });
 
-  it("lets members read which groups there are, and only administrators change them", async () => {
+  it("lets members list groups, and only administrators change them", async () => {
     const add = ["cluster", "add-group", "--timeout", String(PATIENCE_MS)];
     const refused = await dt(add, "node");
     expect(refused).toMatchObject({ code: CliExit.failed, stdout: "" });
@@ -120,7 +120,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     expect((await dt(["cluster", "groups"], "node")).stdout).toMatch(/^2 +tree +wanted/mu);
   });
 
-  it("gives a backup to administrators alone", async () => {
+  it("allows backups only for administrators", async () => {
     const refused = await dt(["backup", "save", "tree.backup"]);
     expect(refused).toMatchObject({ code: CliExit.failed, stdout: "" });
     expect(refused.stderr).toContain("DT_RPC_DENIED");
@@ -129,7 +129,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     expect(await dt(["backup", "verify", "tree.backup"])).toMatchObject({ code: 0, stderr: "" });
   });
 
-  it("goes on when its leader is killed", async () => {
+  it("continues when its leader is killed", async () => {
     const leader = await cluster.leader();
     await leader?.kill("SIGKILL");
     expect((await dt(["kv", "put", "app/host", "10.0.0.6"])).code).toBe(0);
@@ -157,8 +157,8 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
       { DT_TLS_CA: "ca.crt", DT_TLS_SERVER_NAME: "elsewhere" },
       "ERR_TLS_CERT_ALTNAME_INVALID",
     ],
-  ])("says at once why it does not serve %s", async (_name, env, reason) => {
-    // Far longer than the test may take.
+  ])("immediately reports why it rejects %s", async (_name, env, reason) => {
+    // Much longer than the test timeout.
     const argv = ["kv", "get", "app/host", "--timeout", String(10 * PATIENCE_MS)];
     const { code: exit, stderr } = await run(argv, {
       cwd: directory,
@@ -175,7 +175,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     expect(stderr).toContain(status.stderr.split("\n").at(-2));
   });
 
-  it("takes a password file with a blank at its end, from a single node too", async () => {
+  it("accepts a password file with a trailing space, also with a single endpoint", async () => {
     file("blank.password", "wonderland \n");
     const [node] = cluster.nodes;
     const env = {
@@ -188,7 +188,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     expect(got).toMatchObject({ code: CliExit.ok, stderr: "" });
   });
 
-  it("lets no user pose as a member, whatever it says of itself", async () => {
+  it("rejects a user that claims to be a member", async () => {
     const [node] = cluster.nodes;
     const { clusterId } = cluster;
     const client = new RpcClient({
@@ -202,7 +202,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     expect(error instanceof RpcError && error.remoteCode).toBe("DT_RAFT_MEMBER_IDENTITY");
   });
 
-  it("takes new certificates and users at SIGHUP, and leaves connections alone", async () => {
+  it("reloads certificates and users on SIGHUP, and keeps existing connections", async () => {
     const [node] = cluster.nodes;
     if (node === undefined) {
       throw new Error("no node");
@@ -232,7 +232,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
   });
 });
 
-it("a node that does not speak TLS is told at once", async () => {
+it("immediately reports a node that does not use TLS", async () => {
   const server = new RpcServer();
   const { port } = (await server.listen({ host: "127.0.0.1", port: 0 })) as { port: number };
   const env = { DT_ENDPOINTS: `127.0.0.1:${port}`, DT_TLS_CA: "ca.crt" };
@@ -243,7 +243,7 @@ it("a node that does not speak TLS is told at once", async () => {
   expect(stderr).toContain("the node does not use TLS: omit --tls-ca");
 });
 
-describe("the flags of TLS and login", () => {
+describe("the TLS and login flags", () => {
   it.each([
     [["--user", "alice"], "--user and --password-file must be used together"],
     [["--tls-cert", "node.crt"], "TLS requires --tls-ca"],
@@ -257,13 +257,13 @@ describe("the flags of TLS and login", () => {
       ["--tls-ca", "ca.crt", "--tls-cert", "users", "--tls-key", "users"],
       "DT_CLI_FILE: ca.crt, users",
     ],
-  ])("%j are refused", async (flags, message) => {
+  ])("%j are rejected", async (flags, message) => {
     const { code, stderr } = await run(["kv", "get", "x", ...flags], { cwd: directory });
     expect(code).toBe(CliExit.usage);
     expect(stderr).toContain(message);
   });
 
-  it("come with commands that make users and tokens", async () => {
+  it("have commands that create users and tokens", async () => {
     const { stdout, stderr } = await run(["auth", "token", "ci"]);
     expect(stdout).toMatch(/^[\w-]{43}\n$/u);
     expect(stderr).toMatch(/^ci [0-9a-f]{64}\n$/u);

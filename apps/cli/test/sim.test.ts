@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { runRange } from "../src/sim/sim-worker.ts";
 import { dt } from "./run-dt.kit.ts";
 
-test("sim runs the seeds it is asked for, in workers, each for the fault that is wanted", async () => {
+test("sim runs the requested seeds in workers, with the requested fault", async () => {
   const argv = ["sim", "--seeds", "30", "--from", "5", "--workers", "2", "--focus", "loss"];
   const { code, stdout, stderr } = await dt(argv);
   expect(stderr).toBe("");
@@ -29,18 +29,18 @@ test("sim replays a seed to the same trace", async () => {
   expect(lines.some((line) => line.includes("is leader in t"))).toBe(true);
 });
 
-test("every tenth seed of a search mixes changes of members, snapshots and sessions", async () => {
+test("every tenth seed of a search mixes membership changes, snapshots and sessions", async () => {
   const report = await runRange({ from: 9, count: 3, focus: null });
   expect(report).toMatchObject({ done: 3, byFocus: { mix: 1 }, failures: [], rejected: [] });
 });
 
-test("sim refuses a fault that there is not", async () => {
+test("sim rejects an unknown fault", async () => {
   const { code, stderr } = await dt(["sim", "--focus", "weather"]);
   expect(code).toBe(2);
   expect(stderr).toContain("partition");
 });
 
-test("a worker reports what each seed did", async () => {
+test("a worker reports the results of its seeds", async () => {
   const report = await runRange({ from: 1, count: 3, focus: "crash" });
   expect(report).toMatchObject({ done: 3, byFocus: { crash: 3 }, failures: [], rejected: [] });
 });

@@ -2,14 +2,14 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { onTestFinished } from "vitest";
 
-/** From util-linux: runs a command in a terminal of its own. */
+/** From util-linux. Runs a command in a pseudo-terminal. */
 const SCRIPT = "/usr/bin/script";
 
 export const hasTerminal = process.platform === "linux" && existsSync(SCRIPT);
 
 /**
- * Runs a command in a terminal, and types each answer when its question is there, after the place of the one before.
- * Resolves with everything that was seen.
+ * Runs a command in a terminal, and types each reply when its prompt appears after the previous
+ * one. Resolves with the whole output.
  */
 export async function typeInto(
   argv: readonly string[],

@@ -8,7 +8,7 @@ import { scratchDirectory } from "./scratch.kit.ts";
 
 const SECRET = [process.execPath, DT, "auth", "secret", "bob"];
 
-it.runIf(hasTerminal)("a password is asked for twice, and not shown", async () => {
+it.runIf(hasTerminal)("a password is prompted for twice and not echoed", async () => {
   const seen = await typeInto(SECRET, [
     ["Password for bob: ", "wonderland\r"],
     ["Repeat the password: ", "wonderland\r"],
@@ -17,13 +17,13 @@ it.runIf(hasTerminal)("a password is asked for twice, and not shown", async () =
   expect(seen).toMatch(/^bob SCRAM-SHA-256\$/mu);
 });
 
-it.runIf(hasTerminal)("Ctrl-C at a question ends the command, with a word", async () => {
+it.runIf(hasTerminal)("Ctrl-C at a prompt exits with a message", async () => {
   const seen = await typeInto(SECRET, [["Password for bob: ", "won\u0003"]]);
   expect(seen).toContain("DT_CLI_INTERRUPTED: interrupted; nothing was changed");
 });
 
 it.runIf(hasTerminal)(
-  "Ctrl-C in an import shows the cursor again, and says what is stored",
+  "Ctrl-C during an import restores the cursor and reports what was stored",
   async () => {
     const directory = scratchDirectory();
     await using cluster = await startCluster({

@@ -9,7 +9,7 @@ import { scratchDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
-it("shows what a cluster has to do, and of a node that is down why nothing is known", async () => {
+it("shows the load of a cluster, and why a stopped node has no metrics", async () => {
   const directory = scratchDirectory();
   const cluster = await startCluster({ directory, http: true });
   onTestFinished(() => cluster.close());
@@ -51,33 +51,22 @@ it("shows what a cluster has to do, and of a node that is down why nothing is kn
   expect(table.stdout).toMatch(/^kv\.put +\d+ +[\d.]+ +[\d.]+$/mu);
 });
 
-it.runIf(hasTerminal)(
-  "goes on in a terminal until Ctrl-C, each look in the place of the last one",
-  async () => {
-    const directory = scratchDirectory();
-    await using cluster = await startCluster({ directory, nodeCount: 1, http: true });
-    const argv = [
-      process.execPath,
-      DT,
-      "top",
-      "--interval",
-      "100",
-      "--endpoints",
-      cluster.endpoints,
-    ];
-    const home = "\u001b[H";
-    const seen = await typeInto(argv, [
-      [home, ""],
-      [home, ""],
-      [home, "\u0003"],
-    ]);
-    const [before, ...looks] = seen.split(home);
-    expect(before).toBe("");
-    expect(looks.length).toBeGreaterThan(2);
-    // The last one may be cut off.
-    for (const look of looks.slice(0, -1)) {
-      expect(look).toMatch(/^in the last [\d.]+ s;/u);
-      expect(look).toMatch(/\n1 +127\.0\.0\.1:\d+ .*\d[MG]/u);
-    }
-  },
-);
+it.runIf(hasTerminal)("redraws in a terminal until Ctrl-C", async () => {
+  const directory = scratchDirectory();
+  await using cluster = await startCluster({ directory, nodeCount: 1, http: true });
+  const argv = [process.execPath, DT, "top", "--interval", "100", "--endpoints", cluster.endpoints];
+  const home = "\u001b[H";
+  const seen = await typeInto(argv, [
+    [home, ""],
+    [home, ""],
+    [home, "\u0003"],
+  ]);
+  const [before, ...looks] = seen.split(home);
+  expect(before).toBe("");
+  expect(looks.length).toBeGreaterThan(2);
+  // The last frame may be incomplete.
+  for (const look of looks.slice(0, -1)) {
+    expect(look).toMatch(/^in the last [\d.]+ s;/u);
+    expect(look).toMatch(/\n1 +127\.0\.0\.1:\d+ .*\d[MG]/u);
+  }
+});

@@ -10,7 +10,7 @@ import { QUICK } from "./cluster.kit.ts";
 const PATIENCE_MS = 60_000;
 vi.setConfig({ testTimeout: 5 * PATIENCE_MS });
 
-it("says why a group with two replicas stands still, and gives up a node only with what it names as lost", async () => {
+it("explains why a two-replica group is unavailable, and gives up a node only after naming the loss", async () => {
   const directory = scratchDirectory();
   const cluster = await startCluster({ directory, nodeCount: 3, settings: QUICK });
   onTestFinished(() => cluster.close());
@@ -73,7 +73,7 @@ it("says why a group with two replicas stands still, and gives up a node only wi
   expect(await tree.get("lost")).toBeNull();
   await tree.put("later", "3");
 
-  // What only the other one had does not come back with it.
+  // Writes that only the former leader had do not reappear when it restarts.
   await leader.start();
   const members = new Set([1, other.nodeId]);
   const isMoved = (row: GroupRow): boolean =>
@@ -85,7 +85,7 @@ it("says why a group with two replicas stands still, and gives up a node only wi
   expect(again.code).not.toBe(CliExit.ok);
   expect(again.stderr).toContain("DT_SERVER_GROUP_INVALID");
 
-  // Without a majority of the cluster's own group, who is left says what it knows.
+  // Without a majority in the config group, the remaining node reports its own view.
   await cluster.node(1).kill();
   await leader.kill();
   const unled = await within(10_000, "groups");

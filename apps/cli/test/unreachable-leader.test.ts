@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
 
 const { cluster } = await shareCluster(QUICK);
 
-/** As a firewall between this process and a node. The commands run in this process, and the nodes do not. */
+/** Acts as a firewall between this process and a node. The commands run in this process, and the nodes do not. */
 function keepAwayFrom({ port }: ClusterNode): void {
   const cut = (message: unknown): void => {
     const { socket } = message as { readonly socket: Socket };
@@ -31,7 +31,7 @@ function run(...argv: readonly string[]) {
   return dt(["cluster", ...argv, "--timeout", "10000"], { env });
 }
 
-it("does not say that a group stands still whose leader only this machine cannot reach", async () => {
+it("does not report a group as unavailable if only this machine cannot reach its leader", async () => {
   const first = (await cluster.leader()) as ClusterNode;
   const [one, other] = cluster.nodes.filter((node) => node !== first) as [ClusterNode, ClusterNode];
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
@@ -46,12 +46,12 @@ it("does not say that a group stands still whose leader only this machine cannot
   const pair = await run("groups");
   expect(pair.stdout).not.toContain("unavailable");
   expect(pair.stdout).toContain("group 2: the leader does not respond");
-  // Its other node has everything from it.
+  // The other replica is still in contact with the leader.
   const refused = await run("take-over", "2", "--yes");
   expect(refused.stderr).toContain(`node ${leaderId} is the leader`);
 });
 
-it("names the leader of the cluster's own group that only this machine cannot reach", async () => {
+it("names the leader of the config group if only this machine cannot reach it", async () => {
   const { nodeId } = (await cluster.leader()) as ClusterNode;
   keepAwayFrom(cluster.node(nodeId));
   const { code, stdout, stderr } = await run("groups");

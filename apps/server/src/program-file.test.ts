@@ -20,7 +20,7 @@ function file(name: string, seconds: number, text = ""): string {
   return pathToFileURL(path).href;
 }
 
-test("a program starts from its bundle while nothing was compiled after it", () => {
+test("a program starts from its bundle unless a source was compiled later", () => {
   const module = new URL(file("dist/src/main.js", 10));
   expect(programFile(module)).toBe(module.href);
 

@@ -65,7 +65,7 @@ async function logIn(user: string): Promise<LoggedIn> {
   return { cookie: cookie.split(";")[0] ?? "", token };
 }
 
-it("a session reads by its cookie, writes with its token only, and ends", async () => {
+it("a session reads with its cookie, writes only with its token, and ends at logout", async () => {
   const { cookie, token } = await logIn("alice");
   const forged = await send("PUT", "/v1/kv/a", { cookie });
   expect([forged.status, JSON.parse(forged.body).code]).toEqual([403, "DT_HTTP_TOKEN"]);
@@ -78,7 +78,7 @@ it("a session reads by its cookie, writes with its token only, and ends", async 
   expect((await send("GET", "/v1/kv/a", { cookie })).status).toBe(401);
 });
 
-it("only administrators see the cluster, and nobody does without a login", async () => {
+it("only logged-in administrators see the cluster", async () => {
   const { cookie } = await logIn("bob");
   const admin = await logIn("alice");
   for (const path of ["/console/overview", "/console/cluster", "/console/load"]) {
@@ -92,21 +92,21 @@ it("only administrators see the cluster, and nobody does without a login", async
   }
 });
 
-it("a node has no console unless its configuration says so", async () => {
+it("the console is disabled unless it is configured", async () => {
   const [plain] = await startNodes(1, 1, { http: { api: true } }, scratch(atEnd), atEnd);
   for (const path of ["/", "/console/", "/console/session", "/console/overview"]) {
     expect([path, (await ask(plain?.httpPort ?? 0, path)).status]).toEqual([path, 404]);
   }
 });
 
-it("the page asks for the password itself, and other programs are asked as ever", async () => {
+it("the console gets no Basic challenge, and other clients do", async () => {
   const ofPage = await send("GET", "/console/session", { "Dt-Console": "1" });
   expect([ofPage.status, ofPage.headers["www-authenticate"]]).toEqual([401, undefined]);
   const other = await send("GET", "/v1/kv/a", {});
   expect(other.headers["www-authenticate"]).toContain("Basic");
 });
 
-it("the page runs nothing but its own script, and stands in no other page", async () => {
+it("the page runs only its own scripts and cannot be framed", async () => {
   const page = await send("GET", "/console/", {});
   expect(page.headers["content-security-policy"]).toMatch(
     /default-src 'none'; script-src 'self';/u,
@@ -118,7 +118,7 @@ it("the page runs nothing but its own script, and stands in no other page", asyn
   expect((await send("GET", "/console/other", {})).status).toBe(404);
 });
 
-it("whoever has the right to one namespace of the configuration works with it", async () => {
+it("a user with permission on one configuration namespace can work with it", async () => {
   const raft = new RaftClient({
     endpoints: [{ host: "127.0.0.1", port: node.port }],
     rpc: { auth: scramCredentials("alice", PASSWORD) },

@@ -4,7 +4,7 @@ import { ClusterAdmin } from "../src/index.ts";
 import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { startNodes } from "./monitored-nodes.ts";
 
-test("the groups of a drained node are spread over the others that take them", async () => {
+test("the leaders of a drained node are spread over the other nodes", async () => {
   const nodes = await startNodes(3);
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
@@ -20,7 +20,7 @@ test("the groups of a drained node are spread over the others that take them", a
   expect(leads[0]).toBe(0);
   expect(Math.min(...leads.slice(1))).toBeGreaterThanOrEqual(3);
 
-  // Two that give theirs away do not pass them to each other for ever.
+  // Two drained nodes must not keep transferring leadership to each other.
   await admin.drain(2);
   const count = wanted.length + 1;
   const { nodes: rest } = await admin.until(

@@ -11,7 +11,7 @@ import { scratch } from "./monitored-nodes.ts";
 
 const run = promisify(execFile);
 
-/** Starts a node, and prints which modules that has loaded, and how many ports it listens at. */
+/** Starts a node, and prints the modules that it loaded and the number of ports that it listens on. */
 const PROGRAM = `
 import { registerHooks } from "node:module";
 const [file, start, load, pino] = process.argv.slice(1);
@@ -26,7 +26,7 @@ process.stdout.write(JSON.stringify({ urls, ports }));
 await server.close();
 `;
 
-test("a node without ports for other clients loads and logs nothing of them, and listens at its own port only", async () => {
+test("a node without etcd and Kafka endpoints loads and logs nothing for them, and listens on one port only", async () => {
   const directory = scratch();
   const [port = 0] = await freePorts(1);
   const file = join(directory, "node.yaml");
@@ -47,7 +47,7 @@ test("a node without ports for other clients loads and logs nothing of them, and
   expect(seen.urls.filter((url) => /mq-kafka|kv-etcd|node-(?:kafka|etcd)/u.test(url))).toEqual([]);
   expect(seen.ports).toBe(1);
 
-  // The only group is that of the cluster, whose log names what it has for these clients.
+  // Only the config group exists, and its log must contain nothing for these endpoints.
   const data = join(directory, "data");
   expect(readdirSync(data).filter((name) => /^\d+$/u.test(name))).toEqual(["1"]);
   const log = readdirSync(join(data, "1"), { recursive: true, withFileTypes: true })

@@ -46,7 +46,7 @@ function clientOf(username: string, password: string = username): Etcd3 {
   return client;
 }
 
-test("the npm package etcd3 logs in, and does what its user may", async () => {
+test("the npm package etcd3 logs in and is limited to its user's permissions", async () => {
   const alice = clientOf("alice");
   await alice.put("/app/size").value("9");
   expect(await alice.getAll().prefix("/app/").strings()).toEqual({
@@ -70,7 +70,7 @@ test("the npm package etcd3 logs in, and does what its user may", async () => {
   await expect(clientOf("nobody").get("/app/x")).rejects.toThrow("authentication failed");
 });
 
-test("a lease ends with the keys of others only for whoever may write them", async () => {
+test("revoking a lease requires write permission on all of its keys", async () => {
   const root = clientOf("root");
   const lease = root.lease(60);
   atEnd(() => lease.release());
@@ -82,7 +82,7 @@ test("a lease ends with the keys of others only for whoever may write them", asy
   expect(await root.get("/secret").string()).toBe("1");
 });
 
-test("a watch ends with the right to it", async () => {
+test("a watch ends when its permission is revoked", async () => {
   await node.rights.assign("scram:bob", ["dev"]);
   const bob = clientOf("bob");
   const watcher = await bob.watch().prefix("/app/").create();
@@ -115,7 +115,7 @@ async function logIn(name: string): Promise<string> {
   return (answer as { token: string }).token;
 }
 
-test("an administrator gives rights as with etcd", async () => {
+test("an administrator manages permissions through the etcd API", async () => {
   const root = clientOf("root");
   const role = await root.role("ops").create();
   const permission = { permission: "Readwrite", range: Range.prefix("/ops/") } as const;
@@ -140,7 +140,7 @@ test("an administrator gives rights as with etcd", async () => {
   await role.grant(permission);
   await role.delete();
   await expect(role.delete()).rejects.toThrow("role name not found");
-  // The next one of this name begins without the users of that one.
+  // A new role with the same name does not inherit the users of the old one.
   await (await root.role("ops").create()).grant(permission);
   await expect(bob.get("/ops/a").exec()).rejects.toThrow("permission denied");
   await expect(root.user("carol").create("secret")).rejects.toThrow(
@@ -148,7 +148,7 @@ test("an administrator gives rights as with etcd", async () => {
   );
 });
 
-test("the gateway takes tokens", async () => {
+test("the gateway accepts tokens", async () => {
   const key = Buffer.from("/app/color").toString("base64");
   const token = await logIn("alice");
   expect(await post("kv/range", { key }, token)).toMatchObject([200, { count: "1" }]);
@@ -166,7 +166,7 @@ test("the gateway takes tokens", async () => {
   ]);
 });
 
-test("a token is good at every node, until the password changes", async () => {
+test("a token is valid on every node until the password changes", async () => {
   const before = parseScramSecret(await makeScramSecret("one", { iterations: 4096 }));
   const after = parseScramSecret(await makeScramSecret("two", { iterations: 4096 }));
   const raft = node.connect("root");

@@ -7,7 +7,7 @@ import { ask, startNodes } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
-/** What the gateway says about a key from now on, line by line. */
+/** Watches a key through the gateway, and collects the response lines. */
 async function watch(port: number, key: string): Promise<readonly string[]> {
   const request = sendRequest({ port, path: "/v3/watch", method: "POST" });
   onTestFinished(() => void request.destroy());
@@ -20,7 +20,7 @@ async function watch(port: number, key: string): Promise<readonly string[]> {
   return lines;
 }
 
-test("clients of etcd are served on when the node has read its credentials again", async () => {
+test("etcd clients are still served after the node reloads its credentials", async () => {
   const [port = 0] = await freePorts(1);
   const [node] = await startNodes(1, 1, { etcd: { listen: { host: "127.0.0.1", port } } });
   const call = async (name: string, fields: object): Promise<number> => {
@@ -36,13 +36,13 @@ test("clients of etcd are served on when the node has read its credentials again
   };
   const first = await lock();
   const second = lock();
-  // In the line behind the other one.
+  // The second lock request waits for the first.
   await waitFor("the second in the line", async () => {
     const body = JSON.stringify({ key: "bG9jay8=", range_end: "bG9jazA=", count_only: true });
     const answer = await ask(port, "/v3/kv/range", { method: "POST", body });
     return JSON.parse(answer.body).count === "2" ? true : null;
   });
-  // The earlier connections are closed at once, not after the time that calls may take.
+  // Run the grace period of the old connections immediately.
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   try {
     node?.server.reloadSecurity();

@@ -23,7 +23,7 @@ const ends: (() => void | Promise<void>)[] = [];
 const atEnd: AtEnd = (end) => void ends.unshift(end);
 let nodes: readonly MonitoredNode[] = [];
 
-/** Asks the nodes in turn: every one answers for the cluster. */
+/** Requests rotate through the nodes, because each of them serves the whole cluster. */
 let turn = 0;
 async function send(method: string, path: string, asking: Asking = {}): Promise<Asked> {
   const node = nodes[turn++ % nodes.length];
@@ -51,7 +51,7 @@ afterAll(async () => {
 });
 
 describe("a value", () => {
-  it("is stored and read as it is, at every node", async () => {
+  it("is stored and read unchanged on every node", async () => {
     const { revision } = (await json("PUT", "/v1/kv/app/db/host", { body: "10.0.0.5" })) as {
       revision: number;
     };
@@ -70,7 +70,7 @@ describe("a value", () => {
     expect(raw.headers["dt-revision"]).toBe(String(revision));
   });
 
-  it("comes with who has answered, as everything does", async () => {
+  it("has headers that identify the responding member, like every response", async () => {
     const { revision } = (await json("PUT", "/v1/kv/who", { body: "1" })) as { revision: number };
     const txn = { body: JSON.stringify({ success: [{ op: "get", key: "who" }] }) };
     for (const asked of [
@@ -102,7 +102,7 @@ describe("a value", () => {
     expect(await json("GET", "/v1/kv/bytes")).toMatchObject(found);
   });
 
-  it("is replaced only if it is the one that was read", async () => {
+  it("is replaced only if its revision matches", async () => {
     expect(await json("PUT", "/v1/kv/swap?ifRevision=0", { body: "1" })).toMatchObject({
       status: 200,
     });
@@ -118,7 +118,7 @@ describe("a value", () => {
     expect(await json("GET", "/v1/kv/swap")).toMatchObject({ value: "3", version: 2 });
   });
 
-  it("is gone after a delete, which may be repeated", async () => {
+  it("is removed by an idempotent delete", async () => {
     await json("PUT", "/v1/kv/gone/a", { body: "" });
     expect(await json("DELETE", "/v1/kv/gone")).toMatchObject({
       status: 409,
@@ -148,7 +148,7 @@ it.each([
   expect(await json("GET", path)).toMatchObject({ key, value: key });
 });
 
-it("takes the longest key in a path, and none that is longer", async () => {
+it("accepts the longest key in a path, and rejects a longer one", async () => {
   const long = "%C3%A9".repeat(4096);
   expect(await json("PUT", `/v1/kv/${long}`, { body: "1" })).toMatchObject({ status: 200 });
   expect(await json("GET", `/v1/kv/${long}`)).toMatchObject({ key: "é".repeat(4096), value: "1" });
@@ -185,7 +185,7 @@ it("lists a directory page by page", async () => {
   }
 });
 
-it("reads what was there, as long as the history has it", async () => {
+it("reads past revisions that the history retains", async () => {
   const { revision } = (await json("PUT", "/v1/kv/past/a", { body: "1" })) as { revision: number };
   await json("PUT", "/v1/kv/past/a", { body: "2" });
   await json("PUT", "/v1/kv/past/b", { body: "3" });
@@ -199,7 +199,7 @@ it("reads what was there, as long as the history has it", async () => {
   });
 });
 
-it("has one's own writes at any node, also where an old state would do", async () => {
+it("provides read-your-writes on any node, also for stale reads", async () => {
   for (const value of ["1", "2", "3"]) {
     const { revision } = (await json("PUT", "/v1/kv/own/a", { body: value })) as {
       revision: number;
@@ -230,7 +230,7 @@ describe("a transaction", () => {
     failure: [{ op: "get", key: "txn/a" }],
   });
 
-  it("is carried out as one write, one way or the other", async () => {
+  it("is applied as one write, on either branch", async () => {
     for (const name of ["a", "old"]) {
       await json("PUT", `/v1/kv/txn/${name}`, { body: "1" });
     }
@@ -255,7 +255,7 @@ describe("a transaction", () => {
     });
   });
 
-  it("takes ranges as the client does, and counts what a limit leaves out", async () => {
+  it("accepts ranges as the client does, and counts keys beyond the limit", async () => {
     for (const name of ["1", "2", "3", "4"]) {
       await json("PUT", `/v1/kv/ranges/${name}`, { body: name });
     }
@@ -307,7 +307,7 @@ describe("a transaction", () => {
       '{"success":[{"op":"put","key":"a","value":""},{"op":"put","key":"a","value":""}]}',
       "DT_KV_KEY_WRITTEN_TWICE",
     ],
-  ])("with %s is refused, and changes nothing", async (_name, wrong, code) => {
+  ])("with %s is rejected and changes nothing", async (_name, wrong, code) => {
     const before = (await json("GET", "/v1/list/?limit=1")) as { revision: number };
     const answer = await json("POST", "/v1/txn", { body: wrong });
     expect(answer).toMatchObject({ status: 400, code, mayHaveExecuted: false });
@@ -327,13 +327,13 @@ it.each([
   ["GET", "/v1/list/?limit=-1", 400, "DT_HTTP_REQUEST"],
   ["POST", "/v1/kv/a", 405, "DT_HTTP_METHOD"],
   ["GET", "/v2/kv/a", 404, "DT_HTTP_PATH"],
-])("%s %s is refused, and changes nothing", async (method, path, status, code) => {
+])("%s %s is rejected and changes nothing", async (method, path, status, code) => {
   const before = (await json("GET", "/v1/list/?limit=1")) as { revision: number };
   expect(await json(method, path)).toMatchObject({ status, code, mayHaveExecuted: false });
   expect(await json("GET", "/v1/list/?limit=1")).toMatchObject({ revision: before.revision });
 });
 
-it("does not store what is to go with a lease that is not there", async () => {
+it("rejects a put with an unknown lease", async () => {
   const put = { op: "put", key: "leased/to/nobody", value: "", lease: "5" };
   expect(await json("POST", "/v1/txn", { body: JSON.stringify({ success: [put] }) })).toMatchObject(
     { status: 409, code: "DT_KV_LEASE_UNKNOWN", mayHaveExecuted: false },
@@ -344,7 +344,7 @@ it("does not store what is to go with a lease that is not there", async () => {
 describe("a lease", () => {
   const nothing = { status: 409, code: "DT_KV_LEASE_UNKNOWN", mayHaveExecuted: false };
 
-  it("lives on when it is renewed, and takes its keys with it", async () => {
+  it("can be renewed, and revoking it deletes its keys", async () => {
     const granted = await json("POST", "/v1/leases?ttlMs=60000");
     expect(granted).toMatchObject({ status: 200, ttlMs: 60_000 });
     const { lease } = granted as { lease: string };
@@ -359,7 +359,7 @@ describe("a lease", () => {
   });
 
   it.each(["999", "0", "-1", "1000.5", String(366 * 86_400_000 + 1), "1e400", "soon", ""])(
-    "cannot live for %o ms",
+    "rejects a TTL of %o ms",
     async (ttlMs) => {
       expect(await json("POST", `/v1/leases?ttlMs=${ttlMs}`)).toMatchObject({
         status: 400,
@@ -369,7 +369,7 @@ describe("a lease", () => {
     },
   );
 
-  it("has digits for a name", async () => {
+  it("requires a numeric id", async () => {
     expect(await json("PUT", "/v1/leases/mine")).toMatchObject({
       status: 400,
       code: "DT_HTTP_REQUEST",
@@ -377,7 +377,7 @@ describe("a lease", () => {
   });
 });
 
-it("says how to write a path that no server can read", async () => {
+it("explains that a path must be percent-encoded", async () => {
   const path = Buffer.from("/v1/kv/names/漢").toString("latin1");
   expect(await json("GET", path)).toMatchObject({
     status: 400,
@@ -399,7 +399,7 @@ it("shows the lease of a key", async () => {
 });
 
 describe("a body", () => {
-  it("of the largest value is stored, of one byte more it is refused", async () => {
+  it("is stored at the maximum value size, and rejected at one byte more", async () => {
     const body = randomBytes(MAX_VALUE_BYTES + 1);
     expect(await json("PUT", "/v1/kv/large", { body: body.subarray(1) })).toMatchObject({
       status: 200,
@@ -412,7 +412,7 @@ describe("a body", () => {
     expect(await json("PUT", "/v1/kv/larger", { body, headers })).toMatchObject({ status: 413 });
   });
 
-  it("that is compressed is refused", async () => {
+  it("is rejected if it is compressed", async () => {
     const headers = { "Content-Encoding": "gzip" };
     expect(await json("PUT", "/v1/kv/zipped", { body: "x", headers })).toMatchObject({
       status: 415,
@@ -420,7 +420,7 @@ describe("a body", () => {
     });
   });
 
-  it("that breaks off stores nothing", async () => {
+  it("stores nothing if it is truncated", async () => {
     const socket = connect(nodes[0]?.httpPort ?? 0, "127.0.0.1");
     await once(socket, "connect");
     socket.write("PUT /v1/kv/part HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\npart");

@@ -32,7 +32,7 @@ async function put(key: string, body = key): Promise<number> {
   return answer.status === 200 ? JSON.parse(answer.body).revision : 0;
 }
 
-/** Of a watch that cannot be. */
+/** Requests a watch that the server rejects, and returns the error. */
 async function refusal(node: number, path: string, lastId = ""): Promise<Record<string, unknown>> {
   const headers = { "Last-Event-ID": lastId };
   const answer = await ask(nodes[node]?.httpPort ?? 0, path, { headers });
@@ -40,7 +40,7 @@ async function refusal(node: number, path: string, lastId = ""): Promise<Record<
   return { status: answer.status, ...JSON.parse(answer.body) };
 }
 
-/** As a browser's EventSource: the events, and the id to come back with. */
+/** Reads events as a browser's EventSource does, and tracks the id to resume from. */
 class EventReader {
   readonly #path: string;
   readonly #response: IncomingMessage;
@@ -63,7 +63,7 @@ class EventReader {
     return new EventReader(path, response);
   }
 
-  /** The next one with data. */
+  /** Returns the next event that has data. */
   async next(): Promise<SentEvent> {
     for (;;) {
       const { value, done } = await this.#blocks.next();
@@ -99,7 +99,7 @@ async function* blocksOf(response: IncomingMessage): AsyncGenerator<string> {
   }
 }
 
-it("brings the state and what follows, and goes on at another node after a break", async () => {
+it("delivers the state and later changes, and resumes on another node after a disconnect", async () => {
   const first = await put("app/a", "1");
   const watch = await EventReader.open(0, "/v1/watch/app?recursive&initial&previous");
   expect(await watch.next()).toMatchObject({
@@ -130,7 +130,7 @@ it("brings the state and what follows, and goes on at another node after a break
   }
 });
 
-it("moves the id on while nothing changes that is watched", async () => {
+it("advances the event id while no watched key changes", async () => {
   const watch = await EventReader.open(0, "/v1/watch/silent?initial");
   await watch.next();
   const other = await put("elsewhere");
@@ -140,7 +140,7 @@ it("moves the id on while nothing changes that is watched", async () => {
   expect((await next).data.events).toMatchObject([{ key: "silent" }]);
 });
 
-it("says that the history does not go back so far, and begins with the state where that will do", async () => {
+it("reports a compacted revision, or restarts from the state if that was requested", async () => {
   const old = await put("large", "begins");
   const value = "x".repeat(1 << 20);
   await Promise.all(Array.from({ length: 70 }, () => put("large", value)));
@@ -160,7 +160,7 @@ it.each([
   ["from=1&initial", "DT_KV_REQUEST_MALFORMED"],
   ["recursive&prefix", "DT_KV_REQUEST_MALFORMED"],
   ["Recursive", "DT_HTTP_REQUEST"],
-])("refuses a watch with %s", async (query, code) => {
+])("rejects a watch with %s", async (query, code) => {
   expect(await refusal(0, `/v1/watch/a?${query}`)).toMatchObject({ status: 400, code });
 });
 

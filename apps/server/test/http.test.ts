@@ -13,7 +13,7 @@ import { ask, startNodes } from "./monitored-nodes.ts";
 
 const VERBOSE = "/readyz?verbose";
 
-it("tells probes whether a node runs and can serve, and others what there is", async () => {
+it("serves liveness and readiness probes, and rejects other methods and paths", async () => {
   const [node] = await startNodes(1, 1, { http: { api: true, console: true } });
   const { httpPort = 0 } = node ?? {};
   expect(await ask(httpPort, "/livez")).toMatchObject({ status: 200, body: "ok\n" });
@@ -46,7 +46,7 @@ it("tells probes whether a node runs and can serve, and others what there is", a
   expect((await ask(httpPort, "/livez", { headers })).status).toBe(431);
 });
 
-it("is not ready without a leader, and runs all the same", async () => {
+it("is live but not ready without a leader", async () => {
   const [node] = await startNodes(3, 1);
   const { httpPort = 0 } = node ?? {};
   const { status, body } = await ask(httpPort, VERBOSE);
@@ -55,7 +55,7 @@ it("is not ready without a leader, and runs all the same", async () => {
   expect((await ask(httpPort, "/livez")).status).toBe(200);
 });
 
-it("answers probes beside any number of connections that say nothing", async () => {
+it("responds to probes despite many idle connections", async () => {
   const [node] = await startNodes(1, 1, { http: { maxConnections: 100 } });
   const { httpPort = 0 } = node ?? {};
   const silent = Array.from({ length: 150 }, () => connect(httpPort, "127.0.0.1"));
@@ -66,7 +66,7 @@ it("answers probes beside any number of connections that say nothing", async () 
   await waitFor("room", () => (silent.filter(({ closed }) => closed).length >= 50 ? true : null));
 });
 
-it("closes no silent connection while its request is worked on, only one that reads nothing", async () => {
+it("applies no idle timeout while a request is processed, only while the response is sent", async () => {
   const limits: unknown[] = [];
   const route: Route = {
     GET: async ({ request: { socket } }) => {
@@ -92,7 +92,7 @@ it("closes no silent connection while its request is worked on, only one that re
   expect(limits).toEqual([0, 30_000]);
 });
 
-it("counts what a client does, in both formats", async () => {
+it("counts client requests in both metrics formats", async () => {
   const [node] = await startNodes(1);
   const { httpPort = 0, port = 0 } = node ?? {};
   const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });

@@ -2,15 +2,15 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { waitFor } from "./e2e/wait-for.ts";
 
-/** A client of Kafka that sends what a test gives it. */
+/** A Kafka client that sends raw frames. */
 export interface Frames {
   readonly socket: Socket;
   send(message: Buffer): void;
-  /** Null when the other side has ended the connection. */
+  /** Resolves with null if the peer has closed the connection. */
   next(): Promise<Buffer | null>;
 }
 
-/** With an empty `ca` it goes without TLS. */
+/** Connects without TLS if `ca` is empty. */
 export function openFrames(host: string, port: number, ca: string = ""): Frames {
   const socket = ca === "" ? connect({ host, port }) : connectTls({ host, port, ca });
   socket.on("error", () => {});
@@ -38,7 +38,7 @@ export function openFrames(host: string, port: number, ca: string = ""): Frames 
   };
 }
 
-/** With the head that all requests have. */
+/** Builds a request with the common header. */
 export function request(key: number, version: number, ...body: readonly Buffer[]): Buffer {
   return Buffer.concat([int16(key), int16(version), int32(7), int16(-1), ...body]);
 }

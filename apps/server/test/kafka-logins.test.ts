@@ -27,7 +27,7 @@ describe.each([
     const admin = clientOf("root").admin();
     await admin.connect();
     atEnd(() => admin.disconnect());
-    // A new cluster makes groups a moment after its start.
+    // A new cluster can create groups shortly after it starts.
     for (const topic of ["orders", "ledger"]) {
       await waitFor(topic, () => admin.createTopics({ topics: [{ topic }] }).catch(() => null));
     }
@@ -58,7 +58,7 @@ describe.each([
     });
   }
 
-  test.each(["plain", "scram-sha-256"] as const)("kafkajs logs in by %s", async (mechanism) => {
+  test.each(["plain", "scram-sha-256"] as const)("kafkajs logs in with %s", async (mechanism) => {
     const producer = clientOf("alice", "alice", mechanism).producer();
     atEnd(() => producer.disconnect());
     await producer.connect();
@@ -72,7 +72,7 @@ describe.each([
     await expect(clientOf("nobody", "x", mechanism).admin().connect()).rejects.toThrow("SASL");
   });
 
-  test("a right that is taken counts at once for readers, too", async () => {
+  test("a revoked permission takes effect immediately, also for readers", async () => {
     const admin = clientOf("bob").admin();
     atEnd(() => admin.disconnect());
     await admin.connect();
@@ -89,11 +89,11 @@ describe.each([
     expect(await admin.listTopics()).toEqual(["ledger", "orders"]);
   });
 
-  test("deleting messages needs more than the right to send them", async () => {
+  test("deleting messages requires more than write permission", async () => {
     const admin = clientOf("alice").admin();
     atEnd(() => admin.disconnect());
     await admin.connect();
-    // So it knows where the topic is.
+    // Load the topic's metadata into the client.
     await admin.fetchTopicOffsets("orders");
     const partitions = [{ partition: 0, offset: "-1" }];
     const trim = (): Promise<void> => admin.deleteTopicRecords({ topic: "orders", partitions });
@@ -106,7 +106,7 @@ describe.each([
     await node.rights.assign("scram:alice", [], ["keeper"]);
   });
 
-  test("consumer groups are for those who may read their topics", async () => {
+  test("a consumer group requires read permission on its topics", async () => {
     const [root, alice] = [clientOf("root").admin(), clientOf("alice").admin()];
     for (const admin of [root, alice]) {
       atEnd(() => admin.disconnect());
@@ -235,12 +235,12 @@ describe.each([
       const read = await kcat(mechanism, "alice", "orders", ["-C", "-e", "-q", "-o", "beginning"]);
       expect(read).toContain(`by ${mechanism}\n`);
       expect(await kcat(mechanism, "alice", "ledger", ["-P"])).toContain("authorization failed");
-      // Whoever fails too often has to wait: so this is another user.
+      // Use another user, because repeated login failures are throttled.
       expect(await kcat(mechanism, "node", "orders", ["-P"])).toContain("Authentication failed");
     }
   });
 
-  test("old clients log in without requests around it, and nobody is answered before", async () => {
+  test("old clients log in with raw SASL frames, and no request is served before the login", async () => {
     const open = (): Frames => {
       const frames = openFrames(node.host, node.port, node.ca);
       atEnd(() => void frames.socket.destroy());

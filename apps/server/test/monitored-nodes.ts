@@ -24,7 +24,7 @@ interface Sections {
   readonly [section: string]: unknown;
 }
 
-/** Takes what is to be done at the end, the last one first. */
+/** Registers a cleanup. Cleanups run in reverse order. */
 export type AtEnd = (end: () => void | Promise<void>) => void;
 
 /** A new directory that is removed at the end. */
@@ -34,7 +34,7 @@ export function scratch(atEnd: AtEnd = onTestFinished): string {
   return directory;
 }
 
-/** The first `started` of `count` nodes of one cluster, in this process, each with its own HTTP port. */
+/** Starts the first `started` of a cluster's `count` nodes in this process, each with its own HTTP port. */
 export async function startNodes(
   count: number,
   started: number = count,
@@ -79,11 +79,11 @@ export interface Asking {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
-  /** Whose certificates are trusted; without it the request goes without TLS. */
+  /** The trusted certificate authority. Without it, the request does not use TLS. */
   readonly ca?: string;
 }
 
-/** One request on a connection of its own. */
+/** Sends one request on a new connection. */
 export function ask(port: number, path: string, asking: Asking = {}): Promise<Asked> {
   const { method = "GET", headers = {}, ca, body: sent } = asking;
   const where = { host: "127.0.0.1", port, path, method, headers, agent: false };

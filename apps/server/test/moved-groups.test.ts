@@ -17,7 +17,7 @@ const PLACES = [
   [2, 5, 3],
   [5, 1, 4],
 ];
-/** Less than a change waits for a node that has to catch up. */
+/** Shorter than the time that a membership change waits for a node to catch up. */
 const SETTLED_MS = 40_000;
 
 function sorted(ids: readonly number[]): readonly number[] {
@@ -43,7 +43,7 @@ async function start(): Promise<{ admin: ClusterAdmin; raft: RaftClient; restart
   return { admin: new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS }), raft, restart };
 }
 
-test("a group is moved again before it has arrived", async () => {
+test("a group is moved again before the previous move completes", async () => {
   const { admin, raft } = await start();
   const move = async (): Promise<void> => {
     const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
@@ -62,7 +62,7 @@ test("a group is moved again before it has arrived", async () => {
   expect(moved).toEqual(moved.map(() => wanted));
 });
 
-test("a group begins although its nodes restart and it is moved as soon as it was added", async () => {
+test("a group starts even if its nodes restart and it is moved immediately after it is added", async () => {
   const { admin, raft, restart } = await start();
   const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
   const restarted = Promise.all([2, 3].map(restart));

@@ -15,7 +15,7 @@ import { startServer } from "../src/start-server.ts";
 import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 
-test("N13 a node that has moved is found by every group when the cluster is told where it is", async () => {
+test("N13 every group finds a moved node once the cluster has its new address", async () => {
   const directory = scratch();
   const nodes = await startNodes(3, 3, {}, directory);
   const host = "127.0.0.1";
@@ -45,7 +45,7 @@ test("N13 a node that has moved is found by every group when the cluster is told
   await waitFor("the write", async () => ((await lastOf({ host, port })) >= applied ? true : null));
 });
 
-test("a new node where another one began takes the place of those that are gone, not of one that has moved", async () => {
+test("a new node at a reused address replaces nodes that are gone, but not one that has moved", async () => {
   const directory = scratch();
   const [node] = await startNodes(1, 1, {}, directory);
   const host = "127.0.0.1";

@@ -5,7 +5,7 @@ import { CommandTable, RpcServer } from "@dt/rpc";
 import { expect, onTestFinished, test } from "vitest";
 import { addEndpointService, PeerEndpoints } from "../src/endpoints/peer-endpoints.ts";
 
-test("who looks for a leader while others are asked hears of one that has just been elected", async () => {
+test("a leader lookup during a running poll of the peers finds a newly elected leader", async () => {
   const host = "127.0.0.1";
   const server = new RpcServer();
   onTestFinished(() => server.close());

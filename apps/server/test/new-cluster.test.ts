@@ -79,7 +79,7 @@ describe.each([
     expect(sent).toMatchObject([{ baseOffset: "0" }]);
   });
 
-  it("has created its groups at the highest level, with three wanted replicas", async () => {
+  it("has created its groups at the highest feature level, with three wanted replicas", async () => {
     const { groups } = await new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS }).look();
     expect(new Set(groups.map(({ kind }) => kind))).toEqual(
       new Set(["config", "flat", "consumers", "partition"]),

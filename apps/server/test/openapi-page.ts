@@ -24,17 +24,17 @@ interface Operation {
 
 const FILE = fileURLToPath(new URL("../../../../docs/openapi.yaml", import.meta.url));
 
-/** The description of the HTTP port, held against what a node does. */
+/** Checks a node's responses against the OpenAPI description. */
 export class OpenApiPage {
   readonly #paths: Paths;
-  /** `operationId status` of each answer that was as described. */
+  /** The `operationId status` of each response that matched the description. */
   readonly #seen = new Set<string>();
 
   constructor(paths: Paths) {
     this.#paths = paths;
   }
 
-  /** Rejects when a validator does not accept it. */
+  /** Rejects if the description is not valid OpenAPI. */
   static async read(): Promise<OpenApiPage> {
     const validator = new Validator();
     const { valid, errors } = await validator.validate(FILE);
@@ -44,7 +44,7 @@ export class OpenApiPage {
     return new OpenApiPage(validator.resolveRefs()["paths"] as Paths);
   }
 
-  /** What is described and was not seen, of the paths that begin like this. */
+  /** The described responses that were not seen, for the paths with this prefix. */
   unseen(start: string): string[] {
     return Object.entries(this.#paths)
       .filter(([path]) => path.startsWith(start))
@@ -57,7 +57,7 @@ export class OpenApiPage {
       .filter((name) => !this.#seen.has(name));
   }
 
-  /** Throws for an answer that is not described like this. */
+  /** Throws if the response does not match the description. */
   check(method: string, url: string, { status, type, body }: Omit<Asked, "headers">): void {
     const [path = "", query = ""] = url.split("?");
     const operation = Object.entries(this.#paths)

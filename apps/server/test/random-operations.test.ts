@@ -10,7 +10,7 @@ import { startServer } from "../src/start-server.ts";
 import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 
-/** More with STEPS=500; another way with SEED. */
+/** Set STEPS=500 for a longer run, and SEED for another sequence. */
 const STEPS = Number(process.env["STEPS"] ?? 20);
 const SEED = Number(process.env["SEED"] ?? 1);
 const NODES = [1, 2, 3, 4, 5];
@@ -20,7 +20,7 @@ function isSame(some: readonly number[], others: readonly number[]): boolean {
   return some.length === others.length && some.every((id) => others.includes(id));
 }
 
-/** So many of `values`. */
+/** Picks `count` distinct values. */
 function draw(random: SimRandom, values: readonly number[], count: number): number[] {
   const left = [...values];
   return Array.from(
@@ -29,7 +29,7 @@ function draw(random: SimRandom, values: readonly number[], count: number): numb
   );
 }
 
-/** Writes to a tree, each write once whoever leads, and reads it back, until it ends. */
+/** Writes to a tree exactly once across leader changes, and reads each write back, until `end` is called. */
 class Writer {
   count = 0;
   #isOver = false;
@@ -39,7 +39,7 @@ class Writer {
   constructor(raft: RaftClient, groupId: number) {
     this.#tree = new KvClient(raft, { groupId, session: true });
     this.#done = this.#run();
-    this.#done.catch(() => {}); // Whoever ends it hears of it.
+    this.#done.catch(() => {}); // `end` reports the error.
   }
 
   /** Rejects when a call has failed. */
@@ -57,7 +57,7 @@ class Writer {
   }
 }
 
-test("groups come, move and go in any order while nodes restart, and no call fails", async () => {
+test("groups are added, moved and removed in random order while nodes restart, and no call fails", async () => {
   const directory = scratch();
   const nodes = await startNodes(NODES.length, NODES.length, {}, directory);
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
@@ -85,7 +85,8 @@ test("groups come, move and go in any order while nodes restart, and no call fai
     const members = draw(random, NODES, 3);
     const { groupId } = await admin.groups.add({ groupId: again, kind: "tree", members });
     removed.delete(groupId);
-    // A client's sessions are of one life of a group: in the next one, a lost answer would stay unknown.
+    // Sessions belong to one incarnation of a group. With an old session, a lost response would
+    // have an unknown outcome.
     writers.set(groupId, new Writer(client(), groupId));
     return `add ${groupId} on ${members.join()}`;
   };
@@ -110,7 +111,7 @@ test("groups come, move and go in any order while nodes restart, and no call fai
     const count = trees().length;
     const kind = random.int(0, 7);
     if (count === 0 || (kind < 2 && count < MOST_GROUPS)) {
-      await restarting; // A group begins on nodes that answer.
+      await restarting; // A new group needs responding nodes.
       steps.push(await add());
     } else if (kind < 3) {
       steps.push(await remove());

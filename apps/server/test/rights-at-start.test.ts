@@ -4,7 +4,7 @@ import { makeScramSecret } from "@dt/rpc";
 import { expect, it } from "vitest";
 import { ask, scratch, startNodes } from "./monitored-nodes.ts";
 
-it("a node that has heard of no leader since its start answers nobody by the rights that it had", async () => {
+it("a node that has seen no leader since it started does not authorize requests with its stored permissions", async () => {
   const directory = scratch();
   const secret = await makeScramSecret("password", { iterations: 4096 });
   writeFileSync(join(directory, "users"), `node ${secret}\nalice ${secret}\n`);
@@ -17,6 +17,6 @@ it("a node that has heard of no leader since its start answers nobody by the rig
   const [node] = await startNodes(3, 1, { auth, http: { api: true } }, directory);
   const headers = { Authorization: `Basic ${Buffer.from("alice:password").toString("base64")}` };
   const { status, body } = await ask(node?.httpPort ?? 0, "/v1/kv/app?stale", { headers });
-  // The key itself is not asked for.
+  // The request fails before the key is read.
   expect([status, JSON.parse(body).code]).toEqual([503, "DT_RAFT_NOT_LEADER"]);
 });

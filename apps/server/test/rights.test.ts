@@ -30,7 +30,7 @@ import {
   type MonitoredNode,
 } from "./monitored-nodes.ts";
 
-/** Of the program that is called ci. */
+/** The token of the client named ci. */
 const TOKEN = "token-of-a-program-that-builds-things";
 const DENIED = { code: "DT_KV_DENIED", mayHaveExecuted: false };
 const ends: (() => void | Promise<void>)[] = [];
@@ -38,13 +38,13 @@ const atEnd: AtEnd = (end) => void ends.unshift(end);
 
 const logged: Record<string, unknown>[] = [];
 let nodes: readonly MonitoredNode[] = [];
-/** Of the topics, one of each. */
+/** One partition per topic. */
 const partitions: number[] = [];
 let rights: ClusterAcl;
 let root: KvClient;
 let alice: KvClient;
 
-/** As every program does: the password is the name. */
+/** Connects as a user whose password equals the name. */
 function connect(user: string): RaftClient {
   const client = new RaftClient({
     endpoints: nodes.map(({ port }) => ({ host: "127.0.0.1", port })),
@@ -92,7 +92,7 @@ beforeAll(async () => {
   root = new KvClient(connect("root"), { groupId: 1 });
   alice = new KvClient(connect("alice"), { groupId: 1 });
   await waitFor("a leader", () => root.put("app/db/host", "1").catch(() => null));
-  // They are known to a cluster once each node has heard that all others run this version.
+  // Permissions are available once each node knows that all others run this version.
   await waitFor("rights", () => rights.grant("dev", "write", "app/db").then(String, () => null));
   await rights.grant("dev", "read", "public");
   await rights.assign("scram:alice", ["dev"]);
@@ -104,7 +104,7 @@ afterAll(async () => {
   }
 });
 
-it("are off until they are switched on", async () => {
+it("permissions are not enforced until they are enabled", async () => {
   expect(await alice.put("other/key", "1")).toBeGreaterThan(0);
   expect(await new ClusterAcl(connect("alice")).canI({ right: "write", key: "x" })).toEqual({
     isAllowed: true,
@@ -116,7 +116,7 @@ it("are off until they are switched on", async () => {
 });
 
 describe("a user", () => {
-  it("does what the roles allow, and nothing else", async () => {
+  it("can do only what the roles allow", async () => {
     expect(await alice.put("app/db/port", "1")).toBeGreaterThan(0);
     expect((await alice.list("app/db")).entries).toHaveLength(2);
     expect(await alice.get("/app/db/host")).toMatchObject({ kind: "value" });
@@ -146,7 +146,7 @@ describe("a user", () => {
     expect(await root.get("app/db/a")).toBeNull();
   });
 
-  it("leaves a line in the log with what was denied", async () => {
+  it("is named in the audit log when a request is denied", async () => {
     await expect(alice.put("audited/key", "")).rejects.toMatchObject(DENIED);
     await expect(alice.put("audited/key", "")).rejects.toMatchObject(DENIED);
     expect(logged.filter(({ key }) => key === "audited/key")).toEqual([
@@ -160,7 +160,7 @@ describe("a user", () => {
     ]);
   });
 
-  it("is judged alike in a session, and in other trees", async () => {
+  it("has the same checks in a session and in other trees", async () => {
     const session = new KvClient(connect("alice"), { groupId: 1, session: true });
     expect(await session.put("app/db/a", "")).toBeGreaterThan(0);
     await expect(session.put("secret", "")).rejects.toMatchObject(DENIED);
@@ -174,7 +174,7 @@ describe("a user", () => {
       ),
     );
     await rights.grant("dev", "read", "", groupId);
-    // Its leader may be another node than that of the directory.
+    // The group's leader may be a different node than the config group's.
     await waitFor("the right", () =>
       other.get("app/db").then(
         () => 1,
@@ -193,7 +193,7 @@ describe("a user", () => {
     const producer = mq.producer();
     atEnd(() => producer.close());
     for (const name of ["orders", "orders.eu"]) {
-      // The node of the partition may hear of the right a moment later.
+      // The partition's node may learn of the permission slightly later.
       await waitFor(name, () => producer.send(name, { value: "1" }).catch(() => null));
     }
     const denied = { remoteCode: "DT_SERVER_RIGHTS_DENIED" };
@@ -211,7 +211,7 @@ describe("a user", () => {
     await expect(fetched).rejects.toMatchObject(denied);
   });
 
-  it("deletes messages and queues of a topic only with the right to administrate it", async () => {
+  it("needs admin permission on a topic to delete its messages and queues", async () => {
     const raft = connect("alice");
     const mq = new MqClient(raft);
     const [orders = 0] = partitions;
@@ -280,7 +280,7 @@ describe("a user", () => {
       () => commit("sales", "ledger/0"),
       () => commit("sales", "ledger/0", "m"),
       () => commit("books", "orders/0"),
-      // The program hears of it.
+      // The application gets the error.
       () => new MqClient(raft).group("books", "orders").run(() => {}),
     ];
     const codes = denied.map((call) =>
@@ -300,7 +300,7 @@ describe("a user", () => {
     );
   });
 
-  it("is judged alike over HTTP, at every node", async () => {
+  it("has the same checks over HTTP on every node", async () => {
     const lease = await root.leases.grant(60_000);
     await root.put("hidden", "", { lease });
     for (const [node] of nodes.entries()) {
@@ -322,13 +322,13 @@ describe("a user", () => {
       expect(await txnOverHttp("alice", { op: "put", key: "public/x", value: "" }, node)).toBe(403);
       const list = { op: "list", range: { from: "app/db/a", to: "app/dc" } };
       expect(await txnOverHttp("alice", list, node)).toBe(403);
-      // It would delete a key that she may not write.
+      // Revoking the lease would delete a key that alice may not write.
       expect((await http("alice", "DELETE", `/v1/leases/${lease}`, node)).status).toBe(403);
     }
   });
 });
 
-it("hold for a program with a token, over HTTP as elsewhere, and what they refuse is in the log", async () => {
+it("permissions apply to a token client over HTTP, and denials are logged", async () => {
   expect((await http("ci", "GET", "/v1/kv/app/db/host")).status).toBe(403);
   expect(logged).toContainEqual(
     expect.objectContaining({
@@ -346,7 +346,7 @@ it("hold for a program with a token, over HTTP as elsewhere, and what they refus
   }
 });
 
-it("come with quotas, which hold over HTTP, too", async () => {
+it("quotas are enforced over HTTP", async () => {
   await rights.limit("app/db/few", { maxKeys: 1 });
   for (const [node] of nodes.entries()) {
     expect((await http("alice", "PUT", "/v1/kv/app/db/few/a", node)).status).toBe(200);
@@ -357,7 +357,7 @@ it("come with quotas, which hold over HTTP, too", async () => {
   expect(await root.get("app/db/few/b")).toBeNull();
 });
 
-it("end a watch when they end", async () => {
+it("revoking a permission ends the watches that need it", async () => {
   const watch = await alice.watch("public", { recursive: true });
   const last = watch.next().catch((error: unknown) => error);
   const other = await alice.watch("app/db", { recursive: true });
@@ -372,7 +372,7 @@ it("end a watch when they end", async () => {
 });
 
 describe("only administrators", () => {
-  it("change and see them, save for whoever has the right to a prefix", async () => {
+  it("change and view permissions, except for users with admin permission on a prefix", async () => {
     const bob = new ClusterAcl(connect("bob"));
     const refused = { code: "DT_SERVER_RIGHTS_DENIED" };
     await expect(bob.assign("scram:bob", ["dev"])).rejects.toMatchObject(refused);
@@ -393,7 +393,7 @@ describe("only administrators", () => {
     expect(await alice.get("team/a/b")).toBeNull();
   });
 
-  it("ask about others", async () => {
+  it("query the permissions of other users", async () => {
     expect(await rights.canI({ right: "write", key: "app/db/x", user: "scram:alice" })).toEqual({
       isAllowed: true,
       user: "scram:alice",
@@ -420,7 +420,7 @@ it.each([
   ["a user without a kind", () => rights.assign("alice", ["dev"])],
   ["a role that cannot be", () => rights.assign("scram:alice", [""])],
   ["a question about no right", () => rights.canI({ right: "own" as never, key: "x" })],
-])("refuse %s, and stay as they are", async (_name, change) => {
+])("%s is rejected and leaves the permissions unchanged", async (_name, change) => {
   const before = await rights.show();
   await expect(change()).rejects.toMatchObject({ code: "DT_SERVER_RIGHTS_INVALID" });
   expect(await rights.show()).toEqual(before);

@@ -8,7 +8,7 @@ import { waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 import { selfSignedCertificate } from "./certificate.ts";
 
-/** A node with logins, with rights switched on, and with a port for other clients. */
+/** A node with authentication, access control and an etcd or Kafka endpoint. */
 export interface SecuredNode {
   readonly host: string;
   readonly port: number;
@@ -16,11 +16,11 @@ export interface SecuredNode {
   readonly ca: string;
   readonly caFile: string;
   readonly rights: ClusterAcl;
-  /** As every program does: the password is the name. */
+  /** Connects as a user whose password equals the name. */
   connect(user: string): RaftClient;
 }
 
-/** The users are root, who administrates, alice and bob. */
+/** The users are root (an administrator), alice and bob. */
 export async function startSecured(
   endpoint: "kafka" | "etcd",
   hasTls: boolean,

@@ -6,7 +6,7 @@ export interface ShownMetric {
 const HELP = /^# HELP (?<name>\S+) (?<help>.*)$/u;
 const SERIES = /^(?<series>[a-z_]+)(?:\{(?<labels>.*)\})? \S+$/u;
 
-/** What texts in the format of Prometheus have: each metric, with the labels that any of its series has. */
+/** Parses Prometheus text, and returns each metric with the union of its series' labels. */
 export function readSeries(texts: readonly string[]): ReadonlyMap<string, ShownMetric> {
   const metrics = new Map<string, { help: string; labels: Set<string> }>();
   for (const line of texts.flatMap((text) => text.split("\n"))) {

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { CONFIG_GROUP_ID, startCluster } from "../src/index.ts";
 import { scratchDirectory } from "./e2e/scratch.ts";
 
-it("settings take a schema of zod, with its types, defaults and messages", async () => {
+it("settings accept a zod schema, with its types, defaults and messages", async () => {
   const directory = scratchDirectory();
   const cluster = await startCluster({ directory, nodeCount: 1 });
   onTestFinished(() => cluster.close());

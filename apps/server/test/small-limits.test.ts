@@ -45,7 +45,7 @@ test.each([
   expect(await send(10)).toMatchObject({ offset: 1 });
 });
 
-test("a producer cuts its batches to the frame limit of the node", async () => {
+test("a producer splits its batches at the node's frame limit", async () => {
   const send = await producerOn(SMALL_FRAMES);
   const sent = await Promise.all(Array.from({ length: 100 }, () => send(10_000)));
   expect(sent.at(-1)).toMatchObject({ offset: 99 });

@@ -9,8 +9,8 @@ const RESTORED = {
   members: parseMembers("1=a:1,2=b:2"),
 };
 
-describe("the history of a restore", () => {
-  it("is new with each, and known again by nodes that restore the same", () => {
+describe("the history id of a restore", () => {
+  it("is unique per restore, and is accepted only by nodes that restore the same backup", () => {
     const history = newHistory(RESTORED, NOW_MS);
     expect(newHistory(RESTORED, NOW_MS)).not.toEqual(history);
     const text = history.toString("hex");
@@ -27,10 +27,10 @@ describe("the history of a restore", () => {
     expect(() => readHistory("first", RESTORED)).toThrow("DT_CLI_USAGE");
   });
 
-  it("has revisions above those of every earlier one, also where a clock is wrong", () => {
+  it("yields revisions above those of every earlier restore, even with a wrong clock", () => {
     const first = firstRevision(newHistory(RESTORED, NOW_MS), 5000);
     expect(first).toBeGreaterThan(1_000_000_000);
-    // A day of writes at a rate that no cluster has.
+    // One day of writes at a rate that no cluster reaches.
     const written = first + 86_400 * 900_000;
     const again = newHistory(RESTORED, NOW_MS + 86_400_000);
     expect(firstRevision(again, first)).toBeGreaterThan(written);

@@ -3,7 +3,7 @@ import { RaftError } from "@dt/raft";
 import { expect, it } from "vitest";
 import { viewAfterwards } from "./members-command.ts";
 
-it("a change that was made is not told as one that was not, when nobody says who the members are then", async () => {
+it("reports a membership change as successful when listing the members afterwards fails", async () => {
   const stderr = new PassThrough({ encoding: "utf8" });
   const view = await viewAfterwards({ stderr }, () =>
     Promise.reject(new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs: 10, tried: 3 })),

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "commander";
 import { expect, it } from "vitest";
 import { parseFrom } from "./consume.ts";
 
-it("begins at a time that is written as ISO 8601 has it, and at no other text that looks like one", () => {
+it("accepts a start time only in ISO 8601 format", () => {
   const timestampMs = Date.UTC(2030, 0, 31, 12);
   expect(parseFrom("2030-01-31T12:00Z")).toEqual({ timestampMs });
   expect(parseFrom("2030-01-31 13:00:00.000+01:00")).toEqual({ timestampMs });

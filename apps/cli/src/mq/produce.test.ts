@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { CliError } from "../cli-error.ts";
 import { sendAll } from "./produce.ts";
 
-it("says that messages may be stored rather than that a later line is bad", async () => {
+it("reports an unknown outcome in preference to a later invalid line", async () => {
   const unknown = new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: MqCommand.produce });
   const sent = Promise.withResolvers<void>();
   const topic = { name: "orders", groupIds: [7], maxBatchBytes: 1 << 20 };

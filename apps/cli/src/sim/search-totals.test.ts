@@ -8,7 +8,7 @@ function rejected(count: number): { seed: number; problem: string }[] {
   return Array.from({ length: count }, (_, i) => ({ seed: i, problem: "rejected: without it" }));
 }
 
-test("a search fails by one seed that broke a rule, and names the command that replays it", () => {
+test("fails a search if one seed violates an invariant, and prints the replay command", () => {
   const totals = new SearchTotals();
   totals.add(CLEAN);
   expect(totals.hasFailed).toBe(false);
@@ -22,7 +22,7 @@ test("a search fails by one seed that broke a rule, and names the command that r
   expect(text).toContain("seed 7: I3: two leaders\n  dt sim --seed 7 --focus loss --trace 7.trace");
 });
 
-test("runs without their fault are counted and named, and fail a search only when they are many", () => {
+test("counts and lists runs whose fault did not occur, and fails the search only if there are many", () => {
   const totals = new SearchTotals();
   totals.add({ ...CLEAN, rejected: rejected(2) });
   expect(totals.hasFailed).toBe(false);

@@ -3,7 +3,7 @@ import { parseMetrics } from "./parse-metrics.ts";
 import { compare, type NodeScrape } from "./sample.ts";
 import { formatSample } from "./view.ts";
 
-/** Counters after so many seconds, in which a node answered `calls` in about 10 ms. */
+/** The metrics after `seconds`, during which the node served `calls` calls in about 10 ms each. */
 function scrape(nodeId: number, seconds: number, calls: number, startedAt = 1): NodeScrape {
   const isLeader = nodeId === 1;
   const text = `# HELP dt_rpc_request_seconds Time to answer a request.
@@ -28,7 +28,7 @@ process_start_time_seconds ${startedAt}
   return { node, scrape: { atMs: seconds * 1000, metrics: parseMetrics(text) }, reason: "" };
 }
 
-it("says what nodes, kinds of calls and groups did between two looks", () => {
+it("computes the rates of nodes, call kinds and groups between two scrapes", () => {
   const sample = compare(
     [scrape(1, 10, 100), scrape(2, 10, 0)],
     [scrape(1, 12, 300), scrape(2, 12, 0)],
@@ -53,7 +53,7 @@ it("says what nodes, kinds of calls and groups did between two looks", () => {
   );
 });
 
-it("counts from 0 after a restart, and says of a node that is away why it is", () => {
+it("counts from 0 after a restart, and shows why a node is unreachable", () => {
   const away: NodeScrape = { ...scrape(2, 0, 0), scrape: null, reason: "DT_RPC_TIMEOUT" };
   const sample = compare([scrape(1, 10, 1000), away], [scrape(1, 12, 20, 11), away]);
   expect(sample.nodes.map(({ callsPerSecond, reason }) => [callsPerSecond, reason])).toEqual([
@@ -63,7 +63,7 @@ it("counts from 0 after a restart, and says of a node that is away why it is", (
   expect(formatSample(sample)).toContain("- DT_RPC_TIMEOUT");
 });
 
-it("reads labels with quotes, backslashes and line ends", () => {
+it("parses labels with quotes, backslashes and newlines", () => {
   const metrics = parseMetrics(String.raw`a_total{x="a \"b\" \\ c\nd",y="1"} +Inf`);
   expect(metrics.get("a_total")).toEqual([
     { labels: { x: 'a "b" \\ c\nd', y: "1" }, value: Infinity },

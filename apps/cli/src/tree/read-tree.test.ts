@@ -32,12 +32,12 @@ describe("scalars", () => {
     ..."2024-01-01 12:30:45 1_000 yes 12345678901234567890 0.1".split(" "),
   ];
 
-  it("keep the characters that were typed, in YAML", () => {
+  it("keep their source text in YAML", () => {
     const stored = storedOf(TYPED.map((text) => `- ${text}\n`).join(""), "yaml");
     expect(Object.values(stored ?? {})).toEqual(TYPED);
   });
 
-  it("keep them as keys, too", () => {
+  it("keep their source text as keys", () => {
     expect(storedOf("007: a\n1.10: b\n404: c\n", "yaml")).toEqual({
       "007": "a",
       "1.10": "b",
@@ -45,7 +45,7 @@ describe("scalars", () => {
     });
   });
 
-  it("keep them in JSON", () => {
+  it("keep their source text in JSON", () => {
     expect(storedOf('{"a": 1.10, "b": 1e3, "c": 42, "d": 1.0}', "json")).toEqual({
       a: "1.10",
       b: "1e3",
@@ -54,7 +54,7 @@ describe("scalars", () => {
     });
   });
 
-  it("that are a word have one spelling", () => {
+  it("are normalized if they are keywords", () => {
     expect(storedOf("[True, ~, NULL, .Inf, FALSE]", "yaml")).toEqual({
       "@0": "true",
       "@1": "null",
@@ -65,7 +65,7 @@ describe("scalars", () => {
   });
 });
 
-describe("a file as people save it", () => {
+describe("an input file", () => {
   const YAML = "host: größe\nlines: |\n  a\n  b\n";
   const STORED = { host: "größe", lines: "a\nb\n" };
   const swapped = (text: string): Buffer => Buffer.from(text, "utf16le").swap16();
@@ -80,7 +80,7 @@ describe("a file as people save it", () => {
     expect(storedOf(bytes, "yaml")).toEqual(STORED);
   });
 
-  it("is refused in another encoding, with the line and the way out", () => {
+  it("is rejected in another encoding, with the line and a hint", () => {
     const { reading } = read(Buffer.from("a: 1\nb: größe\n", "latin1"), "yaml");
     expect(reading.problems.map(({ message }) => message)).toEqual([
       "line 2: not UTF-8 (byte 0xF6): save the file as UTF-8",
@@ -98,11 +98,11 @@ describe("a file as people save it", () => {
     ["// nothing\n", "json"],
     ["# nothing\n", "env"],
     ["! nothing\n", "properties"],
-  ] as const)("is nothing when it is empty: %j", (text, format) => {
+  ] as const)("stores nothing when it is empty: %j", (text, format) => {
     expect(storedOf(text, format)).toBeNull();
   });
 
-  it("is known by its name", () => {
+  it("has its format detected from its name", () => {
     const names = [
       "a.json",
       "tsconfig.JSONC",
@@ -125,7 +125,7 @@ describe("a file as people save it", () => {
 });
 
 describe("YAML", () => {
-  it("of several documents is one tree, in which the last value counts", () => {
+  it("merges several documents into one tree, and the last value wins", () => {
     const text = "a: {x: 1, y: 2}\nlist: [1, 2]\n---\n---\na: {y: 3}\nlist: [4]\n";
     const { stored, reading } = read(text, "yaml");
     expect(stored).toEqual({ "a/x": "1", "a/y": "3", "list/@0": "4" });
@@ -134,7 +134,7 @@ describe("YAML", () => {
     ]);
   });
 
-  it("has merge keys when it is told to, and else says that it has not", () => {
+  it("applies merge keys on request, and otherwise prints a hint", () => {
     const text = "base: &b {x: 1, y: 2}\nprod: {<<: *b, y: 3}\n";
     const plain = read(text, "yaml");
     expect(plain.stored).toMatchObject({ "prod/<</x": "1", "prod/y": "3" });
@@ -151,7 +151,7 @@ describe("YAML", () => {
     });
   });
 
-  it("has binary values", () => {
+  it("supports binary values", () => {
     const { stored } = read("a: !!binary |\n  aGVs\n  bG8=\n", "yaml");
     expect(stored).toEqual({ a: "hello" });
     const { reading } = read("a: !!binary not-base64!\n", "yaml");
@@ -160,13 +160,13 @@ describe("YAML", () => {
 });
 
 describe("JSON", () => {
-  it("may have comments and commas after the last item", () => {
+  it("allows comments and trailing commas", () => {
     const text =
       '{\n  // of the team\n  "a": [1, 2,], /* "b": 2, */\n  "url": "http://x", // y\n}\n';
     expect(storedOf(text, "json")).toEqual({ "a/@0": "1", "a/@1": "2", url: "http://x" });
   });
 
-  it("says where it is none", () => {
+  it("reports the position of a syntax error", () => {
     const { reading } = read('{\n  // x\n  "a": 1\n  "b": 2\n}', "json");
     expect(reading.problems[0]?.message).toMatch(/^not JSON: .*line 4/u);
   });
@@ -196,7 +196,7 @@ describe(".properties", () => {
     twice: "2",
   };
 
-  it("is read as Java does, in Latin-1 too", () => {
+  it("is parsed as in Java, including Latin-1", () => {
     expect(storedOf(TEXT, "properties")).toEqual(STORED);
     expect(storedOf(TEXT.replaceAll("\n", "\r\n"), "properties")).toEqual(STORED);
     const old = read(Buffer.from("a=größe", "latin1"), "properties");
@@ -208,7 +208,7 @@ describe(".properties", () => {
     expect(read(mixed, "properties").reading.problems[0]?.message).toContain("line 2: not UTF-8");
   });
 
-  it("becomes a tree when it is told where to split the keys", () => {
+  it("becomes a tree when a key separator is given", () => {
     const options = { keySeparator: "." };
     expect(storedOf("app.db.host=x\napp.port=1\n", "properties", options)).toEqual({
       "app/db/host": "x",
@@ -222,7 +222,7 @@ describe(".properties", () => {
 });
 
 describe(".env", () => {
-  it("is read as a shell does, without expanding variables", () => {
+  it("is parsed as in a shell, without variable expansion", () => {
     const text = [
       "# comment",
       "HOST=10.0.0.5",
@@ -255,7 +255,7 @@ describe(".env", () => {
     expect(storedOf(`\uFEFF${text.join("\r\n")}`, "env")).toEqual(expected);
   });
 
-  it("is refused where a line would be left out", () => {
+  it("is rejected if a line cannot be parsed", () => {
     const { reading } = read('A=1\nno pair\n\nB="open\nC=1\n', "env");
     expect(reading.problems.map(({ message }) => message)).toEqual([
       "line 2: expected NAME=VALUE",

@@ -18,7 +18,7 @@ const SCALAR_LOOKS =
 const KEY_LOOKS = '@0 @01 % %2F %zz a/b / "quoted" " __proto__ constructor <<'.split(" ");
 const LINES = ["", "line\nline\n", " lead", "trail ", "\u2028", "---\nabc\n\n  indented\n...\n\n"];
 
-/** Texts in which everything that means something to YAML, JSON, keys or leaves is frequent. */
+/** Strings that often contain characters and words with a special meaning in YAML, JSON, keys or leaves. */
 const text = fc.oneof(
   fc.string({ unit: "binary", maxLength: 12 }).filter((s) => s.isWellFormed()),
   fc.string({ unit: fc.constantFrom(...CHARACTERS), maxLength: 8 }),
@@ -49,7 +49,7 @@ const { document } = fc.letrec<{ document: unknown; node: unknown }>((tie) => ({
 
 const PREFIX = "imported/tree";
 
-/** The way of a document through the store: its leaves as nodes, in the order in which the store lists them. */
+/** Round-trips a document through the store's representation: its leaves as nodes, in listing order. */
 function throughStore(tree: Tree, problems: TreeProblem[]): Tree {
   const nodes = flattenTree(tree, PREFIX, problems).toSorted((a, b) =>
     Buffer.compare(Buffer.from(a.key), Buffer.from(b.key)),
@@ -74,11 +74,11 @@ function roundTrip(input: string, format: TreeFormat): string {
   return output;
 }
 
-describe("a document that goes through the store", () => {
-  it("comes back equal as JSON", () => {
+describe("an imported and exported document", () => {
+  it("is unchanged as JSON", () => {
     fc.assert(
       fc.property(document, (value) => {
-        // The parsed text is what has to come back: JSON itself turns -0 into 0.
+        // Compare with the parsed text, because JSON itself turns -0 into 0.
         const input = JSON.stringify(value);
         expect(JSON.parse(roundTrip(input, "json"))).toEqual(JSON.parse(input));
       }),
@@ -86,10 +86,10 @@ describe("a document that goes through the store", () => {
     );
   });
 
-  it("comes back equal as YAML, keys included", () => {
+  it("is unchanged as YAML, including its keys", () => {
     fc.assert(
       fc.property(document, (value) => {
-        // A string alone in quotes: the library writes some of them as blocks that it cannot read.
+        // Quote a top-level string, because the library writes some of them as blocks that it cannot parse.
         const input = typeof value === "string" ? JSON.stringify(value) : stringify(value);
         const output = roundTrip(input, "yaml");
         expect(parse(output, { mapAsMap: true })).toEqual(parse(input, { mapAsMap: true }));
@@ -98,7 +98,7 @@ describe("a document that goes through the store", () => {
     );
   });
 
-  it("comes back equal as YAML with keys that are not strings", () => {
+  it("is unchanged as YAML with non-string keys", () => {
     const key = fc.oneof(text, fc.integer(), fc.boolean(), fc.constant(null), fc.constant(1.5));
     const entries = fc.array(fc.tuple(key, scalar), { minLength: 1, maxLength: 8 });
     fc.assert(
@@ -112,7 +112,7 @@ describe("a document that goes through the store", () => {
     );
   });
 
-  it("comes back equal when it is a string alone", () => {
+  it("is unchanged if it is a single string", () => {
     for (const value of [" \n0", "a\nb\n", "", "42", "- x", "\u2028"]) {
       expect(parse(roundTrip(JSON.stringify(value), "yaml"))).toBe(value);
     }
@@ -126,7 +126,7 @@ describe("a document that goes through the store", () => {
     );
   });
 
-  it("keeps infinities and not-a-number of YAML", () => {
+  it("keeps YAML infinities and NaN", () => {
     expect(parse(roundTrip("[.inf, -.inf, .nan, -0]", "yaml"))).toEqual([
       Infinity,
       -Infinity,
@@ -136,14 +136,14 @@ describe("a document that goes through the store", () => {
   });
 });
 
-describe("whatever is stored", () => {
+describe("any stored content", () => {
   const value = fc.oneof(
     fc.uint8Array({ maxLength: 12 }).map((bytes) => Buffer.from(bytes)),
     text.map((each) => Buffer.from(each)),
     text.map((each) => Buffer.from(JSON.stringify(each))),
     text.map((each) => Buffer.from(JSON.stringify(JSON.stringify(each)))),
   );
-  /** Some as `import` makes them, others written by hand: `50%`, `a%20b`. */
+  /** Some names are encoded as `import` does it, and others are written by hand: `50%`, `a%20b`. */
   const name = text
     .filter((each) => each !== "" && !each.includes("/") && !/^@\d+$/u.test(each))
     .chain((each) => fc.constantFrom(each, keySegment(each)));
@@ -153,7 +153,7 @@ describe("whatever is stored", () => {
     return step.kind === "item" ? segment : `${typeof step.key} ${String(step.key)}`;
   }
 
-  /** JSON has no `.inf` and no `.nan`, and no keys but strings. */
+  /** JSON has no `.inf`, no `.nan` and only string keys. */
   function isLostInJson(node: { readonly key: string; readonly value: Buffer }): boolean {
     const step = readSegment(node.key);
     const isText = step.kind === "key" && typeof step.key === "string";
@@ -163,13 +163,13 @@ describe("whatever is stored", () => {
     );
   }
 
-  it.each(["yaml", "json"] as const)("comes back byte for byte through %s", (format) => {
+  it.each(["yaml", "json"] as const)("round-trips byte for byte through %s", (format) => {
     const entries = fc.dictionary(name, value, { minKeys: 1, maxKeys: 4 });
     fc.assert(
       fc.property(entries, (stored) => {
         const nodes = Object.entries(stored).map(([key, each]) => ({ key, value: each }));
         const names = new Set(nodes.map(({ key }) => nameOf(key)));
-        // One in two spellings makes no document.
+        // Two spellings of the same key do not form a valid document.
         fc.pre(names.size === nodes.length);
         fc.pre(format === "yaml" || !nodes.some(isLostInJson));
         const problems: TreeProblem[] = [];
@@ -183,7 +183,7 @@ describe("whatever is stored", () => {
     );
   });
 
-  it("is the same text for readers of YAML 1.1 and 1.2, and all of it can be printed", () => {
+  it("is exported as printable text that YAML 1.1 and 1.2 parse identically", () => {
     fc.assert(
       fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), (texts) => {
         const written = writeTree(texts, "yaml", []);
@@ -199,18 +199,18 @@ describe("whatever is stored", () => {
 });
 
 describe("a leaf", () => {
-  it("is read back as what it was", () => {
+  it("decodes to its original value", () => {
     fc.assert(
       fc.property(scalar, (leaf) => {
         const decoded = decodeLeaf(encodeLeaf(leaf));
-        // A large number has the text of an integer, whose digits are all kept.
+        // A large number is written as an integer, so it decodes as a bigint.
         expect(typeof decoded === "bigint" ? Number(decoded) : decoded).toEqual(leaf);
       }),
       { numRuns: 1000 },
     );
   });
 
-  it("that is a string is stored as it is unless it reads as something else", () => {
+  it("stores a string verbatim unless it would parse as another type", () => {
     expect(["hello", "1.10", "007", "yes", "", "{}", "a\nb", "-"].map(encodeLeaf)).toEqual([
       "hello",
       "1.10",
@@ -232,8 +232,8 @@ describe("a leaf", () => {
   });
 });
 
-describe("a key of a map", () => {
-  it("is read back from its segment, which has no slash and is not empty", () => {
+describe("a map key", () => {
+  it("round-trips through a non-empty segment without slashes", () => {
     fc.assert(
       fc.property(fc.oneof(text, fc.integer(), fc.boolean(), fc.constant(null)), (key) => {
         const segment = keySegment(key);
@@ -245,7 +245,7 @@ describe("a key of a map", () => {
     );
   });
 
-  it("looks like itself wherever it can", () => {
+  it("is escaped only where necessary", () => {
     expect(["name", "a.b", "@type", "mit Leerzeichen", "ключ"].map(keySegment)).toEqual([
       "name",
       "a.b",
@@ -265,7 +265,7 @@ describe("a key of a map", () => {
     expect([80, true, null].map(keySegment)).toEqual(["80", "true", "null"]);
   });
 
-  it("that was written by hand stands for itself", () => {
+  it("is taken literally if it was written by hand", () => {
     expect(["a%zz", "b%41", "50%"].map(readSegment)).toEqual([
       { kind: "key", key: "a%zz" },
       { kind: "key", key: "b%41" },
@@ -274,15 +274,18 @@ describe("a key of a map", () => {
   });
 });
 
-describe("keys that are nested as deeply as they can be", () => {
-  it.each(["yaml", "json"] as const)("make %s or a problem, and no accident", (format) => {
-    const key = Array.from({ length: 4096 }, () => "d").join("/");
-    const problems: TreeProblem[] = [];
-    const tree = buildTree([{ key, value: Buffer.from("v") }], "", problems);
-    const written = writeTree(tree, format, problems);
-    // How deep the stack is differs.
-    expect(problems.map(({ message }) => message).join()).toMatch(
-      written.includes("d") ? /^$/u : /^the document is nested too deeply or is too long$/u,
-    );
-  });
+describe("keys at the maximum nesting depth", () => {
+  it.each(["yaml", "json"] as const)(
+    "produce %s or a reported problem, and do not throw",
+    (format) => {
+      const key = Array.from({ length: 4096 }, () => "d").join("/");
+      const problems: TreeProblem[] = [];
+      const tree = buildTree([{ key, value: Buffer.from("v") }], "", problems);
+      const written = writeTree(tree, format, problems);
+      // The result depends on the stack size.
+      expect(problems.map(({ message }) => message).join()).toMatch(
+        written.includes("d") ? /^$/u : /^the document is nested too deeply or is too long$/u,
+      );
+    },
+  );
 });

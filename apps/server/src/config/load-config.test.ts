@@ -31,7 +31,7 @@ function pathsOf(text: string, flags = {}, env: NodeJS.ProcessEnv = {}): string[
   return problemsOf(text, flags, env).map(({ path }) => path);
 }
 
-describe("a configuration that can be used", () => {
+describe("a valid configuration", () => {
   it("is completed with the defaults of every package", () => {
     const config = parseConfig(MINIMAL, FILE);
     expect(config).toMatchObject({
@@ -51,7 +51,7 @@ describe("a configuration that can be used", () => {
     ]);
   });
 
-  it("keeps an absolute data directory and another address to listen on", () => {
+  it("keeps an absolute data directory and a different listen address", () => {
     const text = `${MINIMAL.replace("data\n", "/var/lib/dt\n")}listen: { host: 0.0.0.0, port: 8000 }\n`;
     expect(parseConfig(text, FILE)).toMatchObject({
       dataDir: "/var/lib/dt",
@@ -59,7 +59,7 @@ describe("a configuration that can be used", () => {
     });
   });
 
-  it("serves probes and metrics only where it says so, on this machine unless it names another host", () => {
+  it("serves probes and metrics only if configured, on loopback by default", () => {
     expect(parseConfig(MINIMAL, FILE).http).toBe(null);
     const local = `${MINIMAL}http: { listen: { port: 7001 } }\n`;
     expect(parseConfig(local, FILE).http).toMatchObject({
@@ -78,7 +78,7 @@ describe("a configuration that can be used", () => {
     expect(pathsOf(`${MINIMAL}http: { api: true }\n`)).toEqual(["http.api"]);
   });
 
-  it("cannot be changed by whoever holds it", () => {
+  it("is immutable", () => {
     const config = parseConfig(MINIMAL, FILE);
     expect(() => Object.assign(config, { nodeId: 1 })).toThrow(TypeError);
     expect(() => Object.assign(config.group, { heartbeatMs: 1 })).toThrow(TypeError);
@@ -100,11 +100,11 @@ describe("aliases", () => {
     ],
     ["of what they stand in", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
     ["of any number of copies", MINIMAL + copies.join(""), /^Excessive alias count/u],
-  ])("%s are refused", (_name, text, message) => {
+  ])("%s are rejected", (_name, text, message) => {
     expect(problemsOf(text)).toEqual([{ path: "", message: expect.stringMatching(message) }]);
   });
 
-  it("stand for copies", () => {
+  it("are expanded", () => {
     const text = MINIMAL.replace("host: 10.0.0.1", "host: &host 10.0.0.1").replace(
       "host: 10.0.0.2, port: 7001",
       "host: *host, port: 7002",
@@ -122,17 +122,17 @@ node: { id: "\${NODE}" }
 dataDir: \${ROOT:/srv}/dt/$\${x}
 `;
 
-  it("are replaced by their values, as text and as numbers", () => {
+  it("are substituted as strings and as numbers", () => {
     const config = parseConfig(text, FILE, {}, { CLUSTER: "prod", NODE: "1", ROOT: "/mnt" });
     expect(config).toMatchObject({ clusterId: "prod", nodeId: 1, dataDir: "/mnt/dt/${x}" });
   });
 
-  it("have defaults for what is not set or empty", () => {
+  it("use their default if they are unset or empty", () => {
     const config = parseConfig(text, FILE, {}, { NODE: "1", CLUSTER: "" });
     expect(config).toMatchObject({ clusterId: "demo", dataDir: "/srv/dt/${x}" });
   });
 
-  it("are a problem when they are not set and have no default", () => {
+  it("are an error if they are unset and have no default", () => {
     expect(problemsOf(text)).toEqual([
       {
         path: "node.id",
@@ -147,7 +147,7 @@ dataDir: \${ROOT:/srv}/dt/$\${x}
   });
 });
 
-describe("a node that joins", () => {
+describe("a joining node", () => {
   const JOINING = `
 cluster: { id: demo, join: true }
 node: { id: 4 }
@@ -163,7 +163,7 @@ dataDir: data
     });
   });
 
-  it("is refused without an address, with members, and when nobody says that it joins", () => {
+  it("is rejected without an address, with members, or without cluster.join", () => {
     expect(pathsOf(JOINING.replace(/listen.*\n/u, ""))).toEqual(["listen"]);
     expect(pathsOf(JOINING.replace(", join: true", ""))).toEqual(["cluster.members"]);
     const both = MINIMAL.replace("id: demo", "id: demo\n  join: true");
@@ -175,7 +175,7 @@ describe("a node whose id is auto", () => {
   const AUTO = `${MINIMAL.replace(/node:.*\n/u, "node: { id: auto }\n")}advertise: { host: dt-1.dt, port: 7001 }
 `;
 
-  it("has an address by which it knows which member it is, and listens there or elsewhere", () => {
+  it("is identified by its advertised address, and may listen on another one", () => {
     const place = { host: "dt-1.dt", port: 7001 };
     expect(parseConfig(AUTO, FILE)).toMatchObject({ nodeId: 0, advertise: place, listen: place });
     const elsewhere = `${AUTO}listen: { host: 0.0.0.0, port: 7001 }\n`;
@@ -185,7 +185,7 @@ describe("a node whose id is auto", () => {
     });
   });
 
-  it("is refused without that address, without founders, and when it is told to join", () => {
+  it("is rejected without an advertised address, without initial members, or with cluster.join", () => {
     expect(pathsOf(AUTO.replace(/advertise.*\n/u, ""))).toEqual(["advertise"]);
     expect(pathsOf(AUTO.replace("id: demo", "id: demo\n  join: true"))).toEqual(["cluster.join"]);
     const alone = AUTO.replace(/  members:(?:\n {4}.*)*/u, "  members: []");
@@ -194,7 +194,7 @@ describe("a node whose id is auto", () => {
 });
 
 describe("flags and environment variables that override the file", () => {
-  it("win over it, a flag over its variable", () => {
+  it("take precedence over the file, and a flag over its variable", () => {
     const env = {
       DT_NODE_ID: "1",
       DT_DATA_DIR: "elsewhere",
@@ -218,8 +218,8 @@ describe("flags and environment variables that override the file", () => {
   });
 });
 
-describe("a configuration with mistakes", () => {
-  it("is refused with all of them, each with its path", () => {
+describe("an invalid configuration", () => {
+  it("is rejected with every problem and its path", () => {
     const text = `
 cluster:
   id: "de mo"
@@ -262,7 +262,7 @@ extra: 1
     );
   });
 
-  it("names lines, what was wanted and what was found", () => {
+  it("reports the line, the expected value and the actual value", () => {
     const text = MINIMAL.replace("port: 7001 }", "port: soon }");
     expect(problemsOf(text)).toEqual([
       {
@@ -272,19 +272,19 @@ extra: 1
     ]);
   });
 
-  it("is refused for relations between packages", () => {
+  it("is rejected for conflicting options of different packages", () => {
     const entry = `${MINIMAL}limits: { maxEntryBytes: 16777216 }\nstorage: { segmentBytes: 16777216 }\n`;
     expect(pathsOf(entry)).toEqual(["limits.maxFrameBytes", "storage.segmentBytes"]);
     const append = `${MINIMAL}raft: { maxAppendBytes: 16777216 }\n`;
     expect(pathsOf(append)).toEqual(["raft.maxAppendBytes"]);
   });
 
-  it("is refused for relations within a package", () => {
+  it("is rejected for conflicting options of one package", () => {
     const text = `${MINIMAL}raft: { electionTimeoutMinMs: 500, electionTimeoutMaxMs: 400 }\n`;
     expect(pathsOf(text)).toEqual(["raft.electionTimeoutMinMs", "raft.electionTimeoutMaxMs"]);
   });
 
-  it("is refused when the node is not a member", () => {
+  it("is rejected when the node is not a member", () => {
     const problems = problemsOf(MINIMAL.replace("{ id: 2 }\ndata", "{ id: 3 }\ndata"));
     expect(problems).toEqual([
       {
@@ -298,29 +298,29 @@ extra: 1
     ["nothing", ""],
     ["a list", "- 1\n"],
     ["text", "hello\n"],
-  ])("is refused when the document is %s", (_name, text) => {
+  ])("is rejected when the document is %s", (_name, text) => {
     expect(pathsOf(text)).toEqual([""]);
   });
 
-  it("is refused for its syntax, with the line", () => {
+  it("is rejected for a syntax error, with the line", () => {
     const [first] = problemsOf("cluster:\n  id: [1\nnode: }\n");
     expect(first?.message).toMatch(/^line 3, column \d+: /u);
   });
 
-  it("is refused for keys that are given twice", () => {
+  it("is rejected for duplicate keys", () => {
     const [first] = problemsOf(`${MINIMAL}dataDir: other\n`);
     expect(first?.message).toMatch(/^line 9, column 1: Map keys must be unique/u);
   });
 
-  it("is refused when the file cannot be read", () => {
+  it("is rejected when the file cannot be read", () => {
     expect(() => loadConfig({ file: "/nowhere/server.yaml" })).toThrow(
       "DT_SERVER_CONFIG: /nowhere/server.yaml is invalid:\n  cannot be read: ENOENT",
     );
   });
 });
 
-describe("the sections tls and auth", () => {
-  it("report everything that is wrong, each with its path", () => {
+describe("the tls and auth sections", () => {
+  it("report every problem with its path", () => {
     expect(pathsOf(`${MINIMAL}tls: { certFile: a, clientCertificates: maybe, what: 1 }`)).toEqual([
       "tls.keyFile",
       "tls.caFile",
@@ -336,7 +336,7 @@ describe("the sections tls and auth", () => {
     ]);
   });
 
-  it("say what belongs together", () => {
+  it("report options that depend on each other", () => {
     expect(pathsOf(`${MINIMAL}auth: {}`)).toEqual(["auth", "auth.self", "auth.members"]);
     const self = "self: { tokenFile: t }";
     const token = `auth: { tokensFile: t, certificates: true, ${self}, members: ["token:node"] }`;
@@ -352,7 +352,7 @@ describe("the sections tls and auth", () => {
     ]);
   });
 
-  it("set how many wrong passwords make a user wait", () => {
+  it("validate the login throttling options", () => {
     const auth = "auth: { certificates: true, maxLoginFailures: -1, loginFailureMs: soon }";
     expect(pathsOf(`${MINIMAL}${auth}`)).toEqual(["auth.maxLoginFailures", "auth.loginFailureMs"]);
   });

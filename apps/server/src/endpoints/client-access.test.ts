@@ -20,7 +20,7 @@ const access = new ClientAccess(security, guard, {} as DenialLog);
 
 const from = (remoteAddress: string): Socket => ({ remoteAddress }) as Socket;
 
-it("takes a password as it is from the same machine alone, unless TLS hides it", async () => {
+it("accepts a plaintext password without TLS only from loopback", async () => {
   const offered = (address: string): string[] =>
     access.mechanisms(from(address)).map(({ name }) => name);
   expect(offered("127.0.0.1")).toEqual([scram.name, "PLAIN"]);

@@ -3,7 +3,7 @@ import { isOutOfReach, oneForEachAddress } from "./shared-addresses.ts";
 
 const place = (nodeId: number, host: string, port = 9092) => ({ nodeId, host, port });
 
-it("names one node for each address, and at its own address this one", () => {
+it("picks one node per address, and prefers this node at its own address", () => {
   const local = [1, 2, 3].map((nodeId) => place(nodeId, "127.0.0.1"));
   expect(oneForEachAddress(local, 2)).toEqual([place(2, "127.0.0.1")]);
   const mixed = [place(1, "db"), place(2, "127.0.0.1"), place(3, "db"), place(4, "db", 9093)];
@@ -18,7 +18,7 @@ it.each([
   ["all nodes on this machine", "127.0.0.1", ["127.0.0.1", "127.0.0.1"], false],
   ["all nodes on this machine, by its name", "127.0.0.1", ["db-1", "db-1"], false],
   ["one node", "::1", ["db-1"], false],
-])("with %s, says whether an endpoint is out of reach", (_, endpoint, hosts, expected) => {
+])("detects whether an endpoint is unreachable with %s", (_, endpoint, hosts, expected) => {
   const members = hosts.map((host, at) => place(at + 1, host));
   expect(isOutOfReach({ host: endpoint, port: 9092 }, 1, members)).toBe(expected);
 });

@@ -4,7 +4,7 @@ import { nodeViewHandler } from "./node-view.ts";
 
 const DAY_MS = 86_400_000;
 
-test("a node tells its version, its disk, and which certificate ends soon", async () => {
+test("a node reports its version, its disk and certificates that expire soon", async () => {
   const [soonMs, lateMs] = [Date.now() + DAY_MS, Date.now() + 3000 * DAY_MS];
   const validities = () => [
     { path: "tls.certFile", file: "node.pem", subject: "CN=a", fromMs: 0, toMs: soonMs } as const,

@@ -10,6 +10,6 @@ test("each command of the two trees has its own name", () => {
   expect(commandName(joinedPuts)).toBe("kv.joinedPuts");
 });
 
-test("a command that nobody knows is called by its number", () => {
+test("an unknown command is named by its number", () => {
   expect(commandName(81)).toBe("81");
 });

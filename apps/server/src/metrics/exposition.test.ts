@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { negotiate, OPEN_METRICS, PLAIN_TEXT } from "./exposition.ts";
 import { counter, gauge, histogram } from "./family.ts";
 
-describe("the text of metrics", () => {
-  it("escapes what a label may hold, and writes numbers that are none", () => {
+describe("the metrics exposition format", () => {
+  it("escapes label values and writes non-finite numbers", () => {
     const labels = { code: 'a\\b\n"c"' };
     const text = PLAIN_TEXT.write([
       gauge("temperature", "Of the room.", [{ labels, value: Infinity }]),
@@ -19,7 +19,7 @@ describe("the text of metrics", () => {
     );
   });
 
-  it("has the name of a counter without its ending in OpenMetrics, and an end", () => {
+  it("omits the _total suffix from counter names and ends with EOF in OpenMetrics", () => {
     const calls = counter("calls_total", "Calls.", 3);
     expect(PLAIN_TEXT.write([calls])).toContain("# TYPE calls_total counter\ncalls_total 3\n");
     expect(OPEN_METRICS.write([calls])).toBe(
@@ -27,7 +27,7 @@ describe("the text of metrics", () => {
     );
   });
 
-  it("sums up the buckets of a histogram, with bounds as each format has them", () => {
+  it("writes cumulative histogram buckets, with bounds formatted per format", () => {
     const times = new LatencyHistogram();
     times.record(0.7);
     times.record(60);
@@ -48,7 +48,7 @@ describe("the text of metrics", () => {
     ],
     ["application/openmetrics-text;q=0.1,text/plain;q=0.9", PLAIN_TEXT],
     ["application/openmetrics-text; version=1.0.0", OPEN_METRICS],
-  ])("is chosen by the header %s", (accept, format) => {
+  ])("is negotiated from the header %s", (accept, format) => {
     expect(negotiate(accept)).toBe(format);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { parseServerCommand } from "./arguments.ts";
 
-describe("the command line of the server", () => {
-  it("takes a file and overrides", () => {
+describe("the server's command line", () => {
+  it("accepts a file and overrides", () => {
     const argv = ["--config", "a.yaml", "--node-id", "3", "--listen", "h:1", "--log-level=warn"];
     expect(parseServerCommand(argv)).toEqual({
       kind: "run",
@@ -12,7 +12,7 @@ describe("the command line of the server", () => {
     });
   });
 
-  it("checks only when it is told to", () => {
+  it("accepts --check", () => {
     expect(parseServerCommand(["--config", "a", "--check"])).toMatchObject({ isCheck: true });
   });
 
@@ -21,11 +21,11 @@ describe("the command line of the server", () => {
     ["an unknown flag", ["--config", "a", "--colour"]],
     ["a flag without its value", ["--config"]],
     ["a word too many", ["--config", "a", "now"]],
-  ])("is wrong with %s", (_name, argv) => {
+  ])("is invalid with %s", (_name, argv) => {
     expect(parseServerCommand(argv).kind).toBe("wrong");
   });
 
-  it("asks for help whatever else it says", () => {
+  it("accepts --help without a file", () => {
     expect(parseServerCommand(["--help"]).kind).toBe("help");
   });
 });

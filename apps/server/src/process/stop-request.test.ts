@@ -12,8 +12,8 @@ function stopRequest() {
   return { stop, forced, clock };
 }
 
-describe("a request to stop", () => {
-  it("is a signal, and another one a second later forces", async () => {
+describe("a stop request", () => {
+  it("is made by a signal, and forced by another one a second later", async () => {
     const { stop, forced, clock } = stopRequest();
     process.emit("SIGTERM", "SIGTERM");
     expect(await stop.cause).toEqual({ kind: "signal", signal: "SIGTERM" });
@@ -22,7 +22,7 @@ describe("a request to stop", () => {
     expect(forced).toEqual(["SIGINT"]);
   });
 
-  it("takes a repeated signal for the same request", () => {
+  it("treats a quickly repeated signal as the same request", () => {
     const { forced, clock } = stopRequest();
     process.emit("SIGINT", "SIGINT");
     clock.nowMs = 999;
@@ -39,7 +39,7 @@ describe("a request to stop", () => {
     expect(forced).toEqual(["SIGTERM"]);
   });
 
-  it("gives the signals back", () => {
+  it("removes its signal handlers on release", () => {
     const before = process.listenerCount("SIGTERM");
     const { stop } = stopRequest();
     expect(process.listenerCount("SIGTERM")).toBe(before + 1);

@@ -8,7 +8,7 @@ it.each([
   ["a year", 365 * DAY_MS, 21 * DAY_MS],
   ["90 days", 90 * DAY_MS, 21 * DAY_MS],
   ["a day", DAY_MS, 6 * HOUR_MS],
-])("a certificate of %s ends soon from some time on", (_name, lifeMs, noticeMs) => {
+])("a certificate valid for %s is reported before it expires", (_name, lifeMs, noticeMs) => {
   const validity = {
     path: "tls.certFile",
     file: "f",

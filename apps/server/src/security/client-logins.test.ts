@@ -13,11 +13,11 @@ it.each([
   ["2001:db8::127", false],
   ["127.example", false],
   [undefined, false],
-])("without TLS, a password from %s is taken: %s", (remoteAddress, isTaken) => {
+])("without TLS, a password from %s is accepted: %s", (remoteAddress, isTaken) => {
   expect(isPrivate({ remoteAddress } as Socket)).toBe(isTaken);
 });
 
-it("over TLS, a password is taken from everywhere", () => {
+it("over TLS, a password is accepted from any address", () => {
   const remoteAddress = { value: "192.0.2.1" };
   expect(isPrivate(Object.create(TLSSocket.prototype, { remoteAddress }) as Socket)).toBe(true);
 });

@@ -3,7 +3,7 @@ import { makeScramSecret, tokenDigest } from "@dt/rpc";
 import { expect, it } from "vitest";
 import { parseTokens, parseUsers } from "./credential-file.ts";
 
-it("reads users and says which lines are wrong, without quoting them", async () => {
+it("parses users and reports invalid lines without quoting them", async () => {
   const secret = await makeScramSecret("x", { iterations: 4096 });
   const problems: string[] = [];
   const text = `# users\n\nalice ${secret}\r\nbob password\nalice ${secret}\nalone\n`;
@@ -17,7 +17,7 @@ it("reads users and says which lines are wrong, without quoting them", async () 
   ]);
 });
 
-it("keeps users by the form of their names that clients send", async () => {
+it("normalizes user names as clients do", async () => {
   const secret = await makeScramSecret("x", { iterations: 4096 });
   const problems: string[] = [];
   const users = parseUsers(`\uff41lice ${secret}\nI\u00adX ${secret}\nIX ${secret}\n`, problems);
@@ -25,7 +25,7 @@ it("keeps users by the form of their names that clients send", async () => {
   expect(problems).toEqual(["line 3: duplicate user IX"]);
 });
 
-it("reads tokens, several of one name", () => {
+it("parses tokens, including several with the same name", () => {
   const problems: string[] = [];
   const [one, other] = [tokenDigest("1"), tokenDigest("2")];
   expect(parseTokens(`ci ${one}\nci ${other}\nx short\n`, problems)).toEqual([
@@ -50,7 +50,7 @@ it.each([
   [70, false, false, true],
   [95, false, false, true],
   [96, true, true, true],
-])("lets into command %i: anonymous %s, alice %s, root %s", (command, anonymous, alice, root) => {
+])("allows command %i: anonymous %s, alice %s, root %s", (command, anonymous, alice, root) => {
   const trusted = { members: new Set<string>(), admins: new Set(["scram:root"]) };
   expect(mayUse({ kind: "anonymous", name: "" }, command, trusted)).toBe(anonymous);
   expect(mayUse({ kind: "scram", name: "alice" }, command, trusted)).toBe(alice);

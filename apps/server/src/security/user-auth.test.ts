@@ -8,7 +8,7 @@ const alice = `alice ${await makeScramSecret("wonderland", { iterations: 4096 })
 const bob = `bob ${await makeScramSecret("builder", { iterations: 4096 })}`;
 const carol = `carol ${await makeScramSecret("singer", { iterations: 8192 })}`;
 
-/** What a node with this file asks of a client that says it is `user`: salt and iterations. */
+/** The salt and iteration count that a node with this users file sends to a client that logs in as `user`. */
 async function challengeFor(user: string, lines: readonly string[]): Promise<string> {
   const problems: string[] = [];
   const exchange = userAuth(parseUsers(lines.join("\n"), problems)).start({ socket: new Socket() });
@@ -23,7 +23,7 @@ async function challengeFor(user: string, lines: readonly string[]): Promise<str
 
 describe("a user that does not exist", () => {
   it.each(["alice", "mallory"])(
-    "looks the same as %s at every node, at every start",
+    "%s gets the same challenge on every node and after every restart",
     async (user) => {
       const file = [alice, bob, carol];
       expect(await challengeFor(user, file)).toBe(await challengeFor(user, file));
@@ -31,13 +31,13 @@ describe("a user that does not exist", () => {
     },
   );
 
-  it("looks different from others, and elsewhere", async () => {
+  it("gets a challenge that differs by name and by users file", async () => {
     const shown = await challengeFor("mallory", [alice, bob]);
     expect(shown).not.toBe(await challengeFor("mallet", [alice, bob]));
     expect(shown).not.toBe(await challengeFor("mallory", [alice, carol]));
   });
 
-  it("is asked for a password where nobody exists", async () => {
+  it("gets a challenge even if there are no users", async () => {
     expect(await challengeFor("mallory", [])).toMatch(/ i=15000$/u);
   });
 });

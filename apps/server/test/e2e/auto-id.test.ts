@@ -13,7 +13,7 @@ import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
-/** Pods of a StatefulSet: the same configuration for all of them, but for the address. */
+/** Pods of a StatefulSet. Their configurations differ only in the address. */
 class Pods {
   readonly #directory = scratchDirectory();
   readonly #ports: readonly number[];
@@ -47,7 +47,7 @@ class Pods {
     return new ServerProcess(["--config", file]);
   }
 
-  /** By what is on its disk. */
+  /** The node id stored on the pod's disk. */
   async idOf(pod: number): Promise<number | undefined> {
     return (await readIdentity(nodeFileSystem, this.dataOf(pod)))?.nodeId;
   }
@@ -62,7 +62,7 @@ class Pods {
 
 const WAITING = "waiting for all initial members before bootstrapping the cluster";
 
-test("pods find their ids, keep them, and come back as new nodes in their places when a disk is lost", async () => {
+test("pods get ids, keep them, and rejoin as new nodes after a disk loss", async () => {
   const pods = new Pods(await freePorts(4));
   const first = [pods.start(0), pods.start(1)] as const;
   await first[0].untilLogged(WAITING);
@@ -101,7 +101,7 @@ test("pods find their ids, keep them, and come back as new nodes in their places
   await expect.poll(idsOf, { timeout: TIMEOUT_MS, interval: 200 }).toEqual(replaced);
   expect(await pods.idOf(2)).toBe(4);
 
-  // One more than the founders joins, too.
+  // A pod that is not an initial member joins as well.
   pods.start(3);
   const grown = [
     [1, 2, 4, 5],
@@ -112,7 +112,7 @@ test("pods find their ids, keep them, and come back as new nodes in their places
   expect(await second.get("b")).toMatchObject({ value: Buffer.from("2") });
 });
 
-test("two pods that have lost their disks begin no second cluster while the third one is away", async () => {
+test("two pods with lost disks do not bootstrap a second cluster while the third is down", async () => {
   const pods = new Pods(await freePorts(3));
   const all = [0, 1, 2].map((pod) => pods.start(pod));
   await Promise.all(all.map((pod) => pod.untilLogged("serving")));
@@ -126,7 +126,7 @@ test("two pods that have lost their disks begin no second cluster while the thir
   await Promise.all(lost.map((pod) => pod.untilLogged(WAITING)));
   const kept = pods.start(2);
   await kept.untilLogged("serving");
-  // They want to join it, which needs the majority that is gone: an operator decides.
+  // Joining needs the majority that was lost, so an operator has to intervene.
   await Promise.all(
     lost.map((pod) => pod.untilLogged("this node cannot join the cluster yet; retrying")),
   );

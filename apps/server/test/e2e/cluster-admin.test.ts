@@ -24,7 +24,7 @@ function byValue(a: number, b: number): number {
   return a - b;
 }
 
-/** Writes to each tree, one after the other, until it is told to stop; then says how many writes each has had. */
+/** Writes sequentially to each tree. The returned function stops the writes and resolves with their counts. */
 function writeTo(trees: readonly KvClient[]): () => Promise<number[]> {
   let isOver = false;
   const writers = trees.map(async (tree) => {
@@ -35,14 +35,14 @@ function writeTo(trees: readonly KvClient[]): () => Promise<number[]> {
     return count;
   });
   const all = Promise.all(writers);
-  all.catch(() => {}); // Whoever stops it hears of it.
+  all.catch(() => {}); // The stop function reports the error.
   return () => {
     isOver = true;
     return all;
   };
 }
 
-test("a client that knew A, B, C goes on when the whole cluster has moved to D, E, F", async () => {
+test("a client configured with A, B, C continues after the cluster has moved to D, E, F", async () => {
   const cluster = await scratchCluster();
   const raft = clientOf({ nodes: [...cluster.nodes] });
   const admin = new ClusterAdmin(clientOf({ nodes: [...cluster.nodes] }), {
@@ -51,7 +51,7 @@ test("a client that knew A, B, C goes on when the whole cluster has moved to D, 
   const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
   const trees = [CONFIG_GROUP_ID, groupId].map((id) => new KvClient(raft, { groupId: id }));
   const stop = writeTo(trees);
-  const before = cluster.nodes.slice(); // Those that join stand in the same list.
+  const before = cluster.nodes.slice(); // Joining nodes are appended to the same list.
   for (const old of before) {
     const { nodeId, host, port } = await cluster.startJoining();
     await admin.replaceNode(old.nodeId, { nodeId, host, port });
@@ -71,13 +71,13 @@ test("a client that knew A, B, C goes on when the whole cluster has moved to D, 
   ]);
 });
 
-test("a dead node is replaced, and a drained one leads nothing until it starts again", async () => {
+test("a dead node is replaced, and a drained node leads no group until it restarts", async () => {
   const cluster = await scratchCluster({ nodeCount: 4 });
   const admin = new ClusterAdmin(clientOf(cluster), { timeoutMs: TIMEOUT_MS });
   const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
   const [first, , dead] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   await dead.kill("SIGKILL");
-  // Whoever does it ends after the first step: somebody else goes on from there.
+  // The first caller fails after the first step, and another caller resumes the operation.
   const onStep = ({ kind }: AdminStep): void => {
     if (kind === "groups") {
       throw new Error("interrupted");
@@ -101,7 +101,7 @@ test("a dead node is replaced, and a drained one leads nothing until it starts a
   const { nodes } = await admin.look();
   expect(nodes.map(({ leads }) => leads).toSorted(byValue)).toEqual([0, 1, 1]);
 
-  // A program may have its own idea of where things should be.
+  // An application can supply its own placement strategy.
   const placing: PlacementStrategy = (groups) => {
     const { members = [], leaderId = 4 } = groups.find((each) => each.groupId === groupId) ?? {};
     return leaderId === 4 ? null : { groupId, members, leaderId: 4 };

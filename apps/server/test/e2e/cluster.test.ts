@@ -43,7 +43,7 @@ function isAlive(pid: number): boolean {
 }
 
 describe("a cluster of three processes", () => {
-  it("goes on writing when its leader is killed; the killed one catches up to an equal log", async () => {
+  it("continues writing when its leader is killed, and the restarted node catches up to an equal log", async () => {
     const cluster = await scratchCluster();
     const client = clientOf(cluster);
     const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
@@ -66,7 +66,7 @@ describe("a cluster of three processes", () => {
     expect(log?.equalTo).toBeGreaterThanOrEqual(commitIndex);
   });
 
-  it("does not accept writes without a majority, and says so", async () => {
+  it("fails writes without a majority", async () => {
     const cluster = await scratchCluster();
     const client = clientOf(cluster);
     const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
@@ -74,7 +74,7 @@ describe("a cluster of three processes", () => {
     const leader = await leaderOf(cluster);
     const followers = cluster.nodes.filter((node) => node !== leader);
     await Promise.all(followers.map((node) => node.kill("SIGKILL")));
-    // Whether it may have been carried out depends on whether the leader has given up by now.
+    // Whether the outcome is unknown depends on whether the leader has already stepped down.
     await expect(tree.put("a", "2", { timeoutMs: 1000 })).rejects.toMatchObject({
       code: expect.stringMatching(/^DT_(?:RAFT|RPC)_/u) as unknown,
     });
@@ -84,8 +84,8 @@ describe("a cluster of three processes", () => {
   });
 });
 
-describe("a directory of a cluster", () => {
-  it("is started again with its data, on other ports when the old ones are taken", async () => {
+describe("a cluster directory", () => {
+  it("restarts with its data, on other ports if the old ones are in use", async () => {
     const directory = scratchDirectory();
     const first = await startCluster({ directory, nodeCount: 1, settings: QUICK });
     const ports = first.nodes.map(({ port }) => port);
@@ -105,7 +105,7 @@ describe("a directory of a cluster", () => {
     expect(kept?.kind === "value" && kept.value.toString()).toBe("yes");
   });
 
-  it("is not started with another number of nodes", async () => {
+  it("cannot be started with a different node count", async () => {
     const directory = scratchDirectory();
     const cluster = await startCluster({ directory, nodeCount: 1, settings: QUICK });
     await cluster.close();
@@ -114,7 +114,7 @@ describe("a directory of a cluster", () => {
     });
   });
 
-  it("is not started twice", async () => {
+  it("cannot be started twice", async () => {
     const cluster = await scratchCluster({ nodeCount: 1 });
     const { directory } = cluster;
     await expect(startCluster({ directory })).rejects.toMatchObject({
@@ -123,7 +123,7 @@ describe("a directory of a cluster", () => {
     expect(await cluster.leader()).not.toBeNull();
   });
 
-  it("has nodes that are who their files say, whatever the environment says of one", async () => {
+  it("configures its nodes from their files and ignores environment overrides", async () => {
     const elsewhere = scratchDirectory();
     vi.stubEnv("DT_NODE_ID", "2");
     vi.stubEnv("DT_LISTEN", "127.0.0.1:1");
@@ -136,7 +136,7 @@ describe("a directory of a cluster", () => {
     expect(readdirSync(elsewhere)).toEqual([]);
   });
 
-  it("says why a node does not start, and leaves no process behind", async () => {
+  it("reports why a node fails to start, and leaves no process running", async () => {
     const started: ClusterNode[] = [];
     const failed = startCluster({
       directory: scratchDirectory(),
@@ -153,7 +153,7 @@ describe("a directory of a cluster", () => {
   });
 });
 
-describe("a cluster in a program", () => {
+describe("a cluster managed by an application", () => {
   it("may be closed, started and closed again, and has no leader while it is closed", async () => {
     const cluster = await scratchCluster({ nodeCount: 1 });
     await cluster.close();
@@ -165,9 +165,9 @@ describe("a cluster in a program", () => {
     expect(cluster.nodes.some(({ isRunning }) => isRunning)).toBe(false);
   });
 
-  it("is closed without waiting for a successor among nodes that are closed, too", async () => {
+  it("closes without waiting for leadership transfers to nodes that are also closing", async () => {
     const exits: (number | null)[] = [];
-    // A successor is waited for twice as long as an election may take: longer than a stop may.
+    // A node waits two election timeouts for a successor, which exceeds the stop timeout.
     const cluster = await scratchCluster({
       settings: { raft: { electionTimeoutMinMs: 3000, electionTimeoutMaxMs: 6000 } },
       onExit: (_, { code }) => exits.push(code),
@@ -176,7 +176,7 @@ describe("a cluster in a program", () => {
     expect(exits).toEqual([0, 0, 0]);
   });
 
-  it.each([0, 1.5, -1, 1000, Number.NaN])("is not made of %s nodes", async (nodeCount) => {
+  it.each([0, 1.5, -1, 1000, Number.NaN])("rejects a node count of %s", async (nodeCount) => {
     const directory = scratchDirectory();
     await expect(startCluster({ directory, nodeCount })).rejects.toMatchObject({
       code: "DT_SERVER_OPTION",
@@ -186,7 +186,7 @@ describe("a cluster in a program", () => {
 });
 
 describe("the processes of a launcher", () => {
-  it("end when it is killed", async () => {
+  it("exit when the launcher is killed", async () => {
     const launcher = spawn(process.execPath, [LAUNCHER, scratchDirectory()], {
       stdio: ["ignore", "pipe", "inherit"],
     });

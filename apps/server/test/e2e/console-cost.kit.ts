@@ -1,4 +1,5 @@
-// Prints what an open page costs an idle cluster, by turns with and without it: node console-cost.kit.js [ROUNDS] [PARTITIONS] [PLACE]
+// Measures the CPU cost of an open console page on an idle cluster, in alternating rounds with and without the page.
+// Usage: node console-cost.kit.js [ROUNDS] [PARTITIONS] [ROUTE]
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
@@ -7,9 +8,9 @@ import { startCluster, TopicAdmin } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
-/** Two looks of a page that nobody uses. */
+/** Two polling intervals of an idle page. */
 const SAMPLE_MS = 10_000;
-/** What a start or a page leaves to do is over. */
+/** Time for the work caused by startup or a page load to finish. */
 const SETTLE_MS = 1500;
 const SETUP_MS = 300_000;
 
@@ -20,7 +21,7 @@ if (executablePath === null) {
   throw new Error("chromium is not installed");
 }
 
-/** Nanoseconds that all threads of a process have run. */
+/** The CPU time of all threads of a process, in nanoseconds. */
 function runNs(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
   const times = threads.map((id) => readFileSync(`/proc/${pid}/task/${id}/schedstat`, "utf8"));
@@ -35,7 +36,7 @@ const directory = temporaryDirectory();
 const cluster = await startCluster({ directory: directory.path, http: true });
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
 
-/** Milliseconds of processor time of the cluster a second. */
+/** The cluster's CPU time in milliseconds per second. */
 async function sample(): Promise<number> {
   await sleep(SETTLE_MS);
   const total = (): number => cluster.nodes.reduce((sum, { pid }) => sum + runNs(pid), 0);

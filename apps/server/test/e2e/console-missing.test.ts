@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { scratchDirectory } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 
-/** As if `@dt/console` had been left out of the installation. */
+/** Simulates an installation without `@dt/console`. */
 const WITHOUT_CONSOLE = `
   import { registerHooks } from "node:module";
   registerHooks({
@@ -18,7 +18,7 @@ const env = {
   NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(WITHOUT_CONSOLE)}`,
 };
 
-test("a server without the console's package serves, unless it is to show the console", async () => {
+test("a server without the console package starts unless the console is enabled", async () => {
   const [port = 0, httpPort = 0] = await freePorts(2);
   const listen = { port: httpPort };
   const directory = scratchDirectory();

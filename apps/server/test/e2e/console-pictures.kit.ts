@@ -1,4 +1,4 @@
-// Makes the pictures of docs/operations/console.md: node console-pictures.kit.js DIRECTORY
+// Creates the screenshots for docs/operations/console.md: node console-pictures.kit.js DIRECTORY
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,9 +13,9 @@ import { temporaryDirectory } from "./temporary-directory.ts";
 import { waitFor } from "./wait-for.ts";
 
 const SIZE = { width: 900, height: 600 };
-/** So long somebody reads, writes and sends, for the plots. */
+/** The duration of the load that fills the charts. */
 const LOAD_MS = 135_000;
-/** The overview is taken while they are still at it. */
+/** The overview is captured while the load is still running. */
 const LAST_MS = 15_000;
 
 const [target = "docs/pictures"] = process.argv.slice(2);

@@ -13,7 +13,7 @@ function clientOf({ nodes }: Cluster): RaftClient {
   return raft;
 }
 
-/** As if the window had another one before it. */
+/** Simulates a hidden or visible browser tab. */
 async function hide(page: Page, isHidden: boolean): Promise<void> {
   await page.evaluate(`(() => {
     Object.defineProperty(document, "hidden", { value: ${isHidden}, configurable: true });
@@ -22,7 +22,7 @@ async function hide(page: Page, isHidden: boolean): Promise<void> {
 }
 
 test.skipIf(CHROMIUM === null)(
-  "a long topic opens where its messages are, and shows only the partitions that somebody turns to",
+  "a topic with many partitions opens at one with messages, and loads only the selected partitions",
   async () => {
     const cluster = await scratchCluster({ nodeCount: 1, http: true });
     const raft = clientOf(cluster);
@@ -53,7 +53,7 @@ test.skipIf(CHROMIUM === null)(
 );
 
 test.skipIf(CHROMIUM === null)(
-  "of many topics a page shows some, finds others, and asks for nothing while nobody sees it",
+  "the topic list is limited and searchable, and a hidden page sends no requests",
   async () => {
     const cluster = await scratchCluster({ nodeCount: 1, http: true });
     const topics = new TopicAdmin(clientOf(cluster), { timeoutMs: TIMEOUT_MS });

@@ -11,7 +11,7 @@ const PASSWORD = "correct-horse";
 const TYPED_WRONG = "correct-hoarse";
 
 test.skipIf(CHROMIUM === null)(
-  "neither the log of a server nor any address of the console has a password, a token or a session",
+  "passwords, tokens and session ids appear neither in the server log nor in console URLs",
   async () => {
     const directory = scratchDirectory();
     const secret = await makeScramSecret(PASSWORD, { iterations: 4096 });

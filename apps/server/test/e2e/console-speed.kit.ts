@@ -1,4 +1,4 @@
-// Prints how long pages of the console take with many keys and groups: node console-speed.kit.js [COUNT] [KEYS]
+// Measures the load times of console pages with many keys and groups: node console-speed.kit.js [COUNT] [KEYS]
 import { KvClient } from "@dt/kv";
 import { ConsumerGroups, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
@@ -11,7 +11,7 @@ const ROUNDS = 5;
 const SETUP_MS = 300_000;
 const BATCH = 500;
 
-/** `text` is only there once the page has its data; `answer` is a part of the address where those come from. */
+/** `text` appears once the page has its data. `response` is part of the URL that returns the data. */
 const PAGES = [
   {
     name: "overview",
@@ -25,11 +25,11 @@ const PAGES = [
   { name: "a topic", place: "/queue/many", text: /^Messages of/u, answer: "/console/queue/" },
 ] as const;
 
-/** Of one opening, in milliseconds. */
+/** The times of one page load, in milliseconds. */
 interface Opening {
-  /** From the start of the page to the answer with its data. */
+  /** From the start of the navigation to the response with the data. */
   readonly answered: number;
-  /** From that answer to the frame that shows them. */
+  /** From that response to the frame that shows the data. */
   readonly drawn: number;
 }
 
@@ -70,7 +70,7 @@ try {
   directory.remove();
 }
 
-/** So many groups, partitions and consumer groups, and so many keys in one directory. */
+/** Creates `count` groups, partitions and consumer groups, and `keys` keys in one directory. */
 async function fill(): Promise<void> {
   const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   for (let at = 0; at < keys; at += BATCH) {
@@ -97,7 +97,7 @@ async function fill(): Promise<void> {
   }
 }
 
-/** Looks at each frame, since what a page asks for after its first answer would count as well. */
+/** Checks every frame, so that requests after the first response are not included in the time. */
 async function watchOpening(page: Page, text: RegExp, answer: string): Promise<Opening> {
   return page.evaluate(`new Promise((resolve) => {
     const look = () => {

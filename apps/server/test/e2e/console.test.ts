@@ -29,7 +29,7 @@ let browser: Browser | null = null;
 let page: Page;
 let raft: RaftClient;
 let kv: KvClient;
-/** What the browser has complained about. */
+/** Errors reported by the browser. */
 const complaints: string[] = [];
 
 beforeAll(async () => {
@@ -65,7 +65,7 @@ async function open(
   await page.goto(`http://127.0.0.1:${node?.httpPort}/console/#${place}`);
 }
 
-test("the overview says what the next failure costs, while nodes end and come back", async () => {
+test("the overview shows the fault tolerance while nodes stop and restart", async () => {
   const leader = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== leader);
   await open("/", others[0]);
@@ -82,7 +82,7 @@ test("the overview says what the next failure costs, while nodes end and come ba
     .waitFor();
 });
 
-test("when too few nodes run, the overview says which ones, and a step says what keeps it", async () => {
+test("without a majority, the overview names the unreachable nodes, and a blocked operation explains why", async () => {
   const [here, ...others] = cluster.nodes;
   const [second, third] = others as [ClusterNode, ClusterNode];
   await third.kill("SIGKILL");
@@ -104,7 +104,7 @@ test("when too few nodes run, the overview says which ones, and a step says what
     .waitFor();
 });
 
-test("plots can be read when it gets dark", async () => {
+test("charts are readable in dark mode", async () => {
   await open("/");
   await page.locator("canvas").first().waitFor();
   const lightPixels = (): Promise<number> =>
@@ -120,7 +120,7 @@ test("plots can be read when it gets dark", async () => {
   await page.emulateMedia({ colorScheme: null });
 });
 
-test("whoever watches a value while its leader dies sees the next one, and the load before", async () => {
+test("a watched value updates after the leader is killed, and the earlier load is still shown", async () => {
   const leader = (await cluster.leader()) as ClusterNode;
   const other = cluster.nodes.find((node) => node !== leader) as ClusterNode;
   await kv.put("watched/value", "before");
@@ -147,7 +147,7 @@ test("whoever watches a value while its leader dies sees the next one, and the l
   await leader.start();
 });
 
-test("text of users stays text", async () => {
+test("user-supplied text is not interpreted as HTML", async () => {
   await kv.put(`odd/${SCRIPT.replace("/", "-")}`, SCRIPT);
   await open("/keys/odd");
   await page.getByRole("link", { name: "<script>" }).click();
@@ -157,7 +157,7 @@ test("text of users stays text", async () => {
   expect(await page.title()).toBe("dt");
 });
 
-test("a draft is compared with what somebody else writes meanwhile, and then saved", async () => {
+test("a draft is compared with a concurrent write, and then saved", async () => {
   await kv.put("app/host", "one\nend");
   await open("/keys/app%2Fhost");
   await page.getByLabel("Value").fill("mine\nend");
@@ -169,7 +169,7 @@ test("a draft is compared with what somebody else writes meanwhile, and then sav
   expect(await kv.get("app/host")).toMatchObject({ value: Buffer.from("mine\nend") });
 });
 
-test("a key is found below a directory by a part of its name", async () => {
+test("search finds a nested key by part of its name", async () => {
   await kv.put("deep/down/in/mail-host", "x");
   await kv.put("deep/other", "x");
   await open("/keys/deep");
@@ -180,7 +180,7 @@ test("a key is found below a directory by a part of its name", async () => {
   await page.getByRole("heading", { name: "mail-host" }).waitFor();
 });
 
-test("large values and bytes are shown as what they are", async () => {
+test("large values are truncated and binary values are labeled", async () => {
   await kv.put("big/text", "x".repeat(1 << 20));
   await kv.put("big/bytes", Buffer.from([0, 1, 0xff]));
   await open("/keys/big%2Ftext");
@@ -189,7 +189,7 @@ test("large values and bytes are shown as what they are", async () => {
   await page.getByText("3 bytes of binary data.").waitFor();
 });
 
-/** Keeps back what the page hears of the next thing that it has done, until the function is called that this resolves with. */
+/** Delays the response to the page's next POST. Resolves with a function that releases it. */
 async function holdAnswer(path: string): Promise<() => Promise<void>> {
   const late = Promise.withResolvers<void>();
   await page.route(path, async (route) => {
@@ -208,7 +208,7 @@ async function holdAnswer(path: string): Promise<() => Promise<void>> {
   };
 }
 
-test("what somebody types stays when the setting before it has been kept", async () => {
+test("typed input is kept when the save of another setting completes", async () => {
   const edits = ["a", "b"].map((key) => ({ op: "put", key, value: "old" }) as const);
   await new Releases(kv, "typed").edit(edits, "ann");
   await open("/config/typed");
@@ -224,7 +224,7 @@ test("what somebody types stays when the setting before it has been kept", async
   expect(await other.inputValue()).toBe("half of it");
 });
 
-test("a setting is changed, compared, published to some and then to all, and taken back", async () => {
+test("a setting is edited, compared, published as a canary, promoted and rolled back", async () => {
   await new Releases(kv, "shop").edit([{ op: "put", key: "port", value: "80" }], "ann");
   await open("/config/shop");
   await page.getByRole("button", { name: "Publish" }).click();
@@ -261,7 +261,7 @@ test("a setting is changed, compared, published to some and then to all, and tak
   expect(made).toMatchObject({ comment: `a port of its own ${SCRIPT}` });
 
   await page.getByRole("button", { name: "Roll out release 2" }).click();
-  // The page hears of the change before it has the answer, and somebody goes on.
+  // The page sees the change before it gets the response, and the user continues.
   const giveAnswer = await holdAnswer("**/console/config/shop");
   await page.getByRole("button", { name: "Release", exact: true }).click();
   await expect.poll(() => there.current.port, { timeout: TIMEOUT_MS }).toBe(8080);
@@ -273,7 +273,7 @@ test("a setting is changed, compared, published to some and then to all, and tak
   await expect.poll(() => here.current.port, { timeout: TIMEOUT_MS }).toBe(80);
 });
 
-test("a release that an instance cannot use is seen at once", async () => {
+test("a release that an instance rejects is shown immediately", async () => {
   const releases = new Releases(kv, "narrow");
   const publish = async (value: string): Promise<void> => {
     await releases.edit([{ op: "put", key: "port", value }], "ann");
@@ -297,7 +297,7 @@ test("a release that an instance cannot use is seen at once", async () => {
   expect(settings.current.port).toBe(80);
 });
 
-test("a namespace is listed as soon as somebody edits its first setting", async () => {
+test("a namespace is listed as soon as its first setting is edited", async () => {
   await open("/config");
   await page.getByRole("heading", { name: "Configuration" }).waitFor();
   await new Releases(kv, "fresh/one").edit([{ op: "put", key: "a", value: "1" }], "ann");
@@ -305,7 +305,7 @@ test("a namespace is listed as soon as somebody edits its first setting", async 
   await page.getByRole("heading", { name: "fresh/one" }).waitFor();
 });
 
-test("a damaged record of an instance is named, and hides no other one", async () => {
+test("a corrupt instance record is reported and does not hide the others", async () => {
   await new Releases(kv, "dented").edit([{ op: "put", key: "a", value: "1" }], "ann");
   await kv.put("config/dented/instances/x", JSON.stringify({ format: 1, addresses: [] }));
   const schema = z.looseObject({});
@@ -321,12 +321,12 @@ test("a damaged record of an instance is named, and hides no other one", async (
   await page.getByRole("cell", { name: "alive" }).waitFor();
 });
 
-test("of two who publish at once the second one is told what the first one has done", async () => {
+test("the second of two concurrent publishers is shown the first one's change", async () => {
   const releases = new Releases(kv, "twice");
   await releases.edit([{ op: "put", key: "a", value: "1" }], "ann");
   await open("/config/twice");
   await page.getByRole("button", { name: "Publish" }).waitFor();
-  // Before the page hears of it.
+  // Block the watch, so that the page misses the other release.
   await page.route("**/v1/watch/**", () => {});
   await page.reload();
   await page.getByRole("button", { name: "Publish" }).waitFor();
@@ -362,7 +362,7 @@ test("messages are read from the end and from an offset", async () => {
   expect(await page.title()).toBe("dt");
 });
 
-test("consumer groups show how far they are behind, and dead letters go back", async () => {
+test("consumer groups show their lag, and dead letters can be requeued", async () => {
   const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   await topics.create({ name: "jobs" });
   await topics.create({ name: "dead" });
@@ -381,7 +381,7 @@ test("consumer groups show how far they are behind, and dead letters go back", a
   await open("/queue");
   await page.getByRole("row", { name: "billing 0 1 jobs" }).waitFor();
   await page.getByRole("link", { name: "dead", exact: true }).click();
-  // The page does not ask for new messages by itself.
+  // The page does not poll for new messages.
   const lookAgain = async (): Promise<number> => {
     await page.getByRole("button", { name: "Latest" }).click();
     return page.locator(".reason", { hasText: "no such address" }).count();
@@ -397,7 +397,7 @@ test("consumer groups show how far they are behind, and dead letters go back", a
   await isDone;
 });
 
-test("a lock counts down, and ends when somebody says so", async () => {
+test("a lock shows its remaining time and can be revoked", async () => {
   const lock = await acquireLock(kv, "nightly", { ttlMs: 600_000, value: "me" });
   const lease = await kv.leases.hold(600_000);
   await kv.put("a/worker", "here", { lease: lease.id });
@@ -412,7 +412,7 @@ test("a lock counts down, and ends when somebody says so", async () => {
   await expect.poll(() => lock.signal.aborted, { timeout: TIMEOUT_MS }).toBe(true);
 });
 
-test("a node is drained by whoever types its number, and leads again", async () => {
+test("a node is drained after its id is typed, and the drain can be ended", async () => {
   const leader = await cluster.leader();
   const id = String(leader?.nodeId);
   await open("/nodes");
@@ -435,7 +435,7 @@ test("a node is drained by whoever types its number, and leads again", async () 
     .waitFor();
 });
 
-test("the lead of a group is moved to the node that somebody names", async () => {
+test("leadership of a group is transferred to the selected node", async () => {
   const leader = await cluster.leader();
   const other = cluster.nodes.find((node) => node !== leader);
   await open("/nodes");
@@ -448,7 +448,7 @@ test("the lead of a group is moved to the node that somebody names", async () =>
   await expect.poll(() => cluster.leader(), { timeout: TIMEOUT_MS }).toBe(other);
 });
 
-test("another node takes the place of one that somebody names", async () => {
+test("the selected node is replaced with a new one", async () => {
   const joining = await cluster.startJoining();
   const old = cluster.nodes[2] as ClusterNode;
   await open("/nodes");
@@ -466,7 +466,7 @@ test("another node takes the place of one that somebody names", async () => {
   await old.stop(TIMEOUT_MS);
 });
 
-test("no page is wider than a phone, and the keyboard leads to all of them", async () => {
+test("every page fits a phone screen and is reachable by keyboard", async () => {
   await page.setViewportSize({ width: 360, height: 700 });
   await open("/");
   const titles = ["Nodes and groups", "All keys", "Configuration", "Queue", "Locks and leases"];
@@ -483,7 +483,7 @@ test("no page is wider than a phone, and the keyboard leads to all of them", asy
   await page.setViewportSize({ width: 1280, height: 720 });
 });
 
-test("a value shows what it was, who watches it and when it goes", async () => {
+test("a value shows its history, its watchers and its expiry", async () => {
   const lease = await kv.leases.hold(600_000);
   await kv.put("was/here", "first");
   await kv.put("was/here", "second", { lease: lease.id });
@@ -508,7 +508,7 @@ test("a value shows what it was, who watches it and when it goes", async () => {
   await lease.release();
 });
 
-test("an answer about a key that comes late does not hide the key that is shown by then", async () => {
+test("a late response for one key does not hide the key that is now shown", async () => {
   await kv.put("late/one", "1");
   await kv.put("late/two", "2");
   const pattern = "**/v1/kv/late/one";
@@ -522,15 +522,15 @@ test("an answer about a key that comes late does not hide the key that is shown 
   const answers = held.map((go) => Promise.all([page.waitForResponse(pattern), go()]));
   await Promise.all(answers);
   await page.unroute(pattern);
-  // The page takes them, and draws what comes of it.
+  // Let the page process and render the responses.
   await page.evaluate("new Promise((drawn) => setTimeout(drawn, 200))");
   expect(await value.isVisible()).toBe(true);
   expect(await value.inputValue()).toBe("2");
 });
 
-test("a page that a node could not serve at first shows what there is as soon as it can", async () => {
+test("a page whose first requests fail recovers when the node can serve it", async () => {
   await kv.put("early/key", "1");
-  /** Each question of the console is refused once. */
+  /** Each console request is rejected once. */
   const refused = new Set<string>();
   await page.route(/\/(v1|console\/session)(\/|$)/u, (route) => {
     const { pathname } = new URL(route.request().url());
@@ -538,7 +538,7 @@ test("a page that a node could not serve at first shows what there is as soon as
     refused.add(pathname);
     return isNew ? route.fulfill({ status: 503, json: {} }) : route.continue();
   });
-  // So that the page begins anew.
+  // Force a full page load.
   await page.goto("about:blank");
   await open("/keys/early");
   await page.getByRole("link", { name: "key", exact: true }).click();
@@ -557,7 +557,7 @@ test("a page that a node could not serve at first shows what there is as soon as
   ]);
 });
 
-test("a key is made, and deleted by whoever types its name", async () => {
+test("a key is created, and deleted after its name is typed", async () => {
   await open("/keys");
   await page.getByText("New key").click();
   await page.getByRole("textbox", { name: "Name" }).fill("made/here");

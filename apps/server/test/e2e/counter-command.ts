@@ -1,2 +1,2 @@
-/** Adds one to the counter of a group and answers with the sum; see counter-server.kit.ts. */
+/** Increments the counter of a group and returns the count. See counter-server.kit.ts. */
 export const COUNT_COMMAND = 256;

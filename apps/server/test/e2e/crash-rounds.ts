@@ -8,15 +8,15 @@ const WRITERS = 64;
 
 export interface CrashReport {
   readonly acknowledged: number;
-  /** Writes whose answer was lost in a crash: they may be there or not. */
+  /** Writes whose response was lost in a crash. They may or may not be stored. */
   readonly unknown: number;
-  /** Acknowledged writes that were not there, or not as they were written. */
+  /** Acknowledged writes that were missing or had a different value. */
   readonly lost: readonly string[];
 }
 
 /**
- * Kills every process of a cluster at a random moment under load and starts it again, `rounds` times. Reads
- * back every acknowledged write of all rounds after each one.
+ * Kills every process of a cluster under load at a random moment and restarts it, `rounds` times.
+ * After each round, reads back the acknowledged writes of all rounds.
  */
 export async function runCrashRounds(cluster: Cluster, rounds: number): Promise<CrashReport> {
   const acknowledged: string[] = [];
@@ -36,7 +36,7 @@ export async function runCrashRounds(cluster: Cluster, rounds: number): Promise<
   return { acknowledged: acknowledged.length, unknown, lost };
 }
 
-/** The value is the key: what is read back tells whose write it was. */
+/** Each value equals its key, so a read identifies the write. */
 function startWriters(cluster: Cluster, round: number, acknowledged: string[]) {
   const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 5000 });
   const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
@@ -50,7 +50,7 @@ function startWriters(cluster: Cluster, round: number, acknowledged: string[]) {
         await tree.put(key, key);
         acknowledged.push(key);
       } catch {
-        // Every process is killed: whether this one was carried out is what nobody can know.
+        // All processes were killed, so the outcome of this write is unknown.
         unknown++;
         return;
       }

@@ -7,7 +7,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
-test("a leader that is cut off from the others is replaced, also after a restart, and follows when it is back", async () => {
+test("a partitioned leader is replaced, also after a restart, and follows when the partition heals", async () => {
   const cluster = await scratchCluster();
   const old = await waitFor("a leader", () => cluster.leader());
   const others = cluster.nodes.filter((node) => node !== old);
@@ -16,7 +16,7 @@ test("a leader that is cut off from the others is replaced, also after a restart
     const leader = await cluster.leader();
     return leader === old ? null : leader;
   });
-  // Clients reach every node: those that ask the old leader are told nothing, or where to go.
+  // Clients can reach every node. The old leader either does not respond or redirects them.
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });

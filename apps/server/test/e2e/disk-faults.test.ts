@@ -45,7 +45,7 @@ function codeOf(error: unknown): string {
   return error instanceof Error && error.cause !== undefined ? codeOf(error.cause) : String(error);
 }
 
-it("D13 stops with its exit code when a sync fails, acknowledges nothing of it and loses nothing before it", async () => {
+it("D13 exits with its code when a sync fails, acknowledges no affected write and keeps all earlier ones", async () => {
   const { cluster, tree } = await faultyCluster(1);
   const [node] = cluster.nodes;
   const keys = Array.from({ length: 30 }, (_, i) => `before/${i}`);
@@ -66,7 +66,7 @@ it("D13 stops with its exit code when a sync fails, acknowledges nothing of it a
   expect(await missing(tree, keys)).toEqual([]);
 });
 
-it("D15 refuses writes while the disk has no space, and goes on without a restart", async () => {
+it("D15 rejects writes while the disk is full, and recovers without a restart", async () => {
   const { cluster, tree } = await faultyCluster(1);
   const [node] = cluster.nodes;
   const keys = ["first"];
@@ -101,14 +101,14 @@ it("D15 refuses writes while the disk has no space, and goes on without a restar
   expect(await missing(tree, [...keys, "after"])).toEqual([]);
 });
 
-it("D23 a leader whose syncs take two seconds keeps its leadership or hands it over once", async () => {
+it("D23 a leader whose syncs take two seconds keeps leadership or transfers it once", async () => {
   const { cluster, client, tree } = await faultyCluster(3);
   await tree.put("before", "before");
   const leader = await waitFor("a leader", () => cluster.leader());
   const term = await highestTerm(client, cluster.nodes);
   inject(leader, { operation: "sync", delayMs: 2000 });
   const keys = ["before"];
-  // The followers' disks are as fast as before: each of these needs theirs only.
+  // The followers' disks are still fast, and they form a majority without the leader.
   for (let i = 0; i < 40; i++) {
     await tree.put(`slow/${i}`, `slow/${i}`);
     keys.push(`slow/${i}`);
@@ -119,7 +119,7 @@ it("D23 a leader whose syncs take two seconds keeps its leadership or hands it o
   expect(await highestTerm(client, cluster.nodes)).toBeLessThanOrEqual(term + 1);
 });
 
-it("a leader whose disk is full hands over, and no write fails for it", async () => {
+it("a leader with a full disk transfers leadership, and no write fails", async () => {
   const { cluster, client, tree } = await faultyCluster(3);
   await tree.put("before", "before");
   const leader = await waitFor("a leader", () => cluster.leader());
@@ -141,7 +141,7 @@ it("a leader whose disk is full hands over, and no write fails for it", async ()
   expect(await missing(tree, keys)).toEqual([]);
 });
 
-it("a leader whose disk hangs keeps no more in memory than it may", async () => {
+it("a leader whose disk hangs stays within its limit of unsynced bytes", async () => {
   const { cluster, tree } = await faultyCluster(3, { maxUnsyncedBytes: 4 << 20 });
   await tree.put("before", "before");
   const leader = await waitFor("a leader", () => cluster.leader());

@@ -15,13 +15,13 @@ vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const DISK_BYTES = 160 << 20;
 
-/** Takes what is left of a disk, to the last block. */
+/** Fills the remaining space of a disk, to the last block. */
 function takeRest(file: string, disk: string): void {
   const { bavail, bsize } = statfsSync(disk);
   writeFileSync(file, Buffer.alloc(bavail * bsize, 1));
 }
 
-/** The node has its reserve, a hundredth of the disk. */
+/** Waits until the node has allocated its reserve of 1% of the disk. */
 async function untilReserved(node: ClusterNode | undefined): Promise<void> {
   const file = join(node?.dataDir ?? "", RESERVE_FILE);
   await waitFor("the reserve", () => {
@@ -40,7 +40,7 @@ async function codeOf(call: Promise<unknown>): Promise<string> {
   }
 }
 
-it("takes deletes on a disk without any space, and refuses puts until there is some", async (test) => {
+it("accepts deletes on a full disk, and rejects puts until space is available", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
     test.skip("a small file system cannot be mounted here");
@@ -62,7 +62,7 @@ it("takes deletes on a disk without any space, and refuses puts until there is s
   await Promise.all(keys.map((key) => tree.put(key, "x")));
   const lease = await tree.leases.grant(3_600_000);
 
-  // Whoever else writes to the disk leaves nothing.
+  // Another program fills the disk completely.
   await untilReserved(cluster.nodes[0]);
   const ballast = join(disk, "ballast");
   fillDisk(ballast, 1 << 20);
@@ -91,7 +91,7 @@ it("takes deletes on a disk without any space, and refuses puts until there is s
   );
 });
 
-it("no put fails when the leader alone runs out of space: another node leads before it does", async (test) => {
+it("no put fails when only the leader runs out of space, because leadership moves first", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
     test.skip("a small file system cannot be mounted here");
@@ -133,7 +133,7 @@ it("no put fails when the leader alone runs out of space: another node leads bef
   await tree.put("goes/on", "still");
 });
 
-it("a node that does not answer is waited for once before puts are refused, however many trees there are", async (test) => {
+it("waits only once for an unresponsive node before rejecting puts, regardless of the number of trees", async (test) => {
   const disk = mountSmallDisk("tmpfs", 16 << 20);
   if (disk === null) {
     test.skip("a small file system cannot be mounted here");

@@ -16,8 +16,8 @@ const LEFT_BYTES = 8 << 20;
 const VALUE_BYTES = 64 << 10;
 
 /**
- * What the leader answered. The write that meets the full disk may still be stored, so it ends as one of unknown
- * outcome; those behind it are refused.
+ * The error code from the leader. The write that hits the full disk may still be stored, so its
+ * outcome is unknown. Later writes are rejected.
  */
 function codeOf(error: unknown): string {
   if (error instanceof RpcError) {
@@ -30,7 +30,7 @@ it.for([
   ["disk", "tmpfs"],
   ["disk that copies on write", "btrfs"],
 ] as const)(
-  "refuses writes on a full %s, keeps what it acknowledged, starts again on it, and goes on when there is space",
+  "rejects writes on a full %s, keeps acknowledged ones, restarts on it, and recovers when space is freed",
   async ([, kind], test) => {
     const disk = mountSmallDisk(kind, DISK_BYTES[kind]);
     if (disk === null) {
@@ -68,7 +68,7 @@ it.for([
     expect(acknowledged.length).toBeGreaterThan(10);
     expect(await missing(tree, acknowledged, value)).toEqual([]);
 
-    // Term, vote and the first entry of a leader find the space that is there already.
+    // The term, the vote and the leader's first entry fit into space that is already allocated.
     await cluster.nodes[0]?.restart("SIGKILL");
     await waitFor("it answers again", () => tree.get(acknowledged[0] ?? "").catch(() => null));
     expect(await missing(tree, acknowledged, value)).toEqual([]);

@@ -2,10 +2,13 @@ import { existsSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { dirname, join } from "node:path";
 
-/** Beside the configuration of a node: its next start says and hears nothing of what the first release does not know. */
+/** If this file is next to a node's configuration, the node starts with only the wire features of the first release. */
 export const EARLIER_FILE = "earlier";
 
-/** What nodes announce begins with these. A node that has words of its own for them is to all others what the first release is. */
+/**
+ * The prefixes of the capabilities that nodes announce. A node with different prefixes looks like
+ * the first release to its peers.
+ */
 const WORDS = ["has:", "level:"];
 
 if (existsSync(join(dirname(process.argv.at(-1) ?? ""), EARLIER_FILE))) {

@@ -5,8 +5,9 @@ import type { Cluster } from "../../src/index.ts";
 import { preparedCluster } from "./scratch.ts";
 
 /**
- * A cluster whose nodes also serve clients of other software. Resolves with where these find each node. With `isOneAddress`
- * all nodes say that they are where the first one is, as nodes on several machines do that each name 127.0.0.1.
+ * Starts a cluster with an etcd or Kafka endpoint, and resolves with the endpoint address of each node. With
+ * `isOneAddress`, all nodes advertise the first node's address, like nodes on separate machines that each advertise
+ * 127.0.0.1.
  */
 export async function startWithEndpoint(
   name: "kafka" | "etcd",

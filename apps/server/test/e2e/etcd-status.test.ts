@@ -15,7 +15,7 @@ interface Status {
   readonly errors?: readonly string[];
 }
 
-test("a node without a replica of the store says who leads it, and when it is cut off", async () => {
+test("a node without a replica of the store reports its leader, and reports when it is partitioned", async () => {
   const { cluster, addresses } = await startWithEndpoint("etcd", 4);
   const ask = async (at: number, path: string, init: RequestInit = {}): Promise<Response> =>
     fetch(`http://${addresses[at]}${path}`, init);

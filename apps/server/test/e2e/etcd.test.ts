@@ -8,7 +8,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
-test("the npm package etcd3 stores, watches, locks and elects, at any node", async () => {
+test("the npm package etcd3 stores, watches, locks and elects through any node", async () => {
   const { addresses } = await startWithEndpoint("etcd", 3);
   const clients = addresses.map((address) => new Etcd3({ hosts: `http://${address}` }));
   onTestFinished(() => clients.forEach((client) => client.close()));
@@ -70,7 +70,7 @@ test("the npm package etcd3 stores, watches, locks and elects, at any node", asy
   expect(swapped.succeeded).toBe(true);
 });
 
-test("a watch that wants a leader ends at a member that is cut off", async () => {
+test("a watch that requires a leader ends on a member without a majority", async () => {
   const { cluster, addresses } = await startWithEndpoint("etcd", 3);
   const client = new Etcd3({ hosts: `http://${addresses[0]}` });
   onTestFinished(() => client.close());

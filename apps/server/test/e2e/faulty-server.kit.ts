@@ -2,7 +2,7 @@ import { nodeFileSystem } from "@dt/raft-log-file";
 import { FaultInjector, type InjectedFault } from "@dt/raft-log-file/testing";
 import { runServer } from "../../src/index.ts";
 
-/** What a test tells the process: the faults from now on, none to end them. */
+/** A test's message to the process, with the faults to inject from now on. An empty list ends them. */
 export interface FaultMessage {
   readonly faults: readonly InjectedFault[];
 }

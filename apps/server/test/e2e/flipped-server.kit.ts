@@ -3,7 +3,10 @@ import { dirname, join } from "node:path";
 import { KvStateMachine } from "@dt/kv";
 import { runServer } from "../../src/index.ts";
 
-/** Beside the configuration of a node: its memory gets one bit wrong, in the value of FLIPPED_KEY, when that is written. */
+/**
+ * If this file is next to a node's configuration, the node flips one bit of FLIPPED_KEY's value in
+ * memory when the key is written.
+ */
 export const FLIPPED_FILE = "flipped";
 export const FLIPPED_KEY = "flip/me";
 

@@ -20,7 +20,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
-/** As any client asks; see locate.ts of @dt/raft. */
+/** The command that clients use to locate a group. See locate.ts in @dt/raft. */
 const LOCATE_COMMAND = 69;
 
 interface Clients {
@@ -51,7 +51,10 @@ async function reportOf({ host, port }: ClusterNode): Promise<NodeReport> {
   }
 }
 
-/** Waits until every one of `nodes` says this of a group; undefined: it says nothing. */
+/**
+ * Waits until all `nodes` report this phase for the group. With `undefined`, waits until they no
+ * longer report the group.
+ */
 async function untilReported(
   nodes: readonly ClusterNode[],
   groupId: number,
@@ -64,7 +67,7 @@ async function untilReported(
   });
 }
 
-/** Whether anything that a node has stored of a group has this text in it. */
+/** Whether any of the node's files for the group contains the text. */
 function holds(node: ClusterNode, groupId: number, text: string): boolean {
   const directory = join(node.dataDir, String(groupId));
   const files = readdirSync(directory, { recursive: true, withFileTypes: true });
@@ -75,7 +78,7 @@ function holds(node: ClusterNode, groupId: number, text: string): boolean {
 
 const FIRST = "the value of the first life";
 
-test("a group is added, survives a restart of all nodes, is removed with its data, and begins anew", async () => {
+test("a group is added, survives a restart of all nodes, is removed with its data, and is recreated empty", async () => {
   const cluster = await scratchCluster();
   const clients = clientsOf(cluster);
   const { groupId } = await clients.groups.add({ kind: "tree", members: [1, 2, 3] });
@@ -99,7 +102,7 @@ test("a group is added, survives a restart of all nodes, is removed with its dat
   expect(await clients.tree(groupId).put("b", "second")).toBe(1);
 });
 
-test("an id is used again right after its group was removed", async () => {
+test("an id is reused immediately after its group is removed", async () => {
   const clients = clientsOf(await scratchCluster());
   const group = { groupId: 2, kind: "tree", members: [1, 2, 3] };
   await clients.groups.add(group);
@@ -110,19 +113,19 @@ test("an id is used again right after its group was removed", async () => {
   }
 });
 
-test("a node that starts without the others serves the groups that it has", async () => {
+test("a node that starts without the others serves its own groups", async () => {
   const cluster = await scratchCluster();
   const clients = clientsOf(cluster);
   const { groupId } = await clients.groups.add({ kind: "tree", members: [3] });
   await clients.tree(groupId).put("a", FIRST);
   await Promise.all(cluster.nodes.map((node) => node.kill("SIGKILL")));
   await cluster.node(3).start();
-  // Of the three voters of the directory it is the only one.
+  // It is the only running voter of the config group's three.
   expect(await clients.tree(groupId).get("a")).toMatchObject({ value: Buffer.from(FIRST) });
   expect(await clients.tree(groupId).put("a", "without the others")).toBe(2);
 });
 
-test("a node that was away while a group was removed deletes its data when it is back", async () => {
+test("a node that was down while a group was removed deletes the data when it restarts", async () => {
   const cluster = await scratchCluster();
   const clients = clientsOf(cluster);
   const { groupId } = await clients.groups.add({ kind: "tree", members: [1, 2, 3] });
@@ -139,7 +142,7 @@ test("a node that was away while a group was removed deletes its data when it is
   expect(holds(away, groupId, FIRST)).toBe(false);
 });
 
-test("what a node cannot follow it reports, and follows the rest; what the directory lacks goes on", async () => {
+test("a node reports metadata entries that it cannot reconcile, applies the others, and keeps groups without an entry", async () => {
   const cluster = await scratchCluster();
   const clients = clientsOf(cluster);
   const members = [1, 2, 3];
@@ -169,7 +172,7 @@ test("what a node cannot follow it reports, and follows the rest; what the direc
   expect(await clients.tree(groupId).get("a")).toMatchObject({ value: Buffer.from(FIRST) });
 });
 
-test("the leader of a group gives it the members that the directory names", async () => {
+test("the leader of a group changes its members to match the cluster metadata", async () => {
   const cluster = await scratchCluster({ nodeCount: 4 });
   const clients = clientsOf(cluster);
   const { groupId } = await clients.groups.add({ kind: "tree", members: [1, 2, 3] });
@@ -179,7 +182,7 @@ test("the leader of a group gives it the members that the directory names", asyn
   await clients.groups.change(groupId, { members: [2, 3, 4], options: { maxPendingReads: 7 } });
   await untilReported([one], groupId, "left");
   await untilReported(others, groupId, "running");
-  // Each of them hears of the last step in its own time.
+  // Each node learns of the last step at a different time.
   for (const node of others) {
     const seen = async () => {
       const group = (await reportOf(node)).groups.find((each) => each.groupId === groupId);
@@ -188,7 +191,7 @@ test("the leader of a group gives it the members that the directory names", asyn
     await expect.poll(seen, { timeout: TIMEOUT_MS }).toEqual({ code: "", voters: [2, 3, 4] });
   }
   expect(holds(one, groupId, FIRST)).toBe(true);
-  // A node that has left comes back with what it has.
+  // A node that has left rejoins with its existing data.
   await clients.groups.change(groupId, { members: [1, 2, 3] });
   await untilReported(others.slice(2), groupId, "left");
   await clients.tree(groupId).put("b", FIRST);
@@ -200,7 +203,7 @@ test("the leader of a group gives it the members that the directory names", asyn
   expect(cluster.nodes.map((node) => holds(node, groupId, FIRST))).toEqual(Array(4).fill(false));
 });
 
-test("G7 an id is used again while a member of the earlier group is away, which brings nothing of it back", async () => {
+test("G7 an id is reused while a member of the old group is down, and none of the old data reappears", async () => {
   const cluster = await scratchCluster();
   const clients = clientsOf(cluster);
   const members = [1, 2, 3];
@@ -221,7 +224,7 @@ test("G7 an id is used again while a member of the earlier group is away, which 
   expect(holds(away, groupId, FIRST)).toBe(false);
 });
 
-test("a node tells clients where a group is that it does not have", async () => {
+test("a node tells clients the location of a group that it does not host", async () => {
   const cluster = await scratchCluster();
   const clients = clientsOf(cluster);
   const { groupId } = await clients.groups.add({ kind: "tree", members: [2, 3] });
@@ -242,7 +245,7 @@ test("a node tells clients where a group is that it does not have", async () => 
   expect(await new KvClient(raft, { groupId }).put("a", "1")).toBe(1);
 });
 
-test("a program adds a kind of its own, which goes on counting after a restart", async () => {
+test("an application registers its own group kind, which keeps its state across a restart", async () => {
   const program = fileURLToPath(new URL("counter-server.kit.js", import.meta.url));
   const cluster = await scratchCluster({ program });
   const clients = clientsOf(cluster);

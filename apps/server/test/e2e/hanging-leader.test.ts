@@ -8,7 +8,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
-/** Three processes, and a client that knows their leader, which then stands still. */
+/** Starts three processes and a client that knows the leader, and then pauses the leader. */
 async function fixture(session = false) {
   const cluster = await scratchCluster({ nodeCount: 3 });
   const client = new RaftClient({ endpoints: cluster.nodes });
@@ -25,25 +25,25 @@ function stop({ pid }: ClusterNode): void {
   onTestFinished(() => void process.kill(pid ?? 0, "SIGCONT"));
 }
 
-it("a read whose leader hangs is answered by the next one within its deadline", async () => {
+it("a read sent to a hung leader is served by the next leader within its deadline", async () => {
   const tree = await fixture();
   expect(await tree.get("before")).toMatchObject({ kind: "value" });
   await tree.put("after", "2");
 });
 
-it("a write in a session is repeated at the next leader, and carried out once", async () => {
+it("a write in a session is retried at the next leader and applied once", async () => {
   const tree = await fixture(true);
   const revision = await tree.put("after", "2");
   expect(await tree.get("after")).toMatchObject({ modRevision: revision, version: 1 });
 });
 
-it("only writes that had left for a hanging leader are lost, not those that follow", async () => {
+it("only writes already sent to a hung leader have an unknown outcome, and later writes succeed", async () => {
   const tree = await fixture();
   const lost = assert.rejects(tree.put("lost", "1"), {
     code: "DT_RAFT_OUTCOME_UNKNOWN",
     mayHaveExecuted: true,
   });
-  // As long as the first one waits, nothing but the client's own look at its leader tells that it hangs.
+  // While the first write waits, only the client's own probe can detect that the leader hangs.
   await waitFor(
     "a write at the next leader",
     async () => {

@@ -1,4 +1,4 @@
-// Preloaded into a server process: a SIGHUP arrives while the code of the server is being loaded.
+// Preloaded into a server process. Sends a SIGHUP while the server's code is loading.
 import { registerHooks } from "node:module";
 
 registerHooks({

@@ -61,7 +61,7 @@ async function kcat(
   return (await running).stdout;
 }
 
-test("kafkajs creates a topic, sends, and reads in a group, and others read the same messages", async () => {
+test("kafkajs creates a topic, produces and consumes in a group, and other clients read the same messages", async () => {
   const { cluster, addresses: brokers } = await startWithEndpoint("kafka", 1);
   const kafka = clientOf(brokers);
   const admin = kafka.admin();
@@ -151,7 +151,7 @@ test("kafkajs creates a topic, sends, and reads in a group, and others read the 
   expect(await admin.listTopics()).not.toContain("orders");
 });
 
-test("a client finds all nodes by one of them, and goes on when that one is gone", async () => {
+test("a client discovers all nodes through one, and continues when that node is down", async () => {
   const { cluster, addresses: brokers } = await startWithEndpoint("kafka", 3);
   const kafka = clientOf(brokers.slice(0, 1));
   const admin = kafka.admin();
@@ -176,7 +176,7 @@ test("a client finds all nodes by one of them, and goes on when that one is gone
   for (const value of values) {
     await send(value);
   }
-  // kafkajs gives this call up at a leader that is gone, and only then asks who leads now.
+  // kafkajs fails this call if the leader is down, and refreshes its metadata only afterwards.
   const offsets = await waitFor("offsets", () =>
     admin.fetchTopicOffsets("orders").catch(() => null),
   );
@@ -184,7 +184,7 @@ test("a client finds all nodes by one of them, and goes on when that one is gone
   expect(count).toBeGreaterThanOrEqual(values.length + 1);
 });
 
-test("a node whose address others have, too, serves all partitions there", async () => {
+test("a node that shares its advertised address with others serves all partitions", async () => {
   const { addresses } = await startWithEndpoint("kafka", 3, true);
   const [own = ""] = addresses;
   const kafka = clientOf([own]);
@@ -210,7 +210,7 @@ test("a node whose address others have, too, serves all partitions there", async
   }
 });
 
-test("a partition without a leader keeps nobody from the messages of the others", async () => {
+test("a partition without a leader does not block fetches from the others", async () => {
   const { cluster, addresses } = await startWithEndpoint("kafka", 3);
   const raft = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => raft.close());
@@ -224,7 +224,7 @@ test("a partition without a leader keeps nobody from the messages of the others"
   const [host = "", port] = (addresses[0] ?? "").split(":");
   const client = openFrames(host, Number(port));
   onTestFinished(() => void client.socket.destroy());
-  /** Error and size of each partition. */
+  /** Returns the error code and size of each partition. */
   const fetch = async (): Promise<readonly (readonly [number, number])[]> => {
     const limits = [int32(-1), int32(5000), int32(1), int32(1 << 20), Buffer.from([0])];
     const wanted = partitions.map((each) =>
@@ -249,7 +249,7 @@ test("a partition without a leader keeps nobody from the messages of the others"
   expect(after.filter(([, bytes]) => bytes > 0)).toHaveLength(2);
 });
 
-test("each node says who leads the partitions that others have", async () => {
+test("each node reports the leaders of partitions that other nodes host", async () => {
   const { addresses } = await startWithEndpoint("kafka", 3);
   const admins = addresses.map((address) => {
     const admin = new Admin({ clientId: "test", bootstrapBrokers: [address], metadataMaxAge: 0 });
@@ -267,10 +267,10 @@ test("each node says who leads the partitions that others have", async () => {
   }
 });
 
-/** By the numbers that batches have. */
+/** Indexed by the codec id in a batch. */
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 
-/** Clients of Node bring only some of them along. */
+/** Node clients include only some of the codecs. */
 function bringCodecs(): readonly BatchCodec[] {
   return ([2, 3, 4] as const).map((id) => {
     const name = CODECS[id];
@@ -283,7 +283,7 @@ function bringCodecs(): readonly BatchCodec[] {
   });
 }
 
-/** Of the batches of a partition. */
+/** The codecs of a partition's batches. */
 async function codecsOf(raft: RaftClient, groupId: number): Promise<readonly string[]> {
   const wanted = { maxBytes: 1 << 20, waitMs: 0, parts: [{ groupId, offset: 0 }] };
   const fetched = await raft.call(MqCommand.fetch, groupId, encodeFetch, wanted, decodeFetchReply);
@@ -295,7 +295,7 @@ async function codecsOf(raft: RaftClient, groupId: number): Promise<readonly str
   return found;
 }
 
-test("what one client sends with any codec all others read, whoever leads", async () => {
+test("all clients read what any client produces with any codec, across leader changes", async () => {
   const hasKcat = await isInstalled();
   const { cluster, addresses: brokers } = await startWithEndpoint("kafka", 3);
   const raft = new RaftClient({ endpoints: cluster.nodes });
@@ -335,7 +335,7 @@ test("what one client sends with any codec all others read, whoever leads", asyn
   const sent: string[] = [];
   for (const codec of CODECS) {
     for (const [name, send] of Object.entries(senders)) {
-      // Librdkafka compresses only what becomes smaller.
+      // librdkafka compresses a batch only if that makes it smaller.
       const value = `${name} with ${codec} `.repeat(20);
       await send(value, codec);
       sent.push(value);

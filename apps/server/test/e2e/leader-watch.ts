@@ -1,7 +1,7 @@
 import { connect, type IncomingHttpHeaders } from "node:http2";
 import { onTestFinished } from "vitest";
 
-/** Watches a key for as long as the node has a leader, as etcdctl does. Resolves with the error that ends it. */
+/** Watches a key and requires a leader, as etcdctl does. Resolves with the error that ends the watch. */
 export function watchWithLeader(address: string, onAnswer: () => void = () => {}): Promise<string> {
   const session = connect(`http://${address}`).on("error", () => {});
   onTestFinished(() => session.destroy());

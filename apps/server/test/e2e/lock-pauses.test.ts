@@ -28,7 +28,7 @@ class Worker {
     return this.lines.at(-1) === "holds";
   }
 
-  /** What it has counted, with its tokens. */
+  /** The counts that the worker has written, each with its fencing token. */
   get counts(): number[][] {
     return this.lines
       .filter((line) => /^\d/u.test(line))
@@ -40,12 +40,12 @@ class Worker {
   }
 }
 
-it("a lock whose holder stands still for longer than it lives is safe by its token", async () => {
+it("the fencing token protects a lock whose holder pauses for longer than its TTL", async () => {
   const cluster = await scratchCluster();
   const client = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => client.close());
   const kv = new KvClient(client, { groupId: CONFIG_GROUP_ID });
-  // A new cluster has locks when its members know each other's versions.
+  // A new cluster supports locks once its members know each other's versions.
   await waitFor("transactions", () => kv.txn({}).catch(() => null));
   const workers = [1, 2, 3].map(() => new Worker(cluster.endpoints));
   const counted = (): number => workers.reduce((sum, { counts }) => sum + counts.length, 0);
@@ -53,7 +53,7 @@ it("a lock whose holder stands still for longer than it lives is safe by its tok
     const holder = await waitFor("a holder", () => workers.find((each) => each.isHolding) ?? null);
     holder.kill("SIGSTOP");
     const before = counted();
-    // The others go on when its lease has ended.
+    // The other workers continue when the holder's lease expires.
     await waitFor("others to count", () => (counted() >= before + 5 ? true : null));
     holder.kill("SIGCONT");
     await waitFor("what became of its count", () => (holder.isHolding ? null : true));
@@ -65,7 +65,7 @@ it("a lock whose holder stands still for longer than it lives is safe by its tok
   expect(new Set(values).size).toBe(values.length);
   const tokens = counts.map(([, token = 0]) => token);
   expect(tokens).toEqual(tokens.toSorted((a, b) => a - b));
-  // The last one may have been killed before it could say so.
+  // A worker may have been killed before it printed its last count.
   const last = node?.kind === "value" ? Number(node.value) : 0;
   expect(last - values.length).toBeLessThanOrEqual(workers.length);
   expect(last).toBeGreaterThanOrEqual(values.length);

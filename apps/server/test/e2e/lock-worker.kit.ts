@@ -3,8 +3,8 @@ import { acquireLock, KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 
-// Counts in the tree under a lock, and says each number that it has reached. Whoever stops this process in between, for
-// longer than the lock lives without it, finds out whether the count is safe.
+// Increments a counter under a lock and prints each new value. The test pauses this process for
+// longer than the lock's TTL to check that the counter stays correct.
 const [endpoints = ""] = process.argv.slice(2);
 const client = new RaftClient({
   endpoints: endpoints.split(",").map((address) => {
@@ -18,7 +18,7 @@ for (;;) {
   process.stdout.write("holds\n");
   const node = await kv.get("count/value");
   const value = (node?.kind === "value" ? Number(node.value) : 0) + 1;
-  // Long enough to be stopped here.
+  // Long enough for the test to pause the process here.
   await pause(20);
   const put = { op: "put", key: "count/value", value: String(value) } as const;
   const { isSuccess } = await kv.txn({ compare: [lock.guard], success: [put] });

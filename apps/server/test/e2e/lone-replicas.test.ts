@@ -19,15 +19,15 @@ interface LonePair {
   readonly admin: ClusterAdmin;
   readonly groupId: number;
   readonly tree: KvClient;
-  /** Has all that was written. */
+  /** The replica that has all writes. */
   readonly alone: ClusterNode;
-  /** Stopped before the last write. */
+  /** The replica that was stopped before the last write. */
   readonly behind: ClusterNode;
-  /** What the witness said before that. */
+  /** The witness record from before that. */
   readonly record: { readonly key: string; readonly value: Buffer };
 }
 
-/** A group with two replicas, of which one was killed, and the other one has written since. */
+/** Creates a group with two replicas, kills one, and writes to the other. */
 async function lonePair(): Promise<LonePair> {
   const cluster = await scratchCluster();
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
@@ -61,13 +61,13 @@ function untilGroup(
   });
 }
 
-test("a witness that was replaced elects nobody who lacks entries, whatever its record says", async () => {
+test("a replaced witness does not elect a replica that lacks entries, regardless of its record", async () => {
   const { raft, admin, groupId, tree, alone, behind, record } = await lonePair();
-  // As after dt log recover of the cluster's own group.
+  // Simulates dt log recover of the config group.
   const directory = new KvClient(raft, { groupId: 1, tree: "directory" });
   await directory.put(record.key, record.value);
   await admin.groups.renewWitness(groupId);
-  // Who is not sure runs the command again.
+  // An operator may run the command twice.
   const { entry } = await admin.groups.renewWitness(groupId);
   const wanted = "kind" in entry ? entry.witness : 0;
   await waitFor("the new witness", async () => {
@@ -90,16 +90,16 @@ test("a witness that was replaced elects nobody who lacks entries, whatever its 
   expect(await tree.get("alone")).toMatchObject({ kind: "value" });
 });
 
-test("a witness votes on while its group cannot replace it", async () => {
+test("a witness keeps voting while its group cannot replace it", async () => {
   const { raft, admin, groupId, tree, alone, behind, record } = await lonePair();
   const { groups } = new ClusterAdmin(raft, { timeoutMs: 2000 });
   const pending = { code: "DT_SERVER_GROUP_PENDING" };
-  // The other replica is to be replaced, and the one that is to come cannot.
+  // The other replica is to be replaced by a node that does not exist.
   await admin.groups.change(groupId, { members: [alone.nodeId, 9] });
   await expect(groups.renewWitness(groupId)).rejects.toMatchObject(pending);
   await alone.kill("SIGKILL");
   await behind.start();
-  // The cluster's own group may have lost its leader, too.
+  // The config group may have lost its leader, too.
   await untilGroup(admin, groupId, ({ leaderId }) => leaderId === 0);
   await expect(groups.renewWitness(groupId)).rejects.toMatchObject(pending);
   await behind.kill("SIGKILL");
@@ -112,7 +112,7 @@ test("a witness votes on while its group cannot replace it", async () => {
   expect(await directory.get(record.key)).toBeNull();
   await tree.put("later", "3");
 
-  // The directory has lost that, too: none votes again that has been left.
+  // The cluster metadata has lost that change, too. A retired witness must never vote again.
   const { witness = 0, ...rest } = "kind" in entry ? entry : {};
   await directory.put(`groups/${groupId}`, JSON.stringify({ ...rest, witness: witness + 1 }));
   const { entry: last } = await admin.groups.renewWitness(groupId);
@@ -120,7 +120,7 @@ test("a witness votes on while its group cannot replace it", async () => {
   await tree.put("last", "4");
 });
 
-test("a pair whose witness has lost its record may lose no node until it has a new one", async () => {
+test("a two-replica group whose witness lost its record tolerates no failure until it has a new witness", async () => {
   const cluster = await scratchCluster();
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
@@ -129,7 +129,7 @@ test("a pair whose witness has lost its record may lose no node until it has a n
   await untilGroup(admin, groupId, ({ outlook }) => outlook.spare === 1);
   expect(riskOfAbsence(await admin.look(), 2).stopped).toEqual([]);
 
-  // As after dt log recover of the cluster's own group.
+  // Simulates dt log recover of the config group.
   const directory = new KvClient(raft, { groupId: 1, tree: "directory" });
   await directory.delete("witnesses", { recursive: true });
   const clusterStatus = await admin.look();
@@ -140,7 +140,7 @@ test("a pair whose witness has lost its record may lose no node until it has a n
   expect((await admin.look()).groups[1]).toMatchObject({ outlook: { spare: 1 } });
 });
 
-test("a node that is back before it is given up stays, with all that it has", async () => {
+test("a node that returns before the takeover remains a member and keeps its data", async () => {
   const { admin, groupId, tree, alone, behind } = await lonePair();
   await alone.kill("SIGKILL");
   await behind.start();

@@ -5,9 +5,9 @@ import { ClusterAdmin, CONFIG_GROUP_ID, type NodeSettings } from "../../src/inde
 import { scratchCluster } from "./scratch.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-/** `DT_PAIRS=10000` shows the same for many more, in some minutes. */
+/** `DT_PAIRS=10000` runs the test at a larger scale, which takes several minutes. */
 const PAIRS = Number(process.env["DT_PAIRS"] ?? 30);
-/** So many elections at a time, on so few cores, need more than the seconds that they have by default. */
+/** Many concurrent elections on few cores need longer than the default timeouts. */
 const PATIENT: NodeSettings = {
   raft: {
     electionTimeoutMinMs: 15_000,
@@ -21,7 +21,7 @@ const WRITES = 10;
 
 vi.setConfig({ testTimeout: 4 * limitMs });
 
-test("groups with a witness cost the cluster's own group nothing while nothing fails", async () => {
+test("groups with a witness cause no writes to the config group while nothing fails", async () => {
   const cluster = await scratchCluster({ settings: PAIRS > 2000 ? PATIENT : {} });
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: limitMs });
   onTestFinished(() => raft.close());

@@ -2,7 +2,7 @@ import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import type { TestContext } from "vitest";
 
-/** Skips the test where one of these programs is missing; the summary of the run names it. */
+/** Skips the test if one of the programs is missing. The summary of the run names the program. */
 export function needPrograms(context: TestContext, ...programs: readonly string[]): void {
   const missing = programs.filter((program) => !isInstalled(program));
   if (missing.length > 0) {

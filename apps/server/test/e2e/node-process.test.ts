@@ -15,7 +15,7 @@ vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 const LOADING = new URL("hangup-while-loading.kit.js", import.meta.url).href;
-/** More than a pipe and its reader hold. */
+/** More than a pipe and its reader can buffer. */
 const UNREAD_LINES = 1500;
 
 async function configAt(more: object = {}): Promise<{ file: string; port: number }> {
@@ -29,8 +29,8 @@ function treeAt(port: number): KvClient {
   return new KvClient(client, { groupId: CONFIG_GROUP_ID });
 }
 
-describe("the process of a server", () => {
-  it("is not ended by a SIGHUP that comes while its code is loaded", async () => {
+describe("a server process", () => {
+  it("survives a SIGHUP while its code is loading", async () => {
     const { file } = await configAt();
     const server = new ServerProcess(["--config", file], { NODE_OPTIONS: `--import=${LOADING}` });
     await server.untilLogged("serving");
@@ -38,7 +38,7 @@ describe("the process of a server", () => {
     expect(await server.exit).toBe(ExitCode.ok);
   });
 
-  it("goes on when nobody reads its log, and says then how many lines are missing", async () => {
+  it("continues when its log is not read, and later reports the number of dropped lines", async () => {
     const { file, port } = await configAt();
     const server = spawn(process.execPath, [MAIN, "--config", file], {
       stdio: ["ignore", "pipe", "inherit"],
@@ -50,7 +50,7 @@ describe("the process of a server", () => {
     server.stdout.pause();
     const tree = treeAt(port);
     for (let line = 1; line <= UNREAD_LINES; line++) {
-      // Each one is logged; two that come at once count as one.
+      // Each signal is logged, but two that arrive together count as one.
       server.kill("SIGHUP");
       await tree.put("a", String(line));
     }
@@ -69,7 +69,7 @@ describe("the process of a server", () => {
     expect(server.exitCode).toBe(ExitCode.ok);
   });
 
-  it("opens no debugger on SIGUSR1, and has a large heap from the start", async () => {
+  it("opens no debugger on SIGUSR1, and starts with a large heap", async () => {
     const { file, port } = await configAt();
     const server = new ServerProcess(["--config", file]);
     const { pid } = (await server.untilLogged("serving")) as { pid: number };

@@ -1,6 +1,6 @@
 /**
- * Plays the pods of deploy/kubernetes.yaml, in a network and with a table of names of its own, and what the kubelet does with
- * them: run by pods.test.ts with `unshare`. Prints what it has seen.
+ * Simulates the pods of deploy/kubernetes.yaml and the kubelet, with a private network and hosts
+ * file. pods.test.ts runs it with `unshare`. Prints its observations.
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -65,7 +65,7 @@ function start(pod: number, address: string): ChildProcess {
   const home = join(directory, `dt-${pod}`);
   mkdirSync(home, { recursive: true });
   const file = join(home, "server.yaml");
-  // All pods are on one machine here: each has its own address instead of all.
+  // All pods share one machine here, so each binds to its own address instead of 0.0.0.0.
   writeFileSync(file, (config ?? "").replaceAll("0.0.0.0", address));
   const child = spawn(
     process.execPath,
@@ -82,12 +82,12 @@ async function untilLogged(pod: number, text: string, count = 1): Promise<void> 
     try {
       return readFileSync(log, "utf8").split(text).length > count ? true : null;
     } catch {
-      return null; // It has written nothing yet.
+      return null; // The pod has not logged anything yet.
     }
   });
 }
 
-/** As the kubelet asks: by the address, not by a name. */
+/** Probes by IP address, as the kubelet does. */
 async function probe(pod: number, { httpGet }: Probe): Promise<number> {
   const port = container.ports.find(({ name: each }) => each === httpGet.port)?.containerPort;
   const response = await fetch(`http://${addresses.get(pod)}:${port}${httpGet.path}`);
@@ -97,7 +97,7 @@ async function probe(pod: number, { httpGet }: Probe): Promise<number> {
 const bin = join(directory, "bin");
 const drained: boolean[] = [];
 
-/** Ends a pod as the kubelet does. */
+/** Stops a pod as the kubelet does. */
 async function stop(pod: number): Promise<void> {
   const [program = "", ...argv] = container.lifecycle.preStop.exec.command;
   const env = { ...process.env, PATH: `${bin}:${process.env["PATH"]}`, POD_NAME: `dt-${pod}` };
@@ -119,7 +119,7 @@ writeFileSync(join(bin, "dt"), `#!/bin/sh\nexec '${process.execPath}' '${DT}' "$
 });
 writeFileSync(hosts, "");
 execFileSync("mount", ["--bind", hosts, "/etc/hosts"]);
-// As `readOnlyRootFilesystem` has it.
+// Simulates `readOnlyRootFilesystem`.
 execFileSync("mount", ["--bind", tmpdir(), tmpdir()]);
 execFileSync("mount", ["-o", "remount,bind,ro", "/"]);
 execFileSync("ip", ["link", "set", "lo", "up"]);
@@ -128,7 +128,7 @@ ips.forEach((ip) => execFileSync("ip", ["address", "add", `${ip}/32`, "dev", "lo
 
 const pods = [0, 1, 2].map((pod) => start(pod, ips[pod] ?? ""));
 await untilLogged(0, "waiting for all initial members before bootstrapping the cluster");
-// The names come late, one after the other.
+// The DNS names appear late, one at a time.
 for (const pod of [2, 0, 1]) {
   name(pod, ips[pod] ?? "");
 }
@@ -143,12 +143,12 @@ const probes = await Promise.all(
   [startupProbe, livenessProbe, readinessProbe].map((each) => probe(0, each)),
 );
 
-// A pod is put on another machine, with its disk.
+// A pod moves to another machine with its disk.
 await stop(2);
 name(2, ips[3]);
 pods[2] = start(2, ips[3]);
 await untilLogged(2, '"msg":"serving"', 2);
-// The other two are restarted, one by one: without the moved pod there would be no majority. The last one loses its disk.
+// Restart the other two one at a time, so that the majority needs the moved pod. The last one loses its disk.
 for (const pod of [0, 1]) {
   await stop(pod);
   await tree.put("a", `without ${pod}`);

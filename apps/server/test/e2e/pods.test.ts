@@ -5,13 +5,13 @@ import { scratchDirectory } from "./scratch.ts";
 import { TIMEOUT_MS } from "./wait-for.ts";
 
 const PODS = fileURLToPath(new URL("pods.kit.js", import.meta.url));
-/** A user, mounts and a network of their own; it ends with everything in it. */
+/** Private user, mount, network and PID namespaces. All processes in them are killed at the end. */
 const OWN = ["--map-root-user", "--mount", "--net", "--pid", "--fork", "--kill-child"];
 
 const canPlay = spawnSync("unshare", [...OWN, "ip", "link", "set", "lo", "up"]).status === 0;
 
 test.runIf(canPlay)(
-  "N13 pods of the manifests begin a cluster when their names are there, find one that has moved, and replace a lost disk",
+  "N13 the pods of the manifests bootstrap once their names resolve, find a moved pod, and replace a lost disk",
   () => {
     const seen = execFileSync("unshare", [...OWN, process.execPath, PODS, scratchDirectory()], {
       encoding: "utf8",

@@ -13,7 +13,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
-/** Of the format, in the file `identity`. */
+/** The offset of the format version in the `identity` file. */
 const VERSION_AT = 8;
 
 async function freePort(): Promise<number> {
@@ -31,7 +31,7 @@ function treeAt(port: number): KvClient {
   return new KvClient(clientAt(port), { groupId: CONFIG_GROUP_ID });
 }
 
-/** At once: the server makes files there meanwhile. */
+/** Renames the log directory atomically, because the server is still creating files in it. */
 function loseLog(directory: string): void {
   const log = join(directory, "data", String(CONFIG_GROUP_ID), "log");
   renameSync(log, `${log}.lost`);
@@ -70,7 +70,7 @@ describe("a server process", () => {
   });
 
   it.skipIf(process.platform === "win32")(
-    "that has too many groups for its limit of open files tells who asks, and runs as many as it can",
+    "with too many groups for its open file limit reports the failures and runs as many as it can",
     async () => {
       const port = await freePort();
       const argv = ["--config", writeConfig(scratchDirectory(), port)];
@@ -92,14 +92,14 @@ describe("a server process", () => {
         expect(problems).toMatchObject([{ nodeId: 1, code: "DT_LOG_NO_SPACE" }]);
         expect(problems[0]?.reason).toContain("too many open files");
       }
-      // Whoever comes now is served, too: the groups have left some files.
+      // New clients are still served, because the groups leave some file descriptors free.
       const late = new ClusterAdmin(clientAt(port));
       expect((await late.look()).groups).toHaveLength(rows.length);
       expect(server.logged("too many open files; rejecting connections")).toEqual([]);
     },
   );
 
-  it("ends with 2 and names every mistake of its configuration", async () => {
+  it("exits with 2 and lists every configuration error", async () => {
     const directory = scratchDirectory();
     const file = writeConfig(directory, 0, { node: { id: 2 }, extra: 1 });
     const server = new ServerProcess(["--config", file]);
@@ -118,16 +118,16 @@ describe("a server process", () => {
     expect(existsSync(join(directory, "data"))).toBe(false);
   });
 
-  it("ends with 2 for wrong arguments", async () => {
+  it("exits with 2 for invalid arguments", async () => {
     const server = new ServerProcess(["--cofnig", "x"]);
     expect(await server.exit).toBe(ExitCode.config);
     expect(server.stderr).toContain("usage:");
   });
 
-  it("ends with 3 when its data directory is in use, and leaves the owner alone", async () => {
+  it("exits with 3 when its data directory is in use, and does not affect the owner", async () => {
     const directory = scratchDirectory();
     const [owner, port] = await startedAt(directory);
-    // Its own last change of the file: the version that goes with the group's level.
+    // Wait for the owner's last change to the file: the format version for the group's feature level.
     await waitFor("the level in the identity", () =>
       readIdentity(directory).readUInt32BE(VERSION_AT) > 1 ? true : null,
     );
@@ -150,25 +150,28 @@ describe("a server process", () => {
   it.each([
     ["node", { node: { id: 2 } }],
     ["cluster", {}],
-  ])("ends with 3 for the data directory of another %s, untouched", async (kind, more) => {
-    const directory = scratchDirectory();
-    const [owner, port] = await startedAt(directory);
-    owner.kill("SIGTERM");
-    await owner.exit;
-    const before = readIdentity(directory);
-    const members = [
-      { id: 1, host: "127.0.0.1", port },
-      { id: 2, host: "127.0.0.1", port: await freePort() },
-    ];
-    const cluster = { id: kind === "cluster" ? "another" : "e2e", members };
-    const file = writeConfig(directory, port, { cluster, ...more });
-    const stranger = new ServerProcess(["--config", file]);
-    expect(await stranger.exit).toBe(ExitCode.dataDirectory);
-    expect(stranger.stderr).toContain("DT_LOG_IDENTITY");
-    expect(readIdentity(directory)).toEqual(before);
-  });
+  ])(
+    "exits with 3 for the data directory of another %s, and does not modify it",
+    async (kind, more) => {
+      const directory = scratchDirectory();
+      const [owner, port] = await startedAt(directory);
+      owner.kill("SIGTERM");
+      await owner.exit;
+      const before = readIdentity(directory);
+      const members = [
+        { id: 1, host: "127.0.0.1", port },
+        { id: 2, host: "127.0.0.1", port: await freePort() },
+      ];
+      const cluster = { id: kind === "cluster" ? "another" : "e2e", members };
+      const file = writeConfig(directory, port, { cluster, ...more });
+      const stranger = new ServerProcess(["--config", file]);
+      expect(await stranger.exit).toBe(ExitCode.dataDirectory);
+      expect(stranger.stderr).toContain("DT_LOG_IDENTITY");
+      expect(readIdentity(directory)).toEqual(before);
+    },
+  );
 
-  it("ends with 4 when its log is damaged, and names the file", async () => {
+  it("exits with 4 when its log is corrupt, and names the file", async () => {
     const directory = scratchDirectory();
     const [writer, port] = await startedAt(directory);
     const tree = treeAt(port);
@@ -187,11 +190,11 @@ describe("a server process", () => {
     expect(await server.exit).toBe(ExitCode.group);
     expect(server.stderr).toContain("DT_RAFT_LOG_DAMAGED");
     expect(server.stderr).toContain(name);
-    // What is there is evidence: nothing of it is changed.
+    // The corrupt file is evidence and must not be modified.
     expect(readFileSync(join(log, name)).equals(bytes)).toBe(true);
   });
 
-  it("ends with 4 when its log fails while it serves", async () => {
+  it("exits with 4 when its log fails while it is serving", async () => {
     const directory = scratchDirectory();
     const limits = { maxEntryBytes: 4096 };
     const storage = { segmentBytes: 16_384 };
@@ -205,7 +208,7 @@ describe("a server process", () => {
     expect(server.logged("stopping")[0]).toMatchObject({ code: "DT_RAFT_LOG_FAILED" });
   });
 
-  it("ends with 5 when its port is taken", async () => {
+  it("exits with 5 when its port is in use", async () => {
     const [, port] = await startedAt(scratchDirectory());
     const directory = scratchDirectory();
     const late = new ServerProcess(["--config", writeConfig(directory, port)]);
@@ -214,21 +217,21 @@ describe("a server process", () => {
     expect(late.stderr).toContain("DT_RPC_LISTEN");
   });
 
-  it("ends with 6 when a stop takes longer than it may", async () => {
+  it("exits with 6 when the stop times out", async () => {
     const [server] = await startedAt(scratchDirectory(), { stop: { timeoutMs: 1 } });
     server.kill("SIGTERM");
     expect(await server.exit).toBe(ExitCode.stopTimeout);
     expect(server.logged("stopping took too long")).toHaveLength(1);
   });
 
-  it("ends with 6 when it is stopped while it starts and cannot end in time", async () => {
+  it("exits with 6 when a stop during startup times out", async () => {
     const stop = { timeoutMs: 1 };
     const server = strangeServer("stop-and-hang", scratchDirectory(), await freePort(), { stop });
     expect(await server.exit).toBe(ExitCode.stopTimeout);
     expect(server.logged("stopping took too long")).toHaveLength(1);
   });
 
-  it("is not ended by a SIGHUP while it starts, and reads its files again then", async () => {
+  it("survives a SIGHUP during startup, and reloads its files afterwards", async () => {
     const server = strangeServer("hangup", scratchDirectory(), await freePort());
     await server.untilLogged("reloaded certificates, users and tokens");
     expect(server.logged("serving")).toHaveLength(1);
@@ -236,7 +239,7 @@ describe("a server process", () => {
     expect(await server.exit).toBe(ExitCode.ok);
   });
 
-  it("ends with 5 when its port is taken, also when its files do not close", async () => {
+  it("exits with 5 when its port is in use, even if its files fail to close", async () => {
     const [, port] = await startedAt(scratchDirectory());
     const late = strangeServer("no-close", scratchDirectory(), port);
     expect(await late.exit).toBe(ExitCode.listen);
@@ -244,7 +247,7 @@ describe("a server process", () => {
     expect(late.logged("failed to close the node")).toHaveLength(1);
   });
 
-  it("ends with 4 when its log fails, also when its files do not close", async () => {
+  it("exits with 4 when its log fails, even if its files fail to close", async () => {
     const directory = scratchDirectory();
     const port = await freePort();
     const limits = { maxEntryBytes: 4096 };
@@ -259,7 +262,7 @@ describe("a server process", () => {
     expect(server.logged("failed to close the node")).toHaveLength(1);
   });
 
-  it("does not end with 0 when its files do not close", async () => {
+  it("does not exit with 0 when its files fail to close", async () => {
     const server = strangeServer("no-close", scratchDirectory(), await freePort());
     await server.untilLogged("serving");
     server.kill("SIGTERM");
@@ -267,7 +270,7 @@ describe("a server process", () => {
     expect(server.stdout).toContain("EIO: close");
   });
 
-  it("takes overrides from the environment", async () => {
+  it("accepts overrides from the environment", async () => {
     const directory = scratchDirectory();
     const port = await freePort();
     const file = writeConfig(directory, port);

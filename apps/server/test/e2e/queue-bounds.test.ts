@@ -7,26 +7,26 @@ import { TopicAdmin, type Cluster, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory } from "./scratch.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-/** `DT_PARTITIONS=1000` shows the same for many more, in some minutes. */
+/** `DT_PARTITIONS=1000` runs the test at a larger scale, which takes several minutes. */
 const PARTITIONS = Number(process.env["DT_PARTITIONS"] ?? 20);
-/** How long a topic is written that keeps messages for a second. */
+/** How long to write to a topic with a retention of one second. */
 const MINUTES = Number(process.env["DT_MINUTES"] ?? 0);
-/** The space of the first messages comes back after some time, and as much as was written until then is always in use. */
+/** The time until the space of the first messages is reclaimed. From then on, disk usage is steady. */
 const SETTLED_MS = 40_000;
 const limitMs = TIMEOUT_MS + PARTITIONS * 200;
 const TOPIC = "events";
 const MIB = 1 << 20;
-/** What is left of a group that was removed. */
+/** The disk space that a removed group still uses. */
 const TRACE_BYTES = 20 << 10;
-/** In memory: its entry in the directory, and the history of that. */
+/** The memory for a group's entry in the cluster metadata, including its history. */
 const ENTRY_BYTES = 4 << 10;
-/** Of a node in a heap snapshot. */
+/** The node type of an object in a heap snapshot. */
 const OBJECT_TYPE = 3;
 
 vi.setConfig({ testTimeout: 10 * limitMs + MINUTES * 120_000 });
 
 async function fixture(nodeFlags: readonly string[] = []) {
-  // Elections of many groups at a time need more than a fraction of a second.
+  // Many concurrent elections need the default timeouts.
   const cluster = await scratchCluster({ settings: {}, nodeFlags });
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: limitMs });
   onTestFinished(() => raft.close());
@@ -37,7 +37,7 @@ async function fixture(nodeFlags: readonly string[] = []) {
   return { cluster, topics, mq, producer };
 }
 
-/** Of the largest node, in MiB. */
+/** The resident memory of the largest node, in MiB. */
 function memoryOf({ nodes }: Cluster): number {
   const sizes = nodes.map(({ pid }) => {
     const status = readFileSync(`/proc/${pid}/status`, "utf8");
@@ -54,13 +54,13 @@ interface HeapSnapshot {
 
 interface Heap {
   readonly bytes: number;
-  /** Each holds its group, and all that belongs to that. */
+  /** The number of partition objects. Each retains its whole group. */
   readonly partitions: number;
 }
 
 /**
- * What a node has in memory without garbage, which V8 may leave there until it is a gigabyte. The node runs with
- * `--heapsnapshot-signal=SIGUSR2`, and with `directory` for its `--diagnostic-dir`.
+ * Measures a node's live heap. V8 may keep up to a gigabyte of garbage, so this uses a heap snapshot. The node
+ * must run with `--heapsnapshot-signal=SIGUSR2` and with `directory` as its `--diagnostic-dir`.
  */
 async function heapOf({ pid }: ClusterNode, directory: string): Promise<Heap> {
   process.kill(pid, "SIGUSR2");
@@ -92,7 +92,7 @@ function bytesBelow(directory: string): number {
     .reduce((sum, found) => sum + (found?.isFile() === true ? found.blocks * 512 : 0), 0);
 }
 
-/** Sends all the time, and does not mind that the topic is gone for a while. */
+/** Sends continuously, and ignores failures while the topic is deleted. */
 async function sendOn(producer: Producer, over: AbortSignal): Promise<void> {
   while (!over.aborted) {
     await producer.send(TOPIC, { value: "x".repeat(1000) }).catch(() => {});
@@ -100,7 +100,7 @@ async function sendOn(producer: Producer, over: AbortSignal): Promise<void> {
   }
 }
 
-test("a topic of many partitions that is deleted and made again under load leaves nothing behind", async () => {
+test("a topic with many partitions leaks nothing when it is deleted and recreated under load", async () => {
   const snapshots = scratchDirectory();
   const { cluster, topics, mq, producer } = await fixture([
     "--heapsnapshot-signal=SIGUSR2",
@@ -132,7 +132,7 @@ test("a topic of many partitions that is deleted and made again under load leave
     const directories = cluster.nodes.flatMap(({ dataDir }) =>
       groups.map((groupId) => join(dataDir, String(groupId))),
     );
-    // Term and vote stay.
+    // The term and vote are kept.
     const isGone = (directory: string): boolean => bytesBelow(directory) < TRACE_BYTES;
     await waitFor(
       "the messages are gone",
@@ -148,12 +148,12 @@ test("a topic of many partitions that is deleted and made again under load leave
   over.abort();
   await Promise.all(sending);
   const [first = 0, , last = 0] = memory;
-  // Code that is compiled meanwhile takes some, too.
+  // Compiled code also uses some memory.
   expect(last - first).toBeLessThan(2 * PARTITIONS * ENTRY_BYTES + 8 * MIB);
 });
 
 test.skipIf(MINUTES === 0)(
-  "a topic takes no more memory and space, however much is written to it",
+  "a topic's memory and disk usage stay bounded under continuous writes",
   async () => {
     const { cluster, topics, producer } = await fixture();
     const { groups } = await topics.create({ name: TOPIC, options: { retentionMs: 1000 } });

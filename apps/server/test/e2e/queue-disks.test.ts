@@ -11,7 +11,7 @@ vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const PROGRAM = fileURLToPath(new URL("faulty-server.kit.js", import.meta.url));
 
-/** Nothing that the node writes from now on gets to its disk, until it is released. */
+/** Blocks the node's writes and syncs until it is released. */
 function hold(node: ClusterNode): void {
   const faults = (["write", "sync"] as const).map((operation) => ({ operation, isHeld: true }));
   const message: FaultMessage = { faults };
@@ -52,7 +52,7 @@ test("a message is acknowledged when a majority has it on disk, and not before",
     const { durableIndex = 0, commitIndex = 0 } = (await partition()) ?? {};
     return durableIndex > commitIndex ? true : null;
   });
-  // Readers are answered meanwhile, and do not see it.
+  // Reads are still served, and they do not see the message.
   for (let asked = 0; asked < 20; asked++) {
     expect(await mq.describe("orders")).toMatchObject([{ nextOffset: 1 }]);
   }

@@ -9,7 +9,7 @@ vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const TOPIC = "history";
 
-test("nothing is lost, doubled or out of order while nodes are killed, stand still and are cut off", async () => {
+test("no message is lost, duplicated or reordered while nodes are killed, paused and partitioned", async () => {
   const cluster = await scratchCluster();
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
@@ -24,7 +24,7 @@ test("nothing is lost, doubled or out of order while nodes are killed, stand sti
     node.pause();
     await load.goOn();
     node.resume();
-    // Clients still reach it.
+    // Clients can still reach the node.
     const others = cluster.nodes.filter((each) => each !== node);
     others.forEach((other) => cluster.cut(node.nodeId, other.nodeId));
     await load.goOn();

@@ -21,25 +21,25 @@ import { scratchDirectory } from "./scratch.ts";
 const CHECKER = fileURLToPath(
   new URL("../../../../../tools/dist/src/queue-histories/main.js", import.meta.url),
 );
-/** Messages of one producer under way. */
+/** Messages in flight per producer. */
 const WINDOW = 50;
 /** Acknowledged messages between two faults. */
 const STEP = 200;
 const MEMBERS = 3;
 const GROUP = "billing";
 
-/** What producers and consumers have seen, as the checker reads it. */
+/** The events that producers and consumers have observed, in the checker's format. */
 class History {
   readonly lines: string[] = [];
   acknowledged = 0;
-  /** Sends that were refused, or whose outcome is not known. */
+  /** Sends that were rejected or have an unknown outcome. */
   failures = 0;
 
   add(event: object): void {
     this.lines.push(JSON.stringify(event));
   }
 
-  /** Prints the problems; throws when there are any. */
+  /** Returns the checker's output. Throws if it finds a problem. */
   check(): string {
     const directory = scratchDirectory();
     const file = join(directory, "history.jsonl");
@@ -104,7 +104,7 @@ async function consume(
   }
 }
 
-/** The same channel, for one member of a group: the history says which partitions that is given. */
+/** Wraps the channel of a group member, and records the member's partition assignments in the history. */
 function watch(channel: MqChannel, consumer: string, history: History): MqChannel {
   let known: Shares["held"] = [];
   return {
@@ -113,7 +113,7 @@ function watch(channel: MqChannel, consumer: string, history: History): MqChanne
       if (command === MqCommand.join || command === MqCommand.heartbeat) {
         const { held, revoked } = answer as Shares;
         const { version = 0, released = [] } = asked as Partial<HeartbeatRequest>;
-        // Who was out, or silent for too long, begins anew everywhere.
+        // A member that left or timed out is assigned all of its partitions again.
         const kept = version === 0 ? [] : known.filter((name) => !released.includes(name));
         for (const name of held.filter((each) => !kept.includes(each))) {
           const partition = String(readPartitionName(name).partition);
@@ -126,7 +126,7 @@ function watch(channel: MqChannel, consumer: string, history: History): MqChanne
   };
 }
 
-/** Producers and consumers of a topic at work, and a check of all that they have seen. */
+/** Runs producers and consumers on a topic, and checks everything that they observe. */
 export class QueueLoad {
   readonly #topic: string;
   readonly #mq: MqClient;
@@ -134,12 +134,12 @@ export class QueueLoad {
   readonly #over = new AbortController();
   readonly #first: Consumer;
   readonly #raft: RaftClient;
-  /** Members of one consumer group, and what they are called. */
+  /** The members of one consumer group, with their names. */
   readonly #members: { readonly member: GroupConsumer; readonly name: string }[] = [];
   readonly #reading: Promise<void>[];
   readonly #producing: Promise<void>[];
 
-  /** With `pauseMs` between two sends, a test of many minutes keeps few enough events. */
+  /** `pauseMs` between sends limits the number of events in a long test. */
   constructor(raft: RaftClient, topic: string, pauseMs: number = 0) {
     this.#topic = topic;
     this.#raft = raft;
@@ -160,7 +160,7 @@ export class QueueLoad {
     return this.#history.failures;
   }
 
-  /** Resolves when so many more messages were acknowledged. */
+  /** Resolves when `count` more messages have been acknowledged. */
   async goOn(count: number = STEP): Promise<void> {
     const wanted = this.acknowledged + count;
     await waitFor("further messages", () => (this.acknowledged >= wanted ? true : null));
@@ -169,7 +169,7 @@ export class QueueLoad {
       this.#join();
     } else if (first !== undefined) {
       const { member, name } = first;
-      // Some of it again, and in no partition a step ahead.
+      // Seek back to reread some messages. No partition moves forward.
       const offset = Math.max(0, Math.min(...member.positions().map((each) => each.offset)) - STEP);
       for (const { partition } of member.positions()) {
         const place = { partition: String(partition), offset };
@@ -189,7 +189,10 @@ export class QueueLoad {
     this.#reading.push(consume(member, name, this.#history, GROUP));
   }
 
-  /** Ends the producers and reads everything twice; resolves with what the checker prints, and throws when it finds a problem. */
+  /**
+   * Stops the producers and reads everything twice. Resolves with the checker's output, and throws
+   * if it finds a problem.
+   */
   async check(): Promise<string> {
     this.#over.abort();
     await Promise.all(this.#producing);

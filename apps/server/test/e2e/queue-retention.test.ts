@@ -13,14 +13,14 @@ const TOPIC = "logs";
 const RETAINED_BYTES = 1 << 20;
 const MESSAGE_BYTES = 8192;
 const FIRST_SEGMENT = `${"1".padStart(20, "0")}.log`;
-/** Small segments, so that the head of the log goes soon. */
+/** Small segments, so that the log is compacted early. */
 const SETTINGS = {
   ...QUICK,
   storage: { segmentBytes: 1 << 18 },
   limits: { maxEntryBytes: 1 << 16 },
 };
 
-test("a new replica gets every message that is kept, while the leader dies and the oldest ones go", async () => {
+test("a new replica gets every retained message while the leader is killed and old messages expire", async () => {
   const cluster = await scratchCluster({ nodeCount: 4, settings: SETTINGS });
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
@@ -45,14 +45,14 @@ test("a new replica gets every message that is kept, while the leader dies and t
     }
   };
   const sending = Promise.all(Array.from({ length: 4 }, send));
-  // It is always at the oldest messages, and often too late for them.
+  // This consumer stays near the oldest messages, which often expire before it reads them.
   const slow = mq.group("slow", TOPIC);
   const readSlowly = new Map<number, string>();
   const readingSlowly = slow.run(async (message) => {
     readSlowly.set(message.offset, message.text());
     await new Promise((resolve) => setTimeout(resolve, 5));
   });
-  /** Logs give their head back behind the second snapshot. */
+  /** A log is compacted after the second snapshot. */
   const takeSnapshots = (ids: readonly number[]) =>
     Promise.all(ids.map((id) => raft.takeSnapshot(cluster.node(id), groupId, TIMEOUT_MS)));
   const startOffset = async (): Promise<number> => (await mq.describe(TOPIC))[0]?.startOffset ?? 0;
@@ -92,7 +92,7 @@ test("a new replica gets every message that is kept, while the leader dies and t
   }
   await topics.alter(TOPIC, { options: { retentionBytes: null } });
 
-  // It has them by itself.
+  // Check that the new replica can serve the messages without the others.
   for (const id of members) {
     await admin.drain(id);
   }

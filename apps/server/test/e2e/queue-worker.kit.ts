@@ -1,7 +1,8 @@
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 
-// Works for a queue, and says each message that it has done. With "hold" it takes messages and does nothing about them.
+// A queue worker that prints each message that it completes. In "hold" mode, it claims messages and
+// never completes them.
 const [endpoints = "", mode = ""] = process.argv.slice(2);
 const client = new RaftClient({
   endpoints: endpoints.split(",").map((address) => {

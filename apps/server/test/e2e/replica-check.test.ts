@@ -11,7 +11,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
-it("finds the replica whose memory is wrong by one bit, says so loudly, and until it is mended", async () => {
+it("detects a replica with one flipped bit in memory, and reports it until it is repaired", async () => {
   const cluster = await prepareCluster({
     directory: scratchDirectory(),
     settings: { ...QUICK, compare: { everySeconds: 1 } },
@@ -31,7 +31,7 @@ it("finds the replica whose memory is wrong by one bit, says so loudly, and unti
     return answers.flatMap(({ report }) => report?.differences ?? []);
   };
 
-  // More than a part of the tree before the key and behind it, and writes that go on.
+  // Store more than one comparison range before and after the key. Writes continue during the check.
   const value = Buffer.alloc(16 << 10, 1);
   for (let i = 0; i < 12; i++) {
     await tree.put(`${i % 2 === 0 ? "a" : "z"}/${i}`, value);

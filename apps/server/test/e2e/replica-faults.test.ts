@@ -16,7 +16,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 10 * TIMEOUT_MS });
 
-/** Of all faults, one after the other, each of some 80 seconds: `DT_ROUNDS=8` goes on for ten minutes. */
+/** Rounds of all faults in sequence, about 80 seconds each. `DT_ROUNDS=8` runs for ten minutes. */
 const ROUNDS = Number(process.env["DT_ROUNDS"] ?? 1);
 const TOPIC = "pairs";
 /** The longest election timeout of these clusters. */
@@ -36,8 +36,8 @@ async function fixture(): Promise<Fixture> {
 }
 
 /**
- * Waits until both replicas of a group have what is new: then either may fail. After faults a leader stays alone for a minute
- * before it lets the witness go.
+ * Waits until both replicas of a group have the newest entries, so that either may fail. After
+ * faults, a leader stays degraded for a minute before it releases the witness.
  */
 function untilPair({ admin }: Fixture, groupId: number): Promise<GroupRow> {
   const isPair = async (): Promise<GroupRow | null> => {
@@ -71,7 +71,7 @@ async function loadedPair(given: Fixture) {
 }
 
 test(
-  "a topic with two replicas keeps every message, whichever is killed, stands still or is cut off",
+  "a topic with two replicas keeps every message when either replica is killed, paused or partitioned",
   { timeout: 10 * TIMEOUT_MS * ROUNDS },
   async () => {
     const given = await fixture();
@@ -105,7 +105,7 @@ test(
       await load.goOn();
       cluster.heal();
 
-      // The cluster's own group has no majority while somebody has to take over.
+      // The config group has no majority when the other replica needs to take over.
       const [gone, heir, voter] = await members();
       await voter.kill("SIGKILL");
       await gone.kill("SIGKILL");
@@ -116,7 +116,7 @@ test(
       await load.goOn();
       await gone.start();
 
-      // Both, and either comes back first.
+      // Kill both replicas, and restart them in either order.
       for (const back of [0, 1] as const) {
         const pair = await members();
         const first = pair[back];
@@ -131,7 +131,7 @@ test(
   },
 );
 
-test("a leader that stands still for three election timeouts is replaced, and the status says who is alone", async () => {
+test("a leader that is paused for three election timeouts is replaced, and the status shows the degraded group", async () => {
   const given = await fixture();
   const { groupId, load } = await loadedPair(given);
   const { leaderId, voters } = await untilPair(given, groupId);
@@ -152,7 +152,7 @@ test("a leader that stands still for three election timeouts is replaced, and th
   expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
 });
 
-test("a pair goes on when its leader is cut off from the cluster's own group only", async () => {
+test("a two-replica group continues when its leader is partitioned only from the config group", async () => {
   const given = await fixture();
   const { cluster, raft } = given;
   const { groupId, load } = await loadedPair(given);
@@ -168,7 +168,7 @@ test("a pair goes on when its leader is cut off from the cluster's own group onl
   expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
 });
 
-test("the lead of a pair is moved away under load, and no send fails", async () => {
+test("leadership of a two-replica group is transferred under load, and no send fails", async () => {
   const given = await fixture();
   const { groupId, load } = await loadedPair(given);
   await load.goOn();
@@ -180,7 +180,7 @@ test("the lead of a pair is moved away under load, and no send fails", async () 
   expect(load.failures).toBe(0);
 });
 
-test("a group gets a new witness in place of one that may have forgotten something", async () => {
+test("a group replaces a witness that may have lost state", async () => {
   const given = await fixture();
   const { cluster, raft, admin } = given;
   const { groupId } = await admin.groups.add({ kind: "tree", members: [2, 3], hasWitness: true });
@@ -204,7 +204,7 @@ test("a group gets a new witness in place of one that may have forgotten somethi
 test.each([
   ["the leader", 0],
   ["the follower", 1],
-])("another node takes the place of %s that has lost its disk", async (_, victim) => {
+])("another node replaces %s that has lost its disk", async (_, victim) => {
   const given = await fixture();
   const { cluster, raft, admin } = given;
   const { groupId } = await admin.groups.add({ kind: "tree", members: [2, 3], hasWitness: true });
@@ -229,7 +229,7 @@ test.each([
   const { voters } = await untilPair(given, groupId);
   expect(new Set(voters)).toEqual(new Set([kept, fresh.nodeId]));
 
-  // The new one has everything by itself.
+  // Check that the new replica has all data without the other one.
   await cluster.node(kept).kill("SIGKILL");
   await tree.put("later", "3");
   const found = await tree.batchGet(["first", "alone", "later"]);

@@ -6,15 +6,15 @@ import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
 import { TIMEOUT_MS } from "./wait-for.ts";
 
-/** `DT_SECONDS=600` goes on for ten minutes; `DT_SEED` draws other faults. */
+/** `DT_SECONDS=600` runs for ten minutes. `DT_SEED` selects other faults. */
 const SECONDS = Number(process.env["DT_SECONDS"] ?? 16);
 const SEED = Number(process.env["DT_SEED"] ?? 1);
 const EVERY_MS = 2000;
-/** Between two sends, of which a hundred are under way. */
+/** The pause between sends. A hundred sends are in flight. */
 const PAUSE_MS = 100;
 const TOPIC = "storm";
 
-/** Numbers from 0 to below `count`. */
+/** Returns a seeded generator of integers in [0, count). */
 function draws(seed: number): (count: number) => number {
   let state = seed;
   return (count) => {
@@ -24,7 +24,7 @@ function draws(seed: number): (count: number) => number {
 }
 
 test(
-  "a topic with two replicas keeps every message when every two seconds another node fails",
+  "a topic with two replicas keeps every message when a node fails every two seconds",
   { timeout: SECONDS * 1000 + 10 * TIMEOUT_MS },
   async () => {
     const cluster = await scratchCluster();

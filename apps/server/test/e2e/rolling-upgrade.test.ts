@@ -14,7 +14,7 @@ vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 const earlierFile = ({ configFile }: ClusterNode): string =>
   join(dirname(configFile), EARLIER_FILE);
 
-test("N11 no call fails while the nodes of a cluster are upgraded one by one, and what is new begins after the last", async () => {
+test("N11 no call fails during a rolling upgrade, and new features start after the last node is upgraded", async () => {
   const program = fileURLToPath(new URL("earlier-server.kit.js", import.meta.url));
   const cluster = await prepareCluster({
     directory: scratchDirectory(),

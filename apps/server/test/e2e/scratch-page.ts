@@ -6,7 +6,7 @@ import { TIMEOUT_MS } from "./wait-for.ts";
 
 export const CHROMIUM: string | null = findChromium();
 
-/** A page of a browser that is gone when the test ends. */
+/** Opens a page in a browser that is closed when the test ends. */
 export async function scratchPage(): Promise<Page> {
   const browser = await chromium.launch({
     executablePath: CHROMIUM ?? "",
@@ -18,7 +18,7 @@ export async function scratchPage(): Promise<Page> {
   return page;
 }
 
-/** Where the first node shows a page of the console. */
+/** The URL of a console page on the first node. */
 export function consoleAddress({ nodes }: Pick<Cluster, "nodes">, place: string): string {
   return `http://127.0.0.1:${nodes[0]?.httpPort}/console/#${place}`;
 }

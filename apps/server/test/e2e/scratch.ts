@@ -36,7 +36,7 @@ function directoryUntil(atEnd: AtEnd): string {
   return directory;
 }
 
-/** A line of a log about an error that has no code of its own: one that cannot happen. */
+/** Matches a log line about an internal error, or an error without a code. */
 const INTERNAL_ERROR = /"level":[56]0.*"err(?:or)?":\{(?!.*"code":"(?!DT_RAFT_INTERNAL|ERR_))/u;
 
 function internalErrors({ nodes }: Cluster): readonly string[] {
@@ -46,7 +46,7 @@ function internalErrors({ nodes }: Cluster): readonly string[] {
     .filter((line) => INTERNAL_ERROR.test(line));
 }
 
-/** A cluster of real processes that are gone when the test ends, without an error that cannot happen. */
+/** Starts a cluster of real processes. When the test ends, stops them and checks that they logged no internal error. */
 export function scratchCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
   return withCleanup(startCluster, options, onTestFinished);
 }

@@ -8,14 +8,14 @@ import { waitFor } from "./wait-for.ts";
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 
-/** A server process as an operator starts it: without a launcher, its output in pipes. */
+/** A server process started as an operator would: without a launcher, and with its output in pipes. */
 export class ServerProcess {
   stdout = "";
   stderr = "";
   readonly #child: ChildProcess;
   readonly #exit: Promise<number | string>;
 
-  /** `maxFiles`: its limit of open files; null for that of this process. */
+  /** `maxFiles` is the open file limit. With null, the limit is inherited. */
   constructor(
     argv: readonly string[],
     env: NodeJS.ProcessEnv = {},
@@ -46,7 +46,7 @@ export class ServerProcess {
     this.#child.kill(signal);
   }
 
-  /** Lines of the log with this message. */
+  /** The log lines with this message. */
   logged(message: string): Record<string, unknown>[] {
     return this.stdout
       .split("\n")
@@ -55,7 +55,7 @@ export class ServerProcess {
       .filter(({ msg }) => msg === message);
   }
 
-  /** Resolves with the first line of the log that has this message. */
+  /** Resolves with the first log line that has this message. */
   async untilLogged(message: string): Promise<Record<string, unknown>> {
     return waitFor(`"${message}" in\n${this.stdout}${this.stderr}`, () => {
       return this.logged(message)[0] ?? null;
@@ -63,7 +63,7 @@ export class ServerProcess {
   }
 }
 
-/** Writes the configuration of a cluster of one node; `more` replaces whole sections. */
+/** Writes the configuration of a single-node cluster. `more` replaces whole sections. */
 export function writeConfig(directory: string, port: number, more: object = {}): string {
   const file = join(directory, "server.yaml");
   const config = {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { scratchDirectory } from "./scratch.ts";
 
-/** A file system of its own that is soon full, gone when the test ends; null where this user may not make or mount one. */
+/** Mounts a small file system until the test ends. Returns null if this user cannot create or mount one. */
 export function mountSmallDisk(kind: "tmpfs" | "btrfs", bytes: number): string | null {
   const directory = scratchDirectory();
   const quiet = { stdio: "ignore" } as const;
@@ -20,14 +20,14 @@ export function mountSmallDisk(kind: "tmpfs" | "btrfs", bytes: number): string |
       execFileSync("mount", ["-o", "loop", image, directory], quiet);
     }
   } catch {
-    // No such program, not root, or a container that allows no mounts.
+    // The program is missing, the user is not root, or the container forbids mounts.
     return null;
   }
   onTestFinished(() => void execFileSync("umount", ["-l", directory]));
   return directory;
 }
 
-/** Leaves no more than `leftBytes` of a disk. */
+/** Fills a disk until at most `leftBytes` are free. */
 export function fillDisk(directory: string, leftBytes: number): void {
   mkdirSync(directory);
   const { bavail, bsize } = statfsSync(directory);

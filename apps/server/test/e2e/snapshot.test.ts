@@ -10,7 +10,7 @@ vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const VALUE = Buffer.alloc(4096, "v");
 
-/** Small segments, so that a log's head goes after a few hundred writes. */
+/** Small segments, so that the log is compacted after a few hundred writes. */
 const COMPACTING = {
   ...QUICK,
   raft: { ...QUICK.raft, tailBytes: 65_536 },
@@ -20,7 +20,7 @@ const COMPACTING = {
 };
 
 describe("a cluster that takes snapshots", () => {
-  it("brings up a member that missed more than its logs still hold, and restarts from snapshots", async () => {
+  it("catches up a member that missed compacted entries, and restarts from snapshots", async () => {
     const cluster = await scratchCluster({ settings: COMPACTING });
     const client = new RaftClient({ endpoints: cluster.nodes });
     onTestFinished(() => client.close());

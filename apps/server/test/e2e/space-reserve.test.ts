@@ -13,7 +13,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const DISK_BYTES = 160 << 20;
-/** Below the reserve, which is a twentieth, and enough for the tree. */
+/** Below the 5% reserve, and enough for the tree. */
 const LEFT_BYTES = 6 << 20;
 
 const SETTINGS = {
@@ -22,7 +22,7 @@ const SETTINGS = {
   limits: { maxEntryBytes: 256 << 10 },
 };
 
-it("refuses messages first when the disk gets full, and the configuration tree goes on", async (test) => {
+it("rejects messages first when the disk fills up, and the configuration tree continues", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
     test.skip("a small file system cannot be mounted here");
@@ -68,7 +68,7 @@ it("refuses messages first when the disk gets full, and the configuration tree g
   ]);
 });
 
-it("refuses the messages of every partition that a node with a full disk has, whoever leads", async (test) => {
+it("rejects messages for every partition with a replica on a full disk, regardless of the leader", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
     test.skip("a small file system cannot be mounted here");

@@ -9,7 +9,7 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const ROUNDS = Number(process.env["DT_CRASH_ROUNDS"] ?? 3);
 
-it("all calls on a store have one order, whatever keys they are about, also when processes are killed", async () => {
+it("calls on a store are linearizable across keys while processes are killed", async () => {
   const cluster = await startCluster({
     directory: scratchDirectory(),
     settings: QUICK,
@@ -39,7 +39,7 @@ it("all calls on a store have one order, whatever keys they are about, also when
   expect(calling.calls.some(({ held }) => held?.isBefore === false)).toBe(true);
 });
 
-it("a read of the past, and one of what never was, are found", () => {
+it("the checker detects a stale read and a read of a value that never existed", () => {
   const call = { startMs: 2, endMs: 3, revision: 5, found: null } satisfies Call;
   const truth = [{ kind: "events", revision: 5, events: [] }] as const;
   const late = { startMs: 4, endMs: 5, revision: 4, found: {} } satisfies Call;

@@ -4,24 +4,24 @@ import type { KvChange, KvClient } from "@dt/kv";
 const DIRECTORY = "store";
 const CLIENTS = 8;
 
-/** What is in the store: the text of each value, by its key. */
+/** The contents of the store: the text of each value, by key. */
 export type Content = Record<string, string>;
 
-/** An answered call of one client, and when it was made and answered by the clock of this process. */
+/** A completed call of one client, with its start and end on this process's clock. */
 export interface Call {
   readonly startMs: number;
   readonly endMs: number;
-  /** That of the write, or the one that a read has seen. */
+  /** The revision of the write, or the revision that a read observed. */
   readonly revision: number;
-  /** What a read of everything has found; null for others. */
+  /** The result of a full read. Null for other calls. */
   readonly found: Content | null;
-  /** What one key held: right before a write, or for a write whose condition did not hold, at its revision. */
+  /** The value of one key: immediately before a write, or at the call's revision if its condition failed. */
   readonly held?: Held;
 }
 
 interface Held {
   readonly key: string;
-  /** Null when it was not there. */
+  /** Null if the key did not exist. */
   readonly value: string | null;
   readonly isBefore: boolean;
 }
@@ -30,13 +30,14 @@ type HttpResponse = Pick<Call, "revision" | "found" | "held">;
 
 export interface Calling {
   readonly calls: readonly Call[];
-  /** Ends the clients. */
+  /** Stops the clients. */
   stop(): Promise<void>;
 }
 
 /**
- * Writes single keys, also under conditions, several keys at once and whole directories, and reads everything: at the leader, at any replica by way of
- * the leader, and at any replica that has what `kv` has seen.
+ * Starts clients that write single keys, with and without conditions, several keys at once and
+ * whole directories. They also read everything: at the leader, at any replica through the leader,
+ * and at any replica that has caught up with `kv`.
  */
 export function startCalling(kv: KvClient): Calling {
   const calls: Call[] = [];
@@ -50,7 +51,7 @@ export function startCalling(kv: KvClient): Calling {
           calls.push({ startMs, endMs: performance.now(), ...answer });
         }
       } catch {
-        // Its answer was lost with a process. If it was carried out, others see it.
+        // The response was lost with a process. If the write was applied, other calls observe it.
       }
     }
   };
@@ -90,7 +91,7 @@ async function write(kv: KvClient, value: string): Promise<HttpResponse> {
   return { revision, found: null };
 }
 
-/** Stores a key that is not there; one that is there is read. */
+/** Creates a key, or reads it if it already exists. */
 async function create(kv: KvClient, key: string, value: string): Promise<HttpResponse> {
   const { isSuccess, revision, results } = await kv.txn({
     compare: [{ key, exists: false }],
@@ -104,9 +105,9 @@ async function create(kv: KvClient, key: string, value: string): Promise<HttpRes
 }
 
 /**
- * What is wrong with the calls when all of them have to fit one order, that of the revisions: a call comes behind
- * everything that was answered before it was made, and a read finds what the writes up to its revision have left. `truth`
- * has all changes. Empty when all is well.
+ * Checks that the calls are linearizable in revision order. A call must come after every call that
+ * completed before it started, and a read must return the result of the writes up to its revision.
+ * `truth` has all changes. Returns the violations.
  */
 export function findDisorder(calls: readonly Call[], truth: readonly KvChange[]): string[] {
   return [...findLateCalls(calls), ...findWrongReads(calls, truth)];
@@ -165,7 +166,7 @@ function isEqual(one: Content, other: Content): boolean {
   return keys.length === Object.keys(other).length && keys.every((key) => one[key] === other[key]);
 }
 
-/** Every change since `from`, up to one that is made for it. */
+/** Returns every change from `from` up to a final marker write. */
 export async function readTruth(kv: KvClient, from: number): Promise<KvChange[]> {
   const last = await kv.put(`${DIRECTORY}/last`, "1");
   const changes: KvChange[] = [];

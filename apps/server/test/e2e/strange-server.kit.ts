@@ -2,13 +2,13 @@ import { nodeFileSystem, type FileSystem, type OpenMode, type StoredFile } from 
 import { FaultInjector } from "@dt/raft-log-file/testing";
 import { CONFIG_GROUP_ID, runServer } from "../../src/index.ts";
 
-/** What happens with files of the log, by the variable DT_TEST_STRANGE. */
+/** The fault to inject into log files, selected by DT_TEST_STRANGE. */
 export type Strange =
-  /** The first open of the status meets a SIGHUP. */
+  /** A SIGHUP arrives during the first open of the status file. */
   | "hangup"
-  /** The first open of the status meets a SIGTERM, and never ends. */
+  /** A SIGTERM arrives during the first open of the status file, and the open never completes. */
   | "stop-and-hang"
-  /** A segment that flushes go to cannot be closed. */
+  /** Closing the active segment fails. */
   | "no-close";
 
 const STATUS = `/${CONFIG_GROUP_ID}/status`;
@@ -41,7 +41,7 @@ class StrangeFileSystem extends FaultInjector implements FileSystem {
   }
 }
 
-/** Closes the file, and says that it could not. */
+/** Makes `close` report a failure after it has closed the file. */
 function withoutClose(file: StoredFile, path: string): StoredFile {
   const close = file.close.bind(file);
   return Object.assign(file, {

@@ -18,7 +18,7 @@ function connect(): { raft: RaftClient; topics: TopicAdmin; topic: string } {
   return { raft, topics, topic: `orders-${++topicCount}` };
 }
 
-test("producers and readers go on with a topic that was deleted and made again", async () => {
+test("producers and consumers continue with a topic that was deleted and recreated", async () => {
   const { raft, topics, topic } = connect();
   await topics.create({ name: topic });
   const mq = new MqClient(raft);
@@ -27,7 +27,7 @@ test("producers and readers go on with a topic that was deleted and made again",
   await using member = mq.group("billing", topic, { commitEveryMs: 50 });
   const read = { alone: new Set<string>(), group: new Set<string>() };
   let isOver = false;
-  /** Until the topic is there again they are told that it is not. */
+  /** Consumers get an unknown-topic error until the topic is recreated. */
   const follow = async (reader: AsyncIterable<ReceivedMessage>, seen: Set<string>) => {
     while (!isOver) {
       try {
@@ -71,7 +71,7 @@ test("producers and readers go on with a topic that was deleted and made again",
   await expect(gone).rejects.toBeInstanceOf(MqError);
 });
 
-test("a worker ends when its topic is deleted while it handles a message", async () => {
+test("a worker stops when its topic is deleted while it handles a message", async () => {
   const { raft, topics, topic } = connect();
   await topics.create({ name: topic });
   const mq = new MqClient(raft);
@@ -94,7 +94,7 @@ test("a worker ends when its topic is deleted while it handles a message", async
   await worker.close();
 });
 
-test("a member of a group finds the topic that was made anew, though its client knows the old one", async () => {
+test("a group member finds a recreated topic although its client has cached the old one", async () => {
   const { raft, topics, topic } = connect();
   await topics.create({ name: topic });
   const mq = new MqClient(raft);
@@ -110,7 +110,7 @@ test("a member of a group finds the topic that was made anew, though its client 
   }
 });
 
-test("who deletes a topic slowly leaves the next one of its name alone", async () => {
+test("a slow delete does not affect a new topic with the same name", async () => {
   const { raft, topics } = connect();
   const mq = new MqClient(raft);
   for (let callsBefore = 1; callsBefore <= 4; callsBefore++) {
@@ -143,7 +143,7 @@ test("who deletes a topic slowly leaves the next one of its name alone", async (
   }
 });
 
-test("a topic that could not be made is not in the way of the next try", async () => {
+test("a failed topic creation does not block a retry", async () => {
   const { topics } = connect();
   let failures = 0;
   for (let callsBefore = 0; ; callsBefore++) {
@@ -166,7 +166,7 @@ test("a topic that could not be made is not in the way of the next try", async (
     );
     const before = await topics.get(name).catch(() => null);
     if (before?.entry.state === "ready") {
-      // Made before the call that failed, if there was one.
+      // The topic was created before any call failed.
       break;
     }
     expect(error).toMatchObject({ message: "the network is down" });
@@ -176,7 +176,7 @@ test("a topic that could not be made is not in the way of the next try", async (
   expect(failures).toBeGreaterThan(4);
 });
 
-test("two who want more partitions at once get as many as they want", async () => {
+test("two concurrent requests for more partitions result in the requested count", async () => {
   const { raft, topics, topic } = connect();
   await topics.create({ name: topic });
   await Promise.all([3, 3].map((partitions) => topics.alter(topic, { partitions })));
@@ -185,7 +185,7 @@ test("two who want more partitions at once get as many as they want", async () =
   expect(await groupsOf(topic, raft)).toEqual(entry.groups.toSorted((a, b) => a - b));
 });
 
-/** All that run for a topic, whether it knows them or not. */
+/** All groups that run for a topic, including those that its entry does not list. */
 async function groupsOf(topic: string, raft: RaftClient): Promise<number[]> {
   const listed = await new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS }).list();
   const own = listed.filter(({ entry }) => "topic" in entry && entry["topic"] === topic);
@@ -194,7 +194,7 @@ async function groupsOf(topic: string, raft: RaftClient): Promise<number[]> {
 }
 
 test.each([false, true])(
-  "a topic that is deleted while it gets more partitions leaves none behind, made anew: %s",
+  "a topic that is deleted while partitions are added leaves no orphans, recreated: %s",
   async (isAnew) => {
     const { raft, topics, topic } = connect();
     const slow = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
@@ -204,7 +204,7 @@ test.each([false, true])(
     const call = slow.call.bind(slow) as (...args: unknown[]) => Promise<unknown>;
     let calls = 0;
     slow.call = (async (...args: unknown[]) => {
-      // The first one has read the topic.
+      // The first call has read the topic.
       if (++calls === 2) {
         await topics.delete(topic);
         next = isAnew ? (await topics.create({ name: topic })).groups : [];

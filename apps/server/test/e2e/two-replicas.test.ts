@@ -7,9 +7,9 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
-/** The nodes that have the group. The third one has only the record of its witness, as they have, too. */
+/** The nodes that host the group. The third node has only the witness record, which all nodes store. */
 const REPLICAS = [2, 3];
-/** As a status says it. */
+/** The leader role in a status response. */
 const LEADER = 3;
 
 test("a group with two replicas loses nothing, whichever of its nodes is killed", async () => {
@@ -32,7 +32,7 @@ test("a group with two replicas loses nothing, whichever of its nodes is killed"
     await write();
     await write();
     await node?.start();
-    // The other one may be killed when this one has everything again.
+    // The other replica may be killed once this one has caught up.
     await waitFor(`node ${nodeId} is there again`, () => isPair(raft, cluster.nodes, groupId));
     await write();
   }
@@ -43,7 +43,7 @@ test("a group with two replicas loses nothing, whichever of its nodes is killed"
   expect(texts).toEqual(stored);
 });
 
-/** True when both replicas have the newest entries; null before that. */
+/** True when both replicas have the newest entries, and null until then. */
 async function isPair(
   raft: RaftClient,
   nodes: readonly ClusterNode[],

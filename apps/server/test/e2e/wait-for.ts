@@ -1,10 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 const PAUSE_MS = 20;
-/** Far more than anything takes, because a machine may stand still for a while. */
+/** Generous, because the machine may stall. */
 export const TIMEOUT_MS = 60_000;
 
-/** Resolves with the first value of `probe` that is not null; asks again until then. */
+/** Polls `probe` and resolves with its first non-null value. */
 export async function waitFor<T>(
   what: string,
   probe: () => Promise<T | null> | T | null,

@@ -28,7 +28,7 @@ function events(changes: readonly KvChange[]): KvChange[] {
   return changes.filter(({ kind }) => kind === "events");
 }
 
-/** The contract of a watch, over histories in which processes were killed. */
+/** The guarantees of a watch, checked on histories in which processes were killed. */
 describe("a watch is", () => {
   it("ordered: revisions ascend, also after it has moved to another member", () => {
     for (const { name, changes } of run.seen) {
@@ -40,14 +40,14 @@ describe("a watch is", () => {
     }
   });
 
-  it("unique: no change comes twice", () => {
+  it("unique: no change is delivered twice", () => {
     for (const { name, changes } of run.seen) {
       const revisions = events(changes).map(({ revision }) => revision);
       expect([name, new Set(revisions).size]).toEqual([name, revisions.length]);
     }
   });
 
-  it("reliable: every acknowledged write comes, and everybody gets the same", () => {
+  it("reliable: every watcher receives every acknowledged write", () => {
     const revisions = new Set(run.truth.map(({ revision }) => revision));
     expect(run.acknowledged.filter((revision) => !revisions.has(revision))).toEqual([]);
     expect(run.acknowledged.length).toBeGreaterThan(ROUNDS * 150);
@@ -56,7 +56,7 @@ describe("a watch is", () => {
     }
   });
 
-  it("atomic: what one write has changed comes together", () => {
+  it("atomic: the changes of one write are delivered together", () => {
     const last = run.truth.at(-1)?.revision;
     expect(run.truth.some((change) => change.events.length > 3 && change.revision !== last)).toBe(
       true,
@@ -71,7 +71,7 @@ describe("a watch is", () => {
     expect(seen?.changes).toEqual(run.truth);
   });
 
-  it("bookmarkable: everything up to a bookmark has come before it", () => {
+  it("bookmarkable: all changes up to a bookmark are delivered before it", () => {
     const { changes = [] } = run.seen.find(({ name }) => name === "at any member") ?? {};
     const bookmarks = changes.filter(({ kind }) => kind === "bookmark");
     expect(bookmarks.length).toBeGreaterThan(0);

@@ -8,7 +8,7 @@ const WRITERS = 8;
 const DIRECTORY = "app";
 const LAST_KEY = `${DIRECTORY}/last`;
 
-/** What one client has seen, over all its watches, in its order. */
+/** The changes that one client received over all of its watches, in order. */
 export interface SeenHistory {
   readonly name: string;
   readonly changes: readonly KvChange[];
@@ -22,7 +22,7 @@ export interface WatchedRun {
   readonly seen: readonly SeenHistory[];
 }
 
-/** Kills one process after the other under load, while clients watch what is written. */
+/** Kills the processes one after another under load, while clients watch the writes. */
 export async function watchCrashes(cluster: Cluster, rounds: number): Promise<WatchedRun> {
   const clients: RaftClient[] = [];
   const connect = (): KvClient => {
@@ -57,8 +57,8 @@ export async function watchCrashes(cluster: Cluster, rounds: number): Promise<Wa
 }
 
 /**
- * Watches until the last key is written. With `leaveAfter`, each watch is left after so many changes, and another one goes on
- * behind the last of them.
+ * Watches until the last key is written. With `leaveAfter`, each watch is closed after that many
+ * changes, and a new one resumes after the last change.
  */
 async function follow(
   name: string,
@@ -99,7 +99,7 @@ function startWriters(kv: KvClient) {
           revisions.push(revision);
         }
       } catch {
-        // Its answer was lost with a process. Whether it was carried out is what the watches say.
+        // The response was lost with a process. The watches show whether the write was applied.
       }
     }
   };

@@ -14,7 +14,7 @@ const WORKER = fileURLToPath(new URL("queue-worker.kit.js", import.meta.url));
 class WorkerProcess {
   readonly #child: ChildProcess;
 
-  /** Adds what it handles to `messages`. */
+  /** Appends each handled message to `messages`. */
   constructor(endpoints: string, messages: string[], mode = "") {
     this.#child = spawn(process.execPath, [WORKER, endpoints, mode], {
       stdio: ["ignore", "pipe", "inherit"],
@@ -33,7 +33,7 @@ class WorkerProcess {
   }
 }
 
-test("no job is lost with its worker or with any node, and none that is done comes again", async () => {
+test("no job is lost when a worker or node is killed, and no completed job is redelivered", async () => {
   const cluster = await scratchCluster();
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());

@@ -19,7 +19,7 @@ function page(revision: number, keys: readonly string[], hasMore = false): Page 
   return { revision, entries, hasMore };
 }
 
-/** Answers gets and pages as they are given, the last of each again and again. */
+/** Returns the given gets and pages in order, and then repeats the last of each. */
 function treeOf(gets: readonly (KvNode | null)[], pages: readonly Page[]): KvClient {
   let getCount = 0;
   let listCount = 0;
@@ -42,8 +42,8 @@ function read(gets: readonly (KvNode | null)[], pages: readonly Page[]) {
   return readStore(treeOf(gets, pages), "d", [], () => progress);
 }
 
-describe("what is exported while others write", () => {
-  it("is read again until its pages are of one revision", async () => {
+describe("an export during concurrent writes", () => {
+  it("is retried until all pages have the same revision", async () => {
     const mixed = [page(1, ["d/a"], true), page(2, ["d/b"])];
     const { tree, isOneRevision } = await read(
       [DIRECTORY],
@@ -58,12 +58,12 @@ describe("what is exported while others write", () => {
     );
   });
 
-  it("is said to be mixed when it never is", async () => {
+  it("is reported as mixed if the pages never have the same revision", async () => {
     const pages = Array.from({ length: 10 }, (_, i) => page(i, [`d/${i % 2}`], i % 2 === 0));
     expect((await read([DIRECTORY], pages)).isOneRevision).toBe(false);
   });
 
-  it("is nothing, and not an empty map, when its directory goes before it is listed", async () => {
+  it("fails with not found if its directory is deleted before it is listed", async () => {
     await expect(read([DIRECTORY, null], [page(2, [])])).rejects.toMatchObject({
       code: "DT_CLI_NOT_FOUND",
     });

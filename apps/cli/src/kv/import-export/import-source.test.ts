@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { readSource } from "./import-source.ts";
 
-it("says that a spreadsheet is none of the files it reads, and still stores one as a single value", () => {
+it("rejects a spreadsheet as a document, but stores it as a single value", () => {
   const sheet = Buffer.from('\uFEFFkey,value\r\napp/port,"7,5"\r\n');
   expect(() => readSource("sheet.csv", sheet, "", {})).toThrow("save the file as YAML");
   expect(() => readSource("Sheet.XLSX", Buffer.from("PK\u0003\u0004"), "", {})).toThrow(

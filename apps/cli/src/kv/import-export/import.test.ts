@@ -15,7 +15,7 @@ const unknown = new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: 37 });
 
 type Answer = "stored" | RaftError;
 
-/** Answers the attempts to store each key one after the other, the last answer again and again. */
+/** Returns the given results for successive attempts to store each key, and then repeats the last one. */
 function treeThat(answers: Readonly<Record<string, readonly Answer[]>>): KvClient {
   const attempts = new Map<string, number>();
   const channel: KvChannel = {
@@ -43,14 +43,14 @@ function failureOf(keys: readonly string[], tree: KvClient): Promise<unknown> {
   );
 }
 
-describe("an import that fails", () => {
-  it("with nothing stored fails as the call did, and nothing was changed", async () => {
+describe("a failed import", () => {
+  it("fails with the error of the call if nothing was stored", async () => {
     const error = await failureOf(["a", "b"], treeThat({ a: [noLeader], b: [noLeader] }));
     expect(error).toBe(noLeader);
     expect(describeFailure(error).exitCode).toBe(CliExit.unavailable);
   });
 
-  it("with a part stored says how much, and not that nothing was changed", async () => {
+  it("reports how many leaves were stored", async () => {
     const error = await failureOf(["a", "b", "c"], treeThat({ b: [noLeader] }));
     const { exitCode, text } = describeFailure(error);
     expect(error).toMatchObject({ code: "DT_CLI_IMPORT_BROKEN_OFF", cause: noLeader });
@@ -58,20 +58,20 @@ describe("an import that fails", () => {
     expect(text).toMatch(/^DT_CLI_IMPORT_BROKEN_OFF: 2 of 3 leaves are stored: DT_RAFT_NO_LEADER/u);
   });
 
-  it("with an answer lost says that more may be stored", async () => {
+  it("reports that more leaves may be stored if a response was lost", async () => {
     const error = await failureOf(["a", "b", "c"], treeThat({ b: [noLeader], c: [unknown] }));
     const { exitCode, text } = describeFailure(error);
     expect(exitCode).toBe(CliExit.outcomeUnknown);
     expect(text).toContain("1 of 3 leaves are stored, and possibly more");
   });
 
-  it("is of unknown outcome when an earlier attempt was, whatever the last one says", async () => {
+  it("has an unknown outcome if any earlier attempt had one", async () => {
     const error = await failureOf(["a"], treeThat({ a: [unknown, noLeader] }));
     expect(error).toBe(unknown);
     expect(describeFailure(error).exitCode).toBe(CliExit.outcomeUnknown);
   });
 
-  it("only for a while repeats what may have been stored", async () => {
+  it("retries writes with an unknown outcome after a transient failure", async () => {
     const again = await failureOf(["a"], treeThat({ a: [unknown, unknown, "stored"] }));
     expect(again).toBeNull();
   });

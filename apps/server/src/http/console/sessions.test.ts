@@ -10,7 +10,7 @@ function withCookie(id: string, more: object = {}): IncomingMessage {
   return { headers, socket: { localPort: 80 } } as unknown as IncomingMessage;
 }
 
-test("a session ends after half an hour without use, and after half a day in any case", () => {
+test("a session expires after 30 idle minutes, and after 12 hours at the latest", () => {
   let nowMs = 0;
   const sessions = new Sessions(() => nowMs);
   const left = withCookie(sessions.begin(alice).id);
@@ -21,7 +21,7 @@ test("a session ends after half an hour without use, and after half a day in any
   expect([sessions.find(used), sessions.find(left)]).toEqual([null, null]);
 });
 
-test("a page that nobody uses does not keep its session", () => {
+test("background requests of an idle page do not extend its session", () => {
   let nowMs = 0;
   const sessions = new Sessions(() => nowMs);
   const { id } = sessions.begin(alice);
@@ -33,7 +33,7 @@ test("a page that nobody uses does not keep its session", () => {
   expect(sessions.find(polls)).toBeNull();
 });
 
-test("a session ends when its user says so, and with all others when the users are read again", () => {
+test("a session ends at logout, and all sessions end when users are reloaded", () => {
   const sessions = new Sessions();
   const [first, second] = [sessions.begin(alice), sessions.begin(alice)];
   expect(first.token).not.toBe(second.token);

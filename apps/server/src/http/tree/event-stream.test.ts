@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { HttpError } from "../http-error.ts";
 import { eventStream, type Admit } from "./event-stream.ts";
 
-test("a silent watch lives as long as its reader is let in", async () => {
+test("an idle watch stays open while its client remains authorized", async () => {
   vi.useFakeTimers();
   try {
     let isOver = false;

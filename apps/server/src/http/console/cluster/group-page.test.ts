@@ -17,7 +17,7 @@ const groups = Array.from({ length: 1000 }, (_, at): GroupRow => {
   };
 });
 
-test("of many groups a page gets a few, those in danger first", () => {
+test("a page holds a limited number of groups, with those at risk first", () => {
   const page = pageOf(groups, { find: "", limit: 100 });
   expect(page.groups.map(({ groupId }) => groupId).slice(0, 3)).toEqual([700, 1, 2]);
   expect([page.groups.length, page.groupCount]).toEqual([100, 1000]);

@@ -21,7 +21,7 @@ function group(groupId: number, spare: number, lag = 0): GroupRow {
 
 const names = { clusterId: "c", nodeId: 1 };
 
-test("the overview names a few of many groups, and shows those that need somebody", () => {
+test("the overview names a few of many groups, and lists those that need attention", () => {
   const groups = Array.from({ length: 1000 }, (_, at) => group(at + 1, 0));
   const away = overviewOf(names, [node(1, ""), node(2, ""), node(3, "gone")], groups);
   expect(away).toMatchObject({

@@ -3,7 +3,7 @@ import { Status, type IncomingRequest } from "@dt/rpc";
 import { expect, test, vi } from "vitest";
 import { LoadHistory } from "./load-history.ts";
 
-test("the history goes on when the clock was ahead and is set right", () => {
+test("the history continues after a clock that was ahead is corrected", () => {
   vi.useFakeTimers({ now: 10_000_000 });
   try {
     const history = new LoadHistory();

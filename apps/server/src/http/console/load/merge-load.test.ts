@@ -6,7 +6,7 @@ function counts(byBucket: Readonly<Record<number, number>>): number[] {
   return Array.from({ length: BUCKET_SECONDS.length + 1 }, (_, bucket) => byBucket[bucket] ?? 0);
 }
 
-test("the load of a cluster is that of its nodes in the same seconds", () => {
+test("the cluster's load is the sum of its nodes' loads per time slot", () => {
   const none = { reads: [], writes: [], produced: [], messages: 0 };
   const slots = [
     { ...none, slot: 101, reads: counts({ 0: 10 }) },

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { furthestBehind } from "./consumers.ts";
 
-test("of many consumer groups those that are furthest behind are shown, by name", () => {
+test("selects the consumer groups with the highest lag, sorted by name", () => {
   const groups = [3, 900, 0, 70].map((lag, at) => ({
     group: `g${at}`,
     members: 1,

@@ -2,12 +2,12 @@ import { expect, it } from "vitest";
 import { lagOverTime } from "./lag-over-time.ts";
 import { SAMPLE_SECONDS } from "./offset-history.ts";
 
-it("adds up the partitions, by the newest that any replica has seen", () => {
+it("sums the partitions, using the highest offset of any replica", () => {
   const end = { consumerGroup: "", topic: "" };
   const mail = { consumerGroup: "mail", topic: "orders" };
   const series = [
     { ...end, partition: 7, looks: [10, 12], offsets: [100, 150] },
-    // Of a replica that is behind.
+    // From a lagging replica.
     { ...end, partition: 7, looks: [10, 13], offsets: [90, 150] },
     { ...end, partition: 8, looks: [10], offsets: [5] },
     { ...mail, partition: 0, looks: [11, 13], offsets: [80, 150] },
