@@ -335,7 +335,7 @@ export class GroupCluster {
   async #open(node: Node): Promise<void> {
     node.starts++;
     node.machine = this.makeMachine();
-    const quiescent = this.quiescent.get(node.id);
+    const sleeping = this.quiescent.get(node.id);
     const opening = RaftGroup.open<number>(
       {
         groupId: 1,
@@ -365,7 +365,7 @@ export class GroupCluster {
         drawSecret: () => (BigInt(this.#secrets.bits()) << 32n) | BigInt(this.#secrets.bits()),
         snapshotSlots: this.slots,
         memory: this.memory,
-        ...(quiescent === undefined ? {} : { quiescent }),
+        ...(sleeping === undefined ? {} : { sleeping }),
       },
     );
     let isOpen = false;

@@ -8,12 +8,12 @@ async function fixture() {
   const follower = cluster.nodes.find(({ id }) => id !== leader.id) as typeof leader;
   const setLacking = (lacksSpace: boolean): void =>
     void Object.assign(follower.machine, { lacksSpace });
-  const isAsleep = (): boolean => cluster.quiescent.get(leader.id)?.count === 1;
-  return { cluster, leader: leader.group, follower, setLacking, isAsleep };
+  const isQuiescent = (): boolean => cluster.quiescent.get(leader.id)?.count === 1;
+  return { cluster, leader: leader.group, follower, setLacking, isQuiescent };
 }
 
 test("a leader learns whether its followers lack space, even in an idle group", async () => {
-  const { cluster, leader, follower, setLacking, isAsleep } = await fixture();
+  const { cluster, leader, follower, setLacking, isQuiescent } = await fixture();
   setLacking(true);
   await cluster.runUntil("the leader knows", () => leader.lacksSpace);
   await cluster.run(60_000);
@@ -22,7 +22,7 @@ test("a leader learns whether its followers lack space, even in an idle group", 
   await cluster.runUntil("the write", () => write.text === "result 1");
   setLacking(false);
   await cluster.runUntil("there is space", () => !leader.lacksSpace);
-  await cluster.runUntil("quiescence", isAsleep);
+  await cluster.runUntil("quiescence", isQuiescent);
 });
 
 test("an unreachable follower does not count as lacking space", async () => {

@@ -69,7 +69,7 @@ describe("an idle group", () => {
     const { group } = await cluster.leader();
     const areQuiescent = (): boolean =>
       [...cluster.quiescent.values()].every(({ count }) => count === 1);
-    await cluster.runUntil("sleep", areQuiescent);
+    await cluster.runUntil("quiescence", areQuiescent);
     const write = cluster.propose(group, "after");
     await cluster.runUntil("the write", () => write.text !== "waits");
     expect(write.text).toBe("result 1");

@@ -13,7 +13,7 @@ function quiescentCluster(options: Partial<SimClusterOptions> = {}): SimCluster 
 function untilQuiescent(cluster: SimCluster): void {
   const { nodes, electionMs } = cluster;
   const areQuiescent = (): boolean => nodes.every((node) => !node.isUp || node.isAsleep);
-  cluster.runUntil(areQuiescent, 10 * electionMs, "sleep");
+  cluster.runUntil(areQuiescent, 10 * electionMs, "quiescence");
 }
 
 describe("G9 an idle group becomes quiescent", () => {
@@ -146,7 +146,7 @@ describe("a group becomes quiescent without an unreachable member", () => {
     const cluster = new SimCluster({ seed, nodeCount: 3, host: { sleeps: true } });
     cluster.electLeader(1);
     cluster.network.cut([1, 2], [3]);
-    cluster.runUntil(() => cluster.node(1).isAsleep, 20 * cluster.electionMs, "sleep");
+    cluster.runUntil(() => cluster.node(1).isAsleep, 20 * cluster.electionMs, "quiescence");
     return cluster;
   }
 
@@ -154,7 +154,7 @@ describe("a group becomes quiescent without an unreachable member", () => {
     const cluster = withoutThird(1);
     const write = cluster.write(1);
     cluster.runUntil(() => write.outcome === "ok", cluster.electionMs, "the write");
-    cluster.runUntil(() => cluster.node(1).isAsleep, 20 * cluster.electionMs, "sleep");
+    cluster.runUntil(() => cluster.node(1).isAsleep, 20 * cluster.electionMs, "quiescence");
     cluster.network.heal();
     const hasAll = (): boolean => cluster.node(3).machine.appliedIndex === write.index;
     cluster.runUntil(hasAll, cluster.electionMs, "the write at the third member");

@@ -87,8 +87,8 @@ describe("a leader", () => {
     const sent = node.receive({ ...rejected(2, 9, 2, 1), from: 3 });
     expect(sent.snapshots?.sends).toEqual([3]);
     expect(progressOf(node, 3).state).toBe("snapshot");
-    const beat = node.receive(heartbeatReply(2, { from: 3 }));
-    expect(appends(beat, 3)).toEqual([]);
+    const afterHeartbeat = node.receive(heartbeatReply(2, { from: 3 }));
+    expect(appends(afterHeartbeat, 3)).toEqual([]);
     // The log starts after 7. The acknowledged index is neither the snapshot's nor the last.
     const after = node.receive(accepted(2, 8, { from: 3 }));
     expect(progressOf(node, 3).state).toBe("replicate");
