@@ -5,6 +5,7 @@ import {
   common,
   duration,
   fail,
+  natural,
   positive,
   print,
   valueBytes,
@@ -84,7 +85,7 @@ function kvCommand(): Command {
       duration,
       0,
     )
-    .option("--transfers <n>", "number of leadership transfers under load", duration, 0)
+    .option("--transfers <n>", "number of leadership transfers under load", natural, 0)
     .option("--replace-members", "replace every member with a new node under load", false)
     .option(
       "--lease-reads",

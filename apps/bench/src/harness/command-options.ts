@@ -19,11 +19,20 @@ export interface Common {
 /** The flags of a command whose workload takes `Options`. */
 export type Flags<Options> = Common & Omit<Options, "directory" | "nodeFlags">;
 
-export function common(name: string, description: string, inFlight: number): Command {
+/**
+ * Creates a command with the common options. `inFlight` is the default of `--in-flight`. If the action
+ * chooses the default, `inFlight` is its description for the help.
+ */
+export function common(name: string, description: string, inFlight: number | string): Command {
+  const help = "number of operations in flight";
+  const inFlightOption =
+    typeof inFlight === "number"
+      ? new Option("--in-flight <n>", help).default(inFlight)
+      : new Option("--in-flight <n>", `${help}; default: ${inFlight}`);
   return new Command(name)
     .description(description)
     .option("--seconds <s>", "duration of the measurement", duration, 10)
-    .option("--in-flight <n>", "number of operations in flight", positive, inFlight)
+    .addOption(inFlightOption.argParser(positive))
     .option("--dir <path>", "data directory; use a real disk", tmpdir())
     .option("--node-flags <flags>", "Node.js flags for the server processes", "")
     .addOption(outputOption());

@@ -1,6 +1,7 @@
 import { tmpdir } from "node:os";
 import { Command, InvalidArgumentError } from "commander";
 import {
+  choiceOption,
   common,
   positive,
   print,
@@ -34,10 +35,11 @@ function logCommand(): Command {
       positive,
       3,
     )
-    .option(
-      "--sync <way>",
-      "with --groups: shared, or direct to sync each log separately",
-      "shared",
+    .addOption(
+      choiceOption("--sync <way>", "with --groups: sync the logs together, or each one directly", [
+        "shared",
+        "direct",
+      ]),
     )
     .action(async (flags: Flags<LogGroupsOptions>) => {
       const run = flags.groups > 1 ? runLogGroupsBench : runLogBench;

@@ -13,7 +13,7 @@ export interface LogGroupsOptions extends LogBenchOptions {
   /** Each round runs `seconds` with one log and `seconds` with many. */
   readonly rounds: number;
   /** With "direct", each log syncs its own segments, as it does when few groups write. */
-  readonly sync: string;
+  readonly sync: "shared" | "direct";
 }
 
 /** The totals of all logs of one side in one time slice. */
@@ -127,6 +127,6 @@ function together(appended: readonly Appended[]): Slice {
 }
 
 /** An infinite `hotFlushes` threshold disables the shared journal. */
-function depsFor(sync: string): Partial<DataDirectoryDeps> {
+function depsFor(sync: LogGroupsOptions["sync"]): Partial<DataDirectoryDeps> {
   return sync === "direct" ? { journal: { hotFlushes: Infinity, fileBytes: 1 << 20 } } : {};
 }

@@ -49,7 +49,12 @@ const IN_FLIGHT: Readonly<Record<MqOperation, number>> = {
 };
 
 export function mqCommand(): Command {
-  return common("mq", "benchmark producing to and consuming from a topic through its client", 0)
+  const defaults = Object.entries(IN_FLIGHT).map(([op, count]) => `${count} for ${op}`);
+  return common(
+    "mq",
+    "benchmark producing to and consuming from a topic through its client",
+    defaults.join(", "),
+  )
     .addOption(
       choiceOption(
         "--op <op>",
@@ -76,8 +81,9 @@ export function mqCommand(): Command {
     .option("--kill-leader", "measure how long sends are blocked when the leader is killed", false)
     .option("--hand-over", "measure how long sends are blocked by a leadership transfer", false)
     .option("--rounds <n>", "number of kills or transfers", positive, 5)
-    .action(async (options: MqFlags & Common) => {
-      const { op, inFlight, replicas = 0 } = options;
+    .action(async (flags: MqFlags) => {
+      const options = { ...flags, inFlight: flags.inFlight ?? IN_FLIGHT[flags.op] };
+      const { replicas = 0 } = options;
       if (options.killLeader || options.handOver) {
         const copies = replicas === 0 ? 3 : replicas;
         const nodes = options.nodes ?? Math.max(3, copies);
@@ -96,7 +102,6 @@ export function mqCommand(): Command {
         replicas,
         // The config group, which holds the witness, needs three members regardless of the topic's replicas.
         nodes: options.nodes ?? (replicas === 0 ? 1 : Math.max(3, replicas)),
-        inFlight: inFlight || IN_FLIGHT[op],
         rate: options.rate ?? 0,
       });
       print(report, options.output);
