@@ -82,8 +82,8 @@ it("edits a setting, publishes it as a canary, promotes it and rolls it back", a
     ]);
   }, WAIT);
 
-  expect(await out("gray", "web")).toBe("2 for zone=eu, 1 for all others\n");
-  expect(await out("gray", "web", "--all", "-m", "works")).toBe("release 2 for all\n");
+  expect(await out("canary", "web")).toBe("2 for zone=eu, 1 for all others\n");
+  expect(await out("canary", "web", "--all", "-m", "works")).toBe("release 2 for all\n");
   await vi.waitFor(() => expect(ports()).toEqual([8081, 8081]), WAIT);
   expect(await out("rollback", "web", "-m", "it does not", "--author", "ann")).toBe(
     "release 1 for all\n",
@@ -150,8 +150,10 @@ it("prints JSON", async () => {
   await out("draft", "api", "port=2");
   await out("publish", "api", "--percent", "5");
   const rules = [{ release: 2, percent: 5 }];
+  expect(await json("canary", "api")).toEqual({ release: 1, rules });
+  // The released name is an alias.
   expect(await json("gray", "api")).toEqual({ release: 1, rules });
-  expect(await json("gray", "api", "--all")).toEqual({ release: 2, rules: [] });
+  expect(await json("canary", "api", "--all")).toEqual({ release: 2, rules: [] });
   expect(await json("rollback", "api")).toEqual({ release: 1, rules: [] });
 });
 
@@ -172,8 +174,8 @@ it("rejects invalid commands and changes nothing", async () => {
     "draft none port",
     "draft none =1",
     "publish none --percent 0",
-    "gray none --all",
-    "gray none --all --percent 3",
+    "canary none --all",
+    "canary none --all --percent 3",
     "publish none --from missing.yaml",
     "rollback none",
   ]) {

@@ -48,7 +48,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .argument("[release]", "release number; default: the previous release", positiveInteger)
     .action((namespace, release, options) => rollBackRelease(context, namespace, release, options));
 
-  withTarget(withNote(withConnectOptions(config.command("gray"))))
+  withTarget(withNote(withConnectOptions(config.command("canary").alias("gray"))))
     .description("select the instances that get a canary release, or promote it to all")
     .addArgument(NAMESPACE)
     .argument("[release]", "release number; default: the current canary release", positiveInteger)
