@@ -60,8 +60,8 @@ describe.skipIf(version === null)("comparison with a real redis-server", () => {
 });
 
 test.each([
-  ["is not there", "no-such-redis-server", /did not become ready.*ENOENT/u],
-  ["ends at once", process.execPath, /did not become ready.*--bind/u],
+  ["is missing", "no-such-redis-server", /did not become ready.*ENOENT/u],
+  ["exits immediately", process.execPath, /did not become ready.*--bind/u],
 ])("reports the reason and leaves no data when the server %s", async (_name, program, reason) => {
   const directory = scratch();
   assert.equal(redisVersion(program), null);

@@ -45,8 +45,8 @@ async function kill(server: ChildProcess): Promise<void> {
 
 async function ask(server: ChildProcess, question: "counts" | "cruising"): Promise<unknown> {
   server.send(question);
-  const [answer] = (await once(server, "message")) as [unknown];
-  return answer;
+  const [response] = (await once(server, "message")) as [unknown];
+  return response;
 }
 
 /** Keeps one call in flight per group until `stop`. Each response must be the previous count plus one. */

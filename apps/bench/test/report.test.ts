@@ -69,7 +69,7 @@ describe("closed loop", () => {
         await pause(1);
         busy.delete(slot);
         if (slot === 0) {
-          throw new Error("refused");
+          throw new Error("rejected");
         }
       },
       {

@@ -12,7 +12,7 @@ const GONE: NodeView = { address: "a:1", isReachable: false, reason: "DT_RPC_CON
 const NOBODY: ClusterView = { nodes: [GONE, GONE], leader: null };
 const LED: ClusterView = { nodes: [GONE], leader: { nodeId: 2, address: "b:2" } };
 
-function refusal(status: Status, remoteCode: string): RpcError {
+function rejection(status: Status, remoteCode: string): RpcError {
   return new RpcError({
     code: "DT_RPC_REMOTE",
     status,
@@ -32,12 +32,12 @@ function exitCode(error: unknown): number {
 
 describe("a failed call", () => {
   it("is reported with its code, the leader and a hint", () => {
-    expect(lines(refusal(Status.denied, "DT_RAFT_NO_SPACE"))).toEqual([
+    expect(lines(rejection(Status.denied, "DT_RAFT_NO_SPACE"))).toEqual([
       "DT_RAFT_NO_SPACE: because",
       "leader: node 2 at b:2; 0 of 1 nodes respond: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
       "free disk space on the leader, then retry",
     ]);
-    expect(lines(refusal(Status.internal, "SOMETHING_NEW"), NOBODY)).toEqual([
+    expect(lines(rejection(Status.internal, "SOMETHING_NEW"), NOBODY)).toEqual([
       "SOMETHING_NEW: because",
       "leader: none; 0 of 2 nodes respond: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
       "the write may have been applied: read the key before you retry (dt kv get KEY)",
@@ -51,7 +51,7 @@ describe("a failed call", () => {
   });
 
   it("reports an unknown outcome together with its cause", () => {
-    const cause = refusal(Status.internal, "DT_RAFT_LEADERSHIP_LOST");
+    const cause = rejection(Status.internal, "DT_RAFT_LEADERSHIP_LOST");
     const unknown = new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: 32 }, { cause });
     expect(exitCode(unknown)).toBe(CliExit.outcomeUnknown);
     expect(lines(unknown)[0]).toMatch(/^DT_RAFT_OUTCOME_UNKNOWN: .*\(DT_RAFT_LEADERSHIP_LOST: /u);
@@ -68,7 +68,7 @@ describe("a failed call", () => {
     [CliExit.unavailable, new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs: 1, tried: 0 })],
     [CliExit.unavailable, new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: 1, wasSent: false })],
     [CliExit.outcomeUnknown, new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: 1, wasSent: true })],
-    [CliExit.failed, refusal(Status.flowControl, "DT_RAFT_PROPOSALS_FULL")],
+    [CliExit.failed, rejection(Status.flowControl, "DT_RAFT_PROPOSALS_FULL")],
     [CliExit.failed, new KvError({ code: "DT_KV_IS_DIRECTORY", reason: "it is" })],
     [CliExit.outcomeUnknown, new KvError({ code: "DT_KV_BAD_REPLY" })],
   ])("exits with %i for %s", (code, error) => {
@@ -78,10 +78,9 @@ describe("a failed call", () => {
 
 describe("other failures", () => {
   it("omit the leader if it was not looked up", () => {
-    expect(describeFailure(refusal(Status.denied, "DT_RAFT_NO_SPACE")).text.split("\n  ")).toEqual([
-      "DT_RAFT_NO_SPACE: because",
-      "free disk space on the leader, then retry",
-    ]);
+    expect(
+      describeFailure(rejection(Status.denied, "DT_RAFT_NO_SPACE")).text.split("\n  "),
+    ).toEqual(["DT_RAFT_NO_SPACE: because", "free disk space on the leader, then retry"]);
   });
 
   it.each([

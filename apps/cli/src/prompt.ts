@@ -10,8 +10,8 @@ export function canAsk({ stdin, stderr }: Terminal): boolean {
 
 /** Prompts for one line. Returns an empty string at the end of the input. */
 export async function ask(terminal: Terminal, question: string): Promise<string> {
-  const [answer = ""] = await converse(terminal, [question], true);
-  return answer;
+  const [reply = ""] = await converse(terminal, [question], true);
+  return reply;
 }
 
 /** Asks for a typed confirmation. Without it, or without a terminal, throws a usage error. */
@@ -52,19 +52,19 @@ async function converse(
   const ended = new Promise<string>((resolve) => {
     lines.once("close", () => resolve(""));
   });
-  const answers: string[] = [];
+  const replies: string[] = [];
   try {
     for (const question of questions) {
-      const answer = lines.question(isShown ? question : "");
+      const reply = lines.question(isShown ? question : "");
       if (!isShown) {
         stderr.write(question);
       }
-      answers.push(await Promise.race([ended, answer, interrupted]));
+      replies.push(await Promise.race([ended, reply, interrupted]));
       if (!isShown) {
         stderr.write("\n");
       }
     }
-    return answers;
+    return replies;
   } finally {
     lines.close();
   }

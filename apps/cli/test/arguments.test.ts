@@ -29,11 +29,11 @@ describe("arguments", () => {
     ["a group without a command", ["kv"], "Usage: dt kv"],
     ["an unknown option", ["kv", "get", "a", "--fresh"], "unknown option '--fresh'"],
     ["a missing argument", ["kv", "put"], "missing required argument 'key'"],
-    ["an argument too many", ["kv", "get", "a", "b"], "too many arguments"],
-    ["an output that there is not", ["kv", "get", "a", "-o", "xml"], "Allowed choices are"],
-    ["a limit that is no number", ["kv", "list", "--limit", "few"], "Expected a positive integer"],
+    ["an extra argument", ["kv", "get", "a", "b"], "too many arguments"],
+    ["an unknown output format", ["kv", "get", "a", "-o", "xml"], "Allowed choices are"],
+    ["a non-numeric limit", ["kv", "list", "--limit", "few"], "Expected a positive integer"],
     ["too many nodes", ["dev", "--nodes", "10"], "At most 9"],
-    ["a port that there is not", ["dev", "--port", "70000"], "At most 65535"],
+    ["a port out of range", ["dev", "--port", "70000"], "At most 65535"],
   ])("are rejected with exit code 2 for %s", async (_name, argv, message) => {
     const { code, stdout, stderr } = await dt(argv);
     expect(stderr + stdout).toContain(message);

@@ -117,9 +117,9 @@ describe("dt backup", () => {
     await first.start();
     await Promise.all(others.map((node) => node.start()));
     await untilLogged(first, "DT_RAFT_WRONG_HISTORY");
-    const alone = ["kv", "get", "app/name", "--timeout", "500"];
+    const read = ["kv", "get", "app/name", "--timeout", "500"];
     const endpoints = ["--endpoints", formatAddress(first)];
-    expect((await dt(null, ...alone, ...endpoints)).code).not.toBe(CliExit.ok);
+    expect((await dt(null, ...read, ...endpoints)).code).not.toBe(CliExit.ok);
   });
 
   it("suggests an offline save if the cluster has no leader", async () => {

@@ -41,9 +41,9 @@ describe("cluster snapshot", () => {
   it("takes a snapshot on every node and prints its index and size", async () => {
     const { code, stdout } = await dt(["cluster", "snapshot", "-o", "json"]);
     expect(code).toBe(CliExit.ok);
-    const answers = JSON.parse(stdout) as { index: number; bytes: number; reason: string }[];
-    expect(answers).toHaveLength(3);
-    for (const { index, bytes, reason } of answers) {
+    const responses = JSON.parse(stdout) as { index: number; bytes: number; reason: string }[];
+    expect(responses).toHaveLength(3);
+    for (const { index, bytes, reason } of responses) {
       expect([index > 0, bytes > 0, reason]).toEqual([true, true, ""]);
     }
   });

@@ -134,9 +134,9 @@ it("publishes the documents of a directory, once", async () => {
   expect(await out("draft", "shop")).toBe("+ more: 1\n");
 
   write("b/c.yml", "db: [");
-  const refused = await config("publish", "shop", "--from", "settings");
-  expect(refused).toMatchObject({ code: 2, stdout: "" });
-  expect(refused.stderr).toContain("settings/b/c.yml: line 1");
+  const rejected = await config("publish", "shop", "--from", "settings");
+  expect(rejected).toMatchObject({ code: 2, stdout: "" });
+  expect(rejected.stderr).toContain("settings/b/c.yml: line 1");
 });
 
 it("prints JSON", async () => {

@@ -54,20 +54,42 @@ it("adds a group that serves immediately, lists it, and removes it after confirm
 });
 
 it("rejects invalid requests with a code before anything changes", async () => {
-  const refused = async (code: string, text: string, ...argv: readonly string[]): Promise<void> => {
+  const expectRejected = async (
+    code: string,
+    text: string,
+    ...argv: readonly string[]
+  ): Promise<void> => {
     const { stderr, code: exit } = await dt(...argv);
     expect(stderr).toContain(code);
     expect(stderr).toContain(text);
     expect(exit).not.toBe(CliExit.ok);
   };
   const invalid = "DT_SERVER_GROUP_INVALID";
-  await refused(invalid, "not support kind counter, only tree", "add-group", "--kind", "counter");
-  await refused(invalid, "node 9 is not a member of the cluster", "add-group", "--nodes", "1,9");
-  await refused(invalid, "the id must be within 2..4294967295", "add-group", "--id", "1");
-  await refused("--nodes", "A node is listed twice", "add-group", "--nodes", "1,1");
-  await refused("DT_SERVER_GROUP_UNKNOWN", "dt cluster groups", "remove-group", "77", "--yes");
+  await expectRejected(
+    invalid,
+    "not support kind counter, only tree",
+    "add-group",
+    "--kind",
+    "counter",
+  );
+  await expectRejected(
+    invalid,
+    "node 9 is not a member of the cluster",
+    "add-group",
+    "--nodes",
+    "1,9",
+  );
+  await expectRejected(invalid, "the id must be within 2..4294967295", "add-group", "--id", "1");
+  await expectRejected("--nodes", "A node is listed twice", "add-group", "--nodes", "1,1");
+  await expectRejected(
+    "DT_SERVER_GROUP_UNKNOWN",
+    "dt cluster groups",
+    "remove-group",
+    "77",
+    "--yes",
+  );
   expect(await dt("add-group", "--id", "50", "--nodes", "2")).toMatchObject({ code: CliExit.ok });
-  await refused("DT_SERVER_GROUP_EXISTS", "omit --id", "add-group", "--id", "50");
+  await expectRejected("DT_SERVER_GROUP_EXISTS", "omit --id", "add-group", "--id", "50");
   expect(await groups()).toHaveLength(2);
 });
 

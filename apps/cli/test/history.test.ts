@@ -130,9 +130,9 @@ it("requires --yes to roll back many keys", async () => {
   const before = await put("many/0", "0");
   const puts = Array.from({ length: 120 }, (_, i) => ({ op: "put", key: `many/${i}`, value: "x" }));
   await run("kv txn -", JSON.stringify({ success: puts }));
-  const refused = await run(`kv rollback ${before} many`);
-  expect(refused).toMatchObject({ code: 2 });
-  expect(refused.stderr).toContain("120 keys differ from revision");
+  const rejected = await run(`kv rollback ${before} many`);
+  expect(rejected).toMatchObject({ code: 2 });
+  expect(rejected.stderr).toContain("120 keys differ from revision");
   expect((await run(`kv rollback ${before} many --yes`)).stdout).toContain("one write");
   expect((await run("kv list many -o raw")).stdout).toBe("many/0\n");
 });

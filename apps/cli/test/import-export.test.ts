@@ -106,8 +106,8 @@ describe("import and export", () => {
 
   it.each([
     ["values", "x", /the document has more than 1000000 leaves/u],
-    ["what cannot be stored", String.raw`"\ud800"`, /the string is not valid Unicode/u],
-    ["what cannot be read", "{[]: 1}", /a map or a list cannot be a key/u],
+    ["an unstorable value", String.raw`"\ud800"`, /the string is not valid Unicode/u],
+    ["an invalid key", "{[]: 1}", /a map or a list cannot be a key/u],
   ])("reject aliases that expand to a billion copies of %s", async (_name, leaf, message) => {
     const argv = ["kv", "import", "-", "--prefix", "copies"];
     const { code, stderr } = await dt(argv, { stdin: manyCopies(leaf) });
@@ -290,9 +290,9 @@ describe("import", () => {
     const many = Object.fromEntries(Array.from({ length: 11 }, (_, i) => [`k${i}`, i]));
     await importText(JSON.stringify(many), "--prefix", "many");
     const argv = ["--prefix", "many", "--prune"];
-    const refused = await importText("a: 1\n", ...argv);
-    expect(refused.code).toBe(CliExit.usage);
-    expect(refused.stderr).toContain("11 keys of many are not in the file; nothing was changed");
+    const rejected = await importText("a: 1\n", ...argv);
+    expect(rejected.code).toBe(CliExit.usage);
+    expect(rejected.stderr).toContain("11 keys of many are not in the file; nothing was changed");
     expect(await listed("many")).toHaveLength(11);
     const done = await importText("a: 1\n", ...argv, "--yes");
     expect(done.stdout).toBe("1 leaves stored, 11 keys removed\n");

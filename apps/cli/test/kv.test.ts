@@ -86,19 +86,19 @@ describe("put, get and del", () => {
   });
 
   it("report a rejection with its code, the leader and a hint", async () => {
-    await dt(["kv", "put", "refused/dir/key", "x"]);
-    const put = await dt(["kv", "put", "refused/dir", "x"]);
+    await dt(["kv", "put", "rejected/dir/key", "x"]);
+    const put = await dt(["kv", "put", "rejected/dir", "x"]);
     expect(put.code).toBe(CliExit.failed);
     const leader = await cluster.leader();
     const lines = put.stderr.split("\n");
     expect(lines[0]).toMatch(/^dt: DT_KV_IS_DIRECTORY: /u);
     expect(lines[1]).toContain(`leader: node ${leader?.nodeId} at 127.0.0.1:${leader?.port};`);
     expect(lines[2]).toContain("dt kv list");
-    const get = await dt(["kv", "get", "refused/dir"]);
+    const get = await dt(["kv", "get", "rejected/dir"]);
     expect(get.stderr).toContain("DT_CLI_IS_DIRECTORY");
-    const full = await dt(["kv", "del", "refused/dir"]);
+    const full = await dt(["kv", "del", "rejected/dir"]);
     expect(full.stderr).toContain("dt kv del --recursive KEY");
-    expect((await dt(["kv", "del", "-r", "refused/dir"])).code).toBe(CliExit.ok);
+    expect((await dt(["kv", "del", "-r", "rejected/dir"])).code).toBe(CliExit.ok);
     const slashes = await dt(["kv", "put", "a//b", "x"]);
     expect(slashes.stderr).toContain("DT_KV_KEY_EMPTY_SEGMENT");
   });

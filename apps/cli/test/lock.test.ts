@@ -26,8 +26,8 @@ function locked(script: string): DtProcess {
 it("lock runs one command at a time, passes a token and exits with the command's code", async () => {
   const first = locked("echo $DT_LOCK_TOKEN; exec sleep 1000");
   await vi.waitFor(() => expect(first.stdout).toMatch(/^\d+\n$/u), 60_000);
-  const refused = await dt(["kv", "lock", "job", "--no-wait", "--", "true"], { env });
-  expect(refused).toMatchObject({ code: 4, stderr: "dt: another client holds the lock job\n" });
+  const rejected = await dt(["kv", "lock", "job", "--no-wait", "--", "true"], { env });
+  expect(rejected).toMatchObject({ code: 4, stderr: "dt: another client holds the lock job\n" });
   const second = locked("echo $DT_LOCK_TOKEN; exit 7");
   first.kill("SIGTERM");
   expect(await first.exit).toBe(128 + 15);

@@ -163,7 +163,7 @@ async function damageNewEntry(path: string, fixture: Crashed): Promise<Buffer> {
 }
 
 /** Starts the groups as a single-node cluster and returns the applied sums. */
-async function startAlone(path: string, groupCount: number): Promise<number[]> {
+async function startSingleNode(path: string, groupCount: number): Promise<number[]> {
   const { clusterId = "" } = (await readIdentity(nodeFileSystem, path)) ?? {};
   const data = await DataDirectory.open({ path, clusterId, nodeId: 1 });
   const server = new RaftServer({ clusterId, nodeId: 1, members: [SELF], stores: data.peers });
@@ -244,7 +244,7 @@ describe.each(["the journal", "bundles"])("after a crash with entries only in %s
     const path = await unpack(fixture());
     const { sums } = fixture();
     expect(await dt(["log", "recover", path, ...RECOVER, ...CONFIRM])).toMatchObject({ code: 0 });
-    expect(await startAlone(path, sums.length)).toEqual(sums);
+    expect(await startSingleNode(path, sums.length)).toEqual(sums);
   });
 
   test("recover reports the corruption and keeps a copy of it, and the node starts", async () => {
@@ -256,7 +256,7 @@ describe.each(["the journal", "bundles"])("after a crash with entries only in %s
     expect(done).toMatchObject({ code: CliExit.ok, stderr: "" });
     expect(done.stdout).toMatch(/^ *2 .*DAMAGED/mu);
     expect(filesWith(path, damaged)).not.toEqual([]);
-    const started = await startAlone(path, sums.length);
+    const started = await startSingleNode(path, sums.length);
     expect(started[GROUP - 1]).toBe(sumOf(payloads.slice(0, -3)));
   });
 });
@@ -271,7 +271,7 @@ test("recover keeps all entries of groups whose status is missing or unreadable"
   expect(fingerprint(path)).toEqual(before);
   expect(await dt(["log", "recover", path, ...RECOVER, ...CONFIRM])).toMatchObject({ code: 0 });
   expect(filesWith(path, Buffer.from("<unreadable>"))).not.toEqual([]);
-  expect(await startAlone(path, sums.length)).toEqual(sums);
+  expect(await startSingleNode(path, sums.length)).toEqual(sums);
 });
 
 test("recover reports an incomplete result if a group of another program is unreadable", async () => {
@@ -280,7 +280,7 @@ test("recover reports an incomplete result if a group of another program is unre
   const { code, stdout } = await dt(["log", "recover", path, ...RECOVER, ...CONFIRM]);
   expect(code).toBe(CliExit.failed);
   expect(stdout).toContain("incomplete: every group except 3 was recovered");
-  expect(await startAlone(path, 2)).toEqual(crashed.get("the journal")?.sums.slice(0, 2));
+  expect(await startSingleNode(path, 2)).toEqual(crashed.get("the journal")?.sums.slice(0, 2));
 });
 
 test("dump shows the entries that a running node has only in its journal", () => {

@@ -129,9 +129,9 @@ describe("log repair", () => {
 describe("log adopt", () => {
   it("adopts a copied directory only with --yes", async () => {
     cpSync(join(directory, "cluster/node-1"), join(directory, "cloned"), { recursive: true });
-    const refused = await run("log", "repair", "cloned", "--yes");
-    expect(refused.code).toBe(CliExit.failed);
-    expect(refused.stderr).toContain("DT_LOG_CLONED");
+    const rejected = await run("log", "repair", "cloned", "--yes");
+    expect(rejected.code).toBe(CliExit.failed);
+    expect(rejected.stderr).toContain("DT_LOG_CLONED");
     expect((await run("log", "adopt", "cloned")).code).toBe(CliExit.failed);
     expect((await run("log", "repair", "cloned", "--yes")).code).toBe(CliExit.failed);
     expect((await run("log", "adopt", "cloned", "--yes")).code).toBe(CliExit.ok);
@@ -256,8 +256,8 @@ describe("log dump", () => {
   });
 
   it("rejects --message without --proto, and a missing .proto file", async () => {
-    const alone = await run("log", "dump", "cluster/node-1", "--message", "a.Thing");
-    expect(alone.code).toBe(CliExit.usage);
+    const withoutProto = await run("log", "dump", "cluster/node-1", "--message", "a.Thing");
+    expect(withoutProto.code).toBe(CliExit.usage);
     const missing = await run("log", "dump", "cluster/node-1", "--proto", "x", "--message", "a.B");
     expect(missing.stderr).toContain("DT_CLI_FILE");
   });

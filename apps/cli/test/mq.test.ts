@@ -99,8 +99,8 @@ it("reports how many messages were stored when a later line is invalid", async (
   expect((await dt(produce, { stdin: "bad" })).code).toBe(CliExit.usage);
 
   // Messages after a rejected one may already be in flight.
-  const refused = `{"value":"","partition":9}\n${lines}`;
-  expect((await dt(produce, { stdin: refused })).stderr).toMatch(
+  const rejected = `{"value":"","partition":9}\n${lines}`;
+  expect((await dt(produce, { stdin: rejected })).stderr).toMatch(
     /: \d+ messages are stored, not necessarily the first ones: DT_MQ_PARTITION_UNKNOWN: /u,
   );
 });

@@ -22,9 +22,9 @@ async function json<T>(name: string, ...argv: readonly string[]): Promise<T> {
 it("does not add an under-replicated group because a node is down", async () => {
   const last = cluster.node(3);
   await last.stop(60_000);
-  const refused = await dt("add-group");
-  expect(refused.stderr).toContain("DT_SERVER_GROUP_INVALID");
-  expect(refused.stderr).toContain("node 3 does not respond");
+  const rejected = await dt("add-group");
+  expect(rejected.stderr).toContain("DT_SERVER_GROUP_INVALID");
+  expect(rejected.stderr).toContain("node 3 does not respond");
   await last.start();
 });
 

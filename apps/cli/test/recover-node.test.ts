@@ -175,8 +175,8 @@ test("one command recovers every group of the only survivor, and new nodes resto
   );
 
   await cluster.node(1).start();
-  const alone = await settled();
-  expect(alone.map(({ members }) => members)).toEqual(alone.map(() => [1]));
+  const recoveredRows = await settled();
+  expect(recoveredRows.map(({ members }) => members)).toEqual(recoveredRows.map(() => [1]));
   expect((await dt("cluster", "groups")).stdout).not.toMatch(/start node/iu);
   expect((await dt("mq", "consume", "orders")).stdout).toMatch(/one[^]*two[^]*three/u);
   expect((await dt("mq", "group", "describe", "billing")).stdout).toMatch(/orders +0 +2 /u);

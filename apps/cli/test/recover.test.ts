@@ -97,7 +97,7 @@ test("M14 a two-replica group elects no leader based on a witness record from be
   // The survivor receives neither the write nor the witness record that allowed it.
   const survivor = cluster.node(5 - leaderId);
   await survivor.kill();
-  await tree.put("alone", "2");
+  await tree.put("degraded", "2");
   for (const node of cluster.nodes) {
     await node.kill();
   }
@@ -158,7 +158,7 @@ async function runGroup<R>(
   }
 }
 
-async function recoverAlone(directory: string): Promise<string> {
+async function recoverSingleNode(directory: string): Promise<string> {
   const member = "1=127.0.0.1:7001";
   const argv = ["log", "recover", "data", "--keep", member, "--start", member];
   const { code, stdout } = await run([...argv, "--confirm", "nobody is given up"], {
@@ -177,7 +177,7 @@ test("M14 recovery applies no foreign entries to the state machine of another pr
     await group.takeSnapshot();
     await propose(0, Buffer.from([0, 0, 0, 8]));
   });
-  expect(await recoverAlone(directory)).not.toContain("witnesses");
+  expect(await recoverSingleNode(directory)).not.toContain("witnesses");
   const after = new SnappedSum();
   await runGroup(path, after, () => {});
   expect(after.sum).toBe(before.sum);
@@ -214,7 +214,7 @@ test("M14 recovery also discards witness records that are only in a snapshot", a
   });
   await data.close();
 
-  await recoverAlone(directory);
+  await recoverSingleNode(directory);
   const after = new KvStateMachine();
   await runGroup(path, after, () => {});
   expect(wordsIn(after)).toEqual([]);
@@ -263,7 +263,7 @@ test.each([
     await writer.write(Buffer.from("state"));
     await writer.finish();
     await data.close();
-    await recoverAlone(directory);
+    await recoverSingleNode(directory);
     const recovered = await DataDirectory.open({ path: join(directory, "data"), ...identity });
     onTestFinished(() => recovered.close());
     const state = await recovered.log(1).open();

@@ -176,8 +176,8 @@ describe("dt rpc replay", () => {
     server.commands.on(UPPER, upper);
     const endpoint = await listen(server);
     writeFileSync(join(directory, "password"), "wonderland\n");
-    const refused = await replay(endpoint);
-    expect(refused.stderr).toContain("DT_RPC_UNAUTHENTICATED");
+    const rejected = await replay(endpoint);
+    expect(rejected.stderr).toContain("DT_RPC_UNAUTHENTICATED");
     const served = await replay(endpoint, "--user", "alice", "--password-file", "password");
     expect(served).toMatchObject({ code: CliExit.ok, stderr: "" });
   });

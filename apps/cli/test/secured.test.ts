@@ -111,9 +111,9 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
 
   it("lets members list groups, and only administrators change them", async () => {
     const add = ["cluster", "add-group", "--timeout", String(PATIENCE_MS)];
-    const refused = await dt(add, "node");
-    expect(refused).toMatchObject({ code: CliExit.failed, stdout: "" });
-    expect(refused.stderr).toContain("DT_RPC_DENIED");
+    const rejected = await dt(add, "node");
+    expect(rejected).toMatchObject({ code: CliExit.failed, stdout: "" });
+    expect(rejected.stderr).toContain("DT_RPC_DENIED");
     expect((await dt(["cluster", "drain", "1"], "node")).stderr).toContain("DT_RPC_DENIED");
     expect((await dt(["cluster", "groups"], "alice")).stderr).toContain("DT_RPC_DENIED");
     expect(await dt(add, "root")).toMatchObject({ code: 0, stderr: "" });
@@ -121,9 +121,9 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
   });
 
   it("allows backups only for administrators", async () => {
-    const refused = await dt(["backup", "save", "tree.backup"]);
-    expect(refused).toMatchObject({ code: CliExit.failed, stdout: "" });
-    expect(refused.stderr).toContain("DT_RPC_DENIED");
+    const rejected = await dt(["backup", "save", "tree.backup"]);
+    expect(rejected).toMatchObject({ code: CliExit.failed, stdout: "" });
+    expect(rejected.stderr).toContain("DT_RPC_DENIED");
     expect(existsSync(file("tree.backup"))).toBe(false);
     expect(await dt(["backup", "save", "tree.backup"], "root")).toMatchObject({ code: 0 });
     expect(await dt(["backup", "verify", "tree.backup"])).toMatchObject({ code: 0, stderr: "" });

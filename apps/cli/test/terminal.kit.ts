@@ -13,7 +13,7 @@ export const hasTerminal = process.platform === "linux" && existsSync(SCRIPT);
  */
 export async function typeInto(
   argv: readonly string[],
-  answers: readonly (readonly [question: string, answer: string])[],
+  replies: readonly (readonly [question: string, reply: string])[],
 ): Promise<string> {
   const command = argv.map((word) => `'${word}'`).join(" ");
   const child = spawn(SCRIPT, ["-qefc", command, "/dev/null"], {
@@ -21,7 +21,7 @@ export async function typeInto(
     env: { ...process.env, TERM: "dumb" },
   });
   onTestFinished(() => void child.kill("SIGKILL"));
-  const left = [...answers];
+  const left = [...replies];
   let seen = "";
   let from = 0;
   for await (const chunk of child.stdout) {

@@ -44,13 +44,13 @@ it("explains why a two-replica group is unavailable, and gives up a node only af
 
   await other.kill();
   await tree.put("lost", "2");
-  const alone = await untilGroup("alone", ({ outlook }) => outlook.aloneMs > 0);
-  expect(alone.outlook).toMatchObject({ spare: 0, leaderlessMs: 0 });
-  expect(alone.outlook.advice).toContain(`start node ${other.nodeId}`);
+  const degraded = await untilGroup("degraded", ({ outlook }) => outlook.aloneMs > 0);
+  expect(degraded.outlook).toMatchObject({ spare: 0, leaderlessMs: 0 });
+  expect(degraded.outlook.advice).toContain(`start node ${other.nodeId}`);
 
   await leader.kill();
   await other.start();
-  await untilGroup("behind", ({ outlook }) => outlook.advice.includes("may lack acknowledged"));
+  await untilGroup("stale", ({ outlook }) => outlook.advice.includes("may lack acknowledged"));
   const shown = await dt("groups");
   expect(shown.code).toBe(CliExit.failed);
   expect(shown.stdout).toMatch(/^2 +tree +wanted +2,3 +- .* unavailable /mu);

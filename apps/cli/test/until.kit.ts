@@ -15,7 +15,9 @@ export async function until<T>(
       return value;
     }
     if (performance.now() > deadline) {
-      throw new Error(`not within ${PATIENCE_MS} ms: ${typeof what === "string" ? what : what()}`);
+      throw new Error(
+        `timed out after ${PATIENCE_MS} ms waiting for: ${typeof what === "string" ? what : what()}`,
+      );
     }
     await delay(PAUSE_MS);
   }

@@ -57,10 +57,12 @@ interface LoggedIn {
 
 async function logIn(user: string): Promise<LoggedIn> {
   const credentials = Buffer.from(`${user}:${PASSWORD}`).toString("base64");
-  const answer = await send("POST", "/console/session", { Authorization: `Basic ${credentials}` });
-  const [cookie = ""] = answer.headers["set-cookie"] ?? [];
+  const response = await send("POST", "/console/session", {
+    Authorization: `Basic ${credentials}`,
+  });
+  const [cookie = ""] = response.headers["set-cookie"] ?? [];
   expect(cookie).toMatch(/; Path=\/; HttpOnly; SameSite=Strict$/u);
-  const { token, user: name } = JSON.parse(answer.body);
+  const { token, user: name } = JSON.parse(response.body);
   expect(name).toBe(user);
   return { cookie: cookie.split(";")[0] ?? "", token };
 }
@@ -82,8 +84,8 @@ it("only logged-in administrators see the cluster", async () => {
   const { cookie } = await logIn("bob");
   const admin = await logIn("alice");
   for (const path of ["/console/overview", "/console/cluster", "/console/load"]) {
-    const refused = await send("GET", path, { cookie });
-    expect([refused.status, JSON.parse(refused.body).code]).toEqual([403, "DT_HTTP_DENIED"]);
+    const rejected = await send("GET", path, { cookie });
+    expect([rejected.status, JSON.parse(rejected.body).code]).toEqual([403, "DT_HTTP_DENIED"]);
     expect(await send("GET", path, { cookie: admin.cookie })).toMatchObject({
       status: 200,
       body: expect.stringContaining('{"'),
@@ -124,10 +126,10 @@ it("a user with permission on one configuration namespace can work with it", asy
     rpc: { auth: scramCredentials("alice", PASSWORD) },
   });
   atEnd(() => raft.close());
-  const rights = new ClusterAcl(raft);
-  await waitFor("rights", () => rights.turn(true).then(String, () => null));
-  await rights.assign("scram:bob", ["web"]);
-  await rights.grant("web", "read", "config/web");
+  const acl = new ClusterAcl(raft);
+  await waitFor("the ACL", () => acl.turn(true).then(String, () => null));
+  await acl.assign("scram:bob", ["web"]);
+  await acl.grant("web", "read", "config/web");
   const { cookie, token } = await logIn("bob");
   const path = "/console/config/web";
   const act = (action: object): Promise<Asked> => {
@@ -138,10 +140,10 @@ it("a user with permission on one configuration namespace can work with it", asy
   expect((await send("GET", "/console/config/webshop", { cookie })).status).toBe(403);
   const edit = { action: "edit", edits: [{ op: "put", key: "color", value: "blue" }] };
   expect((await act(edit)).status).toBe(403);
-  await rights.grant("web", "write", "config/web");
+  await acl.grant("web", "write", "config/web");
   const { seen } = JSON.parse((await act(edit)).body);
   expect((await act({ action: "publish", seen })).status).toBe(200);
-  await rights.turn(false);
+  await acl.turn(false);
 });
 
 it("a session that ends in one tab ends in all", async (context) => {

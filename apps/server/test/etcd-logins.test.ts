@@ -25,9 +25,9 @@ beforeAll(async () => {
   const directory = new KvClient(node.connect("root"), { groupId: 1, tree: "directory" });
   const place = await directory.get("etcd/store");
   groupId = place?.kind === "value" ? JSON.parse(place.value.toString()).group : 0;
-  await node.rights.grant("dev", "write", "app", groupId);
-  await node.rights.grant("dev", "read", "public", groupId);
-  await node.rights.assign("scram:alice", ["dev"]);
+  await node.acl.grant("dev", "write", "app", groupId);
+  await node.acl.grant("dev", "read", "public", groupId);
+  await node.acl.assign("scram:alice", ["dev"]);
 });
 
 afterAll(async () => {
@@ -77,13 +77,13 @@ test("revoking a lease requires write permission on all of its keys", async () =
   await lease.put("/secret").value("1");
   const id = await lease.grant();
   const token = await logIn("alice");
-  const [status, answer] = await post("lease/revoke", { ID: id }, token);
-  expect([status, answer]).toMatchObject([403, { error: "etcdserver: permission denied" }]);
+  const [status, response] = await post("lease/revoke", { ID: id }, token);
+  expect([status, response]).toMatchObject([403, { error: "etcdserver: permission denied" }]);
   expect(await root.get("/secret").string()).toBe("1");
 });
 
 test("a watch ends when its permission is revoked", async () => {
-  await node.rights.assign("scram:bob", ["dev"]);
+  await node.acl.assign("scram:bob", ["dev"]);
   const bob = clientOf("bob");
   const watcher = await bob.watch().prefix("/app/").create();
   const seen: string[] = [];
@@ -93,7 +93,7 @@ test("a watch ends when its permission is revoked", async () => {
   const ended = new Promise<Error>((resolve) => {
     watcher.on("error", resolve);
   });
-  await node.rights.assign("scram:bob", [], ["dev"]);
+  await node.acl.assign("scram:bob", [], ["dev"]);
   await ended;
   await clientOf("alice").put("/app/watched").value("2");
   await expect(bob.get("/app/watched")).rejects.toThrow("permission denied");
@@ -111,8 +111,8 @@ async function post(path: string, body: object, token = ""): Promise<[number, ob
 }
 
 async function logIn(name: string): Promise<string> {
-  const [, answer] = await post("auth/authenticate", { name, password: name });
-  return (answer as { token: string }).token;
+  const [, response] = await post("auth/authenticate", { name, password: name });
+  return (response as { token: string }).token;
 }
 
 test("an administrator manages permissions through the etcd API", async () => {

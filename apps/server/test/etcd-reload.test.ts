@@ -12,10 +12,10 @@ async function watch(port: number, key: string): Promise<readonly string[]> {
   const request = sendRequest({ port, path: "/v3/watch", method: "POST" });
   onTestFinished(() => void request.destroy());
   request.end(JSON.stringify({ create_request: { key } }));
-  const [answer] = (await once(request, "response")) as [IncomingMessage];
+  const [response] = (await once(request, "response")) as [IncomingMessage];
   const lines: string[] = [];
-  answer.on("data", (chunk: Buffer) => lines.push(chunk.toString()));
-  answer.on("error", () => {});
+  response.on("data", (chunk: Buffer) => lines.push(chunk.toString()));
+  response.on("error", () => {});
   await waitFor("the watch", () => (lines.length > 0 ? true : null));
   return lines;
 }
@@ -39,8 +39,8 @@ test("etcd clients are still served after the node reloads its credentials", asy
   // The second lock request waits for the first.
   await waitFor("the second in the line", async () => {
     const body = JSON.stringify({ key: "bG9jay8=", range_end: "bG9jazA=", count_only: true });
-    const answer = await ask(port, "/v3/kv/range", { method: "POST", body });
-    return JSON.parse(answer.body).count === "2" ? true : null;
+    const response = await ask(port, "/v3/kv/range", { method: "POST", body });
+    return JSON.parse(response.body).count === "2" ? true : null;
   });
   // Run the grace period of the old connections immediately.
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });

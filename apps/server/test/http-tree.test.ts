@@ -88,14 +88,14 @@ describe("a value", () => {
   });
 
   it.each([
-    ["bytes that are no text", Buffer.from([0xff, 0, 0x80]), { valueBase64: "/wCA" }],
+    ["invalid UTF-8", Buffer.from([0xff, 0, 0x80]), { valueBase64: "/wCA" }],
     ["nothing", Buffer.alloc(0), { value: "" }],
     [
       "text with a mark before it",
       "\ufeff<b>\u0000\u2028</b>",
       { value: "\ufeff<b>\u0000\u2028</b>" },
     ],
-    ["what looks like a form", "a=1&b=%20", { value: "a=1&b=%20" }],
+    ["form-encoded text", "a=1&b=%20", { value: "a=1&b=%20" }],
   ])("may be %s", async (_name, body, found) => {
     const headers = { "Content-Type": "application/x-www-form-urlencoded" };
     await json("PUT", "/v1/kv/bytes", { body, headers });
@@ -269,19 +269,23 @@ describe("a transaction", () => {
       ],
     };
     const one = { hasMore: true, entries: [{ key: "ranges/1" }] };
-    const answer = await json("POST", "/v1/txn", { body: JSON.stringify(txn) });
-    expect(answer).toMatchObject({
+    const response = await json("POST", "/v1/txn", { body: JSON.stringify(txn) });
+    expect(response).toMatchObject({
       isSuccess: true,
       results: [{ ...one, count: 4 }, { op: "delete", count: 2 }, one],
     });
-    expect(answer).not.toHaveProperty("results[2].count");
+    expect(response).not.toHaveProperty("results[2].count");
   });
 
   it.each([
-    ["no JSON", "{", "DT_HTTP_REQUEST"],
-    ["bytes that are no text", Buffer.from([0x22, 0xff, 0x22]), "DT_HTTP_REQUEST"],
+    ["invalid JSON", "{", "DT_HTTP_REQUEST"],
+    ["invalid UTF-8", Buffer.from([0x22, 0xff, 0x22]), "DT_HTTP_REQUEST"],
     ["a misspelt field", '{"sucess":[]}', "DT_HTTP_REQUEST"],
-    ["text for a flag", '{"success":[{"op":"put","key":"a","ifAbsent":"no"}]}', "DT_HTTP_REQUEST"],
+    [
+      "a string for a flag",
+      '{"success":[{"op":"put","key":"a","ifAbsent":"no"}]}',
+      "DT_HTTP_REQUEST",
+    ],
     [
       "two values",
       '{"success":[{"op":"put","key":"a","value":"","valueBase64":""}]}',
@@ -294,8 +298,12 @@ describe("a transaction", () => {
       "DT_HTTP_REQUEST",
     ],
     ["no key to delete", '{"success":[{"op":"delete"}]}', "DT_HTTP_REQUEST"],
-    ["an end for one key", '{"success":[{"op":"delete","key":"a","to":"b"}]}', "DT_HTTP_REQUEST"],
-    ["text for a range", '{"success":[{"op":"list","range":"a"}]}', "DT_HTTP_REQUEST"],
+    [
+      "a range end for a single key",
+      '{"success":[{"op":"delete","key":"a","to":"b"}]}',
+      "DT_HTTP_REQUEST",
+    ],
+    ["a string for a range", '{"success":[{"op":"list","range":"a"}]}', "DT_HTTP_REQUEST"],
     ["an empty name", '{"success":[{"op":"get","key":"a//b"}]}', "DT_KV_KEY_EMPTY_SEGMENT"],
     [
       "a long key",
@@ -309,8 +317,8 @@ describe("a transaction", () => {
     ],
   ])("with %s is rejected and changes nothing", async (_name, wrong, code) => {
     const before = (await json("GET", "/v1/list/?limit=1")) as { revision: number };
-    const answer = await json("POST", "/v1/txn", { body: wrong });
-    expect(answer).toMatchObject({ status: 400, code, mayHaveExecuted: false });
+    const response = await json("POST", "/v1/txn", { body: wrong });
+    expect(response).toMatchObject({ status: 400, code, mayHaveExecuted: false });
     expect(await json("GET", "/v1/list/?limit=1")).toMatchObject({ revision: before.revision });
   });
 });

@@ -28,16 +28,20 @@ afterAll(async () => {
 });
 
 async function put(key: string, body = key): Promise<number> {
-  const answer = await ask(nodes[0]?.httpPort ?? 0, `/v1/kv/${key}`, { method: "PUT", body });
-  return answer.status === 200 ? JSON.parse(answer.body).revision : 0;
+  const reply = await ask(nodes[0]?.httpPort ?? 0, `/v1/kv/${key}`, { method: "PUT", body });
+  return reply.status === 200 ? JSON.parse(reply.body).revision : 0;
 }
 
 /** Requests a watch that the server rejects, and returns the error. */
-async function refusal(node: number, path: string, lastId = ""): Promise<Record<string, unknown>> {
+async function rejectionOf(
+  node: number,
+  path: string,
+  lastId = "",
+): Promise<Record<string, unknown>> {
   const headers = { "Last-Event-ID": lastId };
-  const answer = await ask(nodes[node]?.httpPort ?? 0, path, { headers });
-  page.check("GET", path, answer);
-  return { status: answer.status, ...JSON.parse(answer.body) };
+  const reply = await ask(nodes[node]?.httpPort ?? 0, path, { headers });
+  page.check("GET", path, reply);
+  return { status: reply.status, ...JSON.parse(reply.body) };
 }
 
 /** Reads events as a browser's EventSource does, and tracks the id to resume from. */
@@ -144,10 +148,10 @@ it("reports a compacted revision, or restarts from the state if that was request
   const old = await put("large", "begins");
   const value = "x".repeat(1 << 20);
   await Promise.all(Array.from({ length: 70 }, () => put("large", value)));
-  const refused = await refusal(1, "/v1/watch/large", String(old));
-  expect(refused).toMatchObject({ status: 410, code: "DT_KV_COMPACTED" });
-  expect(refused["oldestRevision"]).toBeGreaterThan(old);
-  const read = await refusal(1, `/v1/kv/large?revision=${old}`);
+  const rejected = await rejectionOf(1, "/v1/watch/large", String(old));
+  expect(rejected).toMatchObject({ status: 410, code: "DT_KV_COMPACTED" });
+  expect(rejected["oldestRevision"]).toBeGreaterThan(old);
+  const read = await rejectionOf(1, `/v1/kv/large?revision=${old}`);
   expect(read).toMatchObject({ status: 410, code: "DT_KV_COMPACTED" });
   expect(read["oldestRevision"]).toBeGreaterThan(old);
   const watch = await EventReader.open(1, "/v1/watch/large?initial", String(old));
@@ -161,7 +165,7 @@ it.each([
   ["recursive&prefix", "DT_KV_REQUEST_MALFORMED"],
   ["Recursive", "DT_HTTP_REQUEST"],
 ])("rejects a watch with %s", async (query, code) => {
-  expect(await refusal(0, `/v1/watch/a?${query}`)).toMatchObject({ status: 400, code });
+  expect(await rejectionOf(0, `/v1/watch/a?${query}`)).toMatchObject({ status: 400, code });
 });
 
 it("does everything that docs/openapi.yaml describes", () => {

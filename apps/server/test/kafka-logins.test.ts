@@ -31,8 +31,8 @@ describe.each([
     for (const topic of ["orders", "ledger"]) {
       await waitFor(topic, () => admin.createTopics({ topics: [{ topic }] }).catch(() => null));
     }
-    await node.rights.grant("dev", "write", "orders", "topics");
-    await node.rights.assign("scram:alice", ["dev"]);
+    await node.acl.grant("dev", "write", "orders", "topics");
+    await node.acl.assign("scram:alice", ["dev"]);
   });
 
   afterAll(async () => {
@@ -78,9 +78,9 @@ describe.each([
     await admin.connect();
     const offsets = (): Promise<unknown> => admin.fetchTopicOffsets("orders");
     await expect(offsets()).rejects.toThrow(DENIED);
-    await node.rights.assign("scram:bob", ["dev"]);
+    await node.acl.assign("scram:bob", ["dev"]);
     await expect(offsets()).resolves.toHaveLength(1);
-    await node.rights.assign("scram:bob", [], ["dev"]);
+    await node.acl.assign("scram:bob", [], ["dev"]);
     await expect(offsets()).rejects.toThrow(DENIED);
     await expect(admin.createTopics({ topics: [{ topic: "mine" }] })).rejects.toThrow(
       "Topic creation errors",
@@ -100,10 +100,10 @@ describe.each([
     await expect(trim()).rejects.toMatchObject({
       cause: { partitions: [{ error: { type: "TOPIC_AUTHORIZATION_FAILED" } }] },
     });
-    await node.rights.grant("keeper", "admin", "orders", "topics");
-    await node.rights.assign("scram:alice", ["keeper"]);
+    await node.acl.grant("keeper", "admin", "orders", "topics");
+    await node.acl.assign("scram:alice", ["keeper"]);
     await trim();
-    await node.rights.assign("scram:alice", [], ["keeper"]);
+    await node.acl.assign("scram:alice", [], ["keeper"]);
   });
 
   test("a consumer group requires read permission on its topics", async () => {
@@ -142,11 +142,11 @@ describe.each([
     const zero = [int32(1), int32(0), Buffer.alloc(8), int16(-1)];
     const topics = [int32(2), text("orders"), ...zero, text("ledger"), ...zero];
     frames.send(request(8, 2, text("sales"), int32(-1), text(""), Buffer.alloc(8), ...topics));
-    const answered = (topic: string, code: number): Buffer[] => {
+    const responded = (topic: string, code: number): Buffer[] => {
       return [text(topic), int32(1), int32(0), int16(code)];
     };
     expect(await frames.next()).toEqual(
-      Buffer.concat([int32(7), int32(2), ...answered("orders", 0), ...answered("ledger", 29)]),
+      Buffer.concat([int32(7), int32(2), ...responded("orders", 0), ...responded("ledger", 29)]),
     );
 
     for (const [groupId, topic] of [

@@ -15,7 +15,7 @@ export interface SecuredNode {
   /** Empty without TLS. */
   readonly ca: string;
   readonly caFile: string;
-  readonly rights: ClusterAcl;
+  readonly acl: ClusterAcl;
   /** Connects as a user whose password equals the name. */
   connect(user: string): RaftClient;
 }
@@ -56,13 +56,13 @@ export async function startSecured(
     atEnd?.(() => client.close());
     return client;
   };
-  const rights = new ClusterAcl(connect("root"));
-  await waitFor("rights", () =>
-    rights.turn(true).then(
+  const acl = new ClusterAcl(connect("root"));
+  await waitFor("the ACL", () =>
+    acl.turn(true).then(
       () => true,
       () => null,
     ),
   );
   const caFile = join(directory, "node.crt");
-  return { host: "localhost", port, ca: hasTls ? cert : "", caFile, rights, connect };
+  return { host: "localhost", port, ca: hasTls ? cert : "", caFile, acl, connect };
 }

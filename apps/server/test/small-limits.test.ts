@@ -75,6 +75,6 @@ test("HTTP and etcd clients get a final error for a value over limits.maxFrameBy
   await waitFor("the store", async () => ((await put("YQ==")).status === 200 ? true : null));
   const large = Buffer.alloc(100_000).toString("base64");
   expect((await put(large)).body).toContain("request is too large");
-  const answer = await ask(node?.httpPort ?? 0, "/v1/kv/a", { method: "PUT", body: large });
-  expect(answer.status).toBe(413);
+  const response = await ask(node?.httpPort ?? 0, "/v1/kv/a", { method: "PUT", body: large });
+  expect(response.status).toBe(413);
 });

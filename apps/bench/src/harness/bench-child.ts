@@ -53,9 +53,9 @@ export class BenchChild {
 
   /** Sends a request and resolves with the response. The process must not send unsolicited messages. */
   ask<T>(question: string): Promise<T> {
-    const answer = this.next<T>();
+    const response = this.next<T>();
     this.#process.send(question);
-    return answer;
+    return response;
   }
 
   /** Sends a message that has no response. */

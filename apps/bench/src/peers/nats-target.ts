@@ -69,17 +69,17 @@ export class NatsTarget extends PeerServers {
       this.#connection?.write(`${next} ${wanted.length}\r\n${wanted}\r\n`);
     };
     let count = 0;
-    let answer = "";
+    let response = "";
     await new Promise<void>((resolve) => {
       this.#onConsumed = (reply) => {
         count++;
         const isLast = count % batch === 0 || count === total;
         if (isLast || acks === "explicit") {
-          answer += `PUB ${reply} 4\r\n+ACK\r\n`;
+          response += `PUB ${reply} 4\r\n+ACK\r\n`;
         }
         if (isLast) {
-          this.#connection?.write(answer);
-          answer = "";
+          this.#connection?.write(response);
+          response = "";
           pull();
         }
         if (count === total) {
@@ -117,9 +117,9 @@ export class NatsTarget extends PeerServers {
   async #createStream(port: number, replicas: number): Promise<void> {
     this.#connection ??= await this.#connect(port);
     const config = { name: STREAM, subjects: [SUBJECT], storage: "file", num_replicas: replicas };
-    const answer = await this.#request(`$JS.API.STREAM.CREATE.${STREAM}`, config);
-    if (answer.includes('"error"')) {
-      throw new Error(answer);
+    const response = await this.#request(`$JS.API.STREAM.CREATE.${STREAM}`, config);
+    if (response.includes('"error"')) {
+      throw new Error(response);
     }
   }
 
@@ -148,12 +148,12 @@ export class NatsTarget extends PeerServers {
     const text = JSON.stringify(request);
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`no response to ${subject}`)), 2000);
-      this.#onResponse = (answer) => {
+      this.#onResponse = (response) => {
         clearTimeout(timer);
-        resolve(answer);
+        resolve(response);
       };
       this.#connection?.write(
-        `PUB ${subject} ${INBOX}.answer ${Buffer.byteLength(text)}\r\n${text}\r\n`,
+        `PUB ${subject} ${INBOX}.response ${Buffer.byteLength(text)}\r\n${text}\r\n`,
       );
     });
   }

@@ -21,9 +21,9 @@ class PartProgress {
   constructor({ stderr }: Terminal, groupId: number, first: SentPart) {
     const { endIndex, byteLength } = "head" in first ? first.head : first.entries;
     const start = "head" in first ? first.head.index : first.entries.firstIndex - 1;
-    const isAlone = start === endIndex;
-    this.#index = isAlone ? null : start;
-    const total = isAlone ? byteLength : endIndex - start;
+    const isSnapshotOnly = start === endIndex;
+    this.#index = isSnapshotOnly ? null : start;
+    const total = isSnapshotOnly ? byteLength : endIndex - start;
     this.#progress = startProgress(stderr, `group ${groupId}`, total);
   }
 

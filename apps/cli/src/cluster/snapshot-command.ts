@@ -42,7 +42,7 @@ async function takeSnapshots(context: CliContext, options: AdminCommandOptions):
             null,
           );
           if (taken === null) {
-            const reason = `no answer within ${options.timeout} ms`;
+            const reason = `no response within ${options.timeout} ms`;
             return { address, index: 0, bytes: 0, id: "", reason };
           }
           return { address, index: taken.index, bytes: taken.byteLength, id: taken.id, reason: "" };

@@ -122,8 +122,8 @@ export async function confirm(
   if (isConfirmed || !canAsk(terminal)) {
     return;
   }
-  const answer = await ask(terminal, `dt: ${printable(what)}? [y/N] `);
-  if (!/^y(?:es)?$/iu.test(answer.trim())) {
+  const reply = await ask(terminal, `dt: ${printable(what)}? [y/N] `);
+  if (!/^y(?:es)?$/iu.test(reply.trim())) {
     throw new CliError({ code: "DT_CLI_INTERRUPTED" });
   }
 }

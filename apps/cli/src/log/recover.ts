@@ -111,9 +111,9 @@ async function recoverGroup(
   }
   const commands =
     groupId === CONFIG_GROUP_ID ? metadataCommands(plan) : plan.offsets.commands.get(groupId);
-  const appendsAlone = action.kind === "leave" && commands !== undefined;
+  const appendsAsOnlyVoter = action.kind === "leave" && commands !== undefined;
   const members =
-    action.kind === "force" ? action.members : appendsAlone ? action.asOnlyVoter : undefined;
+    action.kind === "force" ? action.members : appendsAsOnlyVoter ? action.asOnlyVoter : undefined;
   if (members !== undefined) {
     await restoreStatus({ data, fileSystem: nodeFileSystem }, groupId, entry?.incarnation);
     await OfflineReplica.use(data, groupId, entry, async (replica) => {

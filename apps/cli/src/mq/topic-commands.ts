@@ -247,8 +247,8 @@ async function deleteTopic(
 async function confirm({ terminal }: CliContext, name: string): Promise<void> {
   const warning = `this deletes all messages of ${name}`;
   if (canAsk(terminal)) {
-    const answer = await ask(terminal, `dt: ${warning}. Type the topic name to confirm: `);
-    if (answer.trim() === name) {
+    const reply = await ask(terminal, `dt: ${warning}. Type the topic name to confirm: `);
+    if (reply.trim() === name) {
       return;
     }
   }

@@ -94,12 +94,12 @@ describe("aliases", () => {
 
   it.each([
     [
-      "of nothing",
+      "of an undefined anchor",
       `${MINIMAL}log: { level: *nothing }\n`,
       /^line 9, .* \*nothing is not defined$/u,
     ],
-    ["of what they stand in", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
-    ["of any number of copies", MINIMAL + copies.join(""), /^Excessive alias count/u],
+    ["of their own parent", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
+    ["that expand excessively", MINIMAL + copies.join(""), /^Excessive alias count/u],
   ])("%s are rejected", (_name, text, message) => {
     expect(problemsOf(text)).toEqual([{ path: "", message: expect.stringMatching(message) }]);
   });
@@ -188,8 +188,8 @@ describe("a node whose id is auto", () => {
   it("is rejected without an advertised address, without initial members, or with cluster.join", () => {
     expect(pathsOf(AUTO.replace(/advertise.*\n/u, ""))).toEqual(["advertise"]);
     expect(pathsOf(AUTO.replace("id: demo", "id: demo\n  join: true"))).toEqual(["cluster.join"]);
-    const alone = AUTO.replace(/  members:(?:\n {4}.*)*/u, "  members: []");
-    expect(pathsOf(alone)).toEqual(["cluster.members"]);
+    const withoutMembers = AUTO.replace(/  members:(?:\n {4}.*)*/u, "  members: []");
+    expect(pathsOf(withoutMembers)).toEqual(["cluster.members"]);
   });
 });
 

@@ -4,7 +4,7 @@ import { HttpError } from "./http-error.ts";
 
 const guard = new HostGuard(["Node-1", "dt.example.com"], (name) => name === "certified.example");
 
-function verdict(host: string | undefined, origin?: string): string {
+function decision(host: string | undefined, origin?: string): string {
   try {
     guard.check({ headers: { host, origin } });
     return "passes";
@@ -30,7 +30,7 @@ it.each([
   [":9101", "DT_HTTP_HOST"],
   ["", "DT_HTTP_HOST"],
 ])("a request for the host %s: %s", (host, code) => {
-  expect(verdict(host)).toBe(code);
+  expect(decision(host)).toBe(code);
 });
 
 it.each([
@@ -46,5 +46,5 @@ it.each([
   ["127.0.0.1:9101", "", "DT_HTTP_ORIGIN"],
   [undefined, "https://evil.example", "DT_HTTP_ORIGIN"],
 ])("a request to %s from a page of %s: %s", (host, origin, code) => {
-  expect(verdict(host, origin)).toBe(code);
+  expect(decision(host, origin)).toBe(code);
 });

@@ -20,7 +20,7 @@ describe("the server's command line", () => {
     ["no file", []],
     ["an unknown flag", ["--config", "a", "--colour"]],
     ["a flag without its value", ["--config"]],
-    ["a word too many", ["--config", "a", "now"]],
+    ["an extra argument", ["--config", "a", "now"]],
   ])("is invalid with %s", (_name, argv) => {
     expect(parseServerCommand(argv).kind).toBe("wrong");
   });

@@ -23,9 +23,9 @@ test("a server without the console package starts unless the console is enabled"
   const listen = { port: httpPort };
   const directory = scratchDirectory();
   const wrong = writeConfig(directory, port, { http: { listen, console: true } });
-  const refused = new ServerProcess(["--config", wrong], env);
-  expect(await refused.exit).toBe(2);
-  expect(refused.stderr).toContain("cannot serve the console without the package @dt/console");
+  const rejected = new ServerProcess(["--config", wrong], env);
+  expect(await rejected.exit).toBe(2);
+  expect(rejected.stderr).toContain("cannot serve the console without the package @dt/console");
   const plain = writeConfig(directory, port, { http: { listen, api: true } });
   const server = new ServerProcess(["--config", plain], env);
   await server.untilLogged("serving");

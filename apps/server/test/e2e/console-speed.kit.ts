@@ -17,18 +17,23 @@ const PAGES = [
     name: "overview",
     place: "/",
     text: /The cluster tolerates the failure of any one node/u,
-    answer: "/console/overview",
+    response: "/console/overview",
   },
-  { name: "nodes and groups", place: "/nodes", text: /^Maintenance$/u, answer: "/console/cluster" },
-  { name: "keys", place: "/keys/many", text: /^key-00000$/u, answer: "/v1/list/" },
-  { name: "topics", place: "/queue", text: /^Consumer groups$/u, answer: "/console/queue/" },
-  { name: "a topic", place: "/queue/many", text: /^Messages of/u, answer: "/console/queue/" },
+  {
+    name: "nodes and groups",
+    place: "/nodes",
+    text: /^Maintenance$/u,
+    response: "/console/cluster",
+  },
+  { name: "keys", place: "/keys/many", text: /^key-00000$/u, response: "/v1/list/" },
+  { name: "topics", place: "/queue", text: /^Consumer groups$/u, response: "/console/queue/" },
+  { name: "a topic", place: "/queue/many", text: /^Messages of/u, response: "/console/queue/" },
 ] as const;
 
 /** The times of one page load, in milliseconds. */
 interface Opening {
   /** From the start of the navigation to the response with the data. */
-  readonly answered: number;
+  readonly responded: number;
   /** From that response to the frame that shows the data. */
   readonly drawn: number;
 }
@@ -46,21 +51,21 @@ const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] }
 try {
   await fill();
   const port = cluster.nodes[0]?.httpPort ?? 0;
-  for (const { name, place, text, answer } of PAGES) {
+  for (const { name, place, text, response } of PAGES) {
     const openings: Opening[] = [];
     for (let round = 0; round < ROUNDS; round++) {
       const page = await browser.newPage();
       page.setDefaultTimeout(SETUP_MS);
       await page.goto(`http://127.0.0.1:${port}/console/#${place}`, { waitUntil: "commit" });
-      openings.push(await watchOpening(page, text, answer));
+      openings.push(await watchOpening(page, text, response));
       await page.close();
     }
-    const [answered, drawn] = [
-      median(openings.map((opening) => opening.answered)),
+    const [responded, drawn] = [
+      median(openings.map((opening) => opening.responded)),
       median(openings.map((opening) => opening.drawn)),
     ];
     process.stdout.write(
-      `${name}: answered after ${answered.toFixed(0)} ms, drawn ${drawn.toFixed(0)} ms later\n`,
+      `${name}: responded after ${responded.toFixed(0)} ms, drawn ${drawn.toFixed(0)} ms later\n`,
     );
   }
 } finally {
@@ -98,7 +103,7 @@ async function fill(): Promise<void> {
 }
 
 /** Checks every frame, so that requests after the first response are not included in the time. */
-async function watchOpening(page: Page, text: RegExp, answer: string): Promise<Opening> {
+async function watchOpening(page: Page, text: RegExp, response: string): Promise<Opening> {
   return page.evaluate(`new Promise((resolve) => {
     const look = () => {
       const texts = document.createTreeWalker(document.body ?? document, NodeFilter.SHOW_TEXT);
@@ -112,9 +117,9 @@ async function watchOpening(page: Page, text: RegExp, answer: string): Promise<O
       }
       // The frame with it is over when the next one begins.
       requestAnimationFrame((now) => {
-        const answers = performance.getEntriesByType("resource").filter(({ name }) => name.includes("${answer}"));
-        const answered = answers[0].responseEnd;
-        resolve({ answered, drawn: now - answered });
+        const responses = performance.getEntriesByType("resource").filter(({ name }) => name.includes("${response}"));
+        const responded = responses[0].responseEnd;
+        resolve({ responded, drawn: now - responded });
       });
     };
     look();

@@ -69,15 +69,15 @@ test("the overview shows the fault tolerance while nodes stop and restart", asyn
   const leader = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== leader);
   await open("/", others[0]);
-  const verdict = page.locator(".verdict");
-  await verdict
+  const summary = page.locator(".verdict");
+  await summary
     .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
     .waitFor();
   await leader?.kill("SIGKILL");
   const gone = `Node ${leader?.nodeId} is unreachable. Group 1 cannot tolerate another failure.`;
-  await verdict.getByText(gone).waitFor();
+  await summary.getByText(gone).waitFor();
   await leader?.start();
-  await verdict
+  await summary
     .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
     .waitFor();
 });
@@ -94,12 +94,12 @@ test("without a majority, the overview names the unreachable nodes, and a blocke
   await alert.getByText("Start the nodes or end their drain, then try again.").waitFor();
   await second.kill("SIGKILL");
   await open("/", here);
-  const verdict = page.locator(".verdict");
+  const summary = page.locator(".verdict");
   const gone = `Nodes ${second.nodeId}, ${third.nodeId} are unreachable. Group 1 cannot accept writes: too few voters.`;
-  await verdict.getByText(gone).waitFor();
+  await summary.getByText(gone).waitFor();
   await page.getByText("Requests and messages per second").waitFor();
   await Promise.all([second.start(), third.start()]);
-  await verdict
+  await summary
     .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
     .waitFor();
 });
@@ -190,7 +190,7 @@ test("large values are truncated and binary values are labeled", async () => {
 });
 
 /** Delays the response to the page's next POST. Resolves with a function that releases it. */
-async function holdAnswer(path: string): Promise<() => Promise<void>> {
+async function holdResponse(path: string): Promise<() => Promise<void>> {
   const late = Promise.withResolvers<void>();
   await page.route(path, async (route) => {
     if (route.request().method() === "POST") {
@@ -201,10 +201,10 @@ async function holdAnswer(path: string): Promise<() => Promise<void>> {
       await route.continue();
     }
   });
-  const answered = page.waitForResponse((response) => response.request().method() === "POST");
+  const responded = page.waitForResponse((response) => response.request().method() === "POST");
   return async () => {
     late.resolve();
-    await (await answered).finished();
+    await (await responded).finished();
   };
 }
 
@@ -213,13 +213,13 @@ test("typed input is kept when the save of another setting completes", async () 
   await new Releases(kv, "typed").edit(edits, "ann");
   await open("/config/typed");
   await page.getByRole("button", { name: "Edit a" }).click();
-  const giveAnswer = await holdAnswer("**/console/config/typed");
+  const releaseResponse = await holdResponse("**/console/config/typed");
   await page.getByRole("textbox", { name: "a", exact: true }).fill("new");
   await page.getByRole("button", { name: "Save to draft" }).click();
   await page.getByRole("button", { name: "Edit b" }).click();
   const other = page.getByRole("textbox", { name: "b", exact: true });
   await other.fill("half of it");
-  await giveAnswer();
+  await releaseResponse();
   await page.locator(".setting").getByText("new").waitFor();
   expect(await other.inputValue()).toBe("half of it");
 });
@@ -262,11 +262,11 @@ test("a setting is edited, compared, published as a canary, promoted and rolled 
 
   await page.getByRole("button", { name: "Roll out release 2" }).click();
   // The page sees the change before it gets the response, and the user continues.
-  const giveAnswer = await holdAnswer("**/console/config/shop");
+  const releaseResponse = await holdResponse("**/console/config/shop");
   await page.getByRole("button", { name: "Release", exact: true }).click();
   await expect.poll(() => there.current.port, { timeout: TIMEOUT_MS }).toBe(8080);
   await page.getByRole("button", { name: "Roll back to 1" }).click();
-  await giveAnswer();
+  await releaseResponse();
   const back = (): Promise<string[]> => page.locator(".time-line tbody td").allInnerTexts();
   await expect.poll(back, { timeout: TIMEOUT_MS }).toEqual(["port", "8080", "80"]);
   await page.getByRole("button", { name: "Roll back", exact: true }).click();
@@ -519,8 +519,8 @@ test("a late response for one key does not hide the key that is now shown", asyn
   await open("/keys/late%2Ftwo");
   const value = page.getByLabel("Value", { exact: true });
   await expect.poll(() => value.inputValue(), { timeout: TIMEOUT_MS }).toBe("2");
-  const answers = held.map((go) => Promise.all([page.waitForResponse(pattern), go()]));
-  await Promise.all(answers);
+  const responses = held.map((go) => Promise.all([page.waitForResponse(pattern), go()]));
+  await Promise.all(responses);
   await page.unroute(pattern);
   // Let the page process and render the responses.
   await page.evaluate("new Promise((drawn) => setTimeout(drawn, 200))");
@@ -531,11 +531,11 @@ test("a late response for one key does not hide the key that is now shown", asyn
 test("a page whose first requests fail recovers when the node can serve it", async () => {
   await kv.put("early/key", "1");
   /** Each console request is rejected once. */
-  const refused = new Set<string>();
+  const rejected = new Set<string>();
   await page.route(/\/(v1|console\/session)(\/|$)/u, (route) => {
     const { pathname } = new URL(route.request().url());
-    const isNew = !refused.has(pathname);
-    refused.add(pathname);
+    const isNew = !rejected.has(pathname);
+    rejected.add(pathname);
     return isNew ? route.fulfill({ status: 503, json: {} }) : route.continue();
   });
   // Force a full page load.
@@ -547,7 +547,7 @@ test("a page whose first requests fail recovers when the node can serve it", asy
   await kv.put("early/key", "2");
   await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("2");
   await page.unrouteAll();
-  expect([...refused].toSorted()).toEqual([
+  expect([...rejected].toSorted()).toEqual([
     "/console/session",
     "/v1/kv/early",
     "/v1/kv/early/key",

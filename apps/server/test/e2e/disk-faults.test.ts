@@ -73,7 +73,7 @@ it("D15 rejects writes while the disk is full, and recovers without a restart", 
   await tree.put("first", "first");
   inject(node, { operation: "write", path: SEGMENTS, error: "ENOSPC", isGrowth: true });
   const value = "x".repeat(100_000);
-  await waitFor("a write that is refused for space", async () => {
+  await waitFor("a write that is rejected for space", async () => {
     const key = `full/${keys.length}`;
     try {
       await tree.put(key, key);

@@ -67,7 +67,7 @@ it("accepts deletes on a full disk, and rejects puts until space is available", 
   const ballast = join(disk, "ballast");
   fillDisk(ballast, 1 << 20);
   takeRest(join(ballast, "rest"), disk);
-  await waitFor("puts are refused", async () =>
+  await waitFor("puts are rejected", async () =>
     (await codeOf(tree.put("new", "x"))) === "DT_RAFT_NO_SPACE" ? true : null,
   );
   await waitFor("deletes are taken", async () =>
@@ -155,6 +155,6 @@ it("waits only once for an unresponsive node before rejecting puts, regardless o
     pino({ level: "silent" }),
   );
   onTestFinished(() => space.close());
-  await waitFor("puts are refused", () => (space.hasSpace ? null : true));
+  await waitFor("puts are rejected", () => (space.hasSpace ? null : true));
   expect(connectTo).toHaveBeenCalledOnce();
 });

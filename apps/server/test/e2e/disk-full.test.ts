@@ -54,7 +54,7 @@ it.for([
 
     const value = Buffer.alloc(VALUE_BYTES, 7);
     const acknowledged: string[] = [];
-    await waitFor("writes are refused", async () => {
+    await waitFor("writes are rejected", async () => {
       const key = `full/${acknowledged.length}`;
       try {
         await tree.put(key, value);
@@ -70,7 +70,9 @@ it.for([
 
     // The term, the vote and the leader's first entry fit into space that is already allocated.
     await cluster.nodes[0]?.restart("SIGKILL");
-    await waitFor("it answers again", () => tree.get(acknowledged[0] ?? "").catch(() => null));
+    await waitFor("the node responds again", () =>
+      tree.get(acknowledged[0] ?? "").catch(() => null),
+    );
     expect(await missing(tree, acknowledged, value)).toEqual([]);
 
     rmSync(ballast, { recursive: true });

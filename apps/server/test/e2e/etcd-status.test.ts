@@ -40,14 +40,14 @@ test("a node without a replica of the store reports its leader, and reports when
   expect(known.errors).toBeUndefined();
   expect(await (await ask(without, "/health")).json()).toEqual({ health: "true" });
 
-  let answers = 0;
-  const ended = watchWithLeader(addresses[without] ?? "", () => answers++);
-  await waitFor("the watch", () => (answers > 0 ? true : null));
+  let responses = 0;
+  const ended = watchWithLeader(addresses[without] ?? "", () => responses++);
+  await waitFor("the watch", () => (responses > 0 ? true : null));
 
   await Promise.all(cluster.nodes.filter((_, at) => at !== without).map((node) => node.kill()));
   const health = await waitFor("the loss", async () => {
-    const answer = await ask(without, "/health");
-    return answer.ok ? null : answer;
+    const response = await ask(without, "/health");
+    return response.ok ? null : response;
   });
   expect([health.status, await health.json()]).toEqual([503, { health: "false" }]);
   const cutOff = await status(without);

@@ -76,9 +76,9 @@ test("a watch that requires a leader ends on a member without a majority", async
   onTestFinished(() => client.close());
   await client.put("a").value("1");
   const [own = ""] = addresses;
-  let answers = 0;
-  const ended = watchWithLeader(own, () => answers++);
-  await waitFor("the begin", () => (answers > 0 ? true : null));
+  let responses = 0;
+  const ended = watchWithLeader(own, () => responses++);
+  await waitFor("the begin", () => (responses > 0 ? true : null));
   await Promise.all(cluster.nodes.slice(1).map((node) => node.kill()));
   expect(await ended).toBe("etcdserver: no leader");
   expect(await watchWithLeader(own)).toBe("etcdserver: no leader");

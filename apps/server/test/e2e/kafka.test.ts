@@ -232,11 +232,11 @@ test("a partition without a leader does not block fetches from the others", asyn
     );
     const topic = [text("orders"), int32(wanted.length), ...wanted];
     client.send(request(1, 4, ...limits, int32(1), ...topic));
-    const answer = (await client.next()) as Buffer;
+    const response = (await client.next()) as Buffer;
     let at = 4 + 4 + 4 + 2 + "orders".length + 4;
     return partitions.map(() => {
-      const bytes = answer.readInt32BE(at + 26);
-      const found = [answer.readInt16BE(at + 4), bytes] as const;
+      const bytes = response.readInt32BE(at + 26);
+      const found = [response.readInt16BE(at + 4), bytes] as const;
       at += 30 + bytes;
       return found;
     });

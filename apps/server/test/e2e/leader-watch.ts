@@ -2,7 +2,10 @@ import { connect, type IncomingHttpHeaders } from "node:http2";
 import { onTestFinished } from "vitest";
 
 /** Watches a key and requires a leader, as etcdctl does. Resolves with the error that ends the watch. */
-export function watchWithLeader(address: string, onAnswer: () => void = () => {}): Promise<string> {
+export function watchWithLeader(
+  address: string,
+  onResponse: () => void = () => {},
+): Promise<string> {
   const session = connect(`http://${address}`).on("error", () => {});
   onTestFinished(() => session.destroy());
   return new Promise((resolve) => {
@@ -18,7 +21,7 @@ export function watchWithLeader(address: string, onAnswer: () => void = () => {}
       }
     };
     stream.on("response", tell).on("trailers", tell);
-    stream.on("data", onAnswer).on("error", () => {});
+    stream.on("data", onResponse).on("error", () => {});
     stream.write(Buffer.from("00000000080a060a0161120100", "hex"));
   });
 }

@@ -49,7 +49,7 @@ it("the fencing token protects a lock whose holder pauses for longer than its TT
   await waitFor("transactions", () => kv.txn({}).catch(() => null));
   const workers = [1, 2, 3].map(() => new Worker(cluster.endpoints));
   const counted = (): number => workers.reduce((sum, { counts }) => sum + counts.length, 0);
-  while (!workers.some(({ lines }) => lines.includes("refused"))) {
+  while (!workers.some(({ lines }) => lines.includes("rejected"))) {
     const holder = await waitFor("a holder", () => workers.find((each) => each.isHolding) ?? null);
     holder.kill("SIGSTOP");
     const before = counted();

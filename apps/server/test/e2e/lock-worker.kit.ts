@@ -22,6 +22,6 @@ for (;;) {
   await pause(20);
   const put = { op: "put", key: "count/value", value: String(value) } as const;
   const { isSuccess } = await kv.txn({ compare: [lock.guard], success: [put] });
-  process.stdout.write(isSuccess ? `${value} ${lock.token}\n` : "refused\n");
+  process.stdout.write(isSuccess ? `${value} ${lock.token}\n` : "rejected\n");
   await lock.release().catch(() => undefined);
 }

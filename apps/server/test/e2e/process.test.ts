@@ -85,10 +85,10 @@ describe("a server process", () => {
         const phases = found.flatMap(({ nodes }) => nodes.map(({ phase }) => phase));
         return phases.every((phase) => phase === "running" || phase === "failed") ? found : null;
       });
-      const refused = rows.filter(({ problems }) => problems.length > 0);
-      expect(refused.length).toBeGreaterThan(20);
-      expect(refused.length).toBeLessThan(55);
-      for (const { problems } of refused) {
+      const rejected = rows.filter(({ problems }) => problems.length > 0);
+      expect(rejected.length).toBeGreaterThan(20);
+      expect(rejected.length).toBeLessThan(55);
+      for (const { problems } of rejected) {
         expect(problems).toMatchObject([{ nodeId: 1, code: "DT_LOG_NO_SPACE" }]);
         expect(problems[0]?.reason).toContain("too many open files");
       }

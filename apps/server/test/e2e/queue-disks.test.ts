@@ -33,8 +33,8 @@ test("a message is acknowledged when a majority has it on disk, and not before",
   await using producer = mq.producer({ timeoutMs: TIMEOUT_MS });
   await producer.send("orders", { value: "first" });
   const partition = async () => {
-    const answers = await Promise.all(cluster.nodes.map((node) => raft.status(node)));
-    const rows = answers.flatMap((answer) => answer.groups);
+    const responses = await Promise.all(cluster.nodes.map((node) => raft.status(node)));
+    const rows = responses.flatMap((response) => response.groups);
     return (
       rows.find(({ groupId, nodeId, leaderId }) => groupId === groups[0] && nodeId === leaderId) ??
       null
@@ -48,7 +48,7 @@ test("a message is acknowledged when a majority has it on disk, and not before",
     isStored = true;
     return stored;
   });
-  await waitFor("the message on the disk of the leader alone", async () => {
+  await waitFor("the message only on the leader's disk", async () => {
     const { durableIndex = 0, commitIndex = 0 } = (await partition()) ?? {};
     return durableIndex > commitIndex ? true : null;
   });

@@ -16,18 +16,18 @@ test("no message is lost, duplicated or reordered while nodes are killed, paused
   await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({ name: TOPIC, partitions: 2 });
   const load = new QueueLoad(raft, TOPIC);
   for (const node of cluster.nodes) {
-    await load.goOn();
+    await load.advance();
     await node.kill("SIGKILL");
-    await load.goOn();
+    await load.advance();
     await node.start();
-    await load.goOn();
+    await load.advance();
     node.pause();
-    await load.goOn();
+    await load.advance();
     node.resume();
     // Clients can still reach the node.
     const others = cluster.nodes.filter((each) => each !== node);
     others.forEach((other) => cluster.cut(node.nodeId, other.nodeId));
-    await load.goOn();
+    await load.advance();
     cluster.heal();
   }
   expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);

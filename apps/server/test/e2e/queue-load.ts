@@ -109,9 +109,9 @@ function watch(channel: MqChannel, consumer: string, history: History): MqChanne
   let known: Shares["held"] = [];
   return {
     call: async (command, groupId, encode, asked, decode, options) => {
-      const answer = await channel.call(command, groupId, encode, asked, decode, options);
+      const response = await channel.call(command, groupId, encode, asked, decode, options);
       if (command === MqCommand.join || command === MqCommand.heartbeat) {
-        const { held, revoked } = answer as Shares;
+        const { held, revoked } = response as Shares;
         const { version = 0, released = [] } = asked as Partial<HeartbeatRequest>;
         // A member that left or timed out is assigned all of its partitions again.
         const kept = version === 0 ? [] : known.filter((name) => !released.includes(name));
@@ -121,7 +121,7 @@ function watch(channel: MqChannel, consumer: string, history: History): MqChanne
         }
         known = [...held, ...revoked];
       }
-      return answer;
+      return response;
     },
   };
 }
@@ -161,7 +161,7 @@ export class QueueLoad {
   }
 
   /** Resolves when `count` more messages have been acknowledged. */
-  async goOn(count: number = STEP): Promise<void> {
+  async advance(count: number = STEP): Promise<void> {
     const wanted = this.acknowledged + count;
     await waitFor("further messages", () => (this.acknowledged >= wanted ? true : null));
     const [first] = this.#members;

@@ -27,8 +27,8 @@ it("detects a replica with one flipped bit in memory, and reports it until it is
   onTestFinished(() => raft.close());
   const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   const differences = async (): Promise<NodeReport["differences"]> => {
-    const answers = await askNodes(raft, cluster.nodes, TIMEOUT_MS);
-    return answers.flatMap(({ report }) => report?.differences ?? []);
+    const responses = await askNodes(raft, cluster.nodes, TIMEOUT_MS);
+    return responses.flatMap(({ report }) => report?.differences ?? []);
   };
 
   // Store more than one comparison range before and after the key. Writes continue during the check.

@@ -86,23 +86,23 @@ test(
       for (const victim of [0, 1] as const) {
         const killed = (await members())[victim];
         await killed.kill("SIGKILL");
-        await load.goOn();
+        await load.advance();
         await killed.start();
 
         const paused = (await members())[victim];
         paused.pause();
-        await load.goOn();
+        await load.advance();
         paused.resume();
       }
       const [leader, follower] = await members();
       cluster.cut(leader.nodeId, follower.nodeId);
-      await load.goOn();
+      await load.advance();
       cluster.heal();
 
       const [lonely, companion, third] = await members();
       cluster.cut(lonely.nodeId, companion.nodeId);
       cluster.cut(lonely.nodeId, third.nodeId);
-      await load.goOn();
+      await load.advance();
       cluster.heal();
 
       // The config group has no majority when the other replica needs to take over.
@@ -113,7 +113,7 @@ test(
         isLeaderless(given, heir, groupId),
       );
       await voter.start();
-      await load.goOn();
+      await load.advance();
       await gone.start();
 
       // Kill both replicas, and restart them in either order.
@@ -124,7 +124,7 @@ test(
         await Promise.all([last.kill("SIGKILL"), first.kill("SIGKILL")]);
         await first.start();
         await last.start();
-        await load.goOn();
+        await load.advance();
       }
     }
     expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
@@ -138,17 +138,17 @@ test("a leader that is paused for three election timeouts is replaced, and the s
   const other = voters.find((id) => id !== leaderId) ?? 0;
   const leader = given.cluster.node(leaderId);
   leader.pause();
-  await load.goOn();
-  const alone = await waitFor("the status", async () => {
+  await load.advance();
+  const degraded = await waitFor("the status", async () => {
     const group = await rowOf(given, groupId);
     const isLong = (group?.outlook.aloneMs ?? 0) > 3 * ELECTION_MS;
     return isLong ? group : null;
   });
-  expect(alone).toMatchObject({ leaderId: other, outlook: { spare: 0 } });
-  expect(alone?.outlook.advice).toContain(`node ${other} has had the only copy of new entries`);
+  expect(degraded).toMatchObject({ leaderId: other, outlook: { spare: 0 } });
+  expect(degraded?.outlook.advice).toContain(`node ${other} has had the only copy of new entries`);
   leader.resume();
   await untilPair(given, groupId);
-  await load.goOn();
+  await load.advance();
   expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
 });
 
@@ -160,22 +160,22 @@ test("a two-replica group continues when its leader is partitioned only from the
   const third = cluster.nodes.find(({ nodeId }) => !voters.includes(nodeId))?.nodeId ?? 0;
   await new RaftAdmin(raft, CONFIG_GROUP_ID).transferLeadership(third);
   cluster.cut(leaderId, third);
-  await load.goOn();
+  await load.advance();
   const group = await rowOf(given, groupId);
   expect(group).toMatchObject({ leaderId, outlook: { term: outlook.term, aloneMs: 0, spare: 1 } });
   cluster.heal();
-  await load.goOn();
+  await load.advance();
   expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
 });
 
 test("leadership of a two-replica group is transferred under load, and no send fails", async () => {
   const given = await fixture();
   const { groupId, load } = await loadedPair(given);
-  await load.goOn();
+  await load.advance();
   const { leaderId } = await untilPair(given, groupId);
   const { groups } = await given.admin.drain(leaderId);
   expect(groups.find((each) => each.groupId === groupId)?.leaderId).not.toBe(leaderId);
-  await load.goOn();
+  await load.advance();
   expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
   expect(load.failures).toBe(0);
 });
@@ -215,13 +215,13 @@ test.each([
   const kept = 5 - lost.nodeId;
   await lost.kill("SIGKILL");
   rmSync(lost.dataDir, { recursive: true });
-  await tree.put("alone", "2");
-  const alone = await waitFor("the status", async () => {
+  await tree.put("degraded", "2");
+  const degraded = await waitFor("the status", async () => {
     const group = await rowOf(given, groupId);
     return (group?.outlook.aloneMs ?? 0) > 0 ? group : null;
   });
-  expect(alone).toMatchObject({ leaderId: kept, outlook: { spare: 0 } });
-  expect(alone?.outlook.advice).toContain(`start node ${lost.nodeId}, or replace it`);
+  expect(degraded).toMatchObject({ leaderId: kept, outlook: { spare: 0 } });
+  expect(degraded?.outlook.advice).toContain(`start node ${lost.nodeId}, or replace it`);
 
   const fresh = await cluster.startJoining();
   const place = { nodeId: fresh.nodeId, host: fresh.host, port: fresh.port };
@@ -232,6 +232,6 @@ test.each([
   // Check that the new replica has all data without the other one.
   await cluster.node(kept).kill("SIGKILL");
   await tree.put("later", "3");
-  const found = await tree.batchGet(["first", "alone", "later"]);
+  const found = await tree.batchGet(["first", "degraded", "later"]);
   expect(found.map((each) => each.isOk && each.node?.kind === "value")).toEqual([true, true, true]);
 });

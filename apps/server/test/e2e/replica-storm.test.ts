@@ -33,7 +33,7 @@ test(
     const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
     await topics.create({ name: TOPIC, replicas: 2 });
     const load = new QueueLoad(raft, TOPIC, PAUSE_MS);
-    await load.goOn();
+    await load.advance();
     const draw = draws(SEED);
     for (let faults = 0; faults < (SECONDS * 1000) / EVERY_MS; faults++) {
       const victim = cluster.nodes[draw(cluster.nodes.length)]!;
@@ -53,7 +53,7 @@ test(
         cluster.heal();
       }
     }
-    await load.goOn();
+    await load.advance();
     expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
   },
 );

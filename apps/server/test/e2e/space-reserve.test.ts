@@ -48,7 +48,7 @@ it("rejects messages first when the disk fills up, and the configuration tree co
 
   const ballast = join(disk, "ballast");
   fillDisk(ballast, LEFT_BYTES);
-  await waitFor("messages are refused", async () => {
+  await waitFor("messages are rejected", async () => {
     const code = await codeOfSend();
     expect(["", "DT_MQ_NO_SPACE false"]).toContain(code);
     return code === "" ? null : true;
@@ -58,7 +58,7 @@ it("rejects messages first when the disk fills up, and the configuration tree co
   expect(await topics.trim("orders", 0, 1)).toBe(1);
 
   rmSync(ballast, { recursive: true });
-  await waitFor("messages are taken again", async () =>
+  await waitFor("messages are accepted again", async () =>
     (await codeOfSend()) === "" ? true : null,
   );
   const log = readFileSync(cluster.nodes[0]?.logFile ?? "", "utf8");
@@ -98,8 +98,10 @@ it("rejects messages for every partition with a replica on a full disk, regardle
 
   const ballast = join(disk, "ballast");
   fillDisk(ballast, LEFT_BYTES);
-  const refused = "DT_MQ_NO_SPACE,DT_MQ_NO_SPACE,DT_MQ_NO_SPACE";
-  await waitFor("all are refused", async () => ((await codesOfSends()) === refused ? true : null));
+  const rejected = "DT_MQ_NO_SPACE,DT_MQ_NO_SPACE,DT_MQ_NO_SPACE";
+  await waitFor("all are rejected", async () =>
+    (await codesOfSends()) === rejected ? true : null,
+  );
   rmSync(ballast, { recursive: true });
   await waitFor("all are taken", async () =>
     (await codesOfSends()) === "stored,stored,stored" ? true : null,

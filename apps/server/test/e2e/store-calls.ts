@@ -46,9 +46,9 @@ export function startCalling(kv: KvClient): Calling {
     for (let i = 0; !isStopping; i++) {
       const startMs = performance.now();
       try {
-        const answer = await (i % 3 === 0 ? read(kv) : write(kv, `${client} ${i}`));
-        if (answer.revision > 0) {
-          calls.push({ startMs, endMs: performance.now(), ...answer });
+        const response = await (i % 3 === 0 ? read(kv) : write(kv, `${client} ${i}`));
+        if (response.revision > 0) {
+          calls.push({ startMs, endMs: performance.now(), ...response });
         }
       } catch {
         // The response was lost with a process. If the write was applied, other calls observe it.

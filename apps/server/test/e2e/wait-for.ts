@@ -17,7 +17,7 @@ export async function waitFor<T>(
       return value;
     }
     if (performance.now() > deadline) {
-      throw new Error(`not within ${timeoutMs} ms: ${what}`);
+      throw new Error(`timed out after ${timeoutMs} ms waiting for: ${what}`);
     }
     await delay(PAUSE_MS);
   }

@@ -67,7 +67,7 @@ describe("a watch is", () => {
   });
 
   it("resumable: from the last revision + 1, at any member", () => {
-    const seen = run.seen.find(({ name }) => name === "again and again");
+    const seen = run.seen.find(({ name }) => name === "resumed repeatedly");
     expect(seen?.changes).toEqual(run.truth);
   });
 

@@ -36,7 +36,7 @@ export async function watchCrashes(cluster: Cluster, rounds: number): Promise<Wa
     const reading = [
       follow("at the leader", connect(), { from }),
       follow("at any member", connect(), { from, replica: true, bookmarks: true }),
-      follow("again and again", connect(), { from, replica: true }, 40),
+      follow("resumed repeatedly", connect(), { from, replica: true }, 40),
     ];
     const writing = startWriters(connect());
     for (let round = 0; round < rounds; round++) {

@@ -104,9 +104,9 @@ async function execute(
   const total = nodes.length + (plan === null ? 0 : plan.inTheWay.length + plan.leftOver.length);
   const stop = new StopSignal();
   const progress = startProgress(terminal.stderr, "import", total);
-  let refused: RejectedKey[];
+  let rejected: RejectedKey[];
   try {
-    refused = await withTree(
+    rejected = await withTree(
       context,
       options,
       (store) =>
@@ -119,9 +119,9 @@ async function execute(
     progress.stop();
     stop.release();
   }
-  const stored = nodes.length - refused.length;
-  if (refused.length > 0) {
-    throw new CliError({ code: "DT_CLI_IMPORT", stored, refused });
+  const stored = nodes.length - rejected.length;
+  if (rejected.length > 0) {
+    throw new CliError({ code: "DT_CLI_IMPORT", stored, refused: rejected });
   }
   const removed = plan?.missing.length ?? 0;
   const text = `${stored} leaves stored${plan === null ? "" : `, ${removed} keys removed`}\n`;
@@ -137,8 +137,8 @@ async function replace(
   stop: AbortSignal,
 ): Promise<RejectedKey[]> {
   await removeKeys(store, plan.inTheWay, progress, { stop, stored: 0, total: nodes.length });
-  const refused = await storeNodes(store, nodes, progress, stop);
-  const stored = nodes.length - refused.length;
+  const rejected = await storeNodes(store, nodes, progress, stop);
+  const stored = nodes.length - rejected.length;
   await removeKeys(store, plan.leftOver, progress, { stop, stored, total: nodes.length });
-  return refused;
+  return rejected;
 }

@@ -13,10 +13,10 @@ const PROGRESS = { advance: () => undefined, stop: () => undefined };
 const noLeader = new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs: 1, tried: 0 });
 const unknown = new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: 37 });
 
-type Answer = "stored" | RaftError;
+type Outcome = "stored" | RaftError;
 
 /** Returns the given results for successive attempts to store each key, and then repeats the last one. */
-function treeThat(answers: Readonly<Record<string, readonly Answer[]>>): KvClient {
+function treeThat(responses: Readonly<Record<string, readonly Outcome[]>>): KvClient {
   const attempts = new Map<string, number>();
   const channel: KvChannel = {
     async call<A, T>(_command: number, _groupId: number, _encode: unknown, argument: A) {
@@ -24,10 +24,10 @@ function treeThat(answers: Readonly<Record<string, readonly Answer[]>>): KvClien
       const { key = "" } = puts[0] ?? {};
       const attempt = attempts.get(key) ?? 0;
       attempts.set(key, attempt + 1);
-      const script = answers[key] ?? ["stored"];
-      const answer = script[attempt] ?? script.at(-1);
-      if (answer instanceof RaftError) {
-        throw answer;
+      const script = responses[key] ?? ["stored"];
+      const response = script[attempt] ?? script.at(-1);
+      if (response instanceof RaftError) {
+        throw response;
       }
       return puts.map(() => ({ isOk: true, revision: 1 })) as T;
     },

@@ -31,7 +31,7 @@ export async function storeNodes(
   progress: Progress,
   stop?: AbortSignal,
 ): Promise<RejectedKey[]> {
-  const refused: RejectedKey[] = [];
+  const rejected: RejectedKey[] = [];
   const failures: unknown[] = [];
   let stored = 0;
   let inFlight = 0;
@@ -44,7 +44,7 @@ export async function storeNodes(
       inFlight++;
       try {
         const found = await retry(job.run, stop);
-        refused.push(...found);
+        rejected.push(...found);
         stored += job.count - found.length;
         progress.advance(job.count);
       } catch (error) {
@@ -58,14 +58,14 @@ export async function storeNodes(
   };
   await untilStopped(Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, worker)), stop);
   const failure = failures.find(isOutcomeUnknown) ?? failures[0];
-  if (stop?.aborted === true && stored + refused.length < nodes.length) {
+  if (stop?.aborted === true && stored + rejected.length < nodes.length) {
     const mayBeMore = inFlight > 0 || isOutcomeUnknown(failure);
     throw interrupted(stored, nodes.length, mayBeMore);
   }
   if (failures.length > 0) {
     throw stored === 0 ? failure : partialImport(stored, nodes.length, failure);
   }
-  return refused;
+  return rejected;
 }
 
 /** Waits for the work, but at most `STOP_GRACE_MS` after a stop request. */

@@ -1,4 +1,4 @@
-// Creates the screenshots for docs/operations/console.md: node console-pictures.kit.js DIRECTORY
+// Creates the screenshots for docs/operations/console.md: node console-screenshots.kit.js DIRECTORY
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -110,7 +110,7 @@ async function take(
   await page.goto(`http://127.0.0.1:${cluster.nodes[0]?.httpPort}/console/#${place}`);
   await page.getByText(text, { exact: true }).waitFor();
   await prepare();
-  await waitFor("a page that stands still", async () => {
+  await waitFor("a stable page", async () => {
     const before = await page.locator("main").innerHTML();
     await sleep(300);
     return (await page.locator("main").innerHTML()) === before ? true : null;

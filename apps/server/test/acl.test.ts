@@ -40,7 +40,7 @@ const logged: Record<string, unknown>[] = [];
 let nodes: readonly MonitoredNode[] = [];
 /** One partition per topic. */
 const partitions: number[] = [];
-let rights: ClusterAcl;
+let acl: ClusterAcl;
 let root: KvClient;
 let alice: KvClient;
 
@@ -88,14 +88,14 @@ beforeAll(async () => {
   };
   const logger = pino({ level: "warn" }, { write: (line) => void logged.push(JSON.parse(line)) });
   nodes = await startNodes(2, 2, { auth, http: { api: true } }, directory, atEnd, logger);
-  rights = new ClusterAcl(connect("root"));
+  acl = new ClusterAcl(connect("root"));
   root = new KvClient(connect("root"), { groupId: 1 });
   alice = new KvClient(connect("alice"), { groupId: 1 });
   await waitFor("a leader", () => root.put("app/db/host", "1").catch(() => null));
   // Permissions are available once each node knows that all others run this version.
-  await waitFor("rights", () => rights.grant("dev", "write", "app/db").then(String, () => null));
-  await rights.grant("dev", "read", "public");
-  await rights.assign("scram:alice", ["dev"]);
+  await waitFor("the ACL", () => acl.grant("dev", "write", "app/db").then(String, () => null));
+  await acl.grant("dev", "read", "public");
+  await acl.assign("scram:alice", ["dev"]);
 });
 
 afterAll(async () => {
@@ -111,7 +111,7 @@ it("permissions are not enforced until they are enabled", async () => {
     user: "scram:alice",
     reason: "access control is disabled, so every user may read and write",
   });
-  await rights.turn(true);
+  await acl.turn(true);
   await expect(alice.put("other/key", "2")).rejects.toMatchObject(DENIED);
 });
 
@@ -173,9 +173,9 @@ describe("a user", () => {
         (error: unknown) => (Object(error).code === "DT_KV_DENIED" ? 1 : null),
       ),
     );
-    await rights.grant("dev", "read", "", groupId);
+    await acl.grant("dev", "read", "", groupId);
     // The group's leader may be a different node than the config group's.
-    await waitFor("the right", () =>
+    await waitFor("the permission", () =>
       other.get("app/db").then(
         () => 1,
         () => null,
@@ -188,7 +188,7 @@ describe("a user", () => {
     for (const name of ["orders", "ledger", "orders.eu"]) {
       partitions.push(...(await topics.create({ name, replicas: 1 })).groups);
     }
-    await rights.grant("dev", "write", "orders", "topics");
+    await acl.grant("dev", "write", "orders", "topics");
     const mq = new MqClient(connect("alice"));
     const producer = mq.producer();
     atEnd(() => producer.close());
@@ -220,8 +220,8 @@ describe("a user", () => {
     const denied = { remoteCode: "DT_SERVER_RIGHTS_DENIED" };
     await expect(trim()).rejects.toMatchObject(denied);
     await expect(mq.deleteQueue("orders", "mail")).rejects.toMatchObject(denied);
-    await rights.grant("dev", "admin", "orders", "topics");
-    expect(await waitFor("the right", () => trim().catch(() => null))).toBe(1);
+    await acl.grant("dev", "admin", "orders", "topics");
+    expect(await waitFor("the permission", () => trim().catch(() => null))).toBe(1);
     expect(await mq.deleteQueue("orders", "mail")).toBe(false);
   });
 
@@ -289,9 +289,9 @@ describe("a user", () => {
     expect(await Promise.all(codes)).toEqual(denied.map(() => "DT_SERVER_RIGHTS_DENIED"));
     expect((await all.list()).map(({ group }) => group)).toEqual(["books", "sales"]);
     await joinGroup("sales", "orders.*");
-    await rights.revoke("dev", "orders", "topics");
+    await acl.revoke("dev", "orders", "topics");
     const heartbeat = { memberId: "m", version: 0, released: [], waitMs: 0 };
-    await waitFor("the end of the right", () =>
+    await waitFor("the revocation", () =>
       askGroup(MqCommand.heartbeat, "sales", heartbeat).then(
         () => null,
         ({ remoteCode }: { remoteCode: string }) =>
@@ -339,7 +339,7 @@ it("permissions apply to a token client over HTTP, and denials are logged", asyn
       address: expect.stringContaining("127.0.0.1"),
     }),
   );
-  await rights.assign("token:ci", ["dev"]);
+  await acl.assign("token:ci", ["dev"]);
   for (const [node] of nodes.entries()) {
     expect((await http("ci", "GET", "/v1/kv/app/db/host", node)).status).toBe(200);
     expect((await http("ci", "PUT", "/v1/kv/secret", node)).status).toBe(403);
@@ -347,12 +347,12 @@ it("permissions apply to a token client over HTTP, and denials are logged", asyn
 });
 
 it("quotas are enforced over HTTP", async () => {
-  await rights.limit("app/db/few", { maxKeys: 1 });
+  await acl.limit("app/db/few", { maxKeys: 1 });
   for (const [node] of nodes.entries()) {
     expect((await http("alice", "PUT", "/v1/kv/app/db/few/a", node)).status).toBe(200);
     const { status, body } = await http("alice", "PUT", "/v1/kv/app/db/few/b", node);
-    const refused = { code: "DT_KV_QUOTA", mayHaveExecuted: false };
-    expect([status, JSON.parse(body)]).toEqual([507, expect.objectContaining(refused)]);
+    const rejected = { code: "DT_KV_QUOTA", mayHaveExecuted: false };
+    expect([status, JSON.parse(body)]).toEqual([507, expect.objectContaining(rejected)]);
   }
   expect(await root.get("app/db/few/b")).toBeNull();
 });
@@ -361,7 +361,7 @@ it("revoking a permission ends the watches that need it", async () => {
   const watch = await alice.watch("public", { recursive: true });
   const last = watch.next().catch((error: unknown) => error);
   const other = await alice.watch("app/db", { recursive: true });
-  await rights.revoke("dev", "public");
+  await acl.revoke("dev", "public");
   expect(await last).toMatchObject(DENIED);
   for (const [node] of nodes.entries()) {
     expect((await http("alice", "GET", "/v1/kv/public/x", node)).status).toBe(403);
@@ -374,35 +374,35 @@ it("revoking a permission ends the watches that need it", async () => {
 describe("only administrators", () => {
   it("change and view permissions, except for users with admin permission on a prefix", async () => {
     const bob = new ClusterAcl(connect("bob"));
-    const refused = { code: "DT_SERVER_RIGHTS_DENIED" };
-    await expect(bob.assign("scram:bob", ["dev"])).rejects.toMatchObject(refused);
-    await expect(bob.grant("dev", "read", "team")).rejects.toMatchObject(refused);
-    await expect(bob.turn(false)).rejects.toMatchObject(refused);
-    await expect(bob.show()).rejects.toMatchObject(refused);
+    const rejected = { code: "DT_SERVER_RIGHTS_DENIED" };
+    await expect(bob.assign("scram:bob", ["dev"])).rejects.toMatchObject(rejected);
+    await expect(bob.grant("dev", "read", "team")).rejects.toMatchObject(rejected);
+    await expect(bob.turn(false)).rejects.toMatchObject(rejected);
+    await expect(bob.show()).rejects.toMatchObject(rejected);
     await expect(bob.canI({ right: "read", key: "", user: "scram:alice" })).rejects.toMatchObject(
-      refused,
+      rejected,
     );
     const directory = new KvClient(connect("bob"), { groupId: 1, tree: "directory" });
     await expect(directory.put("rights/switch", "{}")).rejects.toThrow("DENIED");
 
-    await rights.grant("lead", "admin", "team");
-    await rights.assign("scram:bob", ["lead"]);
+    await acl.grant("lead", "admin", "team");
+    await acl.assign("scram:bob", ["lead"]);
     expect(await bob.grant("dev", "read", "team/a")).toBeGreaterThan(0);
-    await expect(bob.grant("dev", "read", "teams")).rejects.toMatchObject(refused);
-    await expect(bob.grant("dev", "read", "")).rejects.toMatchObject(refused);
+    await expect(bob.grant("dev", "read", "teams")).rejects.toMatchObject(rejected);
+    await expect(bob.grant("dev", "read", "")).rejects.toMatchObject(rejected);
     expect(await alice.get("team/a/b")).toBeNull();
   });
 
   it("query the permissions of other users", async () => {
-    expect(await rights.canI({ right: "write", key: "app/db/x", user: "scram:alice" })).toEqual({
+    expect(await acl.canI({ right: "write", key: "app/db/x", user: "scram:alice" })).toEqual({
       isAllowed: true,
       user: "scram:alice",
       reason: "role dev grants write on app/db",
     });
-    expect(await rights.canI({ right: "admin", key: "app/db", user: "scram:alice" })).toMatchObject(
-      { isAllowed: false },
-    );
-    expect(await rights.show()).toMatchObject({
+    expect(await acl.canI({ right: "admin", key: "app/db", user: "scram:alice" })).toMatchObject({
+      isAllowed: false,
+    });
+    expect(await acl.show()).toMatchObject({
       isOn: true,
       users: [
         { name: "scram:alice", roles: ["dev"] },
@@ -414,14 +414,14 @@ describe("only administrators", () => {
 });
 
 it.each([
-  ["a role with a slash", () => rights.grant("a/b", "read", "x")],
-  ["a right that does not exist", () => rights.grant("a", "own" as never, "x")],
-  ["a prefix that is no key", () => rights.grant("a", "read", "x//y")],
-  ["a user without a kind", () => rights.assign("alice", ["dev"])],
-  ["a role that cannot be", () => rights.assign("scram:alice", [""])],
-  ["a question about no right", () => rights.canI({ right: "own" as never, key: "x" })],
+  ["a role with a slash", () => acl.grant("a/b", "read", "x")],
+  ["an unknown permission", () => acl.grant("a", "own" as never, "x")],
+  ["an invalid prefix", () => acl.grant("a", "read", "x//y")],
+  ["a user without a kind", () => acl.assign("alice", ["dev"])],
+  ["an empty role name", () => acl.assign("scram:alice", [""])],
+  ["a query for an unknown permission", () => acl.canI({ right: "own" as never, key: "x" })],
 ])("%s is rejected and leaves the permissions unchanged", async (_name, change) => {
-  const before = await rights.show();
+  const before = await acl.show();
   await expect(change()).rejects.toMatchObject({ code: "DT_SERVER_RIGHTS_INVALID" });
-  expect(await rights.show()).toEqual(before);
+  expect(await acl.show()).toEqual(before);
 });

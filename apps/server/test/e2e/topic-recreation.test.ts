@@ -25,7 +25,7 @@ test("producers and consumers continue with a topic that was deleted and recreat
   await using producer = mq.producer({ timeoutMs: TIMEOUT_MS });
   using consumer = mq.consumer(topic, { from: "earliest" });
   await using member = mq.group("billing", topic, { commitEveryMs: 50 });
-  const read = { alone: new Set<string>(), group: new Set<string>() };
+  const read = { standalone: new Set<string>(), group: new Set<string>() };
   let isOver = false;
   /** Consumers get an unknown-topic error until the topic is recreated. */
   const follow = async (reader: AsyncIterable<ReceivedMessage>, seen: Set<string>) => {
@@ -39,7 +39,7 @@ test("producers and consumers continue with a topic that was deleted and recreat
       }
     }
   };
-  const reading = [follow(consumer, read.alone), follow(member, read.group)];
+  const reading = [follow(consumer, read.standalone), follow(member, read.group)];
   const send = async (name: string): Promise<string> => {
     const value = `${name} ${Math.random()}`;
     await producer.send(topic, { value });
@@ -47,7 +47,7 @@ test("producers and consumers continue with a topic that was deleted and recreat
   };
   const both = (value: string) =>
     waitFor(`${value} at both readers`, () =>
-      read.alone.has(value) && read.group.has(value) ? true : null,
+      read.standalone.has(value) && read.group.has(value) ? true : null,
     );
   for (let at = 0; at < 20; at++) {
     await both(await send("before"));
@@ -78,18 +78,18 @@ test("a worker stops when its topic is deleted while it handles a message", asyn
   await using producer = mq.producer();
   await producer.send(topic, { value: "slow" });
   const begun = Promise.withResolvers<void>();
-  const goOn = Promise.withResolvers<void>();
+  const proceed = Promise.withResolvers<void>();
   const worker = mq.worker("mail", topic);
   const running = worker.run(
     async () => {
       begun.resolve();
-      await goOn.promise;
+      await proceed.promise;
     },
     { concurrency: 2 },
   );
   await begun.promise;
   await topics.delete(topic);
-  setTimeout(goOn.resolve, 1000);
+  setTimeout(proceed.resolve, 1000);
   await expect(running).rejects.toMatchObject({ code: "DT_MQ_TOPIC_UNKNOWN" });
   await worker.close();
 });

@@ -12,7 +12,7 @@ const directory = sharedDirectory();
 const RIGHT = join(directory, "node.password");
 const WRONG = join(directory, "old.password");
 let cluster: Cluster;
-let refused: ClusterNode;
+let rejected: ClusterNode;
 
 function replaceInConfig({ configFile }: ClusterNode, text: string, by: string): void {
   writeFileSync(configFile, readFileSync(configFile, "utf8").replace(text, by));
@@ -33,7 +33,7 @@ beforeAll(async () => {
       auth: { usersFile: users, anonymous: true, self, members: ["scram:node"] },
     },
   });
-  refused = cluster.nodes[2] as ClusterNode;
+  rejected = cluster.nodes[2] as ClusterNode;
 });
 
 afterAll(() => cluster.close());
@@ -52,20 +52,20 @@ async function statusWith(...texts: readonly string[]): Promise<string> {
 }
 
 it("dt cluster status shows a node whose login is rejected", async () => {
-  replaceInConfig(refused, RIGHT, WRONG);
+  replaceInConfig(rejected, RIGHT, WRONG);
   await cluster.start();
   const status = await statusWith("DT_RPC_UNAUTHENTICATED");
   expect(status).toMatch(/^node 3 has no connection to node 1, node 2: DT_RPC_UNAUTHENTICATED/mu);
-  await refused.kill("SIGTERM");
-  replaceInConfig(refused, WRONG, RIGHT);
-  await refused.start();
+  await rejected.kill("SIGTERM");
+  replaceInConfig(rejected, WRONG, RIGHT);
+  await rejected.start();
 });
 
 it("dt cluster status shows, from both sides, a node that is rejected for its wiped disk", async () => {
   await cluster.waitUntilServing();
-  await refused.kill("SIGTERM");
-  rmSync(refused.dataDir, { recursive: true });
-  await refused.start();
+  await rejected.kill("SIGTERM");
+  rmSync(rejected.dataDir, { recursive: true });
+  await rejected.start();
   const status = await statusWith(
     "node 1 has no connection to node 3: DT_RAFT_WRONG_STORE",
     "node 2 has no connection to node 3: DT_RAFT_WRONG_STORE",

@@ -69,12 +69,12 @@ it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(await run("root", "auth can-i admin / --as scram:alice")).toMatch(/^no: scram:alice/u);
   expect(await run("alice", "auth user")).toMatch(/^1 dt: DT_SERVER_RIGHTS_DENIED: /u);
   expect(await run("root", "auth grant dev write orders --topic")).toBe("done\n");
-  for (const [topic, answer] of [
+  for (const [topic, response] of [
     ["orders", "yes"],
     ["orders.eu", "yes"],
     ["orders-eu", "no"],
   ]) {
-    expect(await run("alice", `auth can-i write ${topic} --topic`)).toMatch(`${answer}: `);
+    expect(await run("alice", `auth can-i write ${topic} --topic`)).toMatch(`${response}: `);
   }
   expect(await run("alice", "auth can-i write orders")).toMatch("no: ");
   expect(await run("root", "auth revoke dev app/db")).toBe("done\n");

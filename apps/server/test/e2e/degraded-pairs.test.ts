@@ -13,22 +13,22 @@ import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
-interface LonePair {
+interface DegradedPair {
   readonly cluster: Cluster;
   readonly raft: RaftClient;
   readonly admin: ClusterAdmin;
   readonly groupId: number;
   readonly tree: KvClient;
   /** The replica that has all writes. */
-  readonly alone: ClusterNode;
+  readonly current: ClusterNode;
   /** The replica that was stopped before the last write. */
-  readonly behind: ClusterNode;
+  readonly stale: ClusterNode;
   /** The witness record from before that. */
   readonly record: { readonly key: string; readonly value: Buffer };
 }
 
 /** Creates a group with two replicas, kills one, and writes to the other. */
-async function lonePair(): Promise<LonePair> {
+async function degradedPair(): Promise<DegradedPair> {
   const cluster = await scratchCluster();
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
@@ -43,11 +43,11 @@ async function lonePair(): Promise<LonePair> {
   const key = `witnesses/${groupId}/${incarnation}/${witness}`;
   const node = await directory.get(key);
   const value = node?.kind === "value" ? node.value : Buffer.alloc(0);
-  const behind = cluster.node(5 - leaderId);
-  await behind.kill("SIGKILL");
-  await tree.put("alone", "2");
-  const alone = cluster.node(leaderId);
-  return { cluster, raft, admin, groupId, tree, alone, behind, record: { key, value } };
+  const stale = cluster.node(5 - leaderId);
+  await stale.kill("SIGKILL");
+  await tree.put("degraded", "2");
+  const current = cluster.node(leaderId);
+  return { cluster, raft, admin, groupId, tree, current, stale, record: { key, value } };
 }
 
 function untilGroup(
@@ -62,7 +62,7 @@ function untilGroup(
 }
 
 test("a replaced witness does not elect a replica that lacks entries, regardless of its record", async () => {
-  const { raft, admin, groupId, tree, alone, behind, record } = await lonePair();
+  const { raft, admin, groupId, tree, current, stale, record } = await degradedPair();
   // Simulates dt log recover of the config group.
   const directory = new KvClient(raft, { groupId: 1, tree: "directory" });
   await directory.put(record.key, record.value);
@@ -71,40 +71,40 @@ test("a replaced witness does not elect a replica that lacks entries, regardless
   const { entry } = await admin.groups.renewWitness(groupId);
   const wanted = "kind" in entry ? entry.witness : 0;
   await waitFor("the new witness", async () => {
-    const { groups } = await raft.status(alone);
+    const { groups } = await raft.status(current);
     const { configuration } = groups.find((each) => each.groupId === groupId) ?? {};
     return configuration?.voters.includes(wanted ?? 0) === true &&
       configuration.nextVoters.length === 0
       ? true
       : null;
   });
-  await alone.kill("SIGKILL");
-  await behind.start();
+  await current.kill("SIGKILL");
+  await stale.start();
   const row = await untilGroup(
     admin,
     groupId,
     ({ leaderId, outlook }) => leaderId !== 0 || outlook.advice.includes("record"),
   );
   expect(row.leaderId).toBe(0);
-  await alone.start();
-  expect(await tree.get("alone")).toMatchObject({ kind: "value" });
+  await current.start();
+  expect(await tree.get("degraded")).toMatchObject({ kind: "value" });
 });
 
 test("a witness keeps voting while its group cannot replace it", async () => {
-  const { raft, admin, groupId, tree, alone, behind, record } = await lonePair();
+  const { raft, admin, groupId, tree, current, stale, record } = await degradedPair();
   const { groups } = new ClusterAdmin(raft, { timeoutMs: 2000 });
   const pending = { code: "DT_SERVER_GROUP_PENDING" };
   // The other replica is to be replaced by a node that does not exist.
-  await admin.groups.change(groupId, { members: [alone.nodeId, 9] });
+  await admin.groups.change(groupId, { members: [current.nodeId, 9] });
   await expect(groups.renewWitness(groupId)).rejects.toMatchObject(pending);
-  await alone.kill("SIGKILL");
-  await behind.start();
+  await current.kill("SIGKILL");
+  await stale.start();
   // The config group may have lost its leader, too.
   await untilGroup(admin, groupId, ({ leaderId }) => leaderId === 0);
   await expect(groups.renewWitness(groupId)).rejects.toMatchObject(pending);
-  await behind.kill("SIGKILL");
-  await alone.start();
-  expect(await tree.get("alone")).toMatchObject({ kind: "value" });
+  await stale.kill("SIGKILL");
+  await current.start();
+  expect(await tree.get("degraded")).toMatchObject({ kind: "value" });
 
   await admin.groups.change(groupId, { members: [2, 3] });
   const { entry } = await admin.groups.renewWitness(groupId);
@@ -141,16 +141,16 @@ test("a two-replica group whose witness lost its record tolerates no failure unt
 });
 
 test("a node that returns before the takeover remains a member and keeps its data", async () => {
-  const { admin, groupId, tree, alone, behind } = await lonePair();
-  await alone.kill("SIGKILL");
-  await behind.start();
+  const { admin, groupId, tree, current, stale } = await degradedPair();
+  await current.kill("SIGKILL");
+  await stale.start();
   await untilGroup(admin, groupId, ({ outlook }) => outlook.leaderlessMs > 0);
   const plan = await admin.planTakeOver(groupId);
-  expect(plan.givenUp).toEqual([alone.nodeId]);
-  await alone.start();
-  await untilGroup(admin, groupId, ({ leaderId }) => leaderId === alone.nodeId);
+  expect(plan.givenUp).toEqual([current.nodeId]);
+  await current.start();
+  await untilGroup(admin, groupId, ({ leaderId }) => leaderId === current.nodeId);
   await expect(admin.takeOver(plan)).rejects.toMatchObject({ code: "DT_SERVER_GROUP_INVALID" });
   const { members } = await untilGroup(admin, groupId, () => true);
   expect(members).toEqual([2, 3]);
-  expect(await tree.get("alone")).toMatchObject({ kind: "value" });
+  expect(await tree.get("degraded")).toMatchObject({ kind: "value" });
 });
