@@ -79,7 +79,7 @@ test("a failed start names its cause and releases the data directory", async () 
       message: expect.stringContaining(text),
     });
   }
-  const failure = new Error("of the caller");
+  const failure = new Error("the caller failed");
   const setup = (): never => {
     throw failure;
   };

@@ -232,10 +232,10 @@ describe("a producer", () => {
           : cluster.client.call(command, groupId, ...rest),
     };
     const producer = open(new MqClient(channel, { groupId: 7 }).producer());
-    const refused = { value: "a", partition: 2 };
+    const rejected = { value: "a", partition: 2 };
     const lost = { value: "b", partition: 1 };
-    await expect(producer.sendBatch("orders", [refused, lost])).rejects.toBe(cause);
-    const all = [refused, lost, { value: "c", partition: 0 }];
+    await expect(producer.sendBatch("orders", [rejected, lost])).rejects.toBe(cause);
+    const all = [rejected, lost, { value: "c", partition: 0 }];
     await expect(producer.sendBatch("orders", all)).rejects.toMatchObject({
       code: "DT_MQ_INCOMPLETE",
       cause,
@@ -250,10 +250,10 @@ describe("a producer", () => {
     expect(await producer.send("orders", { value: "b" })).toMatchObject({ offset: 0 });
     const other = open(mq.producer({ batchBytes: 1 << 20 }));
     const large = other.send("orders", { value: Buffer.alloc(17 << 20) });
-    const behind = Array.from({ length: 5 }, (_, at) => other.send("orders", { value: `${at}` }));
-    const [first, ...others] = await Promise.allSettled([large, ...behind]);
+    const queued = Array.from({ length: 5 }, (_, at) => other.send("orders", { value: `${at}` }));
+    const [first, ...others] = await Promise.allSettled([large, ...queued]);
     expect(first?.status).toBe("rejected");
-    expect(others.map(({ status }) => status)).toEqual(behind.map(() => "fulfilled"));
+    expect(others.map(({ status }) => status)).toEqual(queued.map(() => "fulfilled"));
   });
 
   it("sends everything on flush or close, including messages that waited for buffer space", async () => {
@@ -394,11 +394,11 @@ describe("a consumer", () => {
     const call = vi.spyOn(cluster.client, "call");
     const seen: string[] = [];
     let rounds = 0;
-    let isAnswered = true;
+    let hasResponded = true;
     let overtaken = 0;
     for await (const message of consumer) {
       seen.push(message.text());
-      overtaken += Number(!isAnswered);
+      overtaken += Number(!hasResponded);
       if (message.offset === 1) {
         await consumer.seek({ offset: 9 });
       } else if (message.offset === 9 && ++rounds === 3) {
@@ -407,8 +407,8 @@ describe("a consumer", () => {
         // The consumer fetches at the end of the partition.
         const calls = call.mock.calls.length;
         await vi.waitFor(() => expect(call.mock.calls.length).toBeGreaterThan(calls));
-        isAnswered = false;
-        const end = (): void => void (isAnswered = true);
+        hasResponded = false;
+        const end = (): void => void (hasResponded = true);
         void Promise.resolve(call.mock.results.at(-1)?.value).then(end, end);
         await consumer.seek("earliest");
       }

@@ -68,8 +68,8 @@ it("reports and resets the offsets of consumer groups", async () => {
     ["orders", 0, 2, "DT_MQ_PARTITION_UNKNOWN"],
     ["none", 0, 0, "DT_MQ_TOPIC_UNKNOWN"],
   ] as const) {
-    const refused = groups.seek("billing", topic, { offset }, partition);
-    await expect(refused).rejects.toMatchObject({ code });
+    const rejected = groups.seek("billing", topic, { offset }, partition);
+    await expect(rejected).rejects.toMatchObject({ code });
   }
   await groups.delete("billing");
   expect(await groups.list()).toEqual([]);

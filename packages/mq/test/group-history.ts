@@ -23,9 +23,9 @@ export class GroupHistory {
     let known: Shares["held"] = [];
     return {
       call: async (command, groupId, encode, asked, decode, options) => {
-        const answer = await channel.call(command, groupId, encode, asked, decode, options);
+        const response = await channel.call(command, groupId, encode, asked, decode, options);
         if (command === MqCommand.join || command === MqCommand.heartbeat) {
-          const { held, revoked } = answer as Shares;
+          const { held, revoked } = response as Shares;
           const { version = 0, released = [] } = asked as Partial<HeartbeatRequest>;
           // A member that was removed, or whose session expired, restarts all its partitions.
           const kept = version === 0 ? [] : known.filter((name) => !released.includes(name));
@@ -35,7 +35,7 @@ export class GroupHistory {
           }
           known = [...held, ...revoked];
         }
-        return answer;
+        return response;
       },
     };
   }

@@ -266,7 +266,7 @@ describe("a consumer group", () => {
     const first: string[] = [];
     const till = follow(first, mq, { ...patient, commitEveryMs: 0, instanceId: "till" });
     await until(() => other.positions().length === 2 && till.positions().length === 2);
-    const placesOf = (member: GroupConsumer): string[] =>
+    const positionsOf = (member: GroupConsumer): string[] =>
       member.positions().map(({ partition, offset }) => `${partition} at ${offset}`);
     const sendTo = async (value: string): Promise<void> => {
       await using producer = mq.producer();
@@ -279,7 +279,7 @@ describe("a consumer group", () => {
     await sendTo("before");
     await until(() => first.length === 2);
     await till.close();
-    const before = placesOf(till);
+    const before = positionsOf(till);
     const groups = new ConsumerGroups(cluster.client, { groupId: GROUPS[0] as number });
     const { members, partitions } = await groups.describe("billing");
     const kept = partitions.filter(({ memberId }) => memberId === till.memberId);
@@ -291,7 +291,7 @@ describe("a consumer group", () => {
     const second: string[] = [];
     const back = follow(second, mq, { ...patient, instanceId: "till" });
     await until(() => back.positions().length === 2);
-    expect(placesOf(back).toSorted()).toEqual(before.toSorted());
+    expect(positionsOf(back).toSorted()).toEqual(before.toSorted());
     await sendTo("after");
     await until(() => second.length === 2);
     expect(second).toEqual(["after", "after"]);
@@ -339,8 +339,8 @@ describe("a consumer group", () => {
     await using producer = mq.producer();
     await producer.send("orders", { value: "x", partition });
     await until(() => seen.length === 1);
-    const refused = { topic: "orders", partition, code: "DT_MQ_NOT_OWNER" };
-    expect(await member.commit()).toEqual([refused]);
+    const rejected = { topic: "orders", partition, code: "DT_MQ_NOT_OWNER" };
+    expect(await member.commit()).toEqual([rejected]);
     const groups = new ConsumerGroups(cluster.client, { groupId: GROUPS[0] as number });
     const { partitions } = await groups.describe("billing");
     expect(partitions.find((each) => each.partition === partition)?.offset).toBeNull();
@@ -465,10 +465,10 @@ describe("a consumer group", () => {
     };
     await readTo(2);
     await readTo(3);
-    const refuses = (): void => {
+    const fails = (): void => {
       throw new Error("not today");
     };
-    await expect(one.run(refuses, { concurrency: 4 })).rejects.toThrow("not today");
+    await expect(one.run(fails, { concurrency: 4 })).rejects.toThrow("not today");
     for await (const messages of one.batches()) {
       seen.push(`${messages.length} from ${messages[0]?.text()}`);
       break;

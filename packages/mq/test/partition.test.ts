@@ -149,9 +149,13 @@ describe("a partition", () => {
 
   it("stores a producer's batches once and in order, across leader changes", async () => {
     cluster = await startMqCluster(3, [GROUP_ID]);
-    const stamp = (sequence: number, epoch = 0): ProducerSequence => ({ id: 77, epoch, sequence });
-    const first = batchOf(values("a", "b"), stamp(0));
-    const second = batchOf(values("c"), stamp(2));
+    const sequenceOf = (sequence: number, epoch = 0): ProducerSequence => ({
+      id: 77,
+      epoch,
+      sequence,
+    });
+    const first = batchOf(values("a", "b"), sequenceOf(0));
+    const second = batchOf(values("c"), sequenceOf(2));
     const both = await Promise.all([
       produce(first),
       produce(first),
@@ -164,13 +168,15 @@ describe("a partition", () => {
     await leader.close();
     expect(await produce(second)).toBe(2);
     expect(await produce(first)).toBe(0);
-    expect(await codeOf(produce(batchOf(values("e"), stamp(4))))).toBe("DT_MQ_SEQUENCE_GAP");
-    expect(await produce(batchOf(values("d"), stamp(3)))).toBe(3);
-    expect(await codeOf(produce(batchOf(values("x"), { ...stamp(1), id: 78 })))).toBe(
+    expect(await codeOf(produce(batchOf(values("e"), sequenceOf(4))))).toBe("DT_MQ_SEQUENCE_GAP");
+    expect(await produce(batchOf(values("d"), sequenceOf(3)))).toBe(3);
+    expect(await codeOf(produce(batchOf(values("x"), { ...sequenceOf(1), id: 78 })))).toBe(
       "DT_MQ_PRODUCER_UNKNOWN",
     );
-    expect(await produce(batchOf(values("e"), stamp(0, 1)))).toBe(4);
-    expect(await codeOf(produce(batchOf(values("x"), stamp(4, 0))))).toBe("DT_MQ_PRODUCER_FENCED");
+    expect(await produce(batchOf(values("e"), sequenceOf(0, 1)))).toBe(4);
+    expect(await codeOf(produce(batchOf(values("x"), sequenceOf(4, 0))))).toBe(
+      "DT_MQ_PRODUCER_FENCED",
+    );
     const { parts } = await fetch([{ groupId: GROUP_ID, offset: 0 }]);
     expect(offsetsOf(parts[0]?.bytes as Buffer)).toEqual([0, 2, 3, 4]);
   });

@@ -232,8 +232,8 @@ export class SimulatedChannel implements MqChannel {
     const endMs = performance.now() + timeoutMs;
     for (;;) {
       try {
-        const answer = await this.#attempt(command, groupId, body, endMs, signal);
-        return decode(answer, 0, answer.length);
+        const response = await this.#attempt(command, groupId, body, endMs, signal);
+        return decode(response, 0, response.length);
       } catch (error) {
         const { status } = error as RpcError;
         if (status !== Status.notLeader && status !== Status.groupStopped) {
@@ -276,8 +276,8 @@ export class SimulatedChannel implements MqChannel {
       reply: (write: Encode<unknown>, value: unknown) => {
         const writer = new ByteWriter(256);
         write(writer, value);
-        const answer = Buffer.from(writer.buf.subarray(0, writer.pos));
-        travel(() => resolve(answer));
+        const response = Buffer.from(writer.buf.subarray(0, writer.pos));
+        travel(() => resolve(response));
       },
       replyEmpty: () => travel(() => resolve(Buffer.alloc(0))),
     } as unknown as IncomingRequest;

@@ -31,8 +31,8 @@ it("a partition has the same state on every replica, through crashes and snapsho
           writer.add({ value, timestampMs: random.int(0, 1000) }, 0);
         }
         const id = random.int(1, 3);
-        const stamp = { id, epoch: random.int(0, 1), sequence: random.int(0, 9) };
-        return { bizType: EntryKind.batch, payload: Buffer.from(writer.seal(stamp, null)) };
+        const sequenceOf = { id, epoch: random.int(0, 1), sequence: random.int(0, 9) };
+        return { bizType: EntryKind.batch, payload: Buffer.from(writer.seal(sequenceOf, null)) };
       },
       state: (partition) => encodePartition(partition).toString("hex"),
     });

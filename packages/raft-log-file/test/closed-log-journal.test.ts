@@ -95,7 +95,7 @@ describe("a log that is closed while some of its flushes are only in the journal
     const data = await DataDirectory.open(
       { path: "/data", clusterId: "c", nodeId: 1 },
       {
-        fileSystem: telling(disk, (path) => late.push(path)),
+        fileSystem: reportingLateUse(disk, (path) => late.push(path)),
         lock: () => Promise.resolve({ release: () => Promise.resolve() }),
         journal: JOURNAL,
       },
@@ -173,7 +173,7 @@ test.each([1.5, 3])(
 );
 
 /** Reports every use of a closed file. On a real system, its descriptor may already belong to another file. */
-function telling(disk: FaultyDisk, onLate: (path: string) => void): FileSystem {
+function reportingLateUse(disk: FaultyDisk, onLate: (path: string) => void): FileSystem {
   const open: FileSystem["open"] = async (path, mode) => {
     const file = await disk.open(path, mode);
     let isOpen = true;

@@ -100,7 +100,7 @@ export class Member {
   }
 
   /** Appends unreplicated entries, as if this member had led `term`. The server must be stopped. */
-  async appendAlone(groupId: number, term: number, count: number): Promise<number> {
+  async appendUnreplicated(groupId: number, term: number, count: number): Promise<number> {
     await this.vote(groupId, term, this.nodeId);
     const log = this.#log(groupId);
     const { lastIndex, lastChain } = await log.open();

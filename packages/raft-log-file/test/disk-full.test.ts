@@ -7,8 +7,8 @@ import type { Write } from "@dt/raft";
 
 describe("a full disk", () => {
   test.each([
-    ["refuses everything queued", false],
-    ["that copies on write refuses everything queued", true],
+    ["rejects all queued writes", false],
+    ["with copy-on-write rejects all queued writes", true],
   ])(
     "D15 %s, keeps acknowledged entries, and recovers when there is space",
     async (_how, copies) => {
@@ -56,8 +56,8 @@ describe("a full disk", () => {
     const { disk, maker, log } = await fixture();
     disk.fault = ({ kind, bytes }) =>
       kind === "write" ? { error: "ENOSPC", afterBytes: bytes > 32 ? 32 + 144 + 70 : 0 } : null;
-    const refused = maker.write(maker.filled(1, 3, 100));
-    expect(await codesOf(log, [refused])).toEqual(["DT_LOG_NO_SPACE"]);
+    const rejected = maker.write(maker.filled(1, 3, 100));
+    expect(await codesOf(log, [rejected])).toEqual(["DT_LOG_NO_SPACE"]);
     const killed = disk.afterKill();
     const found = await openOn(killed);
     expect(found.state.lastIndex).toBe(3);
@@ -81,8 +81,8 @@ describe("a full disk", () => {
     const { disk, maker, log } = await fixture();
     disk.capacityBytes = disk.usedBytes + (SMALL.segmentBytes ?? 0);
     // This fills the current segment and the next one, and needs a third.
-    const refused = maker.write(maker.filled(1, 20, 2000));
-    expect(await codesOf(log, [refused])).toEqual(["DT_LOG_NO_SPACE"]);
+    const rejected = maker.write(maker.filled(1, 20, 2000));
+    expect(await codesOf(log, [rejected])).toEqual(["DT_LOG_NO_SPACE"]);
     maker.cutFrom(3);
     disk.capacityBytes = Infinity;
     await store(log, maker.write(maker.filled(1, 3, 500)));
@@ -144,7 +144,7 @@ describe("a full disk", () => {
     expect(await readRecords(after.log, after.state.lastIndex)).toEqual(maker.records);
   });
 
-  /** Fails every matching operation for a minute of writes, as a full disk does. */
+  /** Fails every matching operation for 60 write attempts, as a full disk does. */
   async function fullFor(
     it: Fixture,
     matches: (operation: Operation) => boolean,

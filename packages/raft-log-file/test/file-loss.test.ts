@@ -92,7 +92,7 @@ const HARMS: Record<string, (disk: FaultyDisk, path: string) => void> = {
   "garbled in its header": (disk, path) => disk.damage(path, (content) => garble(content, 28, 64)),
 };
 
-type Outcome = "whole" | "repairs from peers" | "refuses";
+type Outcome = "whole" | "repairs from peers" | "is rejected";
 
 /** Expects a rejection that names the file. For a missing segment, it may name the directory or a neighbor. */
 function rejection(error: unknown, path: string): Outcome {
@@ -102,7 +102,7 @@ function rejection(error: unknown, path: string): Outcome {
   const { file } = error.fault;
   const isSegmentNearby = path.endsWith(".log") && file.startsWith(dirname(path));
   expect(isSegmentNearby ? path : file).toBe(path);
-  return "refuses";
+  return "is rejected";
 }
 
 /** A log that reports neither a gap nor a lost end may vote, so it must have everything. */

@@ -298,10 +298,10 @@ describe("a crash at any point of a workload with compaction", async () => {
   const { length } = await operationsOf(life, newDisk());
 
   test.each([
-    ["nothing that was not synced survives", 0, () => NOTHING_SURVIVES],
+    ["no unsynced data survives", 0, () => NOTHING_SURVIVES],
     ["everything survives, the last write in part", 1000, () => EVERYTHING_SURVIVES],
-    ["any sectors survive", Infinity, (i: number) => randomCrash(new SimRandom(i))],
-    ["any other sectors survive", Infinity, (i: number) => randomCrash(new SimRandom(~i))],
+    ["random sectors survive", Infinity, (i: number) => randomCrash(new SimRandom(i))],
+    ["other random sectors survive", Infinity, (i: number) => randomCrash(new SimRandom(~i))],
   ])("D2 D17 D18 D22 %s", async (_name, afterBytes, choices) => {
     for (let moment = 0; moment < length; moment++) {
       const disk = newDisk();

@@ -46,21 +46,21 @@ describe("flushes that are in the journal but not yet in their segments", () => 
 
   test.each([
     ["until it has space", true],
-    ["and are found after a power cut", false],
+    ["and are recovered after a power failure", false],
   ])("stay there on a full disk that rejects writes, %s", async (_what, isTakenAgain) => {
     const { disk, data, models, members } = await hotDirectory(8);
     disk.capacityBytes = disk.usedBytes + (40 << 10);
-    const refused: (string | null)[] = [];
-    for (let round = 0; round < 200 && refused.length < 40; round++) {
+    const rejected: (string | null)[] = [];
+    for (let round = 0; round < 200 && rejected.length < 40; round++) {
       const width = round % 3 === 0 ? 2 : 8; // Some rounds have too few writers to share a sync.
       for (const each of members.slice(0, width).map((member) => tryWrite(member, 700))) {
         const code = await each;
         if (code !== null) {
-          refused.push(code);
+          rejected.push(code);
         }
       }
     }
-    expect(new Set(refused)).toEqual(new Set(["DT_LOG_NO_SPACE"]));
+    expect(new Set(rejected)).toEqual(new Set(["DT_LOG_NO_SPACE"]));
     disk.capacityBytes = Infinity;
     if (isTakenAgain) {
       await writeAll(members, 700);
@@ -83,9 +83,9 @@ describe("flushes that are in the journal but not yet in their segments", () => 
         operation.kind === "write" && isSegment(operation) && operation.bytes > FRAME_BYTES
           ? { error: "ENOSPC", afterBytes: operation.bytes - 100 }
           : null;
-      const [alone] = members;
-      expect(await tryWrite(alone as Member, 700)).toBe("DT_LOG_NO_SPACE");
-      expect(await tryWrite(alone as Member, 600)).toBe("DT_LOG_NO_SPACE");
+      const [degraded] = members;
+      expect(await tryWrite(degraded as Member, 700)).toBe("DT_LOG_NO_SPACE");
+      expect(await tryWrite(degraded as Member, 600)).toBe("DT_LOG_NO_SPACE");
       disk.fault = () => null;
       if (then === "write") {
         await writeAll(members, 700);
@@ -140,10 +140,10 @@ test("a failed deferred segment sync stops its log, and the journal keeps the ac
   const { disk, data, models, members } = await hotDirectory(8, JOURNAL);
   disk.fault = ({ kind, path }) =>
     kind === "sync" && path.startsWith("/data/2/log") ? { error: "EIO", forgets: true } : null;
-  let refused = 0;
-  for (let round = 0; round < 40 && refused === 0; round++) {
+  let rejected = 0;
+  for (let round = 0; round < 40 && rejected === 0; round++) {
     const codes = await codesOf(members);
-    refused = codes.filter((code) => code === "DT_LOG_POISONED").length;
+    rejected = codes.filter((code) => code === "DT_LOG_POISONED").length;
     for (const [i, { model, maker }] of members.entries()) {
       if (codes[i] === null) {
         model.adopt({ ...model.acked, hardState: HARD_STATE, records: [...maker.records] });
@@ -152,7 +152,7 @@ test("a failed deferred segment sync stops its log, and the journal keeps the ac
       }
     }
   }
-  expect(refused).toBe(1);
+  expect(rejected).toBe(1);
   await data.close().catch(() => {});
   const crashed = disk.crash(NOTHING_SURVIVES);
   const after = await openOn(crashed, JOURNAL);

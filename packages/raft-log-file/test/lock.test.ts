@@ -139,7 +139,7 @@ test("a path of any length can be locked without descriptor paths, and both meth
 test("a data directory is made private, even if it was accessible to other users", async () => {
   const base = await newDirectory();
   const path = join(base, "data");
-  const rights = async (name: string): Promise<string> =>
+  const modeOf = async (name: string): Promise<string> =>
     ((await stat(join(path, name))).mode & 0o777).toString(8);
   for (const extra of [null, null, "notes"]) {
     if (extra !== null) {
@@ -149,7 +149,7 @@ test("a data directory is made private, even if it was accessible to other users
     await data.log(1).open();
     const own = ["1", "1/log", "LOCK", "identity", "1/status"];
     const rest = extra === null ? "700" : "755";
-    expect([await rights("."), ...(await Promise.all(own.map(rights)))]).toEqual([
+    expect([await modeOf("."), ...(await Promise.all(own.map(modeOf)))]).toEqual([
       rest,
       "700",
       "700",
@@ -162,7 +162,7 @@ test("a data directory is made private, even if it was accessible to other users
     await chmod(join(path, "1"), 0o755);
     await chmod(join(path, "identity"), 0o644);
   }
-  expect(await rights("notes")).toBe("644");
+  expect(await modeOf("notes")).toBe("644");
 });
 
 test("a contender that withdraws lets a waiting contender proceed", async () => {

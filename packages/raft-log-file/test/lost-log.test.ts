@@ -70,9 +70,9 @@ test("D24 planRepair reports a snapshot without its log, and a group that is not
   }
   await disk.makeDirectory("/data/8");
   const plan = async () => (await planRepair("/data", disk)).groups;
-  const refusal = { code: "DT_LOG_CORRUPT", file: "/data/7/status" };
+  const rejection = { code: "DT_LOG_CORRUPT", file: "/data/7/status" };
   const expected = [
-    { groupId: 7, refusal },
+    { groupId: 7, refusal: rejection },
     { groupId: 8, refusal: null, damaged: [] },
   ];
   expect(await plan()).toMatchObject(expected);
@@ -81,9 +81,9 @@ test("D24 planRepair reports a snapshot without its log, and a group that is not
 });
 
 test.each([
-  ["is gone although it was acknowledged", (disk: FaultyDisk) => cutEnd(disk)],
-  ["is there without its status", (disk: FaultyDisk) => disk.lose("/data/7/status")],
-  ["is gone with all segments", (disk: FaultyDisk) => disk.lose(segmentIn7)],
+  ["was acknowledged but is missing", (disk: FaultyDisk) => cutEnd(disk)],
+  ["exists without its status", (disk: FaultyDisk) => disk.lose("/data/7/status")],
+  ["is missing with all segments", (disk: FaultyDisk) => disk.lose(segmentIn7)],
 ])("planRepair predicts the result of opening a log whose end %s", async (_what, damage) => {
   const disk = await stored(5);
   damage(disk);

@@ -32,11 +32,11 @@ describe("a read that fails", () => {
       await store(log, maker.write(maker.filled(1, 1, 4000)));
     }
     await log.close();
-    let refused = 0;
+    let rejected = 0;
     disk.fault = ({ kind, path }) =>
-      kind === "read" && path.endsWith(".idx") && ++refused > 0 ? { error: "EIO" } : null;
+      kind === "read" && path.endsWith(".idx") && ++rejected > 0 ? { error: "EIO" } : null;
     const again = await openOn(disk);
-    expect(refused).toBeGreaterThan(0);
+    expect(rejected).toBeGreaterThan(0);
     expect(await readRecords(again.log, again.state.lastIndex)).toEqual(maker.records);
     await again.log.close();
     expect(disk.openFiles).toBe(0);

@@ -227,8 +227,8 @@ test("G6 deleting a busy group settles its writes, reads and snapshot, and other
   load(7);
   await Promise.all([removing, first.server.removeGroup(7), first.server.removeGroup(99)]);
   // The other nodes continue, and the first one rejects their messages.
-  const refused = first.server.rpc.counters.unroutable;
-  await until(() => first.server.rpc.counters.unroutable > refused + 3);
+  const rejected = first.server.rpc.counters.unroutable;
+  await until(() => first.server.rpc.counters.unroutable > rejected + 3);
   expect(await first.data.groups()).toEqual([8]);
   load(7);
   load(8);
@@ -265,10 +265,10 @@ test("a voter that deleted its data votes for no candidate that lacks its acknow
   const hosts = (await startHosts(3)) as [Host, Host, Host];
   const groups = await Promise.all(hosts.map((host) => host.add(7)));
   await until(() => hosts.some((host) => host.leads.has(7)));
-  const behind = hosts.find((host) => !host.leads.has(7)) as Host;
-  const [holder, remover] = hosts.filter((host) => host !== behind) as [Host, Host];
-  await behind.stop();
-  const holders = groups.filter((_, i) => hosts[i] !== behind);
+  const lagging = hosts.find((host) => !host.leads.has(7)) as Host;
+  const [holder, remover] = hosts.filter((host) => host !== lagging) as [Host, Host];
+  await lagging.stop();
+  const holders = groups.filter((_, i) => hosts[i] !== lagging);
   while (!(await Promise.all(holders.map(write))).includes("done")) {
     // There is no leader yet, or the leader is waiting for one of the two.
   }
@@ -277,13 +277,13 @@ test("a voter that deleted its data votes for no candidate that lacks its acknow
   await holder.stop();
 
   await remover.add(7);
-  await behind.start();
-  await behind.add(7);
+  await lagging.start();
+  await lagging.add(7);
   const { counters } = remover.server.rpc;
   const heard = counters.framesIn;
   // Several times as many frames as an election needs.
   await until(() => counters.framesIn > heard + 30);
-  expect([remover, behind].map((host) => host.leads.has(7))).toEqual([false, false]);
+  expect([remover, lagging].map((host) => host.leads.has(7))).toEqual([false, false]);
 
   await holder.start();
   await holder.add(7);

@@ -157,13 +157,13 @@ describe("a log that is removed", () => {
   test("passes only its term and vote to a later incarnation of its group", async () => {
     const disk = await stored();
     const data = await openOn(disk);
-    const refused = data.log(7, SMALL);
-    refused.setIncarnation(2);
-    await expect(refused.open()).rejects.toMatchObject({
+    const rejected = data.log(7, SMALL);
+    rejected.setIncarnation(2);
+    await expect(rejected.open()).rejects.toMatchObject({
       code: "DT_LOG_FOREIGN_FILE",
       fault: { expected: "incarnation 2 of group 7", found: "incarnation 1 of group 7" },
     });
-    await refused.close();
+    await rejected.close();
     await remove(data, 7);
     expect((await find(data, 3)).found).toEqual({ ...EMPTY, heard: 0, removedEnd: undefined });
     await data.close();

@@ -109,7 +109,7 @@ describe("a member with corrupt entries", () => {
     const [a, b, c] = members as [Member, Member, Member];
     const term = 50;
     await Promise.all([b.vote(1, term, a.nodeId), c.vote(1, term, a.nodeId)]);
-    const last = await a.appendAlone(1, term, 6);
+    const last = await a.appendUnreplicated(1, term, 6);
     await a.damage(1, last - 4);
     const started = a.start(members, [1]);
     // It waits, because only one of the other members has responded.

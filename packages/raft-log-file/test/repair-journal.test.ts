@@ -37,8 +37,8 @@ async function writeToJournal(members: readonly Member[], b: Member): Promise<Pl
   for (;;) {
     const committed = await write(members, 2, 3);
     await until(() => members.every((each) => statusOf(each, 2).appliedIndex >= committed));
-    const behind = await write(members, 3, 1);
-    await until(() => members.every((each) => statusOf(each, 3).appliedIndex >= behind));
+    const later = await write(members, 3, 1);
+    await until(() => members.every((each) => statusOf(each, 3).appliedIndex >= later));
     const place = lastSynced(b.disk, 2);
     if (place?.extent.lastIndex === committed) {
       return place; // Otherwise these entries started a segment and were synced there.

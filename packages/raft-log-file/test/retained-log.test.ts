@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Child } from "./child-process.ts";
 import { APPEND, type Page, READ, RETAIN } from "./retaining-commands.ts";
 
-const FOUNDERS = 3;
+const INITIAL_MEMBERS = 3;
 
 /** Processes whose group retains its log, and a client for them. */
 class Nodes {
@@ -33,7 +33,7 @@ class Nodes {
   async start(...ids: number[]): Promise<void> {
     await Promise.all(
       ids.map(async (id) => {
-        const args = [join(this.#directory, String(id)), String(id), String(FOUNDERS)];
+        const args = [join(this.#directory, String(id)), String(id), String(INITIAL_MEMBERS)];
         const child = new Child("retaining-node.js", [...args, ...this.#ports.map(String)]);
         this.#children.set(id, child);
         await child.untilLines(1);

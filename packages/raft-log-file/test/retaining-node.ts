@@ -12,7 +12,7 @@ import { DataDirectory } from "../src/directory/data-directory.ts";
 import { APPEND, type Page, READ, RETAIN } from "./retaining-commands.ts";
 
 /** Stores only the first retained index, not the entries. */
-class Marks implements StateMachine<number> {
+class RetentionMark implements StateMachine<number> {
   #firstRetained = 1;
 
   firstRetainedIndex(): number {
@@ -44,23 +44,23 @@ class Marks implements StateMachine<number> {
   }
 }
 
-const [path = "", id = "", founders = "", ...ports] = process.argv.slice(2);
+const [path = "", id = "", initialMembers = "", ...ports] = process.argv.slice(2);
 // Exit when the test process exits.
 process.stdin.on("end", () => process.kill(process.pid, "SIGKILL")).resume();
 const nodeId = Number(id);
 const all = ports.map((port, i) => ({ nodeId: i + 1, host: "127.0.0.1", port: Number(port) }));
-const isFounder = nodeId <= Number(founders);
+const isInitialMember = nodeId <= Number(initialMembers);
 const identity = { clusterId: "retaining", nodeId };
 const data = await DataDirectory.open({ path, ...identity });
 const server = new RaftServer({
   ...identity,
-  members: isFounder ? all.slice(0, Number(founders)) : [],
+  members: isInitialMember ? all.slice(0, Number(initialMembers)) : [],
   listen: { host: "127.0.0.1", port: Number(ports[nodeId - 1]) },
   stores: data.peers,
 });
 const group = await server.addGroup({
   groupId: 1,
-  stateMachine: new Marks(),
+  stateMachine: new RetentionMark(),
   log: data.log(1, { segmentBytes: 16 << 10, dropDelayMs: 0 }),
   snapshots: data.snapshots(1),
   options: {

@@ -126,16 +126,16 @@ describe("G3 groups that write in one turn", () => {
 
   test.each([
     ["", false],
-    [", and an earlier version cut it", true],
+    [", and an earlier version truncated it", true],
   ])("are recovered if the journal had no space to restart a file%s", async (_what, isCut) => {
     const { disk, models, members } = await hotDirectory(8, JOURNAL);
-    let isRefused = false;
+    let isRejected = false;
     disk.fault = ({ kind, path, position }) => {
       const isHeader = kind === "write" && path.endsWith("journal-0") && position === 0;
-      isRefused ||= isHeader;
+      isRejected ||= isHeader;
       return isHeader ? { error: "ENOSPC" } : null;
     };
-    while (!isRefused) {
+    while (!isRejected) {
       await writeAll(members, 100);
     }
     const crashed = disk.crash(NOTHING_SURVIVES);

@@ -199,21 +199,21 @@ describe("a snapshot that cannot be stored", () => {
     const whole = await storeWith([10]);
     const first = whole.operations.findIndex(({ path }) => path.endsWith(".tmp"));
     const steps = whole.operations.length - first;
-    let refusals = 0;
+    let rejections = 0;
     for (let step = 0; step < steps; step++) {
       const disk = await storeWith([5]);
       const store = storeOn(disk);
       await store.open();
       let number = 0;
       disk.fault = () => (number++ === step ? { error, afterBytes: 100 } : null);
-      const refused = await save(store, 10).then(
+      const rejected = await save(store, 10).then(
         () => null,
         (reason: { code: string }) => reason.code,
       );
       disk.fault = () => null;
-      if (refused !== null) {
-        expect(refused).toBe(code);
-        refusals++;
+      if (rejected !== null) {
+        expect(rejected).toBe(code);
+        rejections++;
       }
       await save(store, 15);
       await store.close();
@@ -224,7 +224,7 @@ describe("a snapshot that cannot be stored", () => {
       await reopened.close();
       expect(disk.openFiles).toBe(0);
     }
-    expect(refusals).toBeGreaterThan(5);
+    expect(rejections).toBeGreaterThan(5);
   });
 });
 

@@ -10,7 +10,7 @@ function takesPart(member: Member): boolean {
 }
 
 /** The number of peer connections that this member has rejected. */
-function refusals(member: Member): number {
+function rejections(member: Member): number {
   return member.server?.rpc.counters.handshakesFailed ?? 0;
 }
 
@@ -21,7 +21,7 @@ describe("a member that restarts without its data", () => {
     c.disk = new FaultyDisk();
     await Promise.all([a.start(members, [1]), c.start(members, [1])]);
     // This member would complete a majority, so it must not count.
-    await until(() => refusals(a) >= 6);
+    await until(() => rejections(a) >= 6);
     expect(takesPart(c)).toBe(false);
     expect(statusOf(a, 1).role).not.toBe("leader");
     await b.start(members, [1]);
@@ -57,9 +57,9 @@ describe("a member that restarts without its data", () => {
     c.disk = old;
     await a.start(members, [1]);
     for (let i = 0; i < 3; i++) {
-      const before = refusals(a);
+      const before = rejections(a);
       await c.start(members, [1]);
-      await until(() => refusals(a) >= before + 3);
+      await until(() => rejections(a) >= before + 3);
       expect(takesPart(c)).toBe(false);
       await c.stop();
     }
@@ -95,10 +95,10 @@ describe("a member that restarts without its data", () => {
         { fileSystem: a.disk, lock: async () => ({ release: async () => {} }) },
       );
     const data = await open();
-    const book = data.peers;
-    expect(book.knownStore(2)).toMatch(/^[0-9a-f]{32}$/);
-    expect(book.knownStore(3)).toMatch(/^[0-9a-f]{32}$/);
-    expect(book.knownStore(2)).not.toBe(book.knownStore(3));
+    const registry = data.peers;
+    expect(registry.knownStore(2)).toMatch(/^[0-9a-f]{32}$/);
+    expect(registry.knownStore(3)).toMatch(/^[0-9a-f]{32}$/);
+    expect(registry.knownStore(2)).not.toBe(registry.knownStore(3));
     await data.close();
     a.disk.flipBit(`${pathOf(1)}/peers`, 20 * 8);
     await expect(open()).rejects.toMatchObject({

@@ -15,7 +15,7 @@ test("an `onFlush` that throws blocks no write, and causes an uncaught exception
     process.removeAllListeners("uncaughtException");
     handlers.forEach((handler) => process.on("uncaughtException", handler));
   });
-  const failure = new Error("the program's own");
+  const failure = new Error("the callback failed");
   const onFlush = (): void => {
     throw failure;
   };
@@ -111,7 +111,7 @@ describe("a sync that fails", () => {
 test.each([
   ["made", 1],
   ["opened for its flushes", 2],
-  ["opened for its zeros", 3],
+  ["opened for preallocation", 3],
 ])("a segment that cannot be %s in advance does not stop the log", async (_what, number) => {
   const { disk, maker, log } = await fixture();
   let opens = 0;

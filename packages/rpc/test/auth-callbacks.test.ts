@@ -79,7 +79,7 @@ const holder = await authority.issue("alice");
 testFunctions([
   credentialsRow("start", () => ci.start()),
   credentialsRow("first", () => Buffer.from("t0ken")),
-  credentialsRow("step", () => Buffer.from("an answer")),
+  credentialsRow("step", () => Buffer.from("a response")),
   credentialsRow("finish", () => {}),
   mechanismRow("ServerMechanism.start", startTokens, (fn) => ({ ...tokens, start: fn })),
   mechanismRow(

@@ -17,11 +17,11 @@ import {
   type ServerMechanism,
 } from "../src/index.ts";
 import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
-import { alice, ci, refusalOf, scram, tokens } from "./support/credentials.ts";
+import { alice, ci, rejectionOf, scram, tokens } from "./support/credentials.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawConnect, rawServer } from "./support/raw-peer.ts";
-import { unreadableRefusal } from "./support/unreadable-refusal.ts";
+import { unreadableRejection } from "./support/unreadable-rejection.ts";
 import { until } from "./support/until.ts";
 
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };
@@ -125,7 +125,7 @@ describe("a server that requires authentication", () => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram, tokens] } });
     const reasons: RpcError[] = [];
     server.onRefused((error) => reasons.push(error));
-    expect(await refusalOf(address, auth)).toMatchObject(UNAUTHENTICATED);
+    expect(await rejectionOf(address, auth)).toMatchObject(UNAUTHENTICATED);
     expect(reasons.map(({ code }) => code)).toEqual(["DT_RPC_UNAUTHENTICATED"]);
     expect(server.connections.size).toBe(0);
   });
@@ -134,8 +134,8 @@ describe("a server that requires authentication", () => {
     const { server, address } = await startServer({ auth: { mechanisms: [scram] } });
     const reasons: string[] = [];
     server.onRefused((error) => reasons.push(error.message));
-    const wrong = await refusalOf(address, scramCredentials("alice", "x"));
-    const unknown = await refusalOf(address, scramCredentials("mallory", "x"));
+    const wrong = await rejectionOf(address, scramCredentials("alice", "x"));
+    const unknown = await rejectionOf(address, scramCredentials("mallory", "x"));
     expect(wrong.message).toBe(unknown.message);
     expect(reasons[1]).toContain("mallory");
   });
@@ -143,7 +143,7 @@ describe("a server that requires authentication", () => {
   test("rejects certificate authentication without a certificate", async () => {
     const { address } = await startServer({ auth: { mechanisms: [certificateAuth()] } });
     const auth = { ...ci, name: "EXTERNAL" };
-    expect(await refusalOf(address, auth)).toMatchObject(UNAUTHENTICATED);
+    expect(await rejectionOf(address, auth)).toMatchObject(UNAUTHENTICATED);
   });
 
   test("serves no request before the client is authenticated", async () => {
@@ -161,7 +161,7 @@ describe("a server that requires authentication", () => {
 
   test.each([
     ["a malformed message", [offer("SCRAM-SHA-256", "n,,oops")]],
-    ["the name of no mechanism", [offer("\u0000\uffff", "x")]],
+    ["an invalid mechanism name", [offer("\u0000\uffff", "x")]],
     ["a name only", [offer("SCRAM-SHA-256", "")]],
     ["64 KiB in a message", [offer("SCRAM-SHA-256", "n".repeat(65_000))]],
   ])("rejects %s", async (_name, frames) => {
@@ -197,7 +197,7 @@ describe("a server that requires authentication", () => {
     const peer = await rawConnect(address);
     peer.sendBytes(offer("SCRAM-SHA-256", "n,,n=alice,r=abc"));
     await peer.frame();
-    peer.sendBytes(unreadableRefusal());
+    peer.sendBytes(unreadableRejection());
     await peer.closed();
     expect(codes).toEqual(["DT_RPC_REFUSED"]);
   });
@@ -223,19 +223,19 @@ describe("a server that requires authentication", () => {
     ],
   ])("rejects the client if the user lookup %s", async (_name, users) => {
     const { address } = await startServer({ auth: { mechanisms: [scramAuth(users)] } });
-    expect(await refusalOf(address, alice)).toMatchObject(UNAUTHENTICATED);
+    expect(await rejectionOf(address, alice)).toMatchObject(UNAUTHENTICATED);
   });
 });
 
 describe("a client with credentials", () => {
   /** Responds to an offer like a server without authentication, or like an impostor. */
-  async function skipping(answer: Buffer): Promise<RpcError> {
+  async function skipping(response: Buffer): Promise<RpcError> {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address, auth: alice });
     const connecting = failureOf(client.connect());
     await until(() => peers.length > 0, "a connection");
     await peers[0]!.frame();
-    peers[0]!.sendBytes(answer);
+    peers[0]!.sendBytes(response);
     const error = await connecting;
     await client.close();
     await peers[0]!.closed();
@@ -249,20 +249,20 @@ describe("a client with credentials", () => {
     });
 
   test.each([
-    ["skips it", encodeAcceptance(1, RAW_IDENTITY, RAW_LIMITS)],
+    ["skips authentication", encodeAcceptance(1, RAW_IDENTITY, RAW_LIMITS)],
     ["accepts without a challenge", accepted("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=")],
     [
       "names another mechanism",
       encodeAcceptance(1, RAW_IDENTITY, RAW_LIMITS, { mechanism: "TOKEN", data: Buffer.alloc(0) }),
     ],
-  ])("rejects a server that %s", async (_name, answer) => {
-    const error = await skipping(answer);
+  ])("rejects a server that %s", async (_name, response) => {
+    const error = await skipping(response);
     expect(error).toMatchObject({ code: "DT_RPC_UNAUTHENTICATED", mayHaveExecuted: false });
   });
 
   test("rejects a real server without authentication", async () => {
     const { server, address } = await startServer();
-    expect((await refusalOf(address, alice)).code).toBe("DT_RPC_UNAUTHENTICATED");
+    expect((await rejectionOf(address, alice)).code).toBe("DT_RPC_UNAUTHENTICATED");
     await until(() => server.connections.size === 0, "the end of the connection");
   });
 
@@ -290,7 +290,7 @@ describe("a client with credentials", () => {
       },
     };
     const { address } = await startServer({ auth: { mechanisms: [blind] } });
-    expect((await refusalOf(address, alice)).code).toBe("DT_RPC_UNAUTHENTICATED");
+    expect((await rejectionOf(address, alice)).code).toBe("DT_RPC_UNAUTHENTICATED");
   });
 
   test("sends no token over a network without TLS", () => {

@@ -55,7 +55,7 @@ describe("authorize", () => {
       authorize() {
         calls++;
         if (calls === 1) {
-          throw new Error("no verdict");
+          throw new Error("no decision");
         }
         return true;
       },
@@ -68,7 +68,7 @@ describe("authorize", () => {
   });
 
   test("can be async, and requests and one-ways keep their order", async () => {
-    const waiting: ((verdict: boolean) => void)[] = [];
+    const waiting: ((isAllowed: boolean) => void)[] = [];
     const { server, address } = await startServer({
       authorize: (_identity, command) =>
         command === ECHO || new Promise((resolve) => waiting.push(resolve)),
@@ -97,7 +97,7 @@ describe("authorize", () => {
   });
 
   test("drops requests that are cancelled or expire while it is pending", async () => {
-    const waiting: ((verdict: boolean) => void)[] = [];
+    const waiting: ((isAllowed: boolean) => void)[] = [];
     const { server, address } = await startServer({
       authorize: () => new Promise((resolve) => waiting.push(resolve)),
     });
@@ -118,7 +118,7 @@ describe("authorize", () => {
   });
 
   test("does not prevent the cancellation of a request queued after a pending decision", async () => {
-    const waiting: ((verdict: boolean) => void)[] = [];
+    const waiting: ((isAllowed: boolean) => void)[] = [];
     const { server, address } = await startServer({
       authorize: () => new Promise((resolve) => waiting.push(resolve)),
     });

@@ -211,8 +211,8 @@ describe("tracing", () => {
   });
 
   test.each([
-    ["a short one", "030002 3030"],
-    ["one that is no ASCII", `030037${"ff".repeat(55)}`],
+    ["too few bytes", "030002 3030"],
+    ["non-ASCII bytes", `030037${"ff".repeat(55)}`],
     ["a field that ends outside of the block", "03ffff 00"],
     ["half a field", "03"],
   ])("drops a traceparent with %s, and serves the request", async (_what, block) => {

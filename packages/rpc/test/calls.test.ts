@@ -48,8 +48,8 @@ describe("a call", () => {
     const held = holdOn(server.commands);
     const replies = [0, 1, 2].map(() => client.call(257, 0, 5000, writeText, "", readText));
     await until(() => held.length === 3, "the requests");
-    held.reverse().forEach((request, index) => request.reply(writeText, `answer ${index}`));
-    expect(await Promise.all(replies)).toEqual(["answer 2", "answer 1", "answer 0"]);
+    held.reverse().forEach((request, index) => request.reply(writeText, `response ${index}`));
+    expect(await Promise.all(replies)).toEqual(["response 2", "response 1", "response 0"]);
   });
 
   test("without a handler fails with NOT_SUPPORTED", async () => {

@@ -49,14 +49,14 @@ async function churn(): Promise<never> {
  * the number of retries.
  */
 async function send(client: RpcClient, target: string, groupId: number): Promise<number> {
-  let refused = 0;
+  let rejected = 0;
   for (let serial = 0; serial < CALLS; serial++) {
     const name = `${target}/${groupId} from ${own}, ${serial}`;
     for (;;) {
       try {
-        const answer = await client.call(ECHO, groupId, 0, writeText, name, readText);
-        if (answer !== `${target}/${groupId}`) {
-          throw new Error(`${name} was answered by ${answer}`);
+        const response = await client.call(ECHO, groupId, 0, writeText, name, readText);
+        if (response !== `${target}/${groupId}`) {
+          throw new Error(`${name} got the response ${response}`);
         }
         break;
       } catch (error) {
@@ -66,12 +66,12 @@ async function send(client: RpcClient, target: string, groupId: number): Promise
         if (!isAway || error.mayHaveExecuted) {
           throw error;
         }
-        refused++;
+        rejected++;
         await pause();
       }
     }
   }
-  return refused;
+  return rejected;
 }
 
 function pause(): Promise<void> {
@@ -84,8 +84,8 @@ async function callAll(others: Readonly<Record<string, number>>): Promise<number
   const sent = Object.entries(others).map(async ([target, port]) => {
     const client = new RpcClient({ address: { host: "127.0.0.1", port } });
     await client.connect();
-    const refused = await Promise.all(GROUP_IDS.map((groupId) => send(client, target, groupId)));
-    return refused.reduce((sum, count) => sum + count, 0);
+    const rejected = await Promise.all(GROUP_IDS.map((groupId) => send(client, target, groupId)));
+    return rejected.reduce((sum, count) => sum + count, 0);
   });
   return (await Promise.all(sent)).reduce((sum, count) => sum + count, 0);
 }
@@ -99,7 +99,7 @@ process.on("message", (message: Readonly<Record<string, number>> | "report") => 
     process.send?.(handled);
   } else {
     void churn();
-    void callAll(message).then((refused) => process.send?.(refused));
+    void callAll(message).then((rejected) => process.send?.(rejected));
   }
 });
 process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));

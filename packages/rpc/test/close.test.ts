@@ -22,7 +22,7 @@ describe("closing a server", () => {
     const closed = server.close({ drainMs: 20_000 }).then(() => {
       isClosed = true;
     });
-    await until(() => !near.isOpen, "the goodbye");
+    await until(() => !near.isOpen, "the goaway");
     expect((await failureOf(near.call(ECHO, 0, 0, writeText, "", readText))).code).toBe(
       "DT_RPC_STOPPING",
     );
@@ -42,8 +42,8 @@ describe("closing a server", () => {
     const closed = server.close({ drainMs: 20_000 });
     expect((await peer.frame()).slice(8, 16)).toBe("13000004");
     peer.send("0000000c 11 00 0100 00000002 00000000");
-    const refusal = await peer.frame();
-    expect(refusal.slice(16, 32)).toBe(`000000020000000${Status.stopping}`);
+    const rejection = await peer.frame();
+    expect(rejection.slice(16, 32)).toBe(`000000020000000${Status.stopping}`);
     held[0]?.replyEmpty();
     expect((await peer.frame()).slice(16, 32)).toBe("0000000100000000");
     await closed;
@@ -56,8 +56,8 @@ describe("closing a server", () => {
     const closed = server.close({ drainMs: 60_000 });
     expect((await peer.frame()).slice(8, 16)).toBe("13000004");
     peer.send("0000000c 11 00 0100 00000002 00000000");
-    const refusal = await peer.frame();
-    expect(refusal.slice(16, 32)).toBe(`000000020000000${Status.stopping}`);
+    const rejection = await peer.frame();
+    expect(rejection.slice(16, 32)).toBe(`000000020000000${Status.stopping}`);
     peer.socket.end();
     await closed;
     expect(server.connections.size).toBe(0);
@@ -232,7 +232,7 @@ describe("a drain time", () => {
       vi.useRealTimers();
     });
     const closed = server.close({ drainMs: Infinity });
-    await until(() => !near.isOpen, "the goodbye");
+    await until(() => !near.isOpen, "the goaway");
     await vi.advanceTimersByTimeAsync(59_000);
     held[0]?.reply(writeText, "late");
     expect(await call).toBe("late");

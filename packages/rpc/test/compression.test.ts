@@ -171,8 +171,15 @@ describe("a compressed body from a peer", () => {
     expect(gunzipSync(Buffer.from(frame.slice(42), "hex")).equals(text)).toBe(true);
   });
 
-  const refusals: [string, number, Buffer, number, string, Status][] = [
-    ["a bomb that says what it is", bomb.length, bomb, 1, "DT_RPC_BAD_COMPRESSION", Status.invalid],
+  const rejections: [string, number, Buffer, number, string, Status][] = [
+    [
+      "a bomb that declares its compressed size",
+      bomb.length,
+      bomb,
+      1,
+      "DT_RPC_BAD_COMPRESSION",
+      Status.invalid,
+    ],
     [
       "a bomb of 200 MiB",
       200 * 1024 * 1024,
@@ -181,9 +188,9 @@ describe("a compressed body from a peer", () => {
       "DT_RPC_DECOMPRESSED_TOO_LARGE",
       Status.tooLarge,
     ],
-    ["a bomb that says it is small", 2000, bomb, 1, "DT_RPC_BAD_COMPRESSION", Status.invalid],
+    ["a bomb that declares a small size", 2000, bomb, 1, "DT_RPC_BAD_COMPRESSION", Status.invalid],
     [
-      "one that is longer than it says",
+      "a body longer than declared",
       10,
       gzipSync(text),
       1,
@@ -191,7 +198,7 @@ describe("a compressed body from a peer", () => {
       Status.invalid,
     ],
     [
-      "one that is shorter than it says",
+      "a body shorter than declared",
       99_999,
       gzipSync(text),
       1,
@@ -199,7 +206,7 @@ describe("a compressed body from a peer", () => {
       Status.invalid,
     ],
     [
-      "one that is cut off",
+      "a truncated body",
       text.length,
       gzipSync(text).subarray(0, 50),
       1,
@@ -224,7 +231,7 @@ describe("a compressed body from a peer", () => {
       Status.invalid,
     ],
     [
-      "an empty one",
+      "an empty body",
       0,
       gzipSync(Buffer.alloc(0)),
       1,
@@ -235,19 +242,26 @@ describe("a compressed body from a peer", () => {
 
   if (HAS_ZSTD) {
     const zstdBomb = zlib.zstdCompressSync(Buffer.alloc(64 * 1024 * 1024));
-    refusals.push(["a bomb of zstd", 2000, zstdBomb, 2, "DT_RPC_BAD_COMPRESSION", Status.invalid]);
+    rejections.push([
+      "a bomb of zstd",
+      2000,
+      zstdBomb,
+      2,
+      "DT_RPC_BAD_COMPRESSION",
+      Status.invalid,
+    ]);
   }
 
-  test.each(refusals)("%s is rejected, and the connection stays open", async (...refusal) => {
-    const [, byteCount, compressed, algorithm, code, status] = refusal;
+  test.each(rejections)("%s is rejected, and the connection stays open", async (...rejection) => {
+    const [, byteCount, compressed, algorithm, code, status] = rejection;
     const { peer, server, connection } = await rawPair();
     peer.send(compressedFrame("11", ECHO, 9, byteCount, compressed, algorithm));
-    const answer = await peer.frame();
-    expect([answer.slice(8, 12), answer.slice(16, 32)]).toEqual([
+    const response = await peer.frame();
+    expect([response.slice(8, 12), response.slice(16, 32)]).toEqual([
       "1202",
       `00000009${hex(status, 8)}`,
     ]);
-    expect(Buffer.from(answer, "hex").toString("latin1")).toContain(code);
+    expect(Buffer.from(response, "hex").toString("latin1")).toContain(code);
     expect(server.counters.badCompressedBodies).toBe(1);
     peer.send(`0000000d 1100 ${hex(ECHO, 4)} 0000000a 00000000 61`);
     expect(await peer.frame()).toBe(`0000000d1200${hex(ECHO, 4)}0000000a0000000061`);
@@ -278,8 +292,8 @@ describe("a compressed body from a peer", () => {
     await peer.frame();
     const { log } = await takes.next();
     peer.send(compressedFrame("13", 8, 9, 10, Buffer.from("garbage")));
-    const answer = await peer.frame();
-    expect(answer.slice(8, 32)).toBe("1202012c0000000900000001");
+    const response = await peer.frame();
+    expect(response.slice(8, 32)).toBe("1202012c0000000900000001");
     expect(log.error?.fault).toMatchObject({ violation: "DT_RPC_STREAM_MESSAGE" });
   });
 

@@ -157,8 +157,8 @@ describe("a deadline", () => {
     // The first reply fills the send buffer, so the second request is queued. Its timeout is 20 ms.
     peer.send("0000000c 11 00 012c 00000001 00000000 0000000c 11 00 012c 00000002 00004e20");
     await until(() => handled === 1, "the first request");
-    const putAsideMs = performance.now();
-    await until(() => performance.now() > putAsideMs + 40, "the deadline");
+    const queuedMs = performance.now();
+    await until(() => performance.now() > queuedMs + 40, "the deadline");
     peer.socket.resume();
     await until(() => server.counters.expiredBeforeHandling === 1, "the drop");
     expect(handled).toBe(1);

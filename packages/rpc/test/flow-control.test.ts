@@ -12,13 +12,13 @@ describe("the sender's permits", () => {
     const calls = Array.from({ length: 10 }, (_, index) =>
       client.call(HOLD, 0, 20_000, writeText, `${index}`, readText),
     );
-    for (let answered = 0; answered < 10; answered++) {
-      await until(() => held.length > answered, "the next request");
-      expect(held.length).toBeLessThanOrEqual(answered + 3);
-      held[answered]?.reply(writeText, `answer ${answered}`);
+    for (let responded = 0; responded < 10; responded++) {
+      await until(() => held.length > responded, "the next request");
+      expect(held.length).toBeLessThanOrEqual(responded + 3);
+      held[responded]?.reply(writeText, `response ${responded}`);
     }
     expect(await Promise.all(calls)).toEqual(
-      Array.from({ length: 10 }, (_, index) => `answer ${index}`),
+      Array.from({ length: 10 }, (_, index) => `response ${index}`),
     );
     expect(server.counters.flowControlRefusals).toBe(0);
     expect(near.pendingCalls).toBe(0);
@@ -31,10 +31,10 @@ describe("the sender's permits", () => {
     const calls = Array.from({ length: 9 }, () =>
       client.call(HOLD, 0, 20_000, writeBytes, body, readLength),
     );
-    for (let answered = 0; answered < 9; answered++) {
-      await until(() => held.length > answered, "the next request");
-      expect(held.length).toBeLessThanOrEqual(answered + 3);
-      held[answered]?.replyEmpty();
+    for (let responded = 0; responded < 9; responded++) {
+      await until(() => held.length > responded, "the next request");
+      expect(held.length).toBeLessThanOrEqual(responded + 3);
+      held[responded]?.replyEmpty();
     }
     await Promise.all(calls);
     expect(server.counters.flowControlRefusals).toBe(0);
@@ -65,9 +65,9 @@ describe("the sender's permits", () => {
     );
     const error = await failureOf(client.call(HOLD, 0, 20_000, writeText, "", readText));
     expect(error.fault).toMatchObject({ waitingCalls: 5, limit: 5 });
-    for (let answered = 0; answered < 6; answered++) {
-      await until(() => held.length > answered, "the next request");
-      held[answered]?.replyEmpty();
+    for (let responded = 0; responded < 6; responded++) {
+      await until(() => held.length > responded, "the next request");
+      held[responded]?.replyEmpty();
     }
     await Promise.all(calls);
   });
@@ -90,9 +90,9 @@ describe("the receiver's limits", () => {
     for (const seq of [1, 2, 3]) {
       peer.send(`0000000c 11 00 0101 0000000${seq} 00000000`);
     }
-    const refusal = await peer.frame();
-    expect(refusal.slice(8, 32)).toBe("12020101" + "00000003" + "00000007");
-    expect(refusal).toContain(Buffer.from("DT_RPC_RECEIVER_FULL").toString("hex"));
+    const rejection = await peer.frame();
+    expect(rejection.slice(8, 32)).toBe("12020101" + "00000003" + "00000007");
+    expect(rejection).toContain(Buffer.from("DT_RPC_RECEIVER_FULL").toString("hex"));
     expect(server.counters.flowControlRefusals).toBe(1);
     held[0]?.replyEmpty();
     peer.send("0000000c 11 00 0101 00000004 00000000");

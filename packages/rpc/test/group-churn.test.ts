@@ -145,14 +145,14 @@ test("each message has one outcome from its own group while groups are added and
   await until(() => ledger.notesHandled + nacks === notes, "the end of all one-ways");
   expect(ledger.misrouted).toEqual([]);
   expect(ledger.outcomes.size).toBe(clients.length * ROUNDS * GROUP_IDS.length * CALLS_PER_GROUP);
-  const refused = checkOutcomes(ledger);
-  expect(refused).toBeGreaterThan(0);
-  expect(refused).toBeLessThan(ledger.outcomes.size);
+  const rejected = checkOutcomes(ledger);
+  expect(rejected).toBeGreaterThan(0);
+  expect(rejected).toBeLessThan(ledger.outcomes.size);
 });
 
 /** Checks that a reply means one execution and a rejection means none. Returns the number of rejections. */
 function checkOutcomes(ledger: Ledger): number {
-  let refused = 0;
+  let rejected = 0;
   for (const [name, outcomes] of ledger.outcomes) {
     const [outcome] = outcomes;
     if (outcomes.length !== 1 || outcome === undefined) {
@@ -164,8 +164,8 @@ function checkOutcomes(ledger: Ledger): number {
     } else {
       expect([Status.groupNotFound, Status.groupStopped]).toContain(outcome.status);
       expect([outcome.mayHaveExecuted, handled]).toEqual([false, 0]);
-      refused++;
+      rejected++;
     }
   }
-  return refused;
+  return rejected;
 }

@@ -19,7 +19,7 @@ test("three processes call each other's changing groups, and nothing is lost, du
     const others = NAMES.map((name, j) => [name, ports[j]]).filter((_, j) => j !== i);
     child.send(Object.fromEntries(others) as Record<string, number>);
   });
-  const refused = await ended;
+  const rejected = await ended;
   const reports = next<string[]>();
   children.forEach((child) => child.send("report"));
   const handled = (await reports).flat();
@@ -28,7 +28,7 @@ test("three processes call each other's changing groups, and nothing is lost, du
   // Each message was handled by the group that it was sent to.
   expect(handled.filter((line) => !isAtHome(line))).toEqual([]);
   // Some messages arrived while their group was removed.
-  expect(Math.max(...refused)).toBeGreaterThan(0);
+  expect(Math.max(...rejected)).toBeGreaterThan(0);
 });
 
 /** In "a/17 a/17 from b, 5", the first part is the group that handled the message, and the second is its target. */

@@ -9,10 +9,10 @@ describe("groups", () => {
   test("have their own command tables", async () => {
     const { server, client } = await startPair();
     for (const groupId of [1, 2, 0xffff_ffff]) {
-      const answer = (request: IncomingRequest): void => {
+      const respond = (request: IncomingRequest): void => {
         request.reply(writeText, `group ${request.groupId}`);
       };
-      server.groups.register(groupId, new CommandTable().on(ECHO, answer));
+      server.groups.register(groupId, new CommandTable().on(ECHO, respond));
     }
     const replies = [1, 2, 0xffff_ffff, 1, 0].map((groupId) =>
       client.call(ECHO, groupId, 5000, writeText, "none", readText),
@@ -78,7 +78,7 @@ describe("groups", () => {
     for (let count = 0; count < 500; count++) {
       client.start(HOLD, 7, 0, writeText, "", after);
     }
-    await until(() => after.failures.length === 500, "the refusals");
+    await until(() => after.failures.length === 500, "the rejections");
     expect(new Set(after.failures.map((error) => error.status))).toEqual(
       new Set([Status.groupStopped]),
     );
@@ -91,7 +91,7 @@ describe("groups", () => {
     expect(isDrained).toBe(false);
     held[0]?.fail(Status.denied, "DT_X", "");
     await drained;
-    await until(() => before.count === 500, "the answers");
+    await until(() => before.count === 500, "the responses");
     expect(before.failures.map((error) => error.remoteCode)).toEqual(["DT_X"]);
     expect(server.groups.exists(7)).toBe(true);
   });

@@ -11,7 +11,7 @@ import {
   rawServer,
   type RawPeer,
 } from "./support/raw-peer.ts";
-import { unreadableRefusal } from "./support/unreadable-refusal.ts";
+import { unreadableRejection } from "./support/unreadable-rejection.ts";
 import { until } from "./support/until.ts";
 
 const OFFER = encodeOffer(RAW_IDENTITY, RAW_LIMITS);
@@ -121,21 +121,16 @@ describe("the handshake", () => {
     ["a ping first", patchedOffer(6, "0002"), "00000001", "DT_RPC_FIRST_FRAME"],
     ["a frame that is too short", Buffer.from("0000000b", "hex"), "00000001", "DT_RPC_FIRST_FRAME"],
     ["a frame that is too long", Buffer.from("00010001", "hex"), "00000001", "DT_RPC_FIRST_FRAME"],
-    [
-      "the words of a browser",
-      Buffer.from("GET / HTTP/1.1\r\n\r\n"),
-      "00000001",
-      "DT_RPC_FIRST_FRAME",
-    ],
+    ["an HTTP request", Buffer.from("GET / HTTP/1.1\r\n\r\n"), "00000001", "DT_RPC_FIRST_FRAME"],
     ["no message", patchedOffer(16, "ffffff"), "00000001", "DT_RPC_FIRST_FRAME"],
   ])("rejects %s with a code and closes", async (_name, bytes, status, code) => {
     const { server, address } = await startServer();
     const peer = await rawConnect(address);
     peer.sendBytes(bytes);
-    const refusal = await peer.frame();
-    expect(refusal.slice(8, 16)).toBe("12020001");
-    expect(refusal.slice(24, 32)).toBe(status);
-    expect(refusal).toContain(hex(code));
+    const rejection = await peer.frame();
+    expect(rejection.slice(8, 16)).toBe("12020001");
+    expect(rejection.slice(24, 32)).toBe(status);
+    expect(rejection).toContain(hex(code));
     await peer.closed();
     expect(server.counters.handshakesFailed).toBe(1);
     expect(server.connections.size).toBe(0);
@@ -173,9 +168,9 @@ describe("the handshake", () => {
     const silent = await rawConnect(address);
     const slow = await rawConnect(address);
     slow.sendBytes(OFFER.subarray(0, 30));
-    const refusal = await slow.frame();
-    expect(refusal.slice(8, 32)).toBe("12020001" + "00000000" + "00000008");
-    expect(refusal).toContain(hex("DT_RPC_HANDSHAKE_TIMEOUT"));
+    const rejection = await slow.frame();
+    expect(rejection.slice(8, 32)).toBe("12020001" + "00000000" + "00000008");
+    expect(rejection).toContain(hex("DT_RPC_HANDSHAKE_TIMEOUT"));
     await Promise.all([silent.closed(), slow.closed()]);
     expect(server.counters.handshakesFailed).toBe(2);
   });
@@ -230,7 +225,7 @@ describe("the handshake", () => {
     const client = new RpcClient({ address });
     const connecting = failureOf(client.connect());
     await until(() => peers.length > 0, "a connection");
-    peers[0]!.sendBytes(unreadableRefusal());
+    peers[0]!.sendBytes(unreadableRejection());
     expect(await connecting).toMatchObject({ code: "DT_RPC_REFUSED", remoteCode: null });
     await client.close();
   });

@@ -54,9 +54,9 @@ describe("a peer that sends one byte at a time", () => {
     endless.set([0, 0, 0xff, 0xff]);
     const peers = await Promise.all(Array.from({ length: 5 }, () => rawConnect(address)));
     const trickling = peers.map((peer) => trickle(peer, endless));
-    const refusals = await Promise.all(peers.map((peer) => peer.frame()));
-    for (const refusal of refusals) {
-      expect(refusal).toContain(hex("DT_RPC_HANDSHAKE_TIMEOUT"));
+    const rejections = await Promise.all(peers.map((peer) => peer.frame()));
+    for (const rejection of rejections) {
+      expect(rejection).toContain(hex("DT_RPC_HANDSHAKE_TIMEOUT"));
     }
     await Promise.all([...trickling, ...peers.map((peer) => peer.closed())]);
     isOver = true;
@@ -140,11 +140,15 @@ describe("peers that never finish the handshake", () => {
         await late.close();
       }
     }
-    const refusals = await Promise.all(peers.map((peer) => peer.frame()));
+    const rejections = await Promise.all(peers.map((peer) => peer.frame()));
     await Promise.all(peers.map((peer) => peer.closed()));
     const codes = ["DT_RPC_TOO_MANY_HANDSHAKES", "DT_RPC_HANDSHAKE_TIMEOUT"].map(hex);
-    expect(refusals.filter((refusal) => !codes.some((code) => refusal.includes(code)))).toEqual([]);
-    expect(refusals.filter((refusal) => refusal.includes(codes[0]!)).length).toBeGreaterThan(0);
+    expect(
+      rejections.filter((rejection) => !codes.some((code) => rejection.includes(code))),
+    ).toEqual([]);
+    expect(rejections.filter((rejection) => rejection.includes(codes[0]!)).length).toBeGreaterThan(
+      0,
+    );
     isOver = true;
     expect(await calling).toBeGreaterThan(0);
     await until(() => server.connections.size === 1, "only the client that calls");

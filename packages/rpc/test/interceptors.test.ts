@@ -176,8 +176,8 @@ describe("interceptors", () => {
     const calls = [HOLD, NOTE].map((command) =>
       client.call(command, 0, 5000, writeText, `${command}`, readText),
     );
-    const refused = await failureOf(client.call(FAIL, 0, 5000, writeText, "", readText));
-    expect(refused.remoteCode).toBe("NOT_TODAY");
+    const rejected = await failureOf(client.call(FAIL, 0, 5000, writeText, "", readText));
+    expect(rejected.remoteCode).toBe("NOT_TODAY");
     expect(log).toEqual([]);
     open();
     await Promise.all(calls);
@@ -321,40 +321,40 @@ describe("a call on behalf of a request", () => {
 
 describe("interceptors that only count", () => {
   test("see each request before the handler and after the response, even if another interceptor rejects it", async () => {
-    const REFUSED = 300;
+    const REJECTED = 300;
     const log: string[] = [];
     const counting: Interceptor = {
       onArrival: ({ command, isOneWay }) => void log.push(`arrival ${command} ${isOneWay}`),
       onAnswer: ({ command }, status, code, durationMs) =>
-        void log.push(`answer ${command} ${status} ${code} ${durationMs >= 0}`),
+        void log.push(`response ${command} ${status} ${code} ${durationMs >= 0}`),
       onRequest: () => void log.push("a request"),
     };
-    const refusing: Interceptor = {
+    const rejecting: Interceptor = {
       onRequest: ({ request }) => {
-        if (request.command === REFUSED) {
+        if (request.command === REJECTED) {
           request.fail(Status.denied, "NO", "not now");
         }
       },
     };
-    const { server, client } = await startWatched([refusing, counting]);
-    server.commands.on(REFUSED, (request) => request.replyEmpty());
+    const { server, client } = await startWatched([rejecting, counting]);
+    server.commands.on(REJECTED, (request) => request.replyEmpty());
     await client.call(ECHO, 0, 5000, writeText, "x", readText);
-    const refused = client.call(REFUSED, 0, 5000, writeText, "x", readText);
-    await expect(refused).rejects.toMatchObject({ remoteCode: "NO" });
+    const rejected = client.call(REJECTED, 0, 5000, writeText, "x", readText);
+    await expect(rejected).rejects.toMatchObject({ remoteCode: "NO" });
     client.oneWay(ECHO, 0, writeText, "");
     await until(() => log.length === 5, "the one-way");
     expect(log).toEqual([
       `arrival ${ECHO} false`,
-      `answer ${ECHO} ${Status.ok} null true`,
-      `arrival ${REFUSED} false`,
-      `answer ${REFUSED} ${Status.denied} NO true`,
+      `response ${ECHO} ${Status.ok} null true`,
+      `arrival ${REJECTED} false`,
+      `response ${REJECTED} ${Status.denied} NO true`,
       `arrival ${ECHO} true`,
     ]);
   });
 
   test("that fail are counted, and the request is served", async () => {
     const failing = (): never => {
-      throw new Error("it cannot count");
+      throw new Error("counting failed");
     };
     const { server, client } = await startWatched([{ onArrival: failing, onAnswer: failing }]);
     await client.call(ECHO, 0, 5000, writeText, "x", readText);

@@ -8,7 +8,7 @@ import {
   type ServerMechanism,
 } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
-import { ALICE, alice, ci, refusalOf, scram, tokens } from "./support/credentials.ts";
+import { ALICE, alice, ci, rejectionOf, scram, tokens } from "./support/credentials.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 
@@ -23,7 +23,9 @@ describe("password guessing", () => {
     const codes = new Map<string, number>();
     const wrong = scramCredentials("alice", "wrong");
     for (let round = 0; round < 50; round++) {
-      const errors = await Promise.all(Array.from({ length: 20 }, () => refusalOf(address, wrong)));
+      const errors = await Promise.all(
+        Array.from({ length: 20 }, () => rejectionOf(address, wrong)),
+      );
       for (const { remoteCode } of errors) {
         codes.set(String(remoteCode), (codes.get(String(remoteCode)) ?? 0) + 1);
       }
@@ -33,7 +35,7 @@ describe("password guessing", () => {
       DT_RPC_LOGIN_LIMIT: 995,
     });
     // Even the correct password is rejected during the wait, because it could be the next guess.
-    expect((await refusalOf(address, alice)).remoteCode).toBe("DT_RPC_LOGIN_LIMIT");
+    expect((await rejectionOf(address, alice)).remoteCode).toBe("DT_RPC_LOGIN_LIMIT");
     expect(server.connections.size).toBe(0);
     expect(server.counters.handshakesFailed).toBe(1001);
   });
@@ -42,12 +44,12 @@ describe("password guessing", () => {
     const bob = scramAuth(() => ALICE);
     const auth = { mechanisms: [bob, tokens], maxLoginFailures: 1, loginFailureMs: 3_600_000 };
     const { address } = await startServer({ auth });
-    await refusalOf(address, scramCredentials("alice", "old"));
-    expect((await refusalOf(address, alice)).remoteCode).toBe("DT_RPC_LOGIN_LIMIT");
+    await rejectionOf(address, scramCredentials("alice", "old"));
+    expect((await rejectionOf(address, alice)).remoteCode).toBe("DT_RPC_LOGIN_LIMIT");
     await startClient({ address, auth: scramCredentials("bob", "wonderland") });
     const wrong = tokenCredentials("t0kem", { allowPlaintext: true });
     for (let count = 0; count < 3; count++) {
-      expect((await refusalOf(address, wrong)).remoteCode).toBe("DT_RPC_UNAUTHENTICATED");
+      expect((await rejectionOf(address, wrong)).remoteCode).toBe("DT_RPC_UNAUTHENTICATED");
     }
     await startClient({ address, auth: ci });
   });
@@ -68,8 +70,8 @@ describe("password guessing", () => {
       ...tokenCredentials(text, { allowPlaintext: true }),
       name: "PIN",
     });
-    await refusalOf(address, withPin("1"));
-    expect((await refusalOf(address, withPin("1234"))).remoteCode).toBe("DT_RPC_LOGIN_LIMIT");
+    await rejectionOf(address, withPin("1"));
+    expect((await rejectionOf(address, withPin("1234"))).remoteCode).toBe("DT_RPC_LOGIN_LIMIT");
     await startClient({ address, auth: alice });
   });
 
@@ -77,7 +79,7 @@ describe("password guessing", () => {
     const auth = { mechanisms: [scram], maxLoginFailures: 1, loginFailureMs: 3_600_000 };
     const { address } = await startServer({ auth });
     const client = await startClient({ address, auth: alice });
-    await refusalOf(address, scramCredentials("alice", "wrong"));
+    await rejectionOf(address, scramCredentials("alice", "wrong"));
     expect(await client.call(ECHO, 0, 5000, writeText, "on", readText)).toBe("on");
   });
 
@@ -91,8 +93,8 @@ describe("password guessing", () => {
     });
     const failures: string[] = [];
     client.onAttemptFailed(({ code }) => failures.push(code));
-    const refusal = await failureOf(client.connect());
-    expect(await failureOf(client.connect())).toBe(refusal);
+    const rejection = await failureOf(client.connect());
+    expect(await failureOf(client.connect())).toBe(rejection);
     // Retries after a millisecond would arrive before these clients have connected.
     for (let round = 0; round < 20; round++) {
       await startClient({ address, auth: alice });

@@ -41,19 +41,19 @@ describe("after the handshake", () => {
     ],
     ["an unknown flag", "0000000c 11 08 0100 00000001 00000000", "00000004", "DT_RPC_UNKNOWN_FLAG"],
     [
-      "compression that was not agreed",
+      "compression that was not negotiated",
       "0000000c 11 04 0100 00000001 00000000",
       "00000004",
       "DT_RPC_UNKNOWN_FLAG",
     ],
     [
-      "a group id that is cut off",
+      "a truncated group id",
       "0000000e 11 01 0100 00000001 00000000 0000",
       "00000001",
       "DT_RPC_MALFORMED_FRAME",
     ],
     [
-      "an extension that is cut off",
+      "a truncated extension",
       "0000000d 11 02 0100 00000001 00000000 00",
       "00000001",
       "DT_RPC_MALFORMED_FRAME",
@@ -79,10 +79,10 @@ describe("after the handshake", () => {
       const { server, address } = await startServer({ maxFrameBytes: 2048 });
       const peer = await rawClient(address);
       peer.send(frame);
-      const refusal = await peer.frame();
+      const rejection = await peer.frame();
       // A response to seq 0, which no call uses, rejects the connection.
-      expect(refusal.slice(8, 32)).toBe(`12020001${"00000000"}${status}`);
-      expect(refusal).toContain(hex(code));
+      expect(rejection.slice(8, 32)).toBe(`12020001${"00000000"}${status}`);
+      expect(rejection).toContain(hex(code));
       await peer.closed();
       expect(server.counters.malformedFrames).toBe(1);
       await until(() => server.connections.size === 0, "the end of the connection");

@@ -25,19 +25,19 @@ test.skipIf(process.platform === "win32")(
     const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
     const next = async (): Promise<string> => String((await lines.next()).value);
     const port = Number(await next());
-    let refused = 0;
+    let rejected = 0;
     for (let i = 0; i < LIMIT + 20; i++) {
       const socket = connect({ host: "127.0.0.1", port });
       socket.on("error", () => {});
-      socket.on("close", () => refused++);
+      socket.on("close", () => rejected++);
       socket.resume();
       sockets.push(socket);
       await Promise.race([once(socket, "connect"), once(socket, "close")]);
     }
-    expect(await refusalAt(port)).toBe("DT_RPC_TOO_MANY_CONNECTIONS");
+    expect(await rejectionAt(port)).toBe("DT_RPC_TOO_MANY_CONNECTIONS");
     child.stdin.write("open\n");
     expect(await next()).toBe("16 files opened");
-    expect(refused).toBeGreaterThan(20);
+    expect(rejected).toBeGreaterThan(20);
     sockets.forEach((socket) => socket.destroy());
     child.stdin.end("wait\n");
     expect(await next()).toBe("a connection is taken again");
@@ -48,7 +48,7 @@ test.skipIf(process.platform === "win32")(
  * The rejection that a new connection receives. Some connections are dropped while earlier ones are
  * still reading their rejections.
  */
-async function refusalAt(port: number): Promise<string> {
+async function rejectionAt(port: number): Promise<string> {
   for (;;) {
     const client = new RpcClient({ address: { host: "127.0.0.1", port } });
     const error: unknown = await client.connect().catch((reason: unknown) => reason);

@@ -150,15 +150,15 @@ describe("a pool", () => {
     });
     held[1]?.[0]?.reply(writeText, "second");
     expect(await outcomes[1]).toBe("second");
-    let answered = 0;
+    let responded = 0;
     await until(() => {
       for (const request of held.flat()) {
         if (!request.isAnswered && request.connection.isOpen) {
           request.reply(writeText, "sent on");
-          answered++;
+          responded++;
         }
       }
-      return answered === 2;
+      return responded === 2;
     }, "the calls that waited");
     expect(await Promise.all(outcomes.slice(2))).toEqual(["sent on", "sent on"]);
   });

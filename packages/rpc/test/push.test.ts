@@ -13,12 +13,12 @@ test("the server can call the client", async () => {
     9,
     new CommandTable().on(300, (request) => request.reply(writeText, "group 9 of the client")),
   );
-  const answers = await Promise.all([
+  const responses = await Promise.all([
     far.call(300, 0, 5000, writeText, "a push", readText),
     far.call(300, 9, 5000, writeText, "", readText),
     client.call(ECHO, 0, 5000, writeText, "a call", readText),
   ]);
-  expect(answers).toEqual(["client got a push", "group 9 of the client", "a call"]);
+  expect(responses).toEqual(["client got a push", "group 9 of the client", "a call"]);
 });
 
 test("one-ways flow both ways, in order", async () => {

@@ -23,14 +23,14 @@ test("request bodies stay intact for async handlers", async () => {
     request.replyBytes(body.subarray(start, end));
   });
   const texts = Array.from({ length: 50 }, (_, i) => `body ${i} `.repeat(i + 1));
-  const answers: Promise<Buffer>[] = [];
+  const responses: Promise<Buffer>[] = [];
   for (const text of texts) {
-    answers.push(client.request(HOLD, text));
+    responses.push(client.request(HOLD, text));
     // This arrives in a separate chunk, which must not overwrite the previous one.
     await client.request(ECHO, "x".repeat(1000));
   }
   release.resolve();
-  expect((await Promise.all(answers)).map(String)).toEqual(texts);
+  expect((await Promise.all(responses)).map(String)).toEqual(texts);
 });
 
 test("responses stay intact for async decoders", async () => {

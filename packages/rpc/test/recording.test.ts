@@ -84,11 +84,11 @@ describe("a recording", () => {
     expect(requests[1]).toMatchObject({ command: ECHO, groupId: 7, connection: 1, seq: 2 });
     expect(requests[0]?.word).toBeGreaterThan(0);
     expect(requests[50]).toMatchObject({ command: FAIL, word: 0 });
-    const answers = records.filter((frame) => frame.kind === 2);
-    expect(answers.map((frame) => frame.seq)).toEqual(requests.map((frame) => frame.seq));
-    expect(answers[0]).toMatchObject({ word: Status.ok, code: "" });
-    expect(answers[0]?.body.toString()).toBe("call 0");
-    expect(answers[50]).toMatchObject({ word: Status.denied, code: "NOT_YOU" });
+    const responses = records.filter((frame) => frame.kind === 2);
+    expect(responses.map((frame) => frame.seq)).toEqual(requests.map((frame) => frame.seq));
+    expect(responses[0]).toMatchObject({ word: Status.ok, code: "" });
+    expect(responses[0]?.body.toString()).toBe("call 0");
+    expect(responses[50]).toMatchObject({ word: Status.denied, code: "NOT_YOU" });
     const times = records.map((frame) => frame.atMicros);
     expect(times.every((at) => at >= 0)).toBe(true);
     expect(records.filter((frame) => frame.kind === 3).map(String)).toHaveLength(1);
@@ -111,10 +111,10 @@ describe("a recording", () => {
     await server.close();
     await recorder.close();
     const { records, unreadBytes } = await readAll(file);
-    const answers = records.filter(({ kind }) => kind === 2);
+    const responses = records.filter(({ kind }) => kind === 2);
     expect(received).toEqual([null, null, "x".repeat(0xffff - 3), null]);
-    expect(answers.map(({ code }) => code)).toEqual([...received.map((code) => code ?? ""), ""]);
-    expect(answers.at(-1)?.body.toString()).toBe("last");
+    expect(responses.map(({ code }) => code)).toEqual([...received.map((code) => code ?? ""), ""]);
+    expect(responses.at(-1)?.body.toString()).toBe("last");
     expect(unreadBytes).toBe(0);
   });
 
@@ -265,7 +265,7 @@ describe("a replay", () => {
     const { server, address } = await startServer({}, { interceptors: [recorder] });
     const held = holdOn(server.commands);
     const client = await startClient({ address });
-    const calls = ["answered late", "never answered"].map((text) =>
+    const calls = ["late response", "no response"].map((text) =>
       client.call(HOLD, 0, 0, writeText, text, readText).catch(() => "lost"),
     );
     await until(() => recorder.stats.recorded === 2, "the requests");
@@ -320,7 +320,7 @@ test("a running server is recorded while recording is on, with a new recording e
     held.splice(0).forEach((request) => request.replyEmpty());
     expect(await early).toBe("early");
     await Promise.all([call(first), call(second)]);
-    await until(() => recording.stats?.recorded === 4, "two calls with their answers");
+    await until(() => recording.stats?.recorded === 4, "two calls with their responses");
     expect(await recording.stop()).toMatchObject({ recorded: 4, dropped: 0, error: null });
     await call("between");
     const file = newFile();

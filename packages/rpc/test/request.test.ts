@@ -103,11 +103,11 @@ test("rejected pushes can resume once the peer has read", async () => {
   });
   const bytes = Buffer.alloc(16 * 1024);
   let sent = 0;
-  let refusals = 0;
+  let rejections = 0;
   const push = (): void => {
     while (sent < 500) {
       if (!far.oneWay(NOTE, 0, writeBytes, bytes)) {
-        refusals++;
+        rejections++;
         return;
       }
       sent++;
@@ -116,7 +116,7 @@ test("rejected pushes can resume once the peer has read", async () => {
   far.onWritable(push);
   push();
   await until(() => got === 500, "all pushes");
-  expect(refusals).toBeGreaterThan(0);
+  expect(rejections).toBeGreaterThan(0);
 });
 
 test("servers, clients, pools and connections are closed by await using", async () => {

@@ -13,13 +13,13 @@ function shapeOf(value: object): string {
 test("every request has the same shape, whatever it carries", async () => {
   const { server, client } = await startPair();
   const shapes = new Set<string>();
-  const answer = (request: IncomingRequest): void => {
+  const respond = (request: IncomingRequest): void => {
     shapes.add(shapeOf(request));
     request.replyEmpty();
     shapes.add(shapeOf(request));
   };
-  server.commands.on(300, answer);
-  server.groups.register(5, new CommandTable().on(300, answer));
+  server.commands.on(300, respond);
+  server.groups.register(5, new CommandTable().on(300, respond));
   await client.call(300, 0, 0, writeText, "", readText);
   await client.call(300, 5, 5000, writeText, "x", readText);
   client.oneWay(300, 0, writeText, "");

@@ -17,7 +17,7 @@ test.each([
   ["no name for an IP address", "127.0.0.1", undefined, false],
   ["no name for the same one in the options", "127.0.0.1", "127.0.0.1", false],
   ["no name for another IP address in the options", "localhost", "127.0.0.1", false],
-  ["no name for one of IPv6", "127.0.0.1", "::1", false],
+  ["no name for an IPv6 address", "127.0.0.1", "::1", false],
 ])("a client sends as its server name %s", async (_name, host, serverName, expected) => {
   const asked: unknown[] = [];
   const anonymous = anonymousAuth();

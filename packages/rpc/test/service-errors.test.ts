@@ -147,15 +147,15 @@ describe("an invalid error status becomes INTERNAL", () => {
 
 describe("ServiceError.from", () => {
   const full = { room: "r", members: 7 };
-  const refusals: [string, () => never][] = [
+  const rejections: [string, () => never][] = [
     [
-      "a refusal with a detail",
+      "a rejection with a detail",
       () => {
         throw new ServiceError(Status.denied, "CHAT_ROOM_FULL", "7 are there").with(RoomFull, full);
       },
     ],
     [
-      "a refusal that may have come late",
+      "a timeout with an unknown outcome",
       () => {
         throw new ServiceError(Status.timeout, "TOO_LATE", "perhaps");
       },
@@ -168,18 +168,18 @@ describe("ServiceError.from", () => {
     ],
   ];
 
-  test.each(refusals)("forwards %s unchanged", async (_name, rooms) => {
-    const behind = await startChat({ rooms });
+  test.each(rejections)("forwards %s unchanged", async (_name, rooms) => {
+    const backend = await startChat({ rooms });
     const front = await startChat({
       async rooms(request) {
         try {
-          return await behind.chat.rooms(request);
+          return await backend.chat.rooms(request);
         } catch (error) {
           throw ServiceError.from(error);
         }
       },
     });
-    const direct = await failureOf(behind.chat.rooms({ prefix: "" }));
+    const direct = await failureOf(backend.chat.rooms({ prefix: "" }));
     const passedOn = await failureOf(front.chat.rooms({ prefix: "" }));
     const { status, remoteCode, mayHaveExecuted, message, detail } = direct;
     expect(passedOn).toMatchObject({ status, remoteCode, mayHaveExecuted, message, detail });

@@ -40,7 +40,7 @@ describe("garbage", () => {
     const { openStream } = await import("./support/stream-log.ts");
     const { stream, outcome } = openStream(near, command("Import"));
     await until(() => stream.send(writeBytes, Buffer.from("ffff", "hex")), "credit");
-    await until(() => outcome.count === 1, "the refusal");
+    await until(() => outcome.count === 1, "the rejection");
     expect(outcome.failures[0]).toMatchObject({
       status: Status.invalid,
       remoteCode: "DT_RPC_STREAM_MESSAGE",
@@ -73,7 +73,7 @@ describe("garbage", () => {
     const { near } = await startChat();
     const { openStream } = await import("./support/stream-log.ts");
     const { outcome } = openStream(near, command("Rooms"));
-    await until(() => outcome.count === 1, "the refusal");
+    await until(() => outcome.count === 1, "the rejection");
     expect(outcome.failures[0]).toMatchObject({ remoteCode: "DT_RPC_STREAM_KIND" });
     const error = await failureOf(near.call(command("Join"), 0, 0, writeText, "", readText));
     expect(error).toMatchObject({ remoteCode: "DT_RPC_STREAM_KIND", mayHaveExecuted: false });

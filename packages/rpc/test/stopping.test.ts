@@ -32,7 +32,7 @@ function chatThatWaits(wait: (signal: AbortSignal) => Promise<unknown>): Chat {
 
 const ways: [string, (signal: AbortSignal) => Promise<unknown>][] = [
   ["throws the reason", forever],
-  ["waits by a function of Node", (signal) => sleep(A_DAY_MS, null, { signal })],
+  ["waits in a Node.js function", (signal) => sleep(A_DAY_MS, null, { signal })],
 ];
 
 test.each(ways)(

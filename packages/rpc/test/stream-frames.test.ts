@@ -85,11 +85,11 @@ describe("stream frames match the wire format", () => {
 
 describe("a frame that violates the stream protocol fails only that stream:", () => {
   test.each([
-    ["data of no stream", streamFrame(DATA, 77, 0, "61"), "DT_RPC_UNKNOWN_STREAM"],
-    ["data of a stream of this side's", streamFrame(DATA, 9, 1, "61"), "DT_RPC_UNKNOWN_STREAM"],
-    ["an end of no stream", streamFrame(END, 77, 0), "DT_RPC_UNKNOWN_STREAM"],
+    ["data for an unknown stream", streamFrame(DATA, 77, 0, "61"), "DT_RPC_UNKNOWN_STREAM"],
+    ["data for the wrong side of a stream", streamFrame(DATA, 9, 1, "61"), "DT_RPC_UNKNOWN_STREAM"],
+    ["an end for an unknown stream", streamFrame(END, 77, 0), "DT_RPC_UNKNOWN_STREAM"],
     [
-      "credit of no stream",
+      "credit for an unknown stream",
       streamFrame(CREDIT, 77, 0, "0000000100000001"),
       "DT_RPC_UNKNOWN_STREAM",
     ],
@@ -97,8 +97,8 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
     const { peer, takes, server } = await rawStream();
     const { log } = await takes.next();
     peer.send(frame);
-    const refusal = await peer.frame();
-    expect([refusal.slice(8, 16), codeIn(refusal)]).toEqual(["1300000b", code]);
+    const rejection = await peer.frame();
+    expect([rejection.slice(8, 16), codeIn(rejection)]).toEqual(["1300000b", code]);
     peer.send(ECHO_FRAME);
     expect(await peer.frame()).toBe(ECHO_REPLY);
     expect(log.error).toBeNull();
@@ -110,23 +110,22 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
   test.each([
     ["data after the end", end + data("a"), "DT_RPC_STREAM_STATE"],
     ["a second end", end + end, "DT_RPC_STREAM_STATE"],
-    ["a fifth message of four", data("a").repeat(5), "DT_RPC_STREAM_CREDIT"],
+    ["more messages than granted", data("a").repeat(5), "DT_RPC_STREAM_CREDIT"],
     ["more bytes than granted", data("x".repeat(4097)), "DT_RPC_STREAM_CREDIT"],
-    ["half a credit", streamFrame(CREDIT, 9, 0, "00000001"), "DT_RPC_STREAM_STATE"],
-    [
-      "credit beyond counting",
-      streamFrame(CREDIT, 9, 0, "ffffffff ffffffff"),
-      "DT_RPC_STREAM_CREDIT",
-    ],
+    ["a truncated credit", streamFrame(CREDIT, 9, 0, "00000001"), "DT_RPC_STREAM_STATE"],
+    ["a credit overflow", streamFrame(CREDIT, 9, 0, "ffffffff ffffffff"), "DT_RPC_STREAM_CREDIT"],
     ["a second opening", opening(9), "DT_RPC_STREAM_DUPLICATE"],
   ])("%s", async (_what, frames, code) => {
     const { peer, takes, server } = await rawStream();
     const { log } = await takes.next();
     log.isSlow = true;
     peer.send(frames);
-    const answer = await peer.frame();
-    expect([answer.slice(8, 24), answer.slice(24, 32)]).toEqual(["1202012c00000009", "00000001"]);
-    expect(codeIn(answer)).toBe(code);
+    const response = await peer.frame();
+    expect([response.slice(8, 24), response.slice(24, 32)]).toEqual([
+      "1202012c00000009",
+      "00000001",
+    ]);
+    expect(codeIn(response)).toBe(code);
     expect(log.error).toMatchObject({ code: "DT_RPC_STREAM", fault: { violation: code } });
     expect(server.counters.streamViolations).toBe(1);
     let next: string;
@@ -148,7 +147,7 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
     });
     const { stream, outcome } = openStream(near, STREAM);
     await until(() => stream.send(writeText, "?"), "credit");
-    await until(() => outcome.count === 1, "the answer");
+    await until(() => outcome.count === 1, "the response");
     expect(outcome.failures[0]).toMatchObject({ remoteCode: "DT_RPC_HANDLER_FAILED" });
     expect(far.streams.count).toBe(0);
     expect(await near.call(ECHO, 0, 5000, writeText, "x", readText)).toBe("x");
@@ -165,8 +164,8 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
     const faults: [string, string][] = [
       ["a message after too many", "5x"],
       ["an end from the acceptor", "end"],
-      ["a refusal", "refusal"],
-      ["an unreadable refusal", "short"],
+      ["a rejection", "rejection"],
+      ["an unreadable rejection", "short"],
     ];
     const seen: RpcError[] = [];
     for (const [, fault] of faults) {
@@ -178,7 +177,7 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
         peer.send(streamFrame(DATA, id, 1, "61").repeat(5));
       } else if (fault === "end") {
         peer.send(streamFrame(END, id, 1));
-      } else if (fault === "refusal") {
+      } else if (fault === "rejection") {
         peer.send(streamFrame(CANCEL, id, 1, "00000003 0001 58 59"));
       } else {
         peer.send(streamFrame(CANCEL, id, 1, "00000003 ffff 58"));
@@ -213,16 +212,16 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
     expect(await peer.frame()).toBe(streamFrame(CANCEL, stream.id, 0));
     // A peer that had queued the request and accepts it only now learns that it was cancelled.
     peer.send(streamFrame(CREDIT, stream.id, 1, "00000004 00001000"));
-    const answer = await peer.frame();
-    expect([answer.slice(8, 32), codeIn(answer)]).toEqual([
+    const response = await peer.frame();
+    expect([response.slice(8, 32), codeIn(response)]).toEqual([
       `1300000b${hex(stream.id, 8)}00000000`,
       "DT_RPC_UNKNOWN_STREAM",
     ]);
   });
 
   test.each([
-    ["of no number", streamFrame(DATA, 0, 0, "61")],
-    ["of neither side", streamFrame(DATA, 9, 2, "61")],
+    ["without a stream id", streamFrame(DATA, 0, 0, "61")],
+    ["with an invalid side", streamFrame(DATA, 9, 2, "61")],
   ])("except that a frame %s closes the connection with a code", async (_what, frame) => {
     const { peer, takes } = await rawStream();
     const { log } = await takes.next();
@@ -244,7 +243,7 @@ test("no messages are sent to a side that grants no window", async () => {
     false,
   ]);
   accepted.reply(writeText, "");
-  await until(() => outcome.replies === 1, "the answer");
+  await until(() => outcome.replies === 1, "the response");
 });
 
 test("a call that is cancelled before it is sent is not executed", async () => {

@@ -24,7 +24,7 @@ describe("a stream", () => {
     stream.end();
     await until(() => taken.log.hasEnded, "the end of the opener's messages");
     taken.accepted.reply(writeText, "done");
-    await until(() => outcome.count === 1, "the answer");
+    await until(() => outcome.count === 1, "the response");
     expect(outcome.replies).toBe(1);
     expect(taken.log.messages).toEqual(Array.from({ length: 50 }, (_, index) => `to ${index}`));
     expect(log.messages).toEqual(Array.from({ length: 49 }, (_, index) => `from ${index + 1}`));
@@ -43,7 +43,7 @@ describe("a stream", () => {
     const taken = await takes.next();
     await until(() => taken.log.hasEnded, "the end");
     taken.accepted.reply(writeText, "");
-    await until(() => outcome.replies === 1, "the answer");
+    await until(() => outcome.replies === 1, "the response");
   });
 
   test("stops at the message window of a reader that does not read", async () => {
@@ -61,7 +61,7 @@ describe("a stream", () => {
       true,
     ]);
     expect(stream.send(writeText, "4")).toBe(false);
-    await near.call(ECHO, 0, 5000, writeText, "all else goes on", readText);
+    await near.call(ECHO, 0, 5000, writeText, "other calls continue", readText);
     expect(taken.log.messages).toEqual(["0", "1", "2", "3"]);
     expect(log.writable).toBe(0);
     taken.log.stream?.consumed(1, 1);
@@ -187,12 +187,12 @@ describe("a stream", () => {
     const { accepted, log: farLog } = await takes.next();
     await until(() => stream.send(writeText, "before"), "credit");
     const closed = server.close({ drainMs: 20_000 });
-    await until(() => !near.isOpen, "the goodbye");
-    const refused = new Tally();
+    await until(() => !near.isOpen, "the goaway");
+    const rejected = new Tally();
     expect(
-      near.streams.open(STREAM, 0, 0, writeText, "", SMALL_WINDOW, new StreamLog(), refused),
+      near.streams.open(STREAM, 0, 0, writeText, "", SMALL_WINDOW, new StreamLog(), rejected),
     ).toBeNull();
-    expect(refused.failures[0]?.code).toBe("DT_RPC_STOPPING");
+    expect(rejected.failures[0]?.code).toBe("DT_RPC_STOPPING");
     expect([stream.send(writeText, "after"), accepted.stream.send(writeText, "too")]).toEqual([
       true,
       true,
@@ -211,7 +211,7 @@ describe("a stream", () => {
     const first = openStream(near, STREAM);
     openStream(near, STREAM);
     const third = openStream(near, STREAM);
-    await until(() => third.outcome.count === 1, "the refusal");
+    await until(() => third.outcome.count === 1, "the rejection");
     expect(third.outcome.failures[0]).toMatchObject({
       status: Status.flowControl,
       remoteCode: "DT_RPC_TOO_MANY_STREAMS",
@@ -234,14 +234,14 @@ describe("a stream", () => {
     server.commands.on(STREAM, reading.handler).on(STREAM + 1, sending.handler);
     const opened = Array.from({ length: 30 }, () => openStream(near, STREAM));
     const more = [openStream(near, STREAM), openStream(near, STREAM + 1)];
-    await until(() => more.every(({ outcome }) => outcome.count === 1), "the refusals");
+    await until(() => more.every(({ outcome }) => outcome.count === 1), "the rejections");
     expect([reading.taken.length, sending.taken.length]).toEqual([30, 0]);
     expect(await client.call(ECHO, 0, 5000, writeText, "a call", readText)).toBe("a call");
     near.cancel(opened[0]?.stream.id ?? 0, null);
     openStream(near, STREAM + 1);
     await sending.next();
     const second = openStream(near, STREAM + 1);
-    await until(() => second.outcome.count === 1, "the refusal of a second that sends");
+    await until(() => second.outcome.count === 1, "the rejection of a second sending stream");
     expect(far.streams.count).toBe(30);
   });
 
@@ -269,7 +269,7 @@ describe("a stream", () => {
     server.commands.on(STREAM, takes.handler);
     const { outcome } = openStream(near, STREAM);
     (await takes.next()).accepted.failWith(Status.denied, "NOT_YOU", "no", writeText, "detail");
-    await until(() => outcome.count === 1, "the answer");
+    await until(() => outcome.count === 1, "the response");
     expect(outcome.failures[0]).toMatchObject({
       status: Status.denied,
       remoteCode: "NOT_YOU",

@@ -9,7 +9,7 @@ import { Authority } from "./support/certificates.ts";
 import { holdOn, startClient, startServer } from "./support/pair.ts";
 import { isSendQueueEmpty } from "./support/send-queue.ts";
 import type { AddressInfo } from "node:net";
-import type { AnswerWorkerData } from "./support/answer-worker.ts";
+import type { ResponderWorkerData } from "./support/responder-worker.ts";
 
 const ours = await Authority.create("ours");
 const certificate = await ours.issue("server");
@@ -18,8 +18,10 @@ const RECORD_BYTES = 16 * 1024;
 const IS_LINUX = process.platform === "linux";
 
 async function startWorker(shared: Int32Array): Promise<{ host: string; port: number }> {
-  const workerData: AnswerWorkerData = { tls: certificate, shared };
-  const worker = new Worker(new URL("./support/answer-worker.js", import.meta.url), { workerData });
+  const workerData: ResponderWorkerData = { tls: certificate, shared };
+  const worker = new Worker(new URL("./support/responder-worker.js", import.meta.url), {
+    workerData,
+  });
   onTestFinished(async () => {
     worker.postMessage("close");
     await once(worker, "exit");
@@ -29,8 +31,8 @@ async function startWorker(shared: Int32Array): Promise<{ host: string; port: nu
 }
 
 /** Blocks like a descheduled process, until the worker has sent enough responses and `untilMs` has passed. */
-function standStill(shared: Int32Array, answers: number, untilMs: number): void {
-  while (Atomics.load(shared, 1) < answers || performance.now() < untilMs) {
+function blockThread(shared: Int32Array, responses: number, untilMs: number): void {
+  while (Atomics.load(shared, 1) < responses || performance.now() < untilMs) {
     Atomics.wait(shared, 1, Atomics.load(shared, 1), 10);
   }
 }
@@ -74,7 +76,7 @@ describe("over TLS", () => {
       // Widen the socket windows.
       await client.call(ECHO, 0, 60_000, writeBytes, Buffer.alloc(2_000_000), readLength);
       const timeoutMs = 400;
-      for (let answers = 301; ; answers += 300) {
+      for (let responses = 301; ; responses += 300) {
         const fromMs = performance.now();
         const expired = Atomics.load(shared, 2);
         const calls = Array.from({ length: 300 }, () =>
@@ -86,7 +88,7 @@ describe("over TLS", () => {
           setImmediate(() => setImmediate(resolve));
         });
         const isInTime = performance.now() - fromMs < timeoutMs / 2;
-        standStill(shared, answers, fromMs + 2 * timeoutMs);
+        blockThread(shared, responses, fromMs + 2 * timeoutMs);
         const areThere = Atomics.load(shared, 2) === expired && isSendQueueEmpty(address.port);
         const failed = (await outcomes).filter(({ status }) => status === "rejected");
         if (isInTime && areThere) {

@@ -23,7 +23,7 @@ const alice = await ours.issue("alice");
 const CA = { ca: ours.cert };
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };
 
-async function refusalOf(address: Address, tls: ClientTls): Promise<RpcError> {
+async function rejectionOf(address: Address, tls: ClientTls): Promise<RpcError> {
   const client = new RpcClient({ address, tls });
   const error = await failureOf(client.connect());
   await client.close();
@@ -58,11 +58,11 @@ describe("reloading certificates", () => {
     const { server, address } = await startServer({ tls });
     const mine = await theirs.issue("x");
     const clientTls = { ...CA, ...mine };
-    expect((await refusalOf(address, clientTls)).remoteCode).toBe("DT_RPC_CERTIFICATE");
+    expect((await rejectionOf(address, clientTls)).remoteCode).toBe("DT_RPC_CERTIFICATE");
     server.reloadTls({ ...tls, ca: [ours.cert, theirs.cert] });
     await startClient({ address, tls: clientTls });
     server.reloadTls(tls);
-    expect((await refusalOf(address, clientTls)).remoteCode).toBe("DT_RPC_CERTIFICATE");
+    expect((await rejectionOf(address, clientTls)).remoteCode).toBe("DT_RPC_CERTIFICATE");
     expect(() => server.reloadTls(server1)).toThrow(/requires a new server/u);
   });
 

@@ -31,7 +31,7 @@ const server1 = await ours.issue("server one");
 const alice = await ours.issue("alice");
 const CA = { ca: ours.cert };
 
-async function refusalOf(
+async function rejectionOf(
   address: Address,
   tls: ClientTls,
   options: Omit<ClientOptions, "address" | "tls"> = {},
@@ -60,7 +60,7 @@ describe("TLS", () => {
   test("verifies the host name or serverName, and supports TLS 1.3 only", async () => {
     const named = await ours.issue("named", { hosts: ["db.example"] });
     const { address } = await startServer({ tls: { ...named, minVersion: "TLSv1.3" } });
-    expect(await refusalOf(address, CA)).toMatchObject({
+    expect(await rejectionOf(address, CA)).toMatchObject({
       code: "DT_RPC_TLS",
       fault: { reason: "ERR_TLS_CERT_ALTNAME_INVALID" },
     });
@@ -108,17 +108,17 @@ describe("TLS", () => {
 
 describe("a client rejects a server whose certificate", () => {
   test.each([
-    ["is of another authority", theirs.issue("x"), "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
-    ["has ended", ours.expired("x"), "CERT_HAS_EXPIRED"],
+    ["is from another CA", theirs.issue("x"), "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
+    ["has expired", ours.expired("x"), "CERT_HAS_EXPIRED"],
     [
-      "has not begun",
+      "is not yet valid",
       ours.issue("x", { notBefore: new Date(Date.now() + 86_400_000) }),
       "CERT_NOT_YET_VALID",
     ],
-    ["is of another host", ours.issue("x", { hosts: ["other"] }), "ERR_TLS_CERT_ALTNAME_INVALID"],
+    ["is for another host", ours.issue("x", { hosts: ["other"] }), "ERR_TLS_CERT_ALTNAME_INVALID"],
   ])("%s", async (_name, certificate, reason) => {
     const { server, address } = await startServer({ tls: await certificate });
-    const error = await refusalOf(address, CA);
+    const error = await rejectionOf(address, CA);
     expect(error).toMatchObject({ code: "DT_RPC_TLS", mayHaveExecuted: false, fault: { reason } });
     expect(error.cause).toBeInstanceOf(Error);
     await until(() => server.counters.handshakesFailed === 1, "the count at the server");
@@ -127,7 +127,7 @@ describe("a client rejects a server whose certificate", () => {
 
   test("is not trusted by this machine, if no CA is given", async () => {
     const { address } = await startServer({ tls: server1 });
-    expect((await refusalOf(address, {})).code).toBe("DT_RPC_TLS");
+    expect((await rejectionOf(address, {})).code).toBe("DT_RPC_TLS");
   });
 
   test("is untrusted, even if the environment disables verification", async () => {
@@ -136,7 +136,7 @@ describe("a client rejects a server whose certificate", () => {
       vi.unstubAllEnvs();
     });
     const { address } = await startServer({ tls: server1 });
-    expect((await refusalOf(address, {})).code).toBe("DT_RPC_TLS");
+    expect((await rejectionOf(address, {})).code).toBe("DT_RPC_TLS");
   });
 });
 
@@ -155,11 +155,11 @@ describe("a server that requires certificates", () => {
 
   test.each([
     ["none", Promise.resolve({}), "no trusted certificate|UNABLE_TO_GET_ISSUER_CERT"],
-    ["one of another authority", theirs.issue("alice"), "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
-    ["one that has ended", ours.expired("alice"), "CERT_HAS_EXPIRED"],
+    ["a certificate from another CA", theirs.issue("alice"), "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
+    ["an expired certificate", ours.expired("alice"), "CERT_HAS_EXPIRED"],
   ])("reports the reason when it rejects a client with %s", async (_name, certificate, reason) => {
     const { server, address } = await startServer({ tls: required });
-    const error = await refusalOf(address, { ...CA, ...(await certificate) });
+    const error = await rejectionOf(address, { ...CA, ...(await certificate) });
     expect(error).toMatchObject({
       code: "DT_RPC_REFUSED",
       status: Status.unauthenticated,
@@ -197,7 +197,7 @@ describe("a server that requires certificates", () => {
     const auth = certificateCredentials();
     const forged = await theirs.issue("alice");
     for (const tls of [CA, { ...CA, ...forged }]) {
-      const error = await refusalOf(address, tls, { auth });
+      const error = await rejectionOf(address, tls, { auth });
       expect(error.remoteCode).toBe("DT_RPC_UNAUTHENTICATED");
     }
     await startClient({ address, tls: { ...CA, ...alice }, auth });
@@ -229,7 +229,7 @@ describe("TLS mismatches", () => {
     const { server, address } = await startServer();
     const facts: string[] = [];
     server.onRefused(({ message }) => facts.push(message));
-    expect(["DT_RPC_TLS", "DT_RPC_CONNECT"]).toContain((await refusalOf(address, CA)).code);
+    expect(["DT_RPC_TLS", "DT_RPC_CONNECT"]).toContain((await rejectionOf(address, CA)).code);
     expect(facts.join()).toContain("the peer uses TLS");
   });
 
@@ -250,7 +250,7 @@ describe("the lifecycle of TLS connections", () => {
   test("N12 repeated certificate failures leak no files, and a valid certificate is accepted immediately", async () => {
     const foreign = await theirs.issue("foreign");
     const { server, address } = await startServer({ tls: foreign, maxConnections: 50 });
-    await refusalOf(address, CA);
+    await rejectionOf(address, CA);
     const openFiles = (): number => readdirSync("/proc/self/fd").length;
     const before = process.platform === "linux" ? openFiles() : 0;
     const client = new RpcClient({ address, tls: CA, reconnectMinMs: 1, reconnectMaxMs: 1 });
@@ -273,7 +273,7 @@ describe("the lifecycle of TLS connections", () => {
     const { server, address } = await startServer({ tls: server1, maxConnections: 2 });
     const silent = await rawConnect(address);
     await startClient({ address, tls: CA });
-    const error = await refusalOf(address, CA);
+    const error = await rejectionOf(address, CA);
     expect(error.code).toBe("DT_RPC_CONNECT");
     silent.socket.destroy();
     await until(() => server.counters.handshakesFailed >= 2, "the end of the silent one");
@@ -323,13 +323,13 @@ test("lists all invalid TLS options", () => {
 describe("a value without a certificate is rejected, and never falls back to Node's default CAs", () => {
   const damaged = ours.cert.replace(/\n[\w+/]{8}/u, "\n!");
   test.each([
-    ["an empty text", "", "no certificate in PEM format"],
+    ["an empty string", "", "no certificate in PEM format"],
     ["an empty buffer", Buffer.alloc(0), "no certificate in PEM format"],
     ["an empty list", [], "an empty list"],
-    ["a list with an empty text", [ours.cert, ""], "no certificate in PEM format"],
+    ["a list with an empty string", [ours.cert, ""], "no certificate in PEM format"],
     ["a key", server1.key, "no certificate in PEM format"],
     [
-      "a bundle with a damaged one",
+      "a bundle with a corrupt certificate",
       `${ours.cert}\n${damaged}`,
       "certificate 2 of 2 cannot be read",
     ],

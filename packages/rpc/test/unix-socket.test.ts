@@ -17,7 +17,7 @@ describe("a Unix socket file", () => {
   }
 
   /** Creates the stale socket file of a killed process. */
-  async function leaveBehind(path: string): Promise<void> {
+  async function createStaleSocket(path: string): Promise<void> {
     const script = `require("node:net").createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, "SIGKILL"))`;
     const child = spawn(process.execPath, ["-e", script]);
     await new Promise((resolve) => {
@@ -27,7 +27,7 @@ describe("a Unix socket file", () => {
 
   test("is reused if its process is dead", async () => {
     const path = scratch();
-    await leaveBehind(path);
+    await createStaleSocket(path);
     const { address } = await startServer({}, {}, { path });
     const client = await startClient({ address });
     expect(await client.call(ECHO, 0, 60_000, writeText, "mine", readText)).toBe("mine");

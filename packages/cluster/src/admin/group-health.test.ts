@@ -15,12 +15,12 @@ test("a two-replica group tolerates one failure, and none while degraded", () =>
   expect(healthOf(both)).toMatchObject({ spare: 1, term: 3, advice: "" });
   // Any failure costs the config group its quorum, and the config group stores the witness.
   expect(healthOf({ ...both, recordSpare: 0 })).toMatchObject({ spare: 0 });
-  const alone = { nodeId: 1, ...WELL, aloneMs: 200_000 };
-  const { spare, advice } = healthOf(pair(1, [alone]));
+  const degraded = { nodeId: 1, ...WELL, aloneMs: 200_000 };
+  const { spare, advice } = healthOf(pair(1, [degraded]));
   expect(spare).toBe(0);
   expect(advice).toContain("node 1 has had the only copy of new entries for 3 min");
   expect(advice).toContain("start node 2, or replace it with dt cluster replace");
-  const back = healthOf(pair(1, [alone, { nodeId: 2, ...WELL }]));
+  const back = healthOf(pair(1, [degraded, { nodeId: 2, ...WELL }]));
   expect(back).toMatchObject({
     spare: 0,
     advice: expect.stringContaining("node 2 is catching up"),

@@ -24,7 +24,13 @@ it("spreads restored groups evenly, and bootstraps only those without data", () 
     5: { ...ENTRY, state: "wanted", members: [7, 8], witness: 1000 },
   });
   const placed = placeRestored(directory, [1, 2, 3, 4], new Set([2, 5]));
-  expect(Array.from(placed, ([id, { members, founders }]) => [id, members, founders])).toEqual([
+  expect(
+    Array.from(placed, ([id, { members, founders: initialMembers }]) => [
+      id,
+      members,
+      initialMembers,
+    ]),
+  ).toEqual([
     [2, [1, 2, 3], undefined],
     [3, [4], [4]],
     [5, [1, 2, 3], undefined],

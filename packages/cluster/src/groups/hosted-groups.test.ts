@@ -53,8 +53,8 @@ test("a group that was rejected can be removed", async () => {
   const { data, hosted } = await start();
   await hosted.open(2, entryWith({}), START, EVENTS);
   await hosted.stop(2);
-  const refused = hosted.open(2, entryWith({ electionTimeoutMinMs: 10 }), START, EVENTS);
-  await expect(refused).rejects.toThrow("electionTimeoutMinMs");
+  const rejected = hosted.open(2, entryWith({ electionTimeoutMinMs: 10 }), START, EVENTS);
+  await expect(rejected).rejects.toThrow("electionTimeoutMinMs");
   expect(await data.groups()).toEqual([2]);
   await hosted.remove(2);
   expect(await data.groups()).toEqual([]);

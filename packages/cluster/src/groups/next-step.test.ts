@@ -50,12 +50,12 @@ describe("a group's data", () => {
   });
 
   it("is kept in every other case, and the group keeps running", () => {
-    const goesOn = { kind: "run", code: "DT_SERVER_GROUP_OTHER" };
-    expect(stepOf(record(), null)).toEqual(goesOn);
-    expect(stepOf(record(), seen({ state: "removed", incarnation: 4 }, 11))).toEqual(goesOn);
-    expect(stepOf(record(), seen({ incarnation: 9, previous: 4 }, 11))).toEqual(goesOn);
-    expect(stepOf(record(), seen({ incarnation: 9 }, 11))).toEqual(goesOn);
-    expect(stepOf(record(), seen({ kind: "counter" }, 11))).toEqual(goesOn);
+    const keepsRunning = { kind: "run", code: "DT_SERVER_GROUP_OTHER" };
+    expect(stepOf(record(), null)).toEqual(keepsRunning);
+    expect(stepOf(record(), seen({ state: "removed", incarnation: 4 }, 11))).toEqual(keepsRunning);
+    expect(stepOf(record(), seen({ incarnation: 9, previous: 4 }, 11))).toEqual(keepsRunning);
+    expect(stepOf(record(), seen({ incarnation: 9 }, 11))).toEqual(keepsRunning);
+    expect(stepOf(record(), seen({ kind: "counter" }, 11))).toEqual(keepsRunning);
     expect(stepOf(record(), broken)).toEqual({ kind: "run", code: "DT_SERVER_GROUP_INVALID" });
     // A replica that has just started may see stale metadata.
     expect(stepOf(record(), seen({ state: "removed" }, 9))).toEqual({ kind: "run", code: "" });

@@ -75,8 +75,8 @@ it("spreads the groups of a node without a successor, and never removes a group'
     { groupId: 8, members: [1, 3, 5] },
   ];
   expect(next({ nodes, groups }, null)).toEqual({ kind: "groups", moves });
-  const alone = { nodes: [node(2, { role: "observer" })], groups: [group(7, [2])] };
-  expect(() => next(alone, null)).toThrow("group 7: node 2 is the last member");
+  const lastMember = { nodes: [node(2, { role: "observer" })], groups: [group(7, [2])] };
+  expect(() => next(lastMember, null)).toThrow("group 7: node 2 is the last member");
 });
 
 it("replaces the departing node, not one that is temporarily unreachable", () => {

@@ -68,7 +68,7 @@ function textsOf(records: Buffer): object[] {
 }
 
 /** Applies `change` to a valid batch, recomputes its checksum and returns the rejection code. */
-function refusalOf(change: (batch: Buffer) => void, records = RECORDS): string | null {
+function rejectionOf(change: (batch: Buffer) => void, records = RECORDS): string | null {
   const batch = batchOf(records);
   change(batch);
   batch.writeUInt32BE(crc32c(batch, BatchField.attributes, batch.length), BatchField.crc);
@@ -144,34 +144,40 @@ describe("batch validation", () => {
       batch.fill(255, producerId, producerEpoch);
       batch.fill(0, producerEpoch, baseSequence + 4);
     };
-    expect(refusalOf(zeros)).toBeNull();
+    expect(rejectionOf(zeros)).toBeNull();
   });
 
   it("returns the code of each defect", () => {
     const { attributes, baseTimestamp, lastOffsetDelta, length, magic, maxTimestamp } = BatchField;
     const { baseSequence, producerId, recordCount } = BatchField;
-    expect(refusalOf(() => {})).toBeNull();
-    expect(refusalOf((batch) => batch.writeInt32BE(3, length))).toBe("DT_MQ_BATCH_MALFORMED");
-    expect(refusalOf((batch) => batch.writeInt8(1, magic))).toBe("DT_MQ_BATCH_NOT_SUPPORTED");
+    expect(rejectionOf(() => {})).toBeNull();
+    expect(rejectionOf((batch) => batch.writeInt32BE(3, length))).toBe("DT_MQ_BATCH_MALFORMED");
+    expect(rejectionOf((batch) => batch.writeInt8(1, magic))).toBe("DT_MQ_BATCH_NOT_SUPPORTED");
     for (const bits of [5, 8, 16, 32, 64]) {
-      expect(refusalOf((batch) => batch.writeInt16BE(bits, attributes))).toBe(
+      expect(rejectionOf((batch) => batch.writeInt16BE(bits, attributes))).toBe(
         "DT_MQ_BATCH_NOT_SUPPORTED",
       );
     }
-    expect(refusalOf((batch) => batch.writeInt32BE(2, lastOffsetDelta))).toBe("DT_MQ_BATCH_COUNT");
+    expect(rejectionOf((batch) => batch.writeInt32BE(2, lastOffsetDelta))).toBe(
+      "DT_MQ_BATCH_COUNT",
+    );
     const three = (batch: Buffer): void => {
       batch.writeInt32BE(2, lastOffsetDelta);
       batch.writeInt32BE(3, recordCount);
     };
-    expect(refusalOf(three)).toBe("DT_MQ_BATCH_COUNT");
-    expect(refusalOf((batch) => batch.fill(255, baseTimestamp, maxTimestamp))).toBe(
+    expect(rejectionOf(three)).toBe("DT_MQ_BATCH_COUNT");
+    expect(rejectionOf((batch) => batch.fill(255, baseTimestamp, maxTimestamp))).toBe(
       "DT_MQ_BATCH_MALFORMED",
     );
-    expect(refusalOf((batch) => batch.writeInt32BE(0, maxTimestamp))).toBe("DT_MQ_BATCH_MALFORMED");
-    expect(refusalOf((batch) => batch.writeInt32BE(-1, baseSequence))).toBe(
+    expect(rejectionOf((batch) => batch.writeInt32BE(0, maxTimestamp))).toBe(
       "DT_MQ_BATCH_MALFORMED",
     );
-    expect(refusalOf((batch) => batch.writeInt32BE(-2, producerId))).toBe("DT_MQ_BATCH_MALFORMED");
+    expect(rejectionOf((batch) => batch.writeInt32BE(-1, baseSequence))).toBe(
+      "DT_MQ_BATCH_MALFORMED",
+    );
+    expect(rejectionOf((batch) => batch.writeInt32BE(-2, producerId))).toBe(
+      "DT_MQ_BATCH_MALFORMED",
+    );
     expect(checkBatch(GOLDEN, 0, BATCH_HEADER_BYTES)).toBe("DT_MQ_BATCH_MALFORMED");
     expect(checkBatch(Buffer.alloc(0), 0, 0)).toBe("DT_MQ_BATCH_MALFORMED");
   });
@@ -187,7 +193,7 @@ describe("batch validation", () => {
   it("rejects or reinterprets corrupt records, and never hangs or reads out of bounds", () => {
     for (let at = BATCH_HEADER_BYTES; at < GOLDEN.length; at++) {
       for (const byte of [0, 1, 2, 3, 127, 128, 254, 255]) {
-        const rejection = refusalOf((batch) => batch.writeUInt8(byte, at));
+        const rejection = rejectionOf((batch) => batch.writeUInt8(byte, at));
         expect([null, "DT_MQ_BATCH_MALFORMED", "DT_MQ_BATCH_COUNT"]).toContain(rejection);
       }
     }

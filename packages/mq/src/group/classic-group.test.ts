@@ -39,12 +39,12 @@ function join(memberId: string, more: Partial<ClassicMember> = {}, isKnown = tru
     protocols: [["range", memberId]] as const,
     ...more,
   };
-  group.join(member, "consumer", isKnown, (answer) => joined.set(memberId, answer));
+  group.join(member, "consumer", isKnown, (response) => joined.set(memberId, response));
 }
 
 function sync(memberId: string, shares: readonly (readonly [string, string])[] = []): void {
   const generation = joined.get(memberId)?.generation ?? 0;
-  group.sync(memberId, generation, shares, (answer) => synced.set(memberId, answer));
+  group.sync(memberId, generation, shares, (response) => synced.set(memberId, response));
 }
 
 function write(): void {
@@ -161,13 +161,13 @@ describe("a group", () => {
 
   test("responds to the last member's leave request after it is committed", () => {
     settle("a");
-    let answer: ClassicError | null = null;
-    group.leave("a", "", (error) => (answer = error));
-    expect(answer).toBeNull();
+    let response: ClassicError | null = null;
+    group.leave("a", "", (error) => (response = error));
+    expect(response).toBeNull();
     write();
-    expect(answer).toBe(ClassicError.none);
+    expect(response).toBe(ClassicError.none);
     expect(group.state).toBe("Empty");
-    group.leave("a", "", (error) => (answer = error));
-    expect(answer).toBe(ClassicError.unknownMember);
+    group.leave("a", "", (error) => (response = error));
+    expect(response).toBe(ClassicError.unknownMember);
   });
 });

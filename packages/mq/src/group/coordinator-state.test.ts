@@ -32,8 +32,8 @@ it("does not mix native and Kafka members in a group, because each kind assigns 
 
 it("expires an unused group by log timestamps, regardless of the leader's clock", () => {
   const state = new CoordinatorState();
-  const apply = (change: GroupChange, stampMs: number): boolean => {
-    state.applyBatch(oneEntry(GROUP_CHANGE, Buffer.from(JSON.stringify(change)), stampMs), []);
+  const apply = (change: GroupChange, logTimeMs: number): boolean => {
+    state.applyBatch(oneEntry(GROUP_CHANGE, Buffer.from(JSON.stringify(change)), logTimeMs), []);
     return state.groups.has("billing");
   };
   const positions = [["orders/0", { offset: 5, metadata: "" }]] as const;

@@ -18,8 +18,14 @@ function filled(): PartitionState {
   const state = new PartitionState();
   for (let offset = 0; offset < 100; offset++) {
     const bytes = offset * MIB;
-    const stampMs = offset * 1000;
-    state.marks.add({ offset, index: offset + 1, bytes, timestampMs: stampMs, stampMs });
+    const logTimeMs = offset * 1000;
+    state.marks.add({
+      offset,
+      index: offset + 1,
+      bytes,
+      timestampMs: logTimeMs,
+      stampMs: logTimeMs,
+    });
   }
   return Object.assign(state, { bytes: 100 * MIB, nextOffset: 100, stampMs: 99_000 });
 }
@@ -39,11 +45,11 @@ it("does not extend retention for a producer's future timestamp", () => {
   const HOUR_MS = 3_600_000;
   const state = new PartitionState();
   const writer = new BatchWriter(64);
-  const append = (aheadMs: number, stampMs: number): void => {
+  const append = (aheadMs: number, logTimeMs: number): void => {
     writer.reset();
-    writer.add({ value: Buffer.alloc(MIB), timestampMs: stampMs + aheadMs }, 0);
+    writer.add({ value: Buffer.alloc(MIB), timestampMs: logTimeMs + aheadMs }, 0);
     const batch = Buffer.from(writer.seal(null, null));
-    state.applyBatch(oneEntry(EntryKind.batch, batch, stampMs, state.nextOffset + 1), []);
+    state.applyBatch(oneEntry(EntryKind.batch, batch, logTimeMs, state.nextOffset + 1), []);
   };
   append(0, 1000);
   append(HOUR_MS, 2000);
@@ -76,7 +82,7 @@ it("uses log timestamps, regardless of the leader's clock", () => {
         proposal.succeed(state.startOffset, 1);
       },
       read: () => {},
-      entries: () => Promise.reject(new Error("not asked for")),
+      entries: () => Promise.reject(new Error("unexpected call")),
       leader: () => null,
       lacksSpace: false,
       status: () => ({ lastStampMs }),

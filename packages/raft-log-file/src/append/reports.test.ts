@@ -22,7 +22,7 @@ test("all logs report in one microtask, and a callback that throws does not bloc
     for (const name of names) {
       const done = (): void => {
         if (name === "throws") {
-          throw new Error("a fault of the owner");
+          throw new Error("the callback failed");
         }
         told.push(name);
       };
@@ -31,7 +31,7 @@ test("all logs report in one microtask, and a callback that throws does not bloc
     reports.runSoon();
   }
   expect([tasks.length, told]).toEqual([1, []]);
-  expect(tasks[0]).toThrow("a fault of the owner");
+  expect(tasks[0]).toThrow("the callback failed");
   tasks[1]?.();
   expect([tasks.length, told]).toEqual([2, ["a1", "a3", "b1", "c1", "c2"]]);
 });

@@ -68,8 +68,8 @@ describe("SCRAM-SHA-256", () => {
     const random = () => RFC.clientNonce;
     const client = scramCredentials(RFC.user, RFC.password, { random }).start();
     expect(Buffer.from(client.first()).toString()).toBe(RFC.clientFirst);
-    const answer = await client.step(Buffer.from(RFC.serverFirst));
-    expect(Buffer.from(answer).toString()).toBe(RFC.clientFinal);
+    const response = await client.step(Buffer.from(RFC.serverFirst));
+    expect(Buffer.from(response).toString()).toBe(RFC.clientFinal);
     expect(() => client.finish(Buffer.from(RFC.serverFinal))).not.toThrow();
   });
 
@@ -99,8 +99,8 @@ describe("SCRAM-SHA-256", () => {
     ["nothing", ""],
     ["bytes", "\u0000\uffff"],
     ["channel binding", "p=tls-unique,,n=user,r=abc"],
-    ["an unknown extension that must be understood", "n,,m=x,n=user,r=abc"],
-    ["another user to act as", "n,a=root,n=user,r=abc"],
+    ["an unknown mandatory extension", "n,,m=x,n=user,r=abc"],
+    ["a different authorization identity", "n,a=root,n=user,r=abc"],
     ["no nonce", "n,,n=user,r="],
     ["a nonce with spaces", "n,,n=user,r=a b"],
     ["no name", "n,,n=,r=abc"],
@@ -116,10 +116,10 @@ describe("SCRAM-SHA-256", () => {
     ["the first message again", RFC.clientFirst],
     ["another nonce", RFC.clientFinal.replace("r=rOpr", "r=rOps")],
     ["another channel", RFC.clientFinal.replace("biws", "eSws")],
-    ["a proof that is no base64", RFC.clientFinal.replace("p=dHzb", "p=d*zb")],
-    ["a proof of other length", RFC.clientFinal.replace(/p=.*/u, "p=AAAA")],
+    ["a proof that is not base64", RFC.clientFinal.replace("p=dHzb", "p=d*zb")],
+    ["a proof of the wrong length", RFC.clientFinal.replace(/p=.*/u, "p=AAAA")],
     ["no proof", RFC.clientFinal.replace(/,p=.*/u, "")],
-    ["an extension that changes what is proved", RFC.clientFinal.replace(",p=", ",x=1,p=")],
+    ["an extension that changes the signed message", RFC.clientFinal.replace(",p=", ",x=1,p=")],
   ])("rejects a final message with %s", async (_name, text) => {
     const server = exchange();
     await say(server, RFC.clientFirst);
@@ -127,13 +127,13 @@ describe("SCRAM-SHA-256", () => {
   });
 
   test.each([
-    ["no message", "hello"],
+    ["a malformed message", "hello"],
     ["a nonce of another client", RFC.serverFirst.replace("r=rOpr", "r=xOpr")],
-    ["no nonce of its own", RFC.serverFirst.replace(RFC.serverNonce, "")],
+    ["no server nonce", RFC.serverFirst.replace(RFC.serverNonce, "")],
     ["too few iterations", RFC.serverFirst.replace("4096", "4095")],
     ["too many iterations", RFC.serverFirst.replace("4096", "1000001")],
     ["no salt", RFC.serverFirst.replace(/s=[^,]*/u, "s=")],
-    ["an extension that must be understood", `m=x,${RFC.serverFirst}`],
+    ["a mandatory extension", `m=x,${RFC.serverFirst}`],
   ])("aborts on a challenge with %s", async (_name, text) => {
     const random = () => RFC.clientNonce;
     const client = scramCredentials(RFC.user, RFC.password, { random }).start();
@@ -141,8 +141,8 @@ describe("SCRAM-SHA-256", () => {
   });
 
   test.each([
-    ["another signature", RFC.serverFinal.replace("6rri", "7rri")],
-    ["a short one", "v=AAAA"],
+    ["a wrong signature", RFC.serverFinal.replace("6rri", "7rri")],
+    ["a short signature", "v=AAAA"],
     ["an error", "e=other-error"],
     ["nothing", ""],
   ])("aborts if the server's final message is %s", async (_name, text) => {
@@ -170,8 +170,8 @@ describe("SCRAM-SHA-256", () => {
     const server = scramAuth(users).start(context);
     const client = scramCredentials(name, RFC.password).start();
     const challenge = await say(server, Buffer.from(client.first()).toString());
-    const answer = await client.step(Buffer.from(challenge));
-    const last = await say(server, Buffer.from(answer).toString());
+    const response = await client.step(Buffer.from(challenge));
+    const last = await say(server, Buffer.from(response).toString());
     expect(() => client.finish(Buffer.from(last))).not.toThrow();
     expect(seen).toEqual([name.normalize("NFKC")]);
   });

@@ -121,11 +121,11 @@ test("counts a substantial part of a frame as activity, but not single bytes", (
 
 test("gives a peer time to respond after this process was paused", () => {
   const { liveness, givenUpMs, pingsMs } = watch();
-  let standsStillMs = 0;
+  let pausedMs = 0;
   const real = performance.now.bind(performance);
-  vi.spyOn(performance, "now").mockImplementation(() => real() + standsStillMs);
+  vi.spyOn(performance, "now").mockImplementation(() => real() + pausedMs);
   vi.advanceTimersByTime(500);
-  standsStillMs = 60_000;
+  pausedMs = 60_000;
   vi.advanceTimersByTime(1000);
   expect(pingsMs).toHaveLength(1);
   liveness.onChunk(16, true, performance.now());

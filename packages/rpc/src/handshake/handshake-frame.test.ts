@@ -62,8 +62,8 @@ describe("handshake frames", () => {
   });
 
   test("encode a rejection as these bytes", () => {
-    const refusal = { status: Status.denied, code: "NO", message: "why" };
-    expect(encodeRejection(1, refusal).toString("hex")).toBe(
+    const rejection = { status: Status.denied, code: "NO", message: "why" };
+    expect(encodeRejection(1, rejection).toString("hex")).toBe(
       "00000016" +
         "12" +
         "02" +
@@ -78,9 +78,9 @@ describe("handshake frames", () => {
 
   test("encode authentication steps as these bytes", () => {
     const challenge = encodeChallenge(1, Buffer.from("ask"));
-    const answer = encodeChallengeResponse(1, Buffer.from("tell"));
+    const proof = encodeChallengeResponse(1, Buffer.from("tell"));
     expect(challenge.toString("hex")).toBe("0000000f" + "11000005" + "0000000100000000" + "61736b");
-    expect(answer.toString("hex")).toBe("00000010" + "12000005" + "0000000100000000" + "74656c6c");
+    expect(proof.toString("hex")).toBe("00000010" + "12000005" + "0000000100000000" + "74656c6c");
     const step = { seq: 1, data: Buffer.from("ask") };
     expect(readAuthStep(challenge.subarray(4), Kind.request)).toEqual(step);
     expect(readAuthStep(challenge.subarray(4), Kind.response)).toBeNull();
@@ -105,8 +105,8 @@ describe("handshake frames", () => {
   });
 
   test("decode a rejection as an error", () => {
-    const refusal = { status: Status.denied, code: "NO", message: "why" };
-    const first = read(encodeRejection(1, refusal), Kind.response);
+    const rejection = { status: Status.denied, code: "NO", message: "why" };
+    const first = read(encodeRejection(1, rejection), Kind.response);
     expect(first.kind === "rejection" && first.error).toMatchObject({
       code: "DT_RPC_REFUSED",
       status: Status.denied,
@@ -131,16 +131,16 @@ describe("handshake frames", () => {
     ["another command", patched(6, "0100"), "DT_RPC_FIRST_FRAME", Status.invalid],
     ["another magic", patched(17, "ff"), "DT_RPC_MAGIC", Status.invalid],
     ["another major version", patched(22, "02"), "DT_RPC_PROTOCOL_VERSION", Status.notSupported],
-    ["a body that is no message", patched(16, "ff"), "DT_RPC_FIRST_FRAME", Status.invalid],
+    ["a malformed body", patched(16, "ff"), "DT_RPC_FIRST_FRAME", Status.invalid],
   ])("with %s are rejected", (_name, bytes, code, status) => {
     expect(read(bytes)).toMatchObject({ kind: "violation", rejection: { code, status } });
   });
 
   test.each([
     ["a short process id", { ...identity, processId: "0102" }, limits],
-    ["no room for frames", identity, { ...limits, maxFrameBytes: 100 }],
-    ["no room for requests", identity, { ...limits, maxInFlightRequests: 0 }],
-    ["no room for bytes", identity, { ...limits, maxInFlightBytes: 0 }],
+    ["too small a frame limit", identity, { ...limits, maxFrameBytes: 100 }],
+    ["a request limit of 0", identity, { ...limits, maxInFlightRequests: 0 }],
+    ["a byte limit of 0", identity, { ...limits, maxInFlightBytes: 0 }],
   ])("with %s are rejected", (_name, who, what) => {
     expect(read(encodeOffer(who, what))).toMatchObject({
       kind: "violation",

@@ -46,7 +46,7 @@ interface Fixture {
   /** Names of the calls that were encoded, in order. */
   readonly sent: string[];
   readonly start: (name: string, timeoutMs: number, completion: Recorder) => void;
-  readonly answer: (seq: number) => void;
+  readonly respond: (seq: number) => void;
 }
 
 function create(maxRequests: number): Fixture {
@@ -77,7 +77,7 @@ function create(maxRequests: number): Fixture {
     sent,
     start: (name, timeoutMs, completion) =>
       calls.start(300, 0, timeoutMs, encode, name, completion),
-    answer: (seq) => {
+    respond: (seq) => {
       const completion = calls.settle(seq);
       if (completion !== null) {
         outcome.reply(completion, Buffer.alloc(0), 0, 0);
@@ -87,7 +87,7 @@ function create(maxRequests: number): Fixture {
 }
 
 test("a call that gets its permit after its deadline is not sent", async () => {
-  const { calls, sent, start, answer } = create(1);
+  const { calls, sent, start, respond } = create(1);
   const late = new Recorder();
   start("first", 0, new Recorder());
   start("late", 50, late);
@@ -98,7 +98,7 @@ test("a call that gets its permit after its deadline is not sent", async () => {
   // In a later turn, the deadline has passed but the wheel has not fired yet.
   const laterMs = performance.now() + 51;
   vi.spyOn(performance, "now").mockReturnValue(laterMs);
-  answer(1);
+  respond(1);
   calls.resume();
   expect(sent).toEqual(["first", "last"]);
   expect(late.failures).toMatchObject([{ code: "DT_RPC_TIMEOUT", mayHaveExecuted: false }]);
@@ -117,23 +117,23 @@ test("a short timeout starts at the call, however long the current turn has alre
 });
 
 test("a new call does not overtake waiting calls when a permit is free", () => {
-  const { calls, sent, start, answer } = create(1);
+  const { calls, sent, start, respond } = create(1);
   const first = new Recorder(() => start("third", 0, new Recorder()));
   start("first", 0, first);
   start("second", 0, new Recorder());
-  answer(1);
+  respond(1);
   calls.resume();
-  answer(2);
+  respond(2);
   calls.resume();
   expect(sent).toEqual(["first", "second", "third"]);
 });
 
 test("a call completes once, and a response after its deadline is ignored", () => {
-  const { start, answer } = create(5);
+  const { start, respond } = create(5);
   const recorder = new Recorder();
   start("only", 50, recorder);
   vi.advanceTimersByTime(100);
-  answer(1);
+  respond(1);
   expect([recorder.replies, recorder.failures.length]).toEqual([0, 1]);
 });
 

@@ -56,9 +56,9 @@ describe("an extension block", () => {
     writeRequestExtension(asking, new RequestExtension(null, null, true));
     expect(asking.buf.toString("hex", 0, asking.pos)).toBe("0003" + "05" + "0000");
     expect(readRequestExtension(asking.buf, 0, asking.pos)).toMatchObject({ asksNote: true });
-    const answer = new ByteWriter();
-    writeNoteExtension(answer, writeText, "hello");
-    const { buf, pos } = answer;
+    const response = new ByteWriter();
+    writeNoteExtension(response, writeText, "hello");
+    const { buf, pos } = response;
     expect(buf.toString("hex", 0, pos)).toBe("0008" + "05" + "0005" + "68656c6c6f");
     expect(readNoteExtension(buf, 0, pos)).toEqual(Buffer.from("hello"));
     expect(readNoteExtension(buf, 0, pos - 1)).toBeNull();

@@ -28,14 +28,14 @@ describe("a traceparent", () => {
   test.each([
     ["empty", ""],
     ["short", EXAMPLE.slice(0, 54)],
-    ["longer than version 00 is", `${EXAMPLE}-aa`],
+    ["too long for version 00", `${EXAMPLE}-aa`],
     ["of the forbidden version ff", EXAMPLE.replace(/^00/, "ff")],
-    ["of a version that is no number", EXAMPLE.replace(/^00/, "0g")],
-    ["of upper-case digits", EXAMPLE.toUpperCase()],
+    ["of a non-numeric version", EXAMPLE.replace(/^00/, "0g")],
+    ["in upper case", EXAMPLE.toUpperCase()],
     ["without a trace id", EXAMPLE.replace("4bf92f3577b34da6a3ce929d0e0e4736", "0".repeat(32))],
     ["without a span id", EXAMPLE.replace("00f067aa0ba902b7", "0".repeat(16))],
-    ["of other separators", EXAMPLE.replaceAll("-", "_")],
-    ["of flags that are no number", EXAMPLE.replace(/01$/, "0x")],
+    ["written with other separators", EXAMPLE.replaceAll("-", "_")],
+    ["written with non-numeric flags", EXAMPLE.replace(/01$/, "0x")],
     ["of a later version with no separator after the flags", `${EXAMPLE.replace(/^00/, "01")}xx`],
   ])("is invalid if it is %s", (_what, text) => {
     expect(read(text)).toBeNull();

@@ -30,11 +30,11 @@ export async function fuzzClient(options: ClientFuzzOptions): Promise<number> {
   let bytes: Buffer = Buffer.alloc(0);
   const server = createServer((socket) => {
     const end = Math.min(bytes.length, handshake.length);
-    let isAnswered = false;
+    let hasResponded = false;
     socket.on("error", () => {});
     socket.on("data", () => {
-      if (!isAnswered) {
-        isAnswered = true;
+      if (!hasResponded) {
+        hasResponded = true;
         socket.write(bytes.subarray(0, end));
       } else {
         // The calls have arrived. Send the rest and close.

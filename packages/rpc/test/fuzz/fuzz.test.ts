@@ -9,7 +9,7 @@ const SEED = 20_261_121;
 
 const SCENARIOS: readonly (readonly [string, Scenario])[] = [
   ["an open conversation", OPEN],
-  ["one behind an authentication", AUTHENTICATED],
+  ["an authenticated conversation", AUTHENTICATED],
 ];
 
 test("the conversations cover every kind of frame that a client sends", async () => {
@@ -32,7 +32,7 @@ test.each(SCENARIOS)(
     expect(result.mutations).toBe(3 * byteCount + 300);
     expect(result.handshakesFailed).toBeGreaterThan(fromClient[0]!.length);
     expect(result.bystanderCalls).toBeGreaterThan(0);
-    if (scenario.hasFixedAnswers) {
+    if (scenario.hasFixedResponses) {
       expect(result.malformedFrames).toBeGreaterThan(byteCount / 4);
     }
   },

@@ -9,7 +9,7 @@ export interface Mutation {
   readonly name: string;
   readonly bytes: Buffer;
   /** The number of leading frames that are unchanged. */
-  readonly soundFrames: number;
+  readonly intactFrames: number;
 }
 
 /** Boundary values for lengths and counts. */
@@ -18,7 +18,7 @@ const EDGE_VALUES: readonly number[] = [
   0x8000_0000, 0xffff_fffe, 0xffff_ffff,
 ];
 
-function soundFrames(frames: Frames, firstChangedAt: number): number {
+function intactFrames(frames: Frames, firstChangedAt: number): number {
   let end = 0;
   let count = 0;
   for (const frame of frames) {
@@ -39,10 +39,10 @@ export function* everyByteAndLength(frames: Frames, random: SeededRandom): Gener
       const bytes = Buffer.from(whole);
       bytes.writeUInt8(bytes.readUInt8(at) ^ mask, at);
       const name = `byte ${at} ^ ${mask}`;
-      yield { name, bytes, soundFrames: soundFrames(frames, at) };
+      yield { name, bytes, intactFrames: intactFrames(frames, at) };
     }
     const bytes = whole.subarray(0, at);
-    yield { name: `cut at ${at}`, bytes, soundFrames: soundFrames(frames, at) };
+    yield { name: `cut at ${at}`, bytes, intactFrames: intactFrames(frames, at) };
   }
 }
 
@@ -58,7 +58,7 @@ export function randomMutation(frames: Frames, random: SeededRandom): Mutation {
     firstChangedAt = Math.min(firstChangedAt, at);
     names.push(`${change.name} at ${at}`);
   }
-  return { name: names.join(", "), bytes, soundFrames: soundFrames(frames, firstChangedAt) };
+  return { name: names.join(", "), bytes, intactFrames: intactFrames(frames, firstChangedAt) };
 }
 
 type Change = (bytes: Buffer, at: number, frames: Frames, random: SeededRandom) => Buffer;

@@ -32,7 +32,7 @@ export function exchange(address: Address, pieces: readonly Uint8Array[]): Promi
 }
 
 /** A server's responses to each prefix of a conversation's frames. */
-export async function soundReplies(address: Address, frames: Frames): Promise<Buffer[]> {
+export async function expectedReplies(address: Address, frames: Frames): Promise<Buffer[]> {
   const replies: Buffer[] = [];
   for (let count = 0; count <= frames.length; count++) {
     replies.push(await exchange(address, [Buffer.concat(frames.slice(0, count))]));
@@ -53,7 +53,7 @@ export class Replay {
   }
 
   async run(mutation: Mutation): Promise<void> {
-    const { bytes, name, soundFrames } = mutation;
+    const { bytes, name, intactFrames } = mutation;
     const cut = this.#random.below(bytes.length + 1);
     const pieces =
       this.#random.below(4) === 0 ? [bytes.subarray(0, cut), bytes.subarray(cut)] : [bytes];
@@ -64,11 +64,11 @@ export class Replay {
     } catch (error) {
       throw new Error(`after ${name}`, { cause: error });
     }
-    const expected = this.#replies[soundFrames] ?? Buffer.alloc(0);
+    const expected = this.#replies[intactFrames] ?? Buffer.alloc(0);
     if (!received.subarray(0, expected.length).equals(expected)) {
       const hex = { sent: bytes.toString("hex"), received: received.toString("hex") };
-      throw new Error(`after ${name}: the frames before it were answered otherwise`, {
-        cause: JSON.stringify({ pieces: pieces.length, cut, soundFrames, ...hex }),
+      throw new Error(`after ${name}: the responses to the preceding frames differ`, {
+        cause: JSON.stringify({ pieces: pieces.length, cut, intactFrames, ...hex }),
       });
     }
   }

@@ -21,7 +21,7 @@ export const COUNT = 300;
 /** A server and a client whose conversation is captured and mutated. */
 export interface Scenario {
   /** Whether the same bytes always get the same responses, in the turn of the request. */
-  readonly hasFixedAnswers: boolean;
+  readonly hasFixedResponses: boolean;
   createServer(): RpcServer;
   createClient(address: Address, options?: Omit<ClientOptions, "address">): RpcClient;
 }
@@ -38,7 +38,7 @@ const COMPRESSION = { compressAboveBytes: 100 };
 
 /** Calls, groups, one-ways, errors, a stream and compressed bodies. */
 export const OPEN: Scenario = {
-  hasFixedAnswers: true,
+  hasFixedResponses: true,
   createServer: () => createServer(COMPRESSION),
   createClient: (address, options) => new RpcClient({ address, ...COMPRESSION, ...options }),
 };
@@ -50,7 +50,7 @@ const MECHANISM = scramAuth((name) => (name === "alice" ? SECRET : null), {
 
 /** The same conversation after authentication, whose nonces differ on each run. */
 export const AUTHENTICATED: Scenario = {
-  hasFixedAnswers: false,
+  hasFixedResponses: false,
   createServer: () =>
     createServer({ auth: { mechanisms: [MECHANISM], maxLoginFailures: 2 ** 20 } }),
   createClient: (address, options) =>

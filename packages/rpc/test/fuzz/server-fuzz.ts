@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { until } from "../support/until.ts";
 import { Bystander } from "./bystander.ts";
 import { everyByteAndLength, randomMutation, type Frames, type Mutation } from "./mutation.ts";
-import { Replay, runAll, soundReplies } from "./replay.ts";
+import { Replay, runAll, expectedReplies } from "./replay.ts";
 import { SeededRandom } from "./seeded-random.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -37,7 +37,7 @@ export async function fuzzServer(options: ServerFuzzOptions): Promise<ServerFuzz
     // Use a Unix socket, because 100,000 connections would exhaust the TCP ports.
     const address = await server.listen({ path: join(directory, "s") });
     const random = new SeededRandom(seed);
-    const replies = scenario.hasFixedAnswers ? await soundReplies(address, frames) : [];
+    const replies = scenario.hasFixedResponses ? await expectedReplies(address, frames) : [];
     const replay = new Replay(address, replies, random);
     const bystander = new Bystander(scenario.createClient(address));
     await bystander.start();

@@ -24,7 +24,10 @@ const step = fc.oneof(
     arbitrary: fc.record({ kind: fc.constant("call"), size: fc.nat({ max: 200_000 }) }),
   },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant("push"), size: fc.nat({ max: 300 }) }) },
-  { weight: 4, arbitrary: fc.record({ kind: fc.constant("answer"), size: fc.nat({ max: 1000 }) }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({ kind: fc.constant("response"), size: fc.nat({ max: 1000 }) }),
+  },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("turn"), size: fc.constant(0) }) },
 );
 
@@ -47,7 +50,7 @@ test("every call gets the reply to its own request, however calls and replies in
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 200 }), async (steps) => {
       const expected: Expected[] = [];
-      const answer = (index: number): void => {
+      const response = (index: number): void => {
         const [{ request, reply }] = kept.splice(index % kept.length, 1) as [Kept];
         request.reply(writeText, reply);
       };
@@ -56,9 +59,9 @@ test("every call gets the reply to its own request, however calls and replies in
           await new Promise((resolve) => {
             setImmediate(resolve);
           });
-        } else if (kind === "answer") {
+        } else if (kind === "response") {
           if (kept.length > 0) {
-            answer(size);
+            response(size);
           }
         } else {
           const groupId = kind === "call" && size % 2 === 0 ? 77 : 0;
@@ -72,7 +75,7 @@ test("every call gets the reply to its own request, however calls and replies in
       const all = Promise.all(expected.map(({ actual }) => actual.then(() => settledCount++)));
       await until(() => {
         while (kept.length > 0) {
-          answer(settledCount);
+          response(settledCount);
         }
         return settledCount === expected.length;
       }, "all replies");

@@ -69,7 +69,7 @@ test("stream frames in any order and state close no connection and leak nothing"
   });
   const chat = createClient(ChatDefinition, client);
   const rooms = frame(`1100${hex(ROOMS, 4)}0000006300000000`, "");
-  const answer = `0000000c1200${hex(ROOMS, 4)}0000006300000000`;
+  const response = `0000000c1200${hex(ROOMS, 4)}0000006300000000`;
   const frames = fc.array(fc.oneof(opening, data, data, credit, odd, end), {
     minLength: 1,
     maxLength: 40,
@@ -79,7 +79,7 @@ test("stream frames in any order and state close no connection and leak nothing"
       const peer = await rawClient(address);
       peer.send(sent.join("") + rooms);
       // The last request always gets a response.
-      while ((await peer.frame()) !== answer) {
+      while ((await peer.frame()) !== response) {
         // Skip credit, messages, responses and rejections.
       }
       peer.socket.destroy();

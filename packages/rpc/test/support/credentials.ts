@@ -25,7 +25,7 @@ export const tokens = tokenAuth([
 export const ci = tokenCredentials("t0ken", { allowPlaintext: true });
 
 /** The error with which the client fails to connect. */
-export async function refusalOf(address: Address, auth?: ClientCredentials): Promise<RpcError> {
+export async function rejectionOf(address: Address, auth?: ClientCredentials): Promise<RpcError> {
   const client = new RpcClient({ address, ...(auth === undefined ? {} : { auth }) });
   const error = await failureOf(client.connect());
   await client.close();

@@ -130,7 +130,7 @@ export function testFunctions(rows: readonly Row[]): void {
     describe.each(rows)("$name", (row) => {
       const variants: [string, keyof Outcomes, Fn][] = [
         [
-          "that is async is waited for, or refused",
+          "that is async is awaited or rejected",
           "async",
           async (...input) => {
             await Promise.resolve();
@@ -145,7 +145,7 @@ export function testFunctions(rows: readonly Row[]): void {
           },
         ],
         ["that rejects", "thrown", () => Promise.reject(new Error(SECRET))],
-        ["that answers nonsense", "nonsense", () => 42],
+        ["that returns an invalid value", "nonsense", () => 42],
       ];
       test.each(variants)("%s", async (_name, kind, fn) => {
         const trace: Trace = { ...keepLines(), counters: [] };

@@ -5,7 +5,7 @@ export async function until(isTrue: () => boolean, what: string): Promise<void> 
   const endMs = performance.now() + LIMIT_MS;
   while (!isTrue()) {
     if (performance.now() > endMs) {
-      throw new Error(`waited in vain: ${what}`);
+      throw new Error(`timed out waiting for ${what}`);
     }
     await new Promise((resolve) => {
       setImmediate(resolve);

@@ -5,13 +5,13 @@ import { ECHO } from "./bodies.ts";
 import { echo } from "./pair.ts";
 import type { Certificate } from "./certificates.ts";
 
-export interface AnswerWorkerData {
+export interface ResponderWorkerData {
   readonly tls: Certificate;
   /** Counters: [0] requests, [1] responses that were sent, [2] requests that expired here. */
   readonly shared: Int32Array;
 }
 
-const { tls, shared } = workerData as AnswerWorkerData;
+const { tls, shared } = workerData as ResponderWorkerData;
 const server = new RpcServer({ tls });
 server.commands.on(ECHO, (request, body, start, end) => {
   echo(request, body, start, end);
