@@ -102,7 +102,7 @@ async function fill(): Promise<void> {
   }
 }
 
-/** Checks every frame, so that requests after the first response are not included in the time. */
+/** Checks every frame for the text. Waiting for the network would also count the later requests of the page. */
 async function watchOpening(page: Page, text: RegExp, response: string): Promise<Opening> {
   return page.evaluate(`new Promise((resolve) => {
     const look = () => {
@@ -115,7 +115,7 @@ async function watchOpening(page: Page, text: RegExp, response: string): Promise
         requestAnimationFrame(look);
         return;
       }
-      // The frame with it is over when the next one begins.
+      // The frame that shows the text ends when the next one begins.
       requestAnimationFrame((now) => {
         const responses = performance.getEntriesByType("resource").filter(({ name }) => name.includes("${response}"));
         const responded = responses[0].responseEnd;
