@@ -92,6 +92,11 @@ export class FrameDecoder {
     return this.#part.length;
   }
 
+  /** The declared length of the incomplete frame, or 0 if there is none. */
+  get pendingFrameBytes(): number {
+    return this.#partLength;
+  }
+
   get isStopped(): boolean {
     return this.#state === State.stopped;
   }

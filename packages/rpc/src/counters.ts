@@ -4,6 +4,8 @@ export class Counters {
   connectionsClosed = 0;
   /** Server only: connections that closed before the handshake completed. */
   handshakesFailed = 0;
+  /** Server only: connections that were closed because the memory budget was exhausted. */
+  closedAtBudget = 0;
   /** Client only: connection attempts that failed during or before the handshake. */
   attemptsFailed = 0;
   framesIn = 0;

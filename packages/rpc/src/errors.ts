@@ -60,6 +60,12 @@ export type RpcFault =
       /** How long the peer has read nothing. 0 if the byte limit was exceeded instead. */
       readonly stuckMs: number;
     }
+  | {
+      readonly code: "DT_RPC_MEMORY_BUDGET";
+      readonly heldBytes: number;
+      /** Whether the peer was too slow to send or read. Otherwise it waited too long for memory. */
+      readonly isStalled: boolean;
+    }
   | { readonly code: "DT_RPC_UNAUTHENTICATED"; readonly address: string; readonly reason: string }
   | {
       readonly code: "DT_RPC_TLS";
@@ -215,6 +221,10 @@ function describe(fault: RpcFault): string {
       return fault.stuckMs > 0
         ? `the peer has read nothing for ${fault.stuckMs} ms, and ${fault.bufferedBytes} bytes are buffered`
         : `the peer has not read ${fault.bufferedBytes} buffered bytes, and the limit is ${fault.limitBytes}`;
+    case "DT_RPC_MEMORY_BUDGET":
+      return fault.isStalled
+        ? `the memory budget is exhausted, and the peer has stalled while holding ${fault.heldBytes} bytes`
+        : "the memory budget was exhausted for longer than the peer timeout";
     case "DT_RPC_UNAUTHENTICATED":
       return `cannot authenticate ${fault.address}: ${fault.reason}`;
     case "DT_RPC_TLS":

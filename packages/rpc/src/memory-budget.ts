@@ -1,14 +1,23 @@
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 
-/** What a reservation of the memory budget is for. */
-export type MemoryUse = "requests" | "responses" | "decompression" | "history" | "watches";
+/** What a reservation of the memory budget is for. "rpc" covers admitted RPC requests and their responses. */
+export type MemoryUse = "rpc" | "requests" | "responses" | "decompression" | "history" | "watches";
 
 /** Reservations up to this size may use the last part of the budget, so large requests cannot starve ordinary ones. */
-const SMALL_BYTES = 256 * 1024;
+export const SMALL_BYTES: number = 256 * 1024;
 const LARGE_SHARE = 7 / 8;
 /** History is kept for long, so it gets only a part of the budget. */
 const HISTORY_SHARE = 3 / 8;
+/** Other ports forward requests over RPC while they hold memory, so RPC can always use this part. */
+const RPC_SHARE = 1 / 8;
+const PRESSURE_CHECK_MS = 1000;
+
+/** A connection that a slow peer can make hold memory. */
+export interface MemoryHolder {
+  /** Called every second while the budget is exhausted. The holder closes the connection if its peer has stalled. */
+  onPressure(): void;
+}
 
 interface Waiter {
   readonly use: MemoryUse;
@@ -21,15 +30,33 @@ interface Waiter {
  * releases the same number afterwards. Raft traffic does not count.
  */
 export class MemoryBudget {
-  /** The size of the budget. By default a quarter of the container's or machine's memory, and at most half the heap. */
-  limitBytes: number;
-  readonly #used = { requests: 0, responses: 0, decompression: 0, history: 0, watches: 0 };
+  #limitBytes: number;
+  readonly #used = { rpc: 0, requests: 0, responses: 0, decompression: 0, history: 0, watches: 0 };
   readonly #waiters = new Set<Waiter>();
+  readonly #holders = new Set<MemoryHolder>();
   #usedBytes = 0;
   #exhaustedCount = 0;
+  #isWakeDue = false;
+  /** Runs only while the budget is exhausted. */
+  #pressureTimer: NodeJS.Timeout | null = null;
+  #wasExhausted = false;
 
   constructor(limitBytes: number = defaultLimitBytes()) {
-    this.limitBytes = limitBytes;
+    this.#limitBytes = limitBytes;
+  }
+
+  /** The size of the budget. By default a quarter of the container's or machine's memory, and at most half the heap. */
+  get limitBytes(): number {
+    return this.#limitBytes;
+  }
+
+  /** Throws a RangeError unless the value is a non-negative number. */
+  set limitBytes(bytes: number) {
+    if (typeof bytes !== "number" || !(bytes >= 0)) {
+      throw new RangeError(`limitBytes must be a non-negative number, not ${String(bytes)}`);
+    }
+    this.#limitBytes = bytes;
+    this.#wakeSoon();
   }
 
   /** The reserved bytes for each use. */
@@ -49,12 +76,32 @@ export class MemoryBudget {
 
   /** Reserves the bytes if they fit. A large reservation does not overtake waiting ones. @internal */
   tryReserve(use: MemoryUse, bytes: number): boolean {
-    if (!this.#fits(bytes) || (bytes > SMALL_BYTES && this.#waiters.size > 0)) {
-      this.#exhaustedCount += 1;
-      return false;
+    const hasRoom = this.#fits(use, bytes, this.#waiters.size > 0);
+    if (hasRoom) {
+      this.charge(use, bytes);
+    } else {
+      this.#onExhausted();
     }
-    this.charge(use, bytes);
-    return true;
+    return hasRoom;
+  }
+
+  /** Whether the bytes fit now, for memory that is charged after it is allocated. @internal */
+  hasRoom(use: MemoryUse, bytes: number): boolean {
+    const hasRoom = this.#fits(use, bytes, false);
+    if (!hasRoom) {
+      this.#onExhausted();
+    }
+    return hasRoom;
+  }
+
+  /** @internal */
+  addHolder(holder: MemoryHolder): void {
+    this.#holders.add(holder);
+  }
+
+  /** @internal */
+  removeHolder(holder: MemoryHolder): void {
+    this.#holders.delete(holder);
   }
 
   /**
@@ -85,14 +132,42 @@ export class MemoryBudget {
     this.#wakeSoon();
   }
 
-  #fits(bytes: number): boolean {
-    const limit = bytes > SMALL_BYTES ? this.limitBytes * LARGE_SHARE : this.limitBytes;
+  /** With `hasQueue`, earlier reservations are waiting. */
+  #fits(use: MemoryUse, bytes: number, hasQueue: boolean): boolean {
+    const limitBytes = this.#limitBytes;
+    if (use === "rpc" && this.#used.rpc <= limitBytes * RPC_SHARE) {
+      return true;
+    }
+    const isLarge = bytes > SMALL_BYTES;
+    if (isLarge && hasQueue) {
+      return false;
+    }
+    if (this.#usedBytes + bytes <= (isLarge ? limitBytes * LARGE_SHARE : limitBytes)) {
+      return true;
+    }
     // A request that is larger than a small budget runs when little else does, instead of never.
-    const isIdle = this.#usedBytes - this.#used.history <= this.limitBytes * (1 - LARGE_SHARE);
-    return this.#usedBytes + bytes <= limit || isIdle;
+    const isIdle = this.#usedBytes - this.#used.history <= limitBytes * (1 - LARGE_SHARE);
+    return isIdle && use !== "history";
   }
 
-  #isWakeDue = false;
+  #onExhausted(): void {
+    this.#exhaustedCount += 1;
+    this.#wasExhausted = true;
+    this.#pressureTimer ??= setInterval(() => this.#checkHolders(), PRESSURE_CHECK_MS).unref();
+  }
+
+  #checkHolders(): void {
+    const isNearlyFull = this.#usedBytes > this.#limitBytes * LARGE_SHARE;
+    if (this.#wasExhausted || this.#waiters.size > 0 || isNearlyFull) {
+      this.#wasExhausted = false;
+      for (const holder of this.#holders) {
+        holder.onPressure();
+      }
+    } else {
+      clearInterval(this.#pressureTimer ?? undefined);
+      this.#pressureTimer = null;
+    }
+  }
 
   #wakeSoon(): void {
     if (this.#waiters.size > 0 && !this.#isWakeDue) {
@@ -104,14 +179,17 @@ export class MemoryBudget {
   #wake(): void {
     this.#isWakeDue = false;
     let isLargeWaiting = false;
-    for (const waiter of this.#waiters) {
-      const isLarge = waiter.bytes > SMALL_BYTES;
-      if (this.#fits(waiter.bytes) && !(isLarge && isLargeWaiting)) {
+    // A callback may wait again. That waiter is left for the next turn.
+    for (const waiter of Array.from(this.#waiters)) {
+      if (!this.#waiters.has(waiter)) {
+        continue;
+      }
+      if (this.#fits(waiter.use, waiter.bytes, isLargeWaiting)) {
         this.#waiters.delete(waiter);
         this.charge(waiter.use, waiter.bytes);
         waiter.onReserved();
       } else {
-        isLargeWaiting ||= isLarge;
+        isLargeWaiting ||= waiter.bytes > SMALL_BYTES;
       }
     }
   }

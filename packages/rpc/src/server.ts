@@ -13,7 +13,7 @@ import { acceptEveryone, isCallbackFailure, type AsyncOnHandshake } from "./hand
 import { callChain, type CallChain } from "./interceptor/call-chain.ts";
 import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
 import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
-import { checker } from "./util/option-check.ts";
+import { CALLBACK, checker } from "./util/option-check.ts";
 import { resolveServerOptions, type ResolvedServerOptions, type ServerOptions } from "./options.ts";
 import { addService, type ServiceOptions } from "./service/add-service.ts";
 import { Listener } from "./socket/listener.ts";
@@ -36,6 +36,11 @@ export interface ServerDeps {
   readonly interceptors?: readonly Interceptor[];
   /** Accepts or rejects each client during the handshake. Default: accept all. */
   readonly onHandshake?: AsyncOnHandshake;
+  /**
+   * Selects the peers that share `memoryBudget` and a limited part of each event loop turn. At either limit, the server
+   * stops reading from them. Default: none.
+   */
+  readonly isThrottled?: (peer: PeerInfo) => boolean;
 }
 
 /** A listener for `RpcServer.onConnection`. */
@@ -53,6 +58,7 @@ export class RpcServer {
   readonly #errorLog: ErrorLog;
   readonly #requestChain: RequestChain | null;
   readonly #callChain: CallChain | null;
+  readonly #isThrottled: ServerDeps["isThrottled"];
   readonly #acceptor: Acceptor;
   readonly #listener: Listener;
   readonly #connections = new Set<api.Connection>();
@@ -63,7 +69,8 @@ export class RpcServer {
 
   constructor(options: ServerOptions = {}, deps: ServerDeps = {}) {
     this.#options = resolveServerOptions(options);
-    checkDeps(deps);
+    checkDeps(deps, { isThrottled: CALLBACK });
+    this.#isThrottled = deps.isThrottled;
     const logger = deps.logger ?? null;
     this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
     const errorLog = new ErrorLog(this.#logger);
@@ -167,6 +174,17 @@ export class RpcServer {
     this.#rejectionListeners.emit(error);
   }
 
+  /** If the callback fails, the peer is throttled. */
+  #throttles(peer: PeerInfo): boolean {
+    try {
+      return this.#isThrottled?.(peer) === true;
+    } catch (error) {
+      this.counters.callbackErrors++;
+      this.#errorLog.report(error, {}, "isThrottled failed");
+      return true;
+    }
+  }
+
   #onPeer(socket: Socket, peer: PeerInfo): void {
     const connection = new Connection({
       socket,
@@ -181,6 +199,7 @@ export class RpcServer {
       requestChain: this.#requestChain,
       callChain: this.#callChain,
       authorize: this.#options.authorize,
+      isThrottled: this.#throttles(peer),
       onLeaving() {},
     });
     this.#connections.add(connection);

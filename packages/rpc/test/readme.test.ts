@@ -39,6 +39,7 @@ const faults = {
   DT_RPC_REJECTED: true,
   DT_RPC_REMOTE: true,
   DT_RPC_SERVICE: true,
+  DT_RPC_MEMORY_BUDGET: true,
   DT_RPC_SLOW_PEER: true,
   DT_RPC_SOCKET: true,
   DT_RPC_STOPPING: true,

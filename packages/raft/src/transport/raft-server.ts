@@ -1,7 +1,16 @@
 import { randomBytes, randomInt } from "node:crypto";
 import { definedFields } from "@dt/codec/internal";
 import { Dispatcher, NodeClock, type Clock } from "@dt/fiber";
-import { DEFAULTS, RpcServer, type ClientTls, type CommandTable, type ServerTls } from "@dt/rpc";
+import {
+  DEFAULTS,
+  RpcServer,
+  type ClientTls,
+  type CommandTable,
+  type ServerTls,
+  type PeerInfo,
+  type Refusal,
+} from "@dt/rpc";
+import { rejectExcessClient } from "./handshake/client-limit.ts";
 import type { NodeId } from "../core/message.ts";
 import type { StoreRun } from "../core/witness/witness-record.ts";
 import { RaftError } from "../errors.ts";
@@ -167,7 +176,9 @@ export class RaftServer {
         identity: { clusterId, nodeId, processId, role: MEMBER_ROLE, capabilities },
       },
       {
-        onHandshake: (peer) => rejectPeer(self, peer) ?? this.transport.rejectLevel(peer),
+        onHandshake: (peer) =>
+          rejectPeer(self, peer) ?? this.transport.rejectLevel(peer) ?? this.#rejectClient(peer),
+        isThrottled: (peer) => peer.role !== MEMBER_ROLE,
         logger: new RejectionLog(this.#logger, () => this.#clock.nowMs()),
         interceptors: deps.interceptors ?? [],
       },
@@ -241,6 +252,13 @@ export class RaftServer {
     }
     const group = await hosted.whenOpen();
     group.updateOptions(options, (next) => checkGroup(groupId, next, false, this.#maxFrameBytes));
+  }
+
+  /** An explicit `maxConnections` replaces the limit that the memory budget implies. */
+  #rejectClient(peer: PeerInfo): Refusal | null {
+    return peer.role === MEMBER_ROLE || this.#config.rpcServer?.maxConnections !== undefined
+      ? null
+      : rejectExcessClient(this.rpc.connections.size);
   }
 
   get #maxFrameBytes(): number {

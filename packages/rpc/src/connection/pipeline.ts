@@ -46,6 +46,8 @@ export interface PipelineDeps {
   readonly requestChain: RequestChain | null;
   /** Null when the peer may do everything. */
   readonly authorize: AsyncAuthorize | null;
+  /** Whether the connection is subject to the memory budget and the time slices. */
+  readonly isThrottled?: boolean;
 }
 
 /**
@@ -117,13 +119,18 @@ export class Pipeline {
       { ...options, maxPeerFrameBytes, maxGroupId },
       onIdle,
     );
+    const onRequestsDone = (): void => {
+      // A request may end without a response.
+      out.limit?.update();
+      onIdle();
+    };
     this.replies = new Replies(
       out,
       this.inFlight,
       counters,
       errorLog,
       { ...options, maxPeerFrameBytes },
-      onIdle,
+      onRequestsDone,
     );
     this.dispatcher = new RequestDispatcher({
       ...deps,
@@ -197,6 +204,7 @@ export class Pipeline {
   }
 
   #onDrained(): void {
+    this.replies.droppedBytes = 0;
     this.calls.resume();
     this.dispatcher.resume();
     this.#streams?.resume();

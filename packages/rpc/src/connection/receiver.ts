@@ -112,6 +112,14 @@ function remoteError(status: number, { code, message, detail }: ErrorResponse): 
 
 /** Within one chunk the clock is read again after this many frames. */
 const FRAMES_PER_CLOCK_READ = 64;
+/** With a pace, it is read after this many frames, and after every frame while they are slow to handle. */
+const FRAMES_PER_PACE_CHECK = 8;
+const SLOW_MS = 1;
+
+/** Decides whether the receiver continues with the next frame of a chunk. */
+export interface FramePace {
+  mayContinue(nowMs: number): boolean;
+}
 
 /** Splits incoming bytes into frames, and passes each to the outgoing calls or the request dispatcher. */
 export class Receiver implements FrameSink {
@@ -123,8 +131,16 @@ export class Receiver implements FrameSink {
   readonly #events: ReceiverEvents;
   readonly #head = emptyHeader();
   #nowMs = 0;
-  /** Frames since the clock was read. Positive once the chunk has completed a frame. */
+  /** Frames since the clock was read. */
   #clockFrames = 0;
+  #framesPerClockRead = 1;
+  /** The chunk in progress, and the position at which its processing ends. */
+  #chunk: Buffer | null = null;
+  #chunkEnd = 0;
+  /** Null to process every chunk completely. */
+  pace: FramePace | null = null;
+  /** Whether the last chunk completed a frame. */
+  hasEndedFrame = false;
   /** Null if compression is off, in which case it was not announced to the peer. */
   readonly #compressed: CompressedFrames | null;
   readonly #knownFlags: number;
@@ -149,14 +165,28 @@ export class Receiver implements FrameSink {
     this.#knownFlags = FLAG_GROUP | FLAG_EXTENSION | (compressed === null ? 0 : FLAG_COMPRESSED);
   }
 
-  /** Processes chunk[0, end). Returns whether it completes a frame. Throws a CodecError for an invalid frame length. */
-  push(chunk: Buffer, end: number, nowMs: number): boolean {
+  /** The announced size of the partly received frame, or 0. */
+  get pendingFrameBytes(): number {
+    return this.#decoder.pendingFrameBytes;
+  }
+
+  /**
+   * Processes chunk[0, end). Returns the number of bytes consumed, which is less than `end` only if `pace` has
+   * interrupted it. Throws a CodecError for an invalid frame length.
+   */
+  push(chunk: Buffer, end: number, nowMs: number): number {
+    const counters = this.#counters;
+    const { framesIn } = counters;
     this.#nowMs = nowMs;
     this.#clockFrames = 0;
-    this.#counters.bytesIn += end;
+    this.#chunk = chunk;
+    this.#chunkEnd = end;
+    counters.bytesIn += end;
     this.#decoder.push(chunk, end);
+    this.#chunk = null;
+    this.hasEndedFrame = counters.framesIn > framesIn;
     this.#calls.resume();
-    return this.#clockFrames > 0;
+    return this.#chunkEnd;
   }
 
   /** Drops the rest of the chunk and everything after it. */
@@ -166,11 +196,29 @@ export class Receiver implements FrameSink {
 
   onFrame(buf: Buffer, start: number, end: number): void {
     this.#counters.framesIn++;
-    if (++this.#clockFrames > FRAMES_PER_CLOCK_READ) {
-      this.#nowMs = performance.now();
-      this.#clockFrames = 1;
-    }
     this.#dispatch(buf, start, end);
+    if (++this.#clockFrames >= this.#framesPerClockRead) {
+      this.#readClock(buf, end);
+    }
+  }
+
+  /** buf[0, end) ends with the frame that was just handled. */
+  #readClock(buf: Buffer, end: number): void {
+    const nowMs = performance.now();
+    const isSlow = nowMs - this.#nowMs >= SLOW_MS;
+    this.#nowMs = nowMs;
+    this.#clockFrames = 0;
+    if (this.pace === null) {
+      this.#framesPerClockRead = FRAMES_PER_CLOCK_READ;
+      return;
+    }
+    this.#framesPerClockRead = isSlow ? 1 : FRAMES_PER_PACE_CHECK;
+    const hasMore = buf === this.#chunk && end < this.#chunkEnd && !this.#decoder.isStopped;
+    if (hasMore && !this.pace.mayContinue(nowMs)) {
+      this.#counters.bytesIn -= this.#chunkEnd - end;
+      this.#chunkEnd = end;
+      this.#decoder.reset();
+    }
   }
 
   #dispatch(buf: Buffer, start: number, end: number): void {

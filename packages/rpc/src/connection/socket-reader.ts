@@ -5,6 +5,7 @@ import { Liveness } from "./liveness.ts";
 import { readIntoMemory } from "../socket/read-memory.ts";
 import { Status } from "../wire/status.ts";
 import { ReadPace, isTls } from "../tls/read-pace.ts";
+import { Throttle } from "./throttle.ts";
 import type { Socket } from "node:net";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
@@ -26,6 +27,8 @@ export class SocketReader {
   readonly #liveness: Liveness;
   /** Null without TLS. */
   readonly #pace: ReadPace | null;
+  /** Null unless the connection uses the memory budget. */
+  readonly #throttle: Throttle | null;
   readonly #maxReplyBacklogBytes: number;
   readonly #events: ReceiverEvents;
   readonly #disconnect: (error: RpcError) => void;
@@ -33,11 +36,12 @@ export class SocketReader {
 
   /** The socket stays paused until `start`. `disconnect` closes the connection immediately. */
   constructor(
-    { socket, options, counters, errorLog, wheel }: PipelineDeps,
-    { receiver, out, control }: Pipeline,
+    { socket, options, counters, errorLog, wheel, isThrottled }: PipelineDeps,
+    pipeline: Pipeline,
     events: ReceiverEvents,
     disconnect: (error: RpcError) => void,
   ) {
+    const { receiver, out, control } = pipeline;
     this.#socket = socket;
     this.#counters = counters;
     this.#errorLog = errorLog;
@@ -50,11 +54,15 @@ export class SocketReader {
       wheel,
       options,
       () => control.ping(),
-      (silentMs) => disconnect(new RpcError({ code: "DT_RPC_PEER_SILENT", silentMs })),
+      (silentMs) => this.#onSilent(silentMs),
       out,
       (stuckMs) => this.#onSlowPeer(stuckMs),
     );
     this.#pace = isTls(socket) ? new ReadPace(socket, wheel) : null;
+    this.#throttle =
+      isThrottled === true
+        ? new Throttle(socket, pipeline, this.#process, () => this.#onOverBudget(true))
+        : null;
   }
 
   start(): void {
@@ -70,28 +78,59 @@ export class SocketReader {
   stop(): void {
     this.#liveness.stop();
     this.#isStopped = true;
+    this.#throttle?.close();
   }
 
   readonly #onData = (chunk: Buffer): void => {
     this.#onRead(chunk, chunk.length);
-    this.#pace?.took(chunk.length);
+    // The pace would resume the socket at the end of the turn.
+    if (this.#throttle?.isPaused !== true) {
+      this.#pace?.took(chunk.length);
+    }
   };
 
   readonly #onRead = (bytes: Buffer, length: number): void => {
     if (this.#isStopped) {
       return;
     }
-    const nowMs = performance.now();
+    if (this.#throttle === null) {
+      this.#process(bytes, length, performance.now());
+    } else {
+      this.#throttle.push(bytes, length);
+    }
+  };
+
+  /** Returns the number of bytes consumed. */
+  readonly #process = (bytes: Buffer, length: number, nowMs: number): number => {
+    const receiver = this.#receiver;
+    let consumed = length;
     try {
-      const endsFrame = this.#receiver.push(bytes, length, nowMs);
-      this.#liveness.onChunk(length, endsFrame, nowMs);
+      consumed = receiver.push(bytes, length, nowMs);
+      this.#liveness.onChunk(consumed, receiver.hasEndedFrame, nowMs);
+      this.#throttle?.account.onChunk(consumed);
     } catch (error) {
       this.#onDecodeError(error);
     }
     if (this.#out.bufferedBytes > this.#maxBufferedBytes()) {
       this.#onSlowPeer(0);
     }
+    return consumed;
   };
+
+  /** A connection that waits for the budget is not read, so its peer only seems to be silent. */
+  #onSilent(silentMs: number): void {
+    if (this.#throttle?.account.isWaiting === true) {
+      this.#onOverBudget(false);
+    } else {
+      this.#disconnect(new RpcError({ code: "DT_RPC_PEER_SILENT", silentMs }));
+    }
+  }
+
+  #onOverBudget(isStalled: boolean): void {
+    const heldBytes = this.#throttle?.account.heldBytes ?? 0;
+    this.#counters.closedAtBudget++;
+    this.#disconnect(new RpcError({ code: "DT_RPC_MEMORY_BUDGET", heldBytes, isStalled }));
+  }
 
   #onDecodeError(error: unknown): void {
     if (!(error instanceof CodecError)) {

@@ -12,6 +12,12 @@ import type { SendBuffer } from "../socket/send-buffer.ts";
 
 /** Longer error messages are truncated. */
 const MAX_MESSAGE_CHARS = 2048;
+/** A response up to this size is covered by its request's share of the memory budget, so it is always sent. */
+const SMALL_RESPONSE_BYTES = 1024;
+/** Once the budget has rejected this many encoded bytes, responses are dropped without being encoded. */
+const MAX_DROPPED_BYTES = 4 * 1024 * 1024;
+const BACKLOG_FULL = "the response was dropped because too many bytes are waiting to be read";
+const BUDGET_FULL = "the response was dropped because the receiver's memory budget is exhausted";
 
 export interface RepliesOptions {
   readonly maxPeerFrameBytes: number;
@@ -27,6 +33,8 @@ export class Replies {
   readonly #options: RepliesOptions;
   readonly #onReleased: () => void;
   isOpen = true;
+  /** The bytes dropped at the memory budget since the send buffer was last empty. */
+  droppedBytes = 0;
 
   constructor(
     out: SendBuffer,
@@ -65,15 +73,11 @@ export class Replies {
     }
     const out = this.#out;
     if (out.bufferedBytes > this.#options.maxReplyBacklogBytes) {
-      const message = "the response was dropped because too many bytes are waiting to be read";
-      this.reject(
-        request.command,
-        request.seq,
-        Status.flowControl,
-        "DT_RPC_REPLY_DROPPED",
-        message,
-      );
-      this.#ended(request, Status.flowControl, "DT_RPC_REPLY_DROPPED", true);
+      this.#shed(request, BACKLOG_FULL);
+      return;
+    }
+    if (this.droppedBytes > MAX_DROPPED_BYTES) {
+      this.#shed(request, BUDGET_FULL);
       return;
     }
     const writer = out.begin(0);
@@ -100,6 +104,12 @@ export class Replies {
       this.#ended(request, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", true);
       return;
     }
+    if (out.frameBytes > SMALL_RESPONSE_BYTES && !out.mayKeepFrame()) {
+      this.droppedBytes += out.frameBytes;
+      out.abandon();
+      this.#shed(request, BUDGET_FULL);
+      return;
+    }
     const { context, tally } = request;
     if (tally !== null) {
       tally.answered(request, Status.ok, null, out.nowMs());
@@ -119,6 +129,12 @@ export class Replies {
       out.finish(RESPONSE_BYTE, request.command, request.seq, Status.ok);
       context.replied(body, 0, body.length);
     }
+  }
+
+  /** Replaces a successful response with an error. */
+  #shed(request: IncomingRequest, message: string): void {
+    this.reject(request.command, request.seq, Status.flowControl, "DT_RPC_REPLY_DROPPED", message);
+    this.#ended(request, Status.flowControl, "DT_RPC_REPLY_DROPPED", true);
   }
 
   /** A status that is not an error status is sent as internal. */

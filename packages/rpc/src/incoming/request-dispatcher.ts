@@ -64,6 +64,8 @@ export class RequestDispatcher {
   #held: Map<number, Caller> | null = null;
   /** This side is closing and rejects new requests. */
   isStopping = false;
+  /** Limits the time for queued requests, and calls `resume` later if it runs out. Null for no limit. */
+  pace: { hasTime(nowMs: number): boolean } | null = null;
 
   constructor(deps: RequestDispatcherDeps) {
     const { commands, groups, replies, control, counters } = deps;
@@ -99,7 +101,7 @@ export class RequestDispatcher {
       this.#rejections.full(head, message);
     } else {
       inFlight.take(head.frameBytes);
-      if (this.#out.bufferedBytes < this.#maxSendBufferBytes && this.#queued.isEmpty) {
+      if (this.#queued.isEmpty && this.#out.hasRoom(this.#maxSendBufferBytes)) {
         return true;
       }
       this.#queued.push(copyRequest(head, body, start, end));
@@ -119,8 +121,9 @@ export class RequestDispatcher {
 
   /** Handles queued requests while the send buffer has room. */
   resume(): void {
-    while (this.#out.bufferedBytes < this.#maxSendBufferBytes) {
-      const queued = this.#queued.shift();
+    while (!this.#queued.isEmpty && this.#out.hasRoom(this.#maxSendBufferBytes)) {
+      const hasTime = this.pace === null || this.pace.hasTime(performance.now());
+      const queued = hasTime ? this.#queued.shift() : null;
       if (queued === null) {
         return;
       }

@@ -27,6 +27,8 @@ const FRAMES_PER_WRITE = 256;
  * until the peer has read it.
  */
 const EARLY_WRITES = 8;
+/** A shared limit applies only above this many buffered bytes, so that a peer that reads promptly is always served. */
+const UNLIMITED_BYTES = 64 * 1024;
 const NO_FRAME = -1;
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -45,6 +47,15 @@ export interface WriteTarget {
   readonly _handle?: (WriteHandle & { readonly _parent?: WriteHandle }) | null;
 }
 
+/** A limit on unsent bytes that several connections share. */
+export interface SendLimit {
+  hasRoomFor(bytes: number): boolean;
+  /** The same for a frame that is already in the buffer, but can still be abandoned. */
+  mayKeep(frameBytes: number): boolean;
+  /** Called when the buffer has grown or shrunk. */
+  update(): void;
+}
+
 interface WriteHandle {
   readonly writeQueueSize?: number;
 }
@@ -56,6 +67,8 @@ interface WriteHandle {
 export class SendBuffer {
   /** Writes the body, between `begin` and `finish`. */
   writer: ByteWriter;
+  /** Null unless the connection uses the memory budget. */
+  limit: SendLimit | null = null;
   readonly #socket: WriteTarget;
   readonly #counters: Counters;
   readonly #onDrained: () => void;
@@ -109,6 +122,23 @@ export class SendBuffer {
   /** The bytes buffered here and in the socket. */
   get bufferedBytes(): number {
     return this.#bytesInSocket + this.writer.pos;
+  }
+
+  /** Whether another frame may be added. If not, `onDrained` follows. */
+  hasRoom(maxBytes: number): boolean {
+    const { bufferedBytes, limit } = this;
+    return (
+      bufferedBytes < maxBytes &&
+      (limit === null || bufferedBytes <= UNLIMITED_BYTES || limit.hasRoomFor(this.#roomBytes))
+    );
+  }
+
+  /** Whether the shared limit allows the frame in progress. */
+  mayKeepFrame(): boolean {
+    const { limit } = this;
+    return (
+      limit === null || this.bufferedBytes <= UNLIMITED_BYTES || limit.mayKeep(this.frameBytes)
+    );
   }
 
   get isWaiting(): boolean {
@@ -309,6 +339,7 @@ export class SendBuffer {
     if (this.#bytesInSocket === 0) {
       this.flush();
     }
+    this.limit?.update();
   };
 
   readonly #onWritten = (error?: Error | null): void => {
@@ -323,6 +354,7 @@ export class SendBuffer {
     this.#bytesInSocket -= byteCount;
     this.#writesDone++;
     releaseSlab(slab);
+    this.limit?.update();
     if (this.#bytesInSocket === 0) {
       if (!this.#isTurnOpen) {
         this.flush();

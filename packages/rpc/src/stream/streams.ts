@@ -228,7 +228,7 @@ export class Streams {
 
   /** Whether the send buffer has room for a message. If not, the stream is notified when it has. */
   hasRoom(stream: Stream): boolean {
-    if (this.out.bufferedBytes < this.#deps.maxSendBufferBytes) {
+    if (this.out.hasRoom(this.#deps.maxSendBufferBytes)) {
       return true;
     }
     this.#waiting.add(stream);
@@ -240,7 +240,7 @@ export class Streams {
    */
   resume(): void {
     for (const stream of this.#waiting) {
-      if (this.out.bufferedBytes >= this.#deps.maxSendBufferBytes) {
+      if (!this.out.hasRoom(this.#deps.maxSendBufferBytes)) {
         return;
       }
       this.#waiting.delete(stream);

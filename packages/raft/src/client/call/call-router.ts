@@ -17,7 +17,7 @@ import { LeaderSearch } from "../discovery/leader-search.ts";
 import { LeaderWatch } from "../discovery/leader-watch.ts";
 import type { Endpoint, Link } from "../discovery/link.ts";
 import type { Links } from "../discovery/links.ts";
-import { isLate, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
+import { isLate, isResponseDropped, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
 
 /** Maximum number of consecutive NOT_LEADER redirects that a call follows before it waits for a leader search. */
 const MAX_HOPS = 3;
@@ -143,7 +143,11 @@ export class CallRouter implements CallOwner {
       return;
     }
     const isHanging = isLate(error);
-    if (!isHanging && !isWorthAnotherNode(error)) {
+    if (
+      !isHanging &&
+      !isWorthAnotherNode(error) &&
+      !(call.isRepeatable && isResponseDropped(error))
+    ) {
       this.#giveUp(call, error);
       return;
     }

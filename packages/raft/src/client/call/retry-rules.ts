@@ -40,6 +40,11 @@ export function isWorthAnotherNode(error: RpcError): boolean {
   }
 }
 
+/** Whether the node had no memory for the response. It delays the next attempt until it has. */
+export function isResponseDropped(error: RpcError): boolean {
+  return error.remoteCode === "DT_RPC_REPLY_DROPPED";
+}
+
 /** Whether the attempt timed out. */
 export function isLate(error: RpcError): boolean {
   return error.code === "DT_RPC_TIMEOUT" || error.status === Status.timeout;

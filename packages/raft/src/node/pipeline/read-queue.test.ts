@@ -80,3 +80,21 @@ describe("read queue", () => {
     assert.equal(queue.count, 1);
   });
 });
+
+test("slow reads are spread over turns, and the rest fails only once", () => {
+  const deferred: (() => void)[] = [];
+  const served = (): number => waiters.filter(({ outcome }) => outcome === "ready").length;
+  const clock = { nowMs: () => 5 * served(), defer: (run: () => void) => void deferred.push(run) };
+  const queue: ReadQueue = new ReadQueue(undefined, { clock, onMore: () => queue.serve(1) });
+  const waiters = add(queue, 20);
+  queue.grant(queue.openRound(), 1);
+  queue.serve(1);
+  queue.serve(1);
+  assert.deepEqual([served(), queue.count], [4, 16]);
+  deferred.shift()?.();
+  assert.deepEqual([served(), queue.count], [8, 12]);
+  queue.failAll(LOST);
+  deferred.shift()?.();
+  assert.deepEqual([served(), queue.count], [8, 0]);
+  assert.deepEqual(outcomes(waiters), ["ready", "DT_RAFT_NOT_LEADER"]);
+});

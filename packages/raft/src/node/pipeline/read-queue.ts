@@ -1,6 +1,20 @@
+import type { Clock } from "@dt/fiber";
 import type { RaftError } from "../../errors.ts";
 import type { ReadWaiter } from "../state-machine.ts";
 import { WaiterGuard } from "./waiter-guard.ts";
+
+/** A group serves reads for this long in one event loop turn. */
+const SLICE_MS = 20;
+/** The clock is read after this many reads, and after every read once they have been slow. */
+const READS_PER_CLOCK_READ = 8;
+const SLOW_MS = 1;
+
+/** Spreads expensive reads over several event loop turns. */
+export interface ReadPace {
+  readonly clock: Pick<Clock, "nowMs" | "defer">;
+  /** Asks for another call of `serve`. */
+  onMore(): void;
+}
 
 /** Reads that share a confirmation round and wait for the same index. */
 interface Round {
@@ -8,6 +22,8 @@ interface Round {
   readonly waiters: ReadWaiter[];
   /** The read index; Infinity until the round is granted. */
   index: number;
+  /** The number of waiters that have been served or failed. */
+  done: number;
 }
 
 /**
@@ -20,9 +36,17 @@ export class ReadQueue {
   #rounds: Round[] = [];
   #nextToken = 1;
   #count = 0;
+  readonly #pace: ReadPace | null;
+  /** The time slice of this event loop turn is used up. */
+  #isPaused = false;
+  readonly #resume = (): void => {
+    this.#isPaused = false;
+    this.#pace?.onMore();
+  };
 
-  constructor(waiters: WaiterGuard = new WaiterGuard()) {
+  constructor(waiters: WaiterGuard = new WaiterGuard(), pace: ReadPace | null = null) {
     this.#waiters = waiters;
+    this.#pace = pace;
   }
 
   /** The number of waiting reads. */
@@ -42,7 +66,7 @@ export class ReadQueue {
   /** Opens a round for the pending reads and returns its token. */
   openRound(): number {
     const token = this.#nextToken++;
-    this.#rounds.push({ token, waiters: this.#pending, index: Infinity });
+    this.#rounds.push({ token, waiters: this.#pending, index: Infinity, done: 0 });
     this.#pending = [];
     return token;
   }
@@ -55,20 +79,40 @@ export class ReadQueue {
     }
   }
 
-  /** Serves every granted round whose index is applied. */
+  /** Serves every granted round whose index is applied, or as many reads as fit in the time slice. */
   serve(appliedIndex: number): void {
-    if (this.#count === 0) {
+    if (this.#count === 0 || this.#isPaused) {
       return;
     }
     const ready = this.#rounds.filter((round) => round.index <= appliedIndex);
     if (ready.length === 0) {
       return;
     }
-    this.#rounds = this.#rounds.filter((round) => round.index > appliedIndex);
-    for (const round of ready) {
-      this.#count -= round.waiters.length;
-      for (const waiter of round.waiters) {
-        this.#waiters.ready(waiter);
+    this.#serveSlice(ready);
+    this.#rounds = this.#rounds.filter(
+      (round) => round.index > appliedIndex || round.done < round.waiters.length,
+    );
+  }
+
+  #serveSlice(rounds: readonly Round[]): void {
+    const clock = this.#pace?.clock;
+    const startMs = clock?.nowMs() ?? 0;
+    let checkedMs = startMs;
+    let untilCheck = 1;
+    for (const round of rounds) {
+      while (round.done < round.waiters.length) {
+        this.#count--;
+        this.#waiters.ready(round.waiters[round.done++] as ReadWaiter);
+        if (--untilCheck === 0 && clock !== undefined && this.#count > 0) {
+          const nowMs = clock.nowMs();
+          if (nowMs - startMs >= SLICE_MS) {
+            this.#isPaused = true;
+            clock.defer(this.#resume);
+            return;
+          }
+          untilCheck = nowMs - checkedMs >= SLOW_MS ? 1 : READS_PER_CLOCK_READ;
+          checkedMs = nowMs;
+        }
       }
     }
   }
@@ -77,7 +121,7 @@ export class ReadQueue {
     const dropped = this.#rounds.filter((round) => round.token === token);
     this.#rounds = this.#rounds.filter((round) => round.token !== token);
     for (const round of dropped) {
-      this.#fail(round.waiters, error);
+      this.#failRound(round, error);
     }
   }
 
@@ -87,9 +131,15 @@ export class ReadQueue {
     this.#rounds = [];
     this.#pending = [];
     for (const round of rounds) {
-      this.#fail(round.waiters, error);
+      this.#failRound(round, error);
     }
     this.#fail(pending, error);
+  }
+
+  #failRound(round: Round, error: RaftError): void {
+    const left = round.waiters.slice(round.done);
+    round.done = round.waiters.length;
+    this.#fail(left, error);
   }
 
   #fail(waiters: ReadWaiter[], error: RaftError): void {

@@ -38,7 +38,10 @@ export class ReadStage {
   };
 
   constructor(parts: ReadParts) {
-    this.queue = new ReadQueue(parts.waiters);
+    this.queue = new ReadQueue(parts.waiters, {
+      clock: parts.clock,
+      onMore: () => parts.signal.give(),
+    });
     this.#parts = parts;
   }
 
