@@ -172,7 +172,7 @@ function manifestHash() {
   return hash.digest("hex");
 }
 
-/** Resolves to the exit status once the child has ended by itself; it is never killed from here. */
+/** Resolves to the exit status when the child exits. This function never kills it. */
 function run(command, commandArgs) {
   return new Promise((resolve) => {
     const child = spawn(command, commandArgs, { cwd: root, env, stdio: "inherit" });

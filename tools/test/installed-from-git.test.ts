@@ -7,7 +7,7 @@ import { freePorts } from "@dt/raft/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { expectServerWithAllPorts, untilPrinted } from "./start-server.kit.ts";
 
-/** Each builds everything anew, as a user's machine does. */
+/** Each builds from scratch, as a user's machine does. */
 vi.setConfig({ testTimeout: 900_000 });
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));

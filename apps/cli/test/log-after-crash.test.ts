@@ -254,7 +254,7 @@ describe.each(["the journal", "bundles"])("after a crash with entries only in %s
     const damaged = await damageNewEntry(path, fixture());
     const done = await dt(["log", "recover", path, ...RECOVER, ...CONFIRM]);
     expect(done).toMatchObject({ code: CliExit.ok, stderr: "" });
-    expect(done.stdout).toMatch(/^ *2 .*DAMAGED/mu);
+    expect(done.stdout).toMatch(/^ *2 .*CORRUPT/mu);
     expect(filesWith(path, damaged)).not.toEqual([]);
     const started = await startSingleNode(path, sums.length);
     expect(started[GROUP - 1]).toBe(sumOf(payloads.slice(0, -3)));

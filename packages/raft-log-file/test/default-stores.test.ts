@@ -14,7 +14,7 @@ interface Node {
   stop(): Promise<void>;
 }
 
-/** A service as the README shows it, configured only with a log from its data directory. */
+/** A service that is configured only with a log from its data directory. */
 async function start(nodeId: number, ports: readonly number[], disk: FaultyDisk): Promise<Node> {
   const identity = { clusterId: "plain", nodeId };
   const lock = async () => ({ release: async () => {} });

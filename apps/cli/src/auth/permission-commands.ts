@@ -32,7 +32,7 @@ const ROLE = new Argument("<role>", "role name; the first grant creates the role
 const PREFIX = new Argument("[prefix]", "a key and everything below it; default: all keys").default(
   "",
 );
-const RIGHT = new Argument("<right>", "permission; each includes the previous ones").choices([
+const PERMISSION = new Argument("<permission>", "each includes the previous ones").choices([
   ...PERMISSIONS,
 ]);
 
@@ -66,7 +66,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
       "grant a role a permission on a prefix; replaces its previous permission on that prefix",
     )
     .addArgument(ROLE)
-    .addArgument(RIGHT)
+    .addArgument(PERMISSION)
     .addArgument(PREFIX)
     .action((role: string, right: Right, prefix: string, options: SpaceOptions) =>
       change(context, options, (acl) => acl.grant(role, right, trimKey(prefix), spaceOf(options))),
@@ -87,7 +87,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .action((prefix: string, options: QuotaOptions) => quotaCommand(context, prefix, options));
   spaceCommand(auth, "can-i")
     .description("check a permission and show the reason; exits with 1 if it is denied")
-    .addArgument(RIGHT)
+    .addArgument(PERMISSION)
     .addArgument(PREFIX)
     .option("--as <user>", "check for another user (administrators only)")
     .action((right: Right, key: string, options: SpaceOptions & { readonly as?: string }) =>

@@ -28,7 +28,7 @@ interface AddOptions extends AdminCommandOptions {
   readonly replicas: string;
 }
 
-/** With two replicas, a witness casts the third vote. */
+/** With two replicas, a witness also votes. */
 const REPLICAS = [2, 3] as const;
 
 export function registerGroupCommands(cluster: Command, context: CliContext): void {

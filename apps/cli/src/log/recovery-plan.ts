@@ -226,7 +226,7 @@ class Planner {
     return isCurrent || members.length === 0 ? null : recoveredEntry(entry, members);
   }
 
-  /** A damaged config log may have lost a group that this node runs. */
+  /** A corrupt config log may have lost a group that this node runs. */
   #entryOf(groupId: number): GroupEntry | null {
     const listed = this.#metadata?.entries.get(groupId) ?? null;
     const local = this.#records.get(groupId)?.entry ?? null;

@@ -135,8 +135,8 @@ function describeGroup({ action, problem }: GroupPlan, otherSurvivors: readonly 
         return text;
       }
       return foundIndex > lastIndex
-        ? `${text}; DAMAGED: entries from ${lastIndex + 1} on are dropped`
-        : `${text}; DAMAGED: later entries may have existed`;
+        ? `${text}; CORRUPT: entries from ${lastIndex + 1} on are dropped`
+        : `${text}; CORRUPT: later entries may have existed`;
     }
     case "elsewhere":
       return `${local}; ${action.hasMajority ? "check the plan" : "must be recovered"} on ${nodes(action.nodeIds)}`;

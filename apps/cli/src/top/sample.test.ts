@@ -6,7 +6,7 @@ import { formatSample } from "./view.ts";
 /** The metrics after `seconds`, during which the node served `calls` calls in about 10 ms each. */
 function scrape(nodeId: number, seconds: number, calls: number, startedAt = 1): NodeScrape {
   const isLeader = nodeId === 1;
-  const text = `# HELP dt_rpc_request_seconds Time to answer a request.
+  const text = `# HELP dt_rpc_request_seconds Time to respond to a request.
 dt_rpc_request_seconds_bucket{command="kv.put",le="0.005"} 0
 dt_rpc_request_seconds_bucket{command="kv.put",le="0.015"} ${calls}
 dt_rpc_request_seconds_bucket{command="kv.put",le="+Inf"} ${calls}

@@ -1,4 +1,4 @@
-// Fills the logs of many groups at once, prints what they hold and kills itself, so that their last flushes are in the
+// Fills the logs of many groups concurrently, prints what they hold and kills itself, so that their last flushes are in the
 // journal only: node make-groups.js DIRECTORY
 import { writeSync } from "node:fs";
 import { RaftServer, type RaftGroup } from "@dt/raft";

@@ -42,7 +42,7 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
     expect(await treeIn(directory)).toEqual(expectedTree());
   });
 
-  test("a snapshot file is restored to its node, and the log goes on from it", async () => {
+  test("a snapshot file is restored to its node, and the log continues from it", async () => {
     const directory = await unpacked(stored("node.gz"));
     rmSync(join(directory, "1", "snapshot"), { recursive: true });
     const args = ["snapshot", "restore", directory, stored("snapshot.file"), "--yes"];
@@ -81,7 +81,7 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
     });
   });
 
-  test("a recording has its calls and answers", async () => {
+  test("a recording has its calls and responses", async () => {
     const reader = await RecordingReader.open(stored("calls.recording"));
     const bodies: string[] = [];
     for (let next = await reader.next(); next !== null; next = await reader.next()) {

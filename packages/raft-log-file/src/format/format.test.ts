@@ -64,7 +64,7 @@ describe("a segment header", () => {
     expect(decodeSegmentHeader(block, "f").header.isSynced).toBe(false);
   });
 
-  test("is rejected as unsupported if it is newer, and as corrupt if it is damaged or short", () => {
+  test("is rejected as unsupported if it is newer, and as corrupt if it is altered or short", () => {
     const block = Buffer.alloc(4096);
     encodeSegmentHeader(HEADER, block, 0);
     const newer = Buffer.from(block);

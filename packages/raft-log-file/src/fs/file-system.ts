@@ -3,7 +3,7 @@ export type Transferred = (error: Error | null, bytes: number) => void;
 /** Reports the completion of an operation. `error` is null on success. */
 export type Done = (error: Error | null) => void;
 
-/** An open file. Positions are absolute; several operations may be in flight at once. */
+/** An open file. Positions are absolute; several operations may be in flight. */
 export interface StoredFile {
   /** Reads into `[start, end)` of `into`. A result of 0 bytes means the end of the file. */
   read(into: Buffer, start: number, end: number, position: number, done: Transferred): void;
