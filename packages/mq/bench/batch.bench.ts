@@ -3,7 +3,7 @@ import { BatchWriter, type RecordInput } from "../src/batch/batch-writer.ts";
 import { checkBatch } from "../src/batch/check-batch.ts";
 import { BatchCodecs } from "../src/batch/compression.ts";
 import { crc32c } from "@dt/codec";
-import { readMessages } from "../src/client/consumer/read-messages.ts";
+import { MessageReader } from "../src/client/consumer/read-messages.ts";
 import { measure } from "./measure.ts";
 
 const RECORDS = 1000;
@@ -39,7 +39,7 @@ for (const [name, input] of Object.entries(inputs)) {
   time(`crc only, ${name}`, () => crc32c(batch, 0, batch.length));
   time(`read, ${name}`, () => {
     let bytes = 0;
-    for (const message of readMessages(source, batch, 0, codecs)) {
+    for (const message of new MessageReader(source, batch, 0, codecs).next()) {
       bytes += message.value?.length ?? 0;
     }
     return bytes;

@@ -2,12 +2,26 @@ import { OptionChecker } from "@dt/codec/internal";
 import type { StoredRun } from "./delivery.ts";
 import type { RejectionCode } from "./rejection.ts";
 
+/** The position of a stored batch. */
+export interface BatchPosition {
+  readonly topic: string;
+  readonly partition: number;
+  /** The offset of its first message. */
+  readonly offset: number;
+  /** The offset after its last message. Seek to it to skip the batch. */
+  readonly nextOffset: number;
+}
+
 /** The code and details of an `MqError`. The error reference lists every code and how to handle it. */
 export type MqFault =
   /** The request was rejected. Nothing was changed. */
   | { readonly code: RejectionCode; readonly reason: string }
-  /** A batch uses an unsupported compression codec or is corrupt. */
-  | { readonly code: "DT_MQ_CODEC"; readonly codec: number; readonly reason: string }
+  /** A batch uses an unsupported compression codec or is corrupt. Consumers and workers also name the batch. */
+  | ({
+      readonly code: "DT_MQ_CODEC";
+      readonly codec: number;
+      readonly reason: string;
+    } & Partial<BatchPosition>)
   /** The topic does not exist. */
   | { readonly code: "DT_MQ_TOPIC_UNKNOWN"; readonly topic: string }
   | { readonly code: "DT_MQ_TOPIC_EXISTS"; readonly topic: string }
@@ -73,7 +87,13 @@ function describe(fault: MqFault): string {
     case "DT_MQ_OPTIONS":
       return fault.problems.join("; ");
     case "DT_MQ_CODEC":
-      return `compression codec ${fault.codec} ${fault.reason}`;
+      return (
+        `compression codec ${fault.codec} ${fault.reason}` +
+        (fault.topic === undefined
+          ? ""
+          : ` at offset ${fault.offset} of partition ${fault.partition} of topic ` +
+            `${JSON.stringify(fault.topic)}; the next batch starts at offset ${fault.nextOffset}`)
+      );
     case "DT_MQ_TOPIC_UNKNOWN":
       return `topic ${JSON.stringify(fault.topic)} does not exist`;
     case "DT_MQ_TOPIC_EXISTS":

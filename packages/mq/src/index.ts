@@ -26,8 +26,9 @@ export type { Job } from "./client/worker/job.ts";
 export type { QueueSummary } from "./command/work.ts";
 export type { SeekTarget } from "./command/find.ts";
 export type { ReceivedMessage } from "./client/consumer/received-message.ts";
+export type { UnreadableError } from "./client/consumer/read-messages.ts";
 export type { BatchCodec } from "./batch/compression.ts";
-export { MqError, type MqFault } from "./errors.ts";
+export { MqError, type BatchPosition, type MqFault } from "./errors.ts";
 export type { RejectionCode } from "./rejection.ts";
 
 // The server API.
@@ -76,6 +77,8 @@ export type { Fetched } from "./command/fetch.ts";
 export { encodeFind } from "./command/find.ts";
 /** @internal */
 export { timeOfMessage } from "./batch/time-of-message.ts";
+/** @internal */
+export { findMessageTime } from "./server/find-message-time.ts";
 export { partitionOf } from "./client/producer/partitioner.ts";
 /** @internal */
 export { partitionName, readPartitionName } from "./group/assign.ts";

@@ -16,7 +16,10 @@ const REJECTIONS = {
     Status.notSupported,
     "the version or attributes of the record batch are not supported",
   ],
-  DT_MQ_BATCH_TOO_LARGE: [Status.tooLarge, "the record batch exceeds the topic's maxBatchBytes"],
+  DT_MQ_BATCH_TOO_LARGE: [
+    Status.tooLarge,
+    "the record batch exceeds the topic's maxBatchBytes, or 64 MiB after decompression",
+  ],
   DT_MQ_TIMESTAMP_AHEAD: [Status.invalid, "the timestamp is more than an hour in the future"],
   DT_MQ_PRODUCER_FENCED: [
     Status.denied,

@@ -119,7 +119,7 @@ describe("a producer", () => {
     expect(await open(mq.producer()).sendBatch("orders", [])).toEqual([]);
   });
 
-  it("compresses with a custom codec, and a client without that codec reports it", async () => {
+  it("sends uncompressed if a custom codec does not write the format of its id", async () => {
     await start(1, [7]);
     const codec: BatchCodec = {
       id: 3,
@@ -132,8 +132,8 @@ describe("a producer", () => {
     await open(own.producer({ compression: "own" })).send("orders", { value });
     const [message] = await take(open(own.consumer("orders", { from: "earliest" })), 1);
     expect(message?.text()).toBe(value);
-    const lacking = take(open(mq.consumer("orders", { from: "earliest" })), 1);
-    await expect(lacking).rejects.toMatchObject({ code: "DT_MQ_CODEC", fault: { codec: 3 } });
+    const lacking = await take(open(mq.consumer("orders", { from: "earliest" })), 1);
+    expect(textsOf(lacking)).toEqual([value]);
     expect(() => mq.producer({ compression: "own" })).toThrow("DT_MQ_OPTIONS");
   });
 

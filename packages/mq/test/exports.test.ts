@@ -24,6 +24,7 @@ it("exports these names and no others", () => {
     "encodeFind",
     "encodeJson",
     "encodeOffset",
+    "findMessageTime",
     "partitionName",
     "partitionOf",
     "readFetch",

@@ -1,8 +1,10 @@
 // Hot path: per message. Bench: bench/batch.bench.ts. No closures, no promises, no views.
 import { ByteWriter, crc32c, utf8Length, writeUtf8 } from "@dt/codec";
+import { MqError } from "../errors.ts";
+import { rejectionReason } from "../rejection.ts";
 import type { BatchCodec } from "./compression.ts";
 import { latestDueMs } from "./job-headers.ts";
-import { BATCH_HEADER_BYTES, BatchField, MAGIC, writeInt64 } from "./layout.ts";
+import { BATCH_HEADER_BYTES, BatchField, MAGIC, MAX_UNPACKED_BYTES, writeInt64 } from "./layout.ts";
 
 /** Bytes, or a string that is encoded as UTF-8. */
 export type BytesInput = string | Uint8Array;
@@ -62,7 +64,8 @@ export class BatchWriter {
 
   /**
    * Adds a record. Returns false if the batch is not empty and would exceed `maxBytes`. Throws
-   * DT_CODEC_UTF8 for a string with a lone surrogate. In both cases the batch is unchanged.
+   * DT_CODEC_UTF8 for a string with a lone surrogate, and DT_MQ_BATCH_TOO_LARGE for a record that no
+   * consumer would decompress. In all these cases the batch is unchanged.
    */
   add(
     { key, value, headers, timestampMs }: RecordInput,
@@ -89,6 +92,10 @@ export class BatchWriter {
       Math.max(0, valueLength) +
       zigzagLength(headerNames.length) +
       (headers === undefined ? 0 : headerBytes(headers, headerNames));
+    if (zigzagLength(bodyBytes) + bodyBytes > MAX_UNPACKED_BYTES) {
+      const code = "DT_MQ_BATCH_TOO_LARGE";
+      throw new MqError({ code, reason: rejectionReason(code) });
+    }
     const start = out.pos;
     if (this.#count > 0 && start + zigzagLength(bodyBytes) + bodyBytes > maxBytes) {
       return false;

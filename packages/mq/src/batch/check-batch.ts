@@ -9,7 +9,7 @@ import {
   maxTimestamp,
   readInt64,
 } from "./layout.ts";
-import { RecordCursor } from "./record-cursor.ts";
+import { MAX_HEADERS, RecordCursor } from "./record-cursor.ts";
 
 /** Bits 0 to 2. The other bits are reserved for the broker or unknown to this version. */
 const ALLOWED_ATTRIBUTES = CODEC_BITS;
@@ -23,11 +23,12 @@ interface BatchFacts {
   hasHeaders: boolean;
 }
 
-const cursor = new RecordCursor();
+const cursor = new RecordCursor(MAX_HEADERS);
 
 /**
  * Validates the batch in buf[start, end) and returns a rejection code, or null if it is valid. The check is
- * strict because offsets are derived from the record count and consumers trust stored batches.
+ * strict because offsets are derived from the record count and consumers trust stored batches. The
+ * records of a compressed batch are left to `checkPacked`.
  */
 export function checkBatch(
   buf: Buffer,

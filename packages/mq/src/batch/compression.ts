@@ -1,11 +1,12 @@
 import * as zlib from "node:zlib";
 import { MqError } from "../errors.ts";
+import { MAX_UNPACKED_BYTES } from "./layout.ts";
 import { readLz4 } from "./read-lz4.ts";
 import { readSnappy } from "./read-snappy.ts";
 
 /** A compression codec for record batches. */
 export interface BatchCodec {
-  /** The codec id in the batch attributes: 1 gzip, 2 snappy, 3 lz4, 4 zstd. */
+  /** The format that the codec writes: 1 gzip, 2 Snappy, 3 LZ4 frame, 4 zstd. Brokers accept no other format. */
   readonly id: 1 | 2 | 3 | 4;
   /** The value of the producer's `compression` option that selects this codec. */
   readonly name: string;
@@ -13,9 +14,6 @@ export interface BatchCodec {
   /** Throws if the input is invalid or decompresses to more than `maxBytes`. */
   decompress(records: Buffer, maxBytes: number): Buffer;
 }
-
-/** Maximum decompressed size of a batch. Protects consumers from decompression bombs. */
-const MAX_PLAIN_BYTES = 64 << 20;
 
 const GZIP: BatchCodec = {
   id: 1,
@@ -56,13 +54,14 @@ export class BatchCodecs {
 
   /** Returns the codec with this name, or null. */
   named(name: string): BatchCodec | null {
-    return this.#codecs.find((codec) => codec.name === name) ?? null;
+    const codec = this.#codecs.find((each) => each.name === name) ?? null;
+    return codec === null || BUILT_IN.includes(codec) ? codec : verified(codec);
   }
 
   /** Throws DT_MQ_CODEC if the codec is unknown or the input is invalid. */
   decompress(id: number, records: Buffer): Buffer {
     const codec = this.#codecs.find((each) => each.id === id);
-    const decompress = codec?.decompress.bind(codec) ?? ONLY_READ.get(id);
+    const decompress = codec?.decompress?.bind(codec) ?? builtInDecompress(id);
     if (decompress === undefined) {
       throw new MqError({
         code: "DT_MQ_CODEC",
@@ -71,10 +70,43 @@ export class BatchCodecs {
       });
     }
     try {
-      return decompress(records, MAX_PLAIN_BYTES);
+      return decompress(records, MAX_UNPACKED_BYTES);
     } catch (cause) {
       const reason = "failed to decompress the batch";
       throw new MqError({ code: "DT_MQ_CODEC", codec: id, reason }, { cause });
     }
   }
+}
+
+/** Undefined if this version of Node.js lacks the codec. */
+export function builtInDecompress(id: number): BatchCodec["decompress"] | undefined {
+  return BUILT_IN.find((each) => each.id === id)?.decompress ?? ONLY_READ.get(id);
+}
+
+/**
+ * Checks the first output of an application's codec. Brokers reject a format that does not match the codec's id, so the
+ * records are then left uncompressed.
+ */
+function verified(codec: BatchCodec): BatchCodec {
+  const { id, name } = codec;
+  let isStandard: boolean | null = null;
+  return {
+    id,
+    name,
+    decompress: (records, maxBytes) => codec.decompress(records, maxBytes),
+    compress(records) {
+      const packed = isStandard === false ? records : codec.compress(records);
+      if (isStandard === null) {
+        try {
+          builtInDecompress(id)?.(packed, records.length);
+          isStandard = true;
+        } catch (error) {
+          isStandard = false;
+          const problem = `codec "${name}" does not write the format of id ${id} (${String(error)})`;
+          process.emitWarning(`${problem}; messages are sent uncompressed`, "MqWarning");
+        }
+      }
+      return isStandard ? packed : records;
+    },
+  };
 }

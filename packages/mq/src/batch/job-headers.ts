@@ -26,34 +26,47 @@ export interface JobHeaders {
 
 export const NO_JOB_HEADERS: JobHeaders = { timestampMs: 0, dueMs: 0, tag: null, idHash: null };
 
+/** Longer header values are ignored, because decoding or hashing them would block the broker. */
+const MAX_VALUE_BYTES = 64 << 10;
+const DELIVER_AT = Buffer.from(JobHeader.deliverAt);
+const TAG = Buffer.from(JobHeader.tag);
+const ID = Buffer.from(JobHeader.id);
+const DEAD_LETTER_ID = Buffer.from(JobHeader.deadLetterId);
+
+/** Returns the last value of a header of the cursor's current record, or null. */
+function headerOf({ buf, headersStart, headerCount }: RecordCursor, name: Buffer): Buffer | null {
+  let from = -1;
+  let to = -1;
+  readHeaders(buf, headersStart, headerCount, (keyStart, keyEnd, start, end) => {
+    let isSame = keyEnd - keyStart === name.length;
+    for (let at = 0; isSame && at < name.length; at++) {
+      isSame = buf[keyStart + at] === name[at];
+    }
+    if (isSame) {
+      from = Math.max(0, start);
+      to = Math.max(0, end);
+    }
+  });
+  return from < 0 || to - from > MAX_VALUE_BYTES ? null : buf.subarray(from, to);
+}
+
+/** The due time of the cursor's current record, or 0 if it has none. */
+export function readDueMs(cursor: RecordCursor): number {
+  const ms = cursor.headerCount === 0 ? 0 : Number(headerOf(cursor, DELIVER_AT)?.toString());
+  return Number.isSafeInteger(ms) && ms > 0 ? ms : 0;
+}
+
 /** Reads the job headers of the cursor's current record. Invalid values are ignored. */
 export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): JobHeaders {
-  const { buf, headersStart, headerCount, timestampDelta } = cursor;
+  const { headerCount, timestampDelta } = cursor;
   if (headerCount === 0) {
     return NO_JOB_HEADERS;
   }
-  let dueMs = 0;
-  let tag: string | null = null;
-  let idHash: string | null = null;
-  let deadLetterId: Buffer | null = null;
-  readHeaders(buf, headersStart, headerCount, (keyStart, keyEnd, start, end) => {
-    const value = buf.subarray(Math.max(0, start), Math.max(0, end));
-    switch (buf.toString("utf8", keyStart, keyEnd)) {
-      case JobHeader.deliverAt: {
-        const ms = Number(value.toString());
-        dueMs = Number.isSafeInteger(ms) && ms > 0 ? ms : 0;
-        break;
-      }
-      case JobHeader.tag:
-        tag = value.toString();
-        break;
-      case JobHeader.id:
-        idHash = hashOf(value);
-        break;
-      case JobHeader.deadLetterId:
-        deadLetterId = value;
-    }
-  });
+  const dueMs = readDueMs(cursor);
+  const tag = headerOf(cursor, TAG)?.toString() ?? null;
+  const id = headerOf(cursor, ID);
+  let idHash = id === null ? null : hashOf(id);
+  const deadLetterId = id === null ? null : headerOf(cursor, DEAD_LETTER_ID);
   if (idHash !== null && deadLetterId !== null) {
     idHash = hashOf(Buffer.concat([Buffer.from(idHash), deadLetterId]));
   }
@@ -68,8 +81,6 @@ function hashOf(id: Buffer): string {
   return hash("sha256", id, "base64url").slice(0, 22);
 }
 
-const DELIVER_AT = Buffer.from(JobHeader.deliverAt);
-
 /** The latest due time of the jobs in the uncompressed batch in buf[start, end); 0 if all of them are due. */
 export function latestDueMs(buf: Buffer, start: number, end: number): number {
   if (!buf.subarray(start, end).includes(DELIVER_AT)) {
@@ -79,7 +90,7 @@ export function latestDueMs(buf: Buffer, start: number, end: number): number {
   const cursor = new RecordCursor();
   cursor.reset(buf, start + BATCH_HEADER_BYTES, end);
   while (cursor.next()) {
-    dueMs = Math.max(dueMs, readJobHeaders(cursor, 0).dueMs);
+    dueMs = Math.max(dueMs, readDueMs(cursor));
   }
   return dueMs > Date.now() ? dueMs : 0;
 }

@@ -23,6 +23,8 @@ import { joinInt64 } from "@dt/codec";
  */
 export const BATCH_HEADER_BYTES = 61;
 export const MAGIC = 2;
+/** The largest size of a batch's records after decompression. Producers, brokers and consumers all apply it. */
+export const MAX_UNPACKED_BYTES = 64 << 20;
 
 export const BatchField = {
   baseOffset: 0,
@@ -44,6 +46,11 @@ export const BatchField = {
 export const BROKER_FIELDS_BYTES = 16;
 
 export const CODEC_BITS = 7;
+
+/** The id of the batch's compression codec, or 0 for none. */
+export function codecOf(buf: Buffer, batch: number): number {
+  return buf.readUInt16BE(batch + BatchField.attributes) & CODEC_BITS;
+}
 
 export function recordCount(buf: Buffer, batch: number): number {
   return buf.readInt32BE(batch + BatchField.recordCount);

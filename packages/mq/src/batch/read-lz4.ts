@@ -1,4 +1,5 @@
-import { copyBack, copyPlain } from "./copy-back.ts";
+import { copyBack, copyPlain, OutputLimitError } from "./copy-back.ts";
+import { runSlices, SLICE_BYTES, type Slices } from "./slices.ts";
 
 const MAGIC = 0x184d2204;
 /** Flags in the byte after the magic number. */
@@ -10,6 +11,11 @@ const MORE = 15;
 
 /** Decompresses an LZ4 frame. Throws if the input is invalid or the output exceeds `maxBytes`. */
 export function readLz4(bytes: Buffer, maxBytes: number): Buffer {
+  return runSlices(lz4Slices(bytes, maxBytes));
+}
+
+/** `readLz4` in slices. */
+export function* lz4Slices(bytes: Buffer, maxBytes: number): Slices<Buffer> {
   const flags = bytes.readUInt8(4);
   if (bytes.readUInt32LE(0) !== MAGIC || (flags & Flag.dictionary) !== 0) {
     throw new RangeError("not a supported LZ4 frame");
@@ -20,48 +26,55 @@ export function readLz4(bytes: Buffer, maxBytes: number): Buffer {
   let at = (flags & Flag.size) === 0 ? 7 : 15;
   let out = Buffer.allocUnsafe(Math.min(maxBytes, 4 * bytes.length));
   let pos = 0;
+  let pauseAt = SLICE_BYTES;
+  /** The ends of the current block in the input and, at most, in the output. */
+  let end = 0;
+  let outEnd = 0;
+  const readLength = (bits: number): number => {
+    let length = bits;
+    for (let more = bits === MORE ? 255 : 0; more === 255;) {
+      more = bytes.readUInt8(at++);
+      length += more;
+    }
+    return length;
+  };
+  const checked = (count: number): number => {
+    if (at > end || pos + count > outEnd) {
+      throw new RangeError("LZ4 block is truncated or exceeds the frame's block size");
+    }
+    if (pos + count > maxBytes) {
+      throw new OutputLimitError(maxBytes);
+    }
+    return count;
+  };
   for (;;) {
     const head = bytes.readUInt32LE(at);
     at += 4;
     if (head === 0) {
       return out.subarray(0, pos);
     }
-    if (pos + blockBytes > out.length && out.length < maxBytes) {
+    end = at + (head & ~STORED);
+    outEnd = pos + blockBytes;
+    if (outEnd > out.length && out.length < maxBytes) {
       const grown = Buffer.allocUnsafe(Math.min(maxBytes, 2 * out.length + blockBytes));
       out.copy(grown, 0, 0, pos);
       out = grown;
     }
-    const end = at + (head & ~STORED);
-    pos =
-      head >= STORED
-        ? copyPlain(out, pos, bytes, at, end - at)
-        : readBlock(bytes.subarray(at, end), out, pos);
+    while (at < end) {
+      const token = head >= STORED ? 0 : bytes.readUInt8(at++);
+      const count = head >= STORED ? end - at : readLength(token >> 4);
+      at += count;
+      pos = copyPlain(out, pos, bytes, at - count, checked(count));
+      if (at < end) {
+        const distance = bytes.readUInt16LE(at);
+        at += 2;
+        pos = copyBack(out, pos, distance, checked(readLength(token & MORE) + MIN_MATCH));
+      }
+      if (at + pos >= pauseAt) {
+        pauseAt = at + pos + SLICE_BYTES;
+        yield;
+      }
+    }
     at = end + checksumBytes;
   }
-}
-
-/** Returns the end position of the output. */
-function readBlock(block: Buffer, out: Buffer, begin: number): number {
-  let at = 0;
-  let pos = begin;
-  const readLength = (bits: number): number => {
-    let length = bits;
-    for (let more = bits === MORE ? 255 : 0; more === 255;) {
-      more = block.readUInt8(at++);
-      length += more;
-    }
-    return length;
-  };
-  while (at < block.length) {
-    const token = block.readUInt8(at++);
-    const count = readLength(token >> 4);
-    pos = copyPlain(out, pos, block, at, count);
-    at += count;
-    if (at < block.length) {
-      const distance = block.readUInt16LE(at);
-      at += 2;
-      pos = copyBack(out, pos, distance, readLength(token & MORE) + MIN_MATCH);
-    }
-  }
-  return pos;
 }

@@ -1,47 +1,88 @@
-import { copyBack, copyPlain } from "./copy-back.ts";
+import { copyBack, copyPlain, OutputLimitError } from "./copy-back.ts";
+import { runSlices, SLICE_BYTES, type Slices } from "./slices.ts";
 
 /** Java clients write this header, followed by length-prefixed blocks. */
 const BLOCKS_MAGIC = Buffer.from("\x82SNAPPY\0", "latin1");
 const BLOCKS_HEAD_BYTES = 16;
 /** From this value on, the length of a literal is stored in the bytes after its tag. */
 const LONG_LITERAL = 60;
+/** A copy of three bytes yields at most 64. */
+const MAX_RATIO = 22;
+/** The work of starting a block, in bytes of a slice. */
+const BLOCK_COST = 64;
 
 /** Decompresses Snappy data. Throws if the input is invalid or the output exceeds `maxBytes`. */
 export function readSnappy(bytes: Buffer, maxBytes: number): Buffer {
-  if (!bytes.subarray(0, BLOCKS_MAGIC.length).equals(BLOCKS_MAGIC)) {
-    return readBlock(bytes, maxBytes);
+  return runSlices(snappySlices(bytes, maxBytes));
+}
+
+/** `readSnappy` in slices. */
+export function* snappySlices(bytes: Buffer, maxBytes: number): Slices<Buffer> {
+  let total = 0;
+  let work = 0;
+  for (const block of blocksOf(bytes)) {
+    total += lengthOf(block);
+    work += BLOCK_COST;
+    if (work >= SLICE_BYTES) {
+      work = 0;
+      yield;
+    }
   }
-  const parts: Buffer[] = [];
-  let left = maxBytes;
+  if (total > maxBytes) {
+    throw new OutputLimitError(maxBytes);
+  }
+  const out = Buffer.allocUnsafe(total);
+  let pos = 0;
+  for (const block of blocksOf(bytes)) {
+    const length = lengthOf(block);
+    yield* readBlock(block, out.subarray(pos, pos + length));
+    pos += length;
+    work += BLOCK_COST + block.length + length;
+    if (work >= SLICE_BYTES) {
+      work = 0;
+      yield;
+    }
+  }
+  return out;
+}
+
+function* blocksOf(bytes: Buffer): Generator<Buffer> {
+  if (!bytes.subarray(0, BLOCKS_MAGIC.length).equals(BLOCKS_MAGIC)) {
+    yield bytes;
+    return;
+  }
   for (let at = BLOCKS_HEAD_BYTES; at < bytes.length;) {
     const start = at + 4;
     at = start + bytes.readUInt32BE(at);
     if (at > bytes.length) {
       throw new RangeError("Snappy block is truncated");
     }
-    const part = readBlock(bytes.subarray(start, at), left);
-    left -= part.length;
-    parts.push(part);
+    yield bytes.subarray(start, at);
   }
-  return Buffer.concat(parts);
 }
 
-function readBlock(bytes: Buffer, maxBytes: number): Buffer {
-  let at = 0;
+/** A block starts with its decompressed length, as a varint of up to five bytes. */
+function lengthOf(block: Buffer): number {
   let length = 0;
-  for (let shift = 0; ; shift += 7) {
-    const byte = bytes.readUInt8(at++);
-    length += (byte & 0x7f) * 2 ** shift;
-    if (byte < 0x80) {
-      break;
+  for (let at = 0; at < 5; at++) {
+    const byte = block.readUInt8(at);
+    length += (byte & 0x7f) * 128 ** at;
+    if (byte < 0x80 && length <= MAX_RATIO * block.length) {
+      return length;
     }
   }
-  if (length > maxBytes) {
-    throw new RangeError(`decompressed size of ${length} bytes exceeds the limit`);
-  }
-  const out = Buffer.allocUnsafe(length);
+  throw new RangeError("Snappy block has an invalid length");
+}
+
+function* readBlock(bytes: Buffer, out: Buffer): Slices<void> {
+  let at = bytes.findIndex((byte) => byte < 0x80) + 1;
   let pos = 0;
+  let pauseAt = SLICE_BYTES;
   while (at < bytes.length) {
+    if (at + pos >= pauseAt) {
+      pauseAt = at + pos + SLICE_BYTES;
+      yield;
+    }
     const tag = bytes.readUInt8(at++);
     const high = tag >> 2;
     switch (tag & 3) {
@@ -66,8 +107,7 @@ function readBlock(bytes: Buffer, maxBytes: number): Buffer {
         at += 4;
     }
   }
-  if (pos !== length) {
+  if (pos !== out.length) {
     throw new RangeError("compressed data is truncated");
   }
-  return out;
 }

@@ -3,6 +3,9 @@
 /** Maximum length of a 64-bit varint. */
 const MAX_VARINT_BYTES = 10;
 
+/** The most headers that a broker reads in one record. */
+export const MAX_HEADERS = 100_000;
+
 /** The end of the last field read, or `TORN` if the field was invalid. */
 let position = 0;
 const TORN = Infinity;
@@ -29,6 +32,12 @@ export class RecordCursor {
   isTorn = false;
   #at = 0;
   #end = 0;
+  readonly #maxHeaders: number;
+
+  /** A record with more than `maxHeaders` headers counts as malformed. */
+  constructor(maxHeaders: number = Infinity) {
+    this.#maxHeaders = maxHeaders;
+  }
 
   /** The start of the next record. */
   get nextAt(): number {
@@ -72,6 +81,9 @@ export class RecordCursor {
     this.headerCount = headerCount;
     this.headersStart = position;
     if (headerCount !== 0) {
+      if (headerCount > this.#maxHeaders) {
+        return this.#tear();
+      }
       skipHeaders(buf, headerCount, end);
     }
     this.#at = end;

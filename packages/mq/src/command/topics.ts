@@ -16,15 +16,21 @@ export function encodeNames(writer: ByteWriter, names: readonly string[]): void 
   names.forEach((name) => writer.lenUtf8(name));
 }
 
-/** Throws a CodecError for a malformed request. */
-export function readNames(body: Buffer, start: number, end: number): string[] {
+const MAX_NAMES = 100_000;
+
+/** Returns each name once, or null for too many names. Throws a CodecError for a malformed request. */
+export function readNames(body: Buffer, start: number, end: number): string[] | null {
   const input = new ByteReader().attach(body, start, end);
-  const names: string[] = [];
-  for (let count = input.varint(); count > 0; count--) {
-    names.push(input.utf8(input.varint()));
+  const count = input.varint();
+  if (count > MAX_NAMES) {
+    return null;
+  }
+  const names = new Set<string>();
+  for (let left = count; left > 0; left--) {
+    names.add(input.utf8(input.varint()));
   }
   input.expectEnd();
-  return names;
+  return [...names];
 }
 
 /**

@@ -2,6 +2,7 @@ import { ByteReader, type ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
 
 const MAX_NAME_LENGTH = 249;
+export const MAX_NAME_BYTES: number = 3 * MAX_NAME_LENGTH;
 export const MAX_TAGS = 20;
 /** Maximum number of jobs in one response. */
 export const MAX_TAKE = 1000;
@@ -67,13 +68,12 @@ export function readTake(body: Buffer, start: number, end: number): TakeRequest 
     const queue = readName(input);
     const count = atMost(input.varint(), MAX_TAKE);
     const leaseMs = atLeast(atMost(input.varint(), MAX_PAUSE_MS), 1);
-    const tags = readList(input, () => readName(input));
-    atMost(tags.length, MAX_TAGS);
+    const tags = readList(input, () => readName(input), MAX_TAGS);
     return { queue, count, leaseMs, tags };
   });
 }
 
-/** Delivered jobs and the batches that contain them, in the form that `readMessages` accepts. */
+/** Delivered jobs and the batches that contain them, in the form that `MessageReader` accepts. */
 export interface Given {
   readonly jobs: readonly GivenJob[];
   readonly batches: readonly Buffer[];
@@ -117,14 +117,17 @@ export function encodeSettle(writer: ByteWriter, { queue, jobs }: SettleRequest)
 export function readSettle(body: Buffer, start: number, end: number): SettleRequest | null {
   return readWhole(body, start, end, (input) => {
     const queue = readName(input);
-    const jobs = readList(input, () => {
-      const offset = input.varint();
-      // A delayed job has 0 tries and was never delivered, so it cannot be settled.
-      const tries = atLeast(input.varint(), 1);
-      const pause = atMost(input.varint(), MAX_PAUSE_MS + 1);
-      return { offset, tries, pauseMs: pause === 0 ? null : pause - 1 };
-    });
-    atMost(jobs.length, MAX_SETTLE);
+    const jobs = readList(
+      input,
+      () => {
+        const offset = input.varint();
+        // A delayed job has 0 tries and was never delivered, so it cannot be settled.
+        const tries = atLeast(input.varint(), 1);
+        const pause = atMost(input.varint(), MAX_PAUSE_MS + 1);
+        return { offset, tries, pauseMs: pause === 0 ? null : pause - 1 };
+      },
+      MAX_SETTLE,
+    );
     return { queue, jobs };
   });
 }
@@ -153,7 +156,7 @@ export function readAwait(body: Buffer, start: number, end: number): AwaitReques
 }
 
 function readName(input: ByteReader): string {
-  const name = input.utf8(input.varint());
+  const name = input.utf8(atMost(input.varint(), MAX_NAME_BYTES));
   atMost(name.length, MAX_NAME_LENGTH);
   return name;
 }
@@ -172,9 +175,9 @@ function atLeast(value: number, min: number): number {
   return value;
 }
 
-function readList<T>(input: ByteReader, read: () => T): T[] {
+function readList<T>(input: ByteReader, read: () => T, maxCount: number = Infinity): T[] {
   const list: T[] = [];
-  for (let left = input.varint(); left > 0; left--) {
+  for (let left = atMost(input.varint(), maxCount); left > 0; left--) {
     list.push(read());
   }
   return list;

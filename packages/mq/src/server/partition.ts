@@ -2,7 +2,7 @@ import { failRequest, RaftError } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { readUint64, writeUint64 } from "@dt/codec";
 import { encodeOffset } from "../command/offset.ts";
-import { readFetch, type FoundBatches } from "../command/fetch.ts";
+import { readFetch } from "../command/fetch.ts";
 import { encodeSummary } from "../command/describe.ts";
 import { readFind, type SeekTarget } from "../command/find.ts";
 import { EntryKind, MqCommand } from "../command/numbers.ts";
@@ -12,7 +12,7 @@ import { FetchCall, type FindPartition } from "./fetch/fetch-call.ts";
 import { OffsetProposal } from "./offset-proposal.ts";
 import type { PartitionGroup } from "./partition-group.ts";
 import type { PartitionOptions } from "./partition-options.ts";
-import { PartitionReader } from "./fetch/partition-reader.ts";
+import { PartitionReader, type ReadBatches } from "./fetch/partition-reader.ts";
 import { ProduceHandler } from "./produce/produce-handler.ts";
 import { rejectRequest } from "../rejection.ts";
 import { retainedOffset } from "./retention.ts";
@@ -88,7 +88,7 @@ export class Partition {
   }
 
   /** Rejects with DT_RAFT_COMPACTED if the messages were deleted. */
-  read(offset: number, maxBytes: number): Promise<FoundBatches> {
+  read(offset: number, maxBytes: number): Promise<ReadBatches> {
     return this.#reader.read(offset, maxBytes);
   }
 

@@ -1,6 +1,6 @@
 import type { RaftError } from "@dt/raft";
-import type { FoundBatches } from "../command/fetch.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
+import type { ReadBatches } from "./fetch/partition-reader.ts";
 
 /** What fetches and work queues require of a `Partition`. */
 export interface ServedPartition {
@@ -10,5 +10,5 @@ export interface ServedPartition {
   readonly isLeading: boolean;
   whenLeading(then: () => void, fail: (error: RaftError) => void): void;
   confirm(): Promise<void>;
-  read(offset: number, maxBytes: number): Promise<FoundBatches>;
+  read(offset: number, maxBytes: number): Promise<ReadBatches>;
 }

@@ -3,9 +3,12 @@ import type { CommandTable } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
 import { encodeTopics, readNames, type TopicInfo } from "../command/topics.ts";
 import { encodeJson } from "../group/group-request.ts";
+import { rejectRequest } from "../rejection.ts";
 
 /** This node's view of the cluster's topics. */
 export interface TopicSource {
+  /** Changes whenever the topics change. Without it, coordinators compare the topics at every check. */
+  readonly revision?: number;
   /** Returns null if the topic does not exist. */
   find(name: string): TopicInfo | null;
   all(): readonly TopicInfo[];
@@ -21,6 +24,10 @@ export function addTopicCommands(
 ): void {
   table.on(MqCommand.topics, (request, body, start, end) => {
     const names = readNames(body, start, end);
+    if (names === null) {
+      rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
+      return;
+    }
     group.read({
       ready: () => {
         const found = names.length === 0 ? topics.all() : names.map((name) => topics.find(name));

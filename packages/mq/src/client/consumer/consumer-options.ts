@@ -2,6 +2,7 @@ import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
 import { FETCH_BYTES, isSeekTarget, resolveOptions } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
+import type { UnreadableError } from "./read-messages.ts";
 
 /** Options of `MqClient.consumer`. */
 export interface ConsumerOptions {
@@ -19,6 +20,11 @@ export interface ConsumerOptions {
    * ends its loop instead. Default: a process warning, at most one a minute.
    */
   readonly onError?: (error: unknown) => void;
+  /**
+   * Called with DT_MQ_CODEC for a stored batch that cannot be read. If it returns, the batch is skipped. Default: none, so
+   * the error ends the loop.
+   */
+  readonly onUnreadable?: (error: UnreadableError) => void;
 }
 
 export interface ResolvedConsumerOptions {
@@ -27,6 +33,7 @@ export interface ResolvedConsumerOptions {
   readonly partitions: readonly number[] | null;
   readonly fetchBytes: number;
   readonly onError: (error: unknown) => void;
+  readonly onUnreadable: ((error: UnreadableError) => void) | null;
 }
 
 const DEFAULTS: ResolvedConsumerOptions = {
@@ -34,6 +41,7 @@ const DEFAULTS: ResolvedConsumerOptions = {
   partitions: null,
   fetchBytes: 1 << 20,
   onError: warnOfOutage,
+  onUnreadable: null,
 };
 
 const RULES = {
@@ -41,6 +49,7 @@ const RULES = {
   partitions: is.nullable(is.arrayOf(is.integer(0))),
   fetchBytes: FETCH_BYTES,
   onError: is.func,
+  onUnreadable: is.nullable(is.func),
 };
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */

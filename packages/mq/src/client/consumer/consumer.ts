@@ -207,21 +207,23 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   async #open(from: ResolvedConsumerOptions["from"]): Promise<void> {
     const { partitions } = this.#options;
     const topics = await this.#topics.named(this.#names);
-    const isKnown = (id: number): boolean => this.#positions.some(({ groupId }) => groupId === id);
+    const knownIds = (): Set<number> => new Set(this.#positions.map(({ groupId }) => groupId));
+    let known = knownIds();
     const found = topics.flatMap(({ name: topic, groupIds }) =>
       (partitions ?? groupIds.map((_, at) => at)).map(async (partition) => {
         const groupId = groupIds[partition];
         if (groupId === undefined) {
           throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
         }
-        return isKnown(groupId)
+        return known.has(groupId)
           ? []
           : new PartitionPosition(topic, partition, groupId, await this.#find(groupId, from));
       }),
     );
     const all = (await Promise.all(found)).flat();
     // A concurrent refresh may have added them.
-    const added = all.filter(({ groupId }) => !isKnown(groupId));
+    known = knownIds();
+    const added = all.filter(({ groupId }) => !known.has(groupId));
     if (added.length > 0) {
       // The partitions of a recreated topic replace the old ones.
       const rest = this.#positions.filter((each) => !added.some((other) => isChosen(each, other)));
@@ -245,10 +247,12 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     for (let tried = 0; tried < length; tried++) {
       const position = this.#positions[this.#next % length] as PartitionPosition;
       this.#next = (this.#next + 1) % length;
-      const ready = position.isPaused ? null : position.take();
-      if (ready !== null) {
+      if (position.isReady && !position.isPaused) {
+        const ready = position.take(this.#options.onUnreadable);
         this.#fetcher.schedule();
-        return new ConsumerRun(position, ready);
+        if (ready !== null) {
+          return new ConsumerRun(position, ready);
+        }
       }
     }
     return null;

@@ -13,7 +13,7 @@ import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { isOutage, type OutageRetry } from "../outage.ts";
 import type { PartitionPosition } from "./partition-position.ts";
-import { readMessages } from "./read-messages.ts";
+import { MessageReader } from "./read-messages.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
 
 /** Long polls expire at the same time, so that the next request can cover all partitions of a node. */
@@ -208,9 +208,9 @@ export class Fetcher {
       const reason = `offset ${offset} is past the end offset ${part.nextOffset} of partition ${partition} of topic ${JSON.stringify(topic)}`;
       throw new MqError({ code: "DT_MQ_OFFSET_AHEAD", reason });
     }
-    const messages = readMessages(position, part.bytes, offset, this.#codecs);
-    if (messages.length > 0) {
-      position.add(messages, part.bytes.length, part.nextOffset);
+    const reader = new MessageReader(position, part.bytes, offset, this.#codecs);
+    if (reader.endOffset > offset) {
+      position.add(reader, part.bytes.length, part.nextOffset);
       position.servedAt = ++this.#served;
     }
   }

@@ -20,7 +20,11 @@ import {
 import type { ChannelCallOptions, MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
 import { Fetcher } from "./fetcher.ts";
-import { resolveGroupOptions, type GroupConsumerOptions } from "./group-options.ts";
+import {
+  resolveGroupOptions,
+  type GroupConsumerOptions,
+  type ResolvedGroupOptions,
+} from "./group-options.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { GroupStart } from "./group-start.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
@@ -66,7 +70,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;
   readonly #names: readonly string[];
-  readonly #options: Required<GroupConsumerOptions>;
+  readonly #options: ResolvedGroupOptions;
   readonly #fetcher: Fetcher;
   readonly #start: GroupStart;
   readonly #parts = new Map<PartitionName, AssignedPartition>();
@@ -382,7 +386,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     while (!this.#isClosed) {
       const part = this.#takeReady();
       if (part !== null) {
-        const messages = part.take() ?? [];
+        const messages = part.take(this.#options.onUnreadable) ?? [];
         const end = part.offset;
         this.#fetcher.schedule();
         this.#active.push(part);
@@ -540,19 +544,20 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   async #take(shares: Shares): Promise<void> {
     this.#shares = shares;
+    const revoked = new Set(shares.revoked);
+    const held = new Set(shares.held);
     for (const part of this.#parts.values()) {
       // A revocation may have been canceled.
-      part.isRevoked = this.#isClosed || shares.revoked.includes(part.name);
+      part.isRevoked = this.#isClosed || revoked.has(part.name);
     }
-    const isKept = (name: PartitionName): boolean =>
-      shares.held.includes(name) || shares.revoked.includes(name);
+    const isKept = (name: PartitionName): boolean => held.has(name) || revoked.has(name);
     this.#drop([...this.#parts.keys()].filter((name) => !isKept(name)));
     // A partition that is revoked before it was opened gets its start position too, because the next owner would find a later one.
     const owned = this.#start.needsCommit ? [...shares.held, ...shares.revoked] : shares.held;
     const added = owned.filter((name) => !this.#parts.has(name));
     if (added.length > 0 && !this.#isClosed) {
       for (const part of await this.#openParts(added)) {
-        part.isRevoked = this.#isClosed || shares.revoked.includes(part.name);
+        part.isRevoked = this.#isClosed || revoked.has(part.name);
         this.#parts.set(part.name, part);
       }
     }

@@ -2,6 +2,7 @@ import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
 import { FETCH_BYTES, isSeekTarget, resolveOptions, SHORT_STRING } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
+import type { UnreadableError } from "./read-messages.ts";
 
 /** Options of `MqClient.group`. */
 export interface GroupConsumerOptions {
@@ -30,9 +31,18 @@ export interface GroupConsumerOptions {
    * ends its loop instead. Default: a process warning, at most one a minute.
    */
   readonly onError?: (error: unknown) => void;
+  /**
+   * Called with DT_MQ_CODEC for a stored batch that cannot be read. If it returns, the batch is skipped. Default: none, so
+   * the error ends the loop.
+   */
+  readonly onUnreadable?: (error: UnreadableError) => void;
 }
 
-const DEFAULTS: Required<GroupConsumerOptions> = {
+export type ResolvedGroupOptions = Required<Omit<GroupConsumerOptions, "onUnreadable">> & {
+  readonly onUnreadable: ((error: UnreadableError) => void) | null;
+};
+
+const DEFAULTS: ResolvedGroupOptions = {
   from: "earliest",
   instanceId: "",
   clientId: "",
@@ -41,6 +51,7 @@ const DEFAULTS: Required<GroupConsumerOptions> = {
   forgetAfterMs: 7 * 24 * 3_600_000,
   fetchBytes: 1 << 20,
   onError: warnOfOutage,
+  onUnreadable: null,
 };
 
 const RULES = {
@@ -55,6 +66,7 @@ const RULES = {
   forgetAfterMs: is.integer(1),
   fetchBytes: FETCH_BYTES,
   onError: is.func,
+  onUnreadable: is.nullable(is.func),
 };
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */
@@ -62,7 +74,7 @@ export function resolveGroupOptions(
   group: string,
   topics: readonly string[],
   input: GroupConsumerOptions,
-): Required<GroupConsumerOptions> {
+): ResolvedGroupOptions {
   const options = resolveOptions(input, DEFAULTS, RULES, { group, topics });
   return { ...options, from: structuredClone(options.from) };
 }

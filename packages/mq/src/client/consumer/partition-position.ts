@@ -1,8 +1,9 @@
+import { isUnreadable, type MessageReader, type UnreadableError } from "./read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./received-message.ts";
 
 /** Messages that were fetched together. */
 interface ReadyRun {
-  readonly messages: readonly ReceivedMessage[];
+  readonly reader: MessageReader;
   readonly bytes: number;
 }
 
@@ -47,22 +48,43 @@ export class PartitionPosition implements MessageSource {
   }
 
   /** Buffers one or more fetched messages. `nextOffset` is the end offset of the partition. */
-  add(messages: readonly ReceivedMessage[], bytes: number, nextOffset: number): void {
-    this.#ready.push({ messages, bytes });
+  add(reader: MessageReader, bytes: number, nextOffset: number): void {
+    this.#ready.push({ reader, bytes });
     this.readyBytes += bytes;
-    this.fetchOffset = endOf(messages);
+    this.fetchOffset = reader.endOffset;
     this.#isBehind = this.fetchOffset < nextOffset;
   }
 
-  /** Returns the next buffered run, or null if there is none. */
-  take(): readonly ReceivedMessage[] | null {
-    const run = this.#ready.shift();
+  /**
+   * Returns the next buffered run, or null if there is none. At a batch that cannot be read, it calls `onUnreadable`
+   * and seeks past the batch. Without `onUnreadable` it throws DT_MQ_CODEC.
+   */
+  take(onUnreadable: ((error: UnreadableError) => void) | null): readonly ReceivedMessage[] | null {
+    const [run] = this.#ready;
     if (run === undefined) {
       return null;
     }
-    this.readyBytes -= run.bytes;
-    this.offset = endOf(run.messages);
-    return run.messages;
+    let messages: readonly ReceivedMessage[];
+    try {
+      messages = run.reader.next();
+    } catch (error) {
+      if (onUnreadable === null || !isUnreadable(error)) {
+        throw error;
+      }
+      onUnreadable(error);
+      this.seek(error.fault.nextOffset);
+      return null;
+    }
+    if (run.reader.isDone) {
+      this.#ready.shift();
+      this.readyBytes -= run.bytes;
+    }
+    const last = messages.at(-1);
+    if (last === undefined) {
+      return null;
+    }
+    this.offset = last.offset + 1;
+    return messages;
   }
 
   /** Records that the request for this era has completed. */
@@ -79,8 +101,4 @@ export class PartitionPosition implements MessageSource {
     this.readyBytes = 0;
     this.era++;
   }
-}
-
-function endOf(messages: readonly ReceivedMessage[]): number {
-  return (messages.at(-1)?.offset ?? -1) + 1;
 }

@@ -1,6 +1,7 @@
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import { JobHeader } from "../../batch/job-headers.ts";
 import type { Delivery } from "../../delivery.ts";
+import { MqError } from "../../errors.ts";
 import type { Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
 import { partitionOf } from "../producer/partitioner.ts";
@@ -13,26 +14,32 @@ import type { ResolvedWorkerOptions } from "./worker-options.ts";
 /** Processes one message. The job is complete when the handler returns, and is retried if it throws. */
 export type WorkHandler = (message: ReceivedMessage, job: Job) => Promise<void> | void;
 
+/** A dead letter is compressed only if it does not fit into a batch otherwise, like a job that was sent compressed. */
+export interface DeadLetterProducers {
+  readonly plain: Producer;
+  readonly packed: Producer;
+}
+
 const MAX_RETRY_MS = 3_600_000;
 
 /** Calls the application's handler and decides whether to complete, retry or dead-letter the message. */
 export class JobHandler {
   readonly #handle: WorkHandler;
   readonly #options: ResolvedWorkerOptions;
-  readonly #producer: Producer;
+  readonly #producers: DeadLetterProducers;
   readonly #topics: TopicCache;
   readonly #retry: OutageRetry;
 
   constructor(
     handle: WorkHandler,
     options: ResolvedWorkerOptions,
-    producer: Producer,
+    producers: DeadLetterProducers,
     topics: TopicCache,
     retry: OutageRetry,
   ) {
     this.#handle = handle;
     this.#options = options;
-    this.#producer = producer;
+    this.#producers = producers;
     this.#topics = topics;
     this.#retry = retry;
   }
@@ -85,7 +92,7 @@ export class JobHandler {
     const id = `dead-letter/${from}/${partition}/${offset}/${groupId}/${queue}`;
     // A worker may die before it settles the job, which produces a second dead letter. Queues
     // deduplicate it by id, so both must go to the same partition.
-    const { groupIds } = await this.#topics.find(topic);
+    const { groupIds, maxBatchBytes } = await this.#topics.find(topic);
     const target = partitionOf(key ?? id, groupIds.length);
     const all: Record<string, BytesInput | null> = {
       ...headers,
@@ -96,6 +103,17 @@ export class JobHandler {
       "dead-letter-tries": String(tries),
       "dead-letter-reason": reason.toWellFormed().slice(0, 1000),
     };
-    return this.#producer.send(topic, { key, value, headers: all, partition: target });
+    const letter = { key, value, headers: all, partition: target };
+    const { plain, packed } = this.#producers;
+    // A request above the rpc size limit would fail with another error.
+    if ((key?.length ?? 0) + (value?.length ?? 0) > maxBatchBytes) {
+      return packed.send(topic, letter);
+    }
+    return plain.send(topic, letter).catch((error: unknown) => {
+      if (error instanceof MqError && error.code === "DT_MQ_BATCH_TOO_LARGE") {
+        return packed.send(topic, letter);
+      }
+      throw error;
+    });
   }
 }

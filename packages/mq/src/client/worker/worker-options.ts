@@ -1,6 +1,7 @@
 import { is } from "@dt/codec/internal";
 import { MAX_PAUSE_MS, MAX_TAGS } from "../../command/work.ts";
 import { resolveOptions, SHORT_STRING } from "../check-options.ts";
+import type { UnreadableError } from "../consumer/read-messages.ts";
 import { warnOfOutage } from "../outage.ts";
 
 /** Options of `MqClient.worker`. */
@@ -27,9 +28,17 @@ export interface WorkerOptions {
    * unavailable cluster, at most one a minute.
    */
   readonly onError?: (error: unknown) => void;
+  /**
+   * Called with DT_MQ_CODEC for each job in a stored batch that cannot be read. If it returns, the job counts as complete.
+   * Default: none, so the error goes to `onError` and the job is retried.
+   */
+  readonly onUnreadable?: (error: UnreadableError) => void;
 }
 
-export type ResolvedWorkerOptions = Required<Omit<WorkerOptions, "deadLetterTopic">> & {
+export type ResolvedWorkerOptions = Required<
+  Omit<WorkerOptions, "deadLetterTopic" | "onUnreadable">
+> & {
+  readonly onUnreadable: ((error: UnreadableError) => void) | null;
   readonly deadLetterTopic: string | null;
   /** The user's `onError`, or a warning if there is none. */
   readonly onOutage: (error: unknown) => void;
@@ -38,6 +47,7 @@ export type ResolvedWorkerOptions = Required<Omit<WorkerOptions, "deadLetterTopi
 const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage"> = {
   leaseMs: 30_000,
   tags: [],
+  onUnreadable: null,
   retryMs: 1000,
   maxTries: 5,
   deadLetterTopic: null,
@@ -53,6 +63,7 @@ const RULES = {
     (tags: unknown[]) => is.arrayOf(SHORT_STRING)(tags, "", []) && tags.length <= MAX_TAGS,
   ),
   onError: is.func,
+  onUnreadable: is.nullable(is.func),
 };
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */

@@ -6,7 +6,7 @@ import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
 import { Job } from "./job.ts";
-import { JobHandler, type WorkHandler } from "./job-handler.ts";
+import { JobHandler, type DeadLetterProducers, type WorkHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
 import { Producer } from "../producer/producer.ts";
 import { resolveProducerOptions } from "../producer/producer-options.ts";
@@ -18,36 +18,42 @@ import {
   type ResolvedWorkerOptions,
   type WorkerOptions,
 } from "./worker-options.ts";
-import { BatchField } from "../../batch/layout.ts";
-import { readMessages } from "../consumer/read-messages.ts";
+import { isUnreadable, MessageReader, type UnreadableError } from "../consumer/read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "../consumer/received-message.ts";
 
 /** The messages delivered to a worker. */
 interface GivenMessages {
   readonly byOffset: ReadonlyMap<number, ReceivedMessage>;
-  /** The error for batches that could not be decoded, or null. */
-  readonly error: MqError | null;
+  /** One error for each batch that could not be decoded. */
+  readonly errors: readonly UnreadableError[];
 }
 
 /** A batch that cannot be decompressed does not affect the other batches. */
-function readGiven(source: MessageSource, bytes: Buffer, codecs: BatchCodecs): GivenMessages {
+function readGiven(
+  source: MessageSource,
+  { jobs, bytes }: GivenBytes,
+  codecs: BatchCodecs,
+): GivenMessages {
+  const wanted = new Set(jobs.map(({ offset }) => offset));
   const byOffset = new Map<number, ReceivedMessage>();
-  let error: MqError | null = null;
-  let end = 0;
-  for (let at = 0; at < bytes.length; at = end) {
-    end = at + BatchField.leaderEpoch + bytes.readInt32BE(at + BatchField.length);
+  const errors: UnreadableError[] = [];
+  const reader = new MessageReader(source, bytes, 0, codecs);
+  while (!reader.isDone) {
     try {
-      for (const message of readMessages(source, bytes.subarray(at, end), 0, codecs)) {
-        byOffset.set(message.offset, message);
+      for (const message of reader.next()) {
+        if (wanted.has(message.offset)) {
+          byOffset.set(message.offset, message);
+        }
       }
-    } catch (cause) {
-      if (!(cause instanceof MqError && cause.code === "DT_MQ_CODEC")) {
-        throw cause;
+    } catch (error) {
+      if (!isUnreadable(error)) {
+        throw error;
       }
-      error = cause;
+      errors.push(error);
+      reader.skip();
     }
   }
-  return { byOffset, error };
+  return { byOffset, errors };
 }
 
 /** How often the worker checks for new partitions. */
@@ -115,14 +121,19 @@ export class Worker {
     if (this.#running !== null || this.#closing.signal.aborted) {
       throw new MqError({ code: "DT_MQ_CLOSED" });
     }
-    const producer = new Producer(
-      this.#channel,
-      this.#topics,
-      resolveProducerOptions({}, this.#codecs),
-    );
-    this.#handler = new JobHandler(handle, this.#options, producer, this.#topics, this.#retry);
+    const producerWith = (compression: string): Producer =>
+      new Producer(
+        this.#channel,
+        this.#topics,
+        resolveProducerOptions({ compression }, this.#codecs),
+      );
+    const producers = {
+      plain: producerWith("none"),
+      packed: producerWith(this.#codecs.names.includes("zstd") ? "zstd" : "gzip"),
+    };
+    this.#handler = new JobHandler(handle, this.#options, producers, this.#topics, this.#retry);
     this.#free = concurrency;
-    this.#running = this.#run(producer);
+    this.#running = this.#run(producers);
     await this.#running;
   }
 
@@ -138,7 +149,7 @@ export class Worker {
     return this.close();
   }
 
-  async #run(producer: Producer): Promise<void> {
+  async #run({ plain, packed }: DeadLetterProducers): Promise<void> {
     const stopped = new Promise<void>((resolve) => (this.#stop = resolve));
     const renewMs = Math.min(Math.ceil(this.#options.leaseMs / 3), MAX_TIMER_MS);
     const renewTimer = setInterval(() => this.#renewLeases(), renewMs);
@@ -155,7 +166,7 @@ export class Worker {
       this.#closing.abort();
       clearInterval(renewTimer);
       clearInterval(refreshTimer);
-      await producer.close();
+      await Promise.all([plain.close(), packed.close()]);
     }
     if (this.#error !== null) {
       throw this.#error;
@@ -244,7 +255,7 @@ export class Worker {
       void this.#wait(part);
     } else {
       part.isReady = true;
-      const messages = readGiven(part, given.bytes, this.#codecs);
+      const messages = readGiven(part, given, this.#codecs);
       given.jobs.forEach((job) => this.#start(this.#process(part, job, messages)));
     }
     this.#schedule();
@@ -288,9 +299,17 @@ export class Worker {
     let pauseMs: number | null = null;
     if (message !== undefined) {
       pauseMs = await handler.handle(part, message, held.job);
-    } else if (given.error !== null) {
-      this.#options.onError(given.error);
-      pauseMs = handler.pauseAfter(tries);
+    } else {
+      const { onUnreadable, onError } = this.#options;
+      const error = given.errors.find(
+        ({ fault }) => fault.offset <= offset && offset < fault.nextOffset,
+      );
+      if (error !== undefined && onUnreadable !== null) {
+        onUnreadable(error);
+      } else {
+        onError(error ?? new MqError({ code: "DT_MQ_BAD_REPLY" }));
+        pauseMs = handler.pauseAfter(tries);
+      }
     }
     this.#held.delete(held);
     this.#free++;

@@ -1,6 +1,6 @@
 // Hot path: per fetch. Bench: apps/bench mq.
 import { failRequest, RaftError } from "@dt/raft";
-import type { CancelTarget, IncomingRequest } from "@dt/rpc";
+import { memoryBudget, type CancelTarget, type IncomingRequest } from "@dt/rpc";
 import {
   encodeFetchReply,
   PartOutcome,
@@ -9,9 +9,17 @@ import {
   type FoundPart,
   type WantedPart,
 } from "../../command/fetch.ts";
+import { overBudget, pace, reserve } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
 
 const NONE: FoundBatches = { batches: [], release: () => {} };
+/** A fetch reads no further partition once it holds this much, including log entries that it has skipped. */
+const MAX_HELD_BYTES = 16 << 20;
+/** The memory of a waiting fetch, and the memory and work of each of its partitions. */
+const CALL_BYTES = 1024;
+const PART_BYTES = 256;
+/** A fetch of more partitions waits for its turn. */
+const FEW_PARTS = 64;
 
 /** Returns the partition if this node hosts it, else null. */
 export type FindPartition = (groupId: number) => ServedPartition | null;
@@ -28,6 +36,8 @@ export class FetchCall implements CancelTarget {
   #waitingAt: readonly ServedPartition[] = [];
   /** The batches to release after responding. */
   #found: FoundBatches[] = [];
+  /** The bytes reserved in the memory budget, for the batches or for the wait. */
+  #heldBytes = 0;
 
   constructor(
     request: IncomingRequest,
@@ -67,6 +77,9 @@ export class FetchCall implements CancelTarget {
   async #read(): Promise<FoundPart[]> {
     const parts: FoundPart[] = [];
     let bytes = 0;
+    if (this.#wanted.parts.length > FEW_PARTS) {
+      await pace(this.#wanted.parts.length * PART_BYTES);
+    }
     for (const wanted of this.#wanted.parts) {
       const part = await this.#readPart(wanted, this.#wanted.maxBytes - bytes);
       for (const batch of part.batches) {
@@ -93,11 +106,41 @@ export class FetchCall implements CancelTarget {
       await partition.confirm();
       outcome = offset > state.nextOffset ? PartOutcome.ahead : PartOutcome.ok;
     } else if (offset < state.nextOffset && maxBytes > 0) {
-      found = await partition.read(offset, maxBytes);
-      this.#found.push(found);
+      found = await this.#readBatches(partition, offset, maxBytes);
     }
     const { startOffset, nextOffset } = state;
     return { groupId, outcome, startOffset, nextOffset, batches: found.batches };
+  }
+
+  /** The first read waits for memory. Later ones are left to the next fetch if there is none. */
+  async #readBatches(
+    partition: ServedPartition,
+    offset: number,
+    maxBytes: number,
+  ): Promise<FoundBatches> {
+    const { marks, bytes } = partition.state;
+    const expected = Math.min(maxBytes, bytes - (marks.atOffset(offset)?.bytes ?? 0));
+    if (this.#found.length === 0) {
+      await reserve("responses", expected);
+    } else if (
+      this.#heldBytes >= MAX_HELD_BYTES ||
+      !memoryBudget.tryReserve("responses", expected)
+    ) {
+      return NONE;
+    }
+    this.#heldBytes += expected;
+    const found = await partition.read(offset, maxBytes);
+    this.#found.push(found);
+    memoryBudget.charge("responses", found.heldBytes);
+    memoryBudget.release("responses", expected);
+    this.#heldBytes += found.heldBytes - expected;
+    return found;
+  }
+
+  #release(): void {
+    memoryBudget.release("responses", this.#heldBytes);
+    this.#heldBytes = 0;
+    this.#found.splice(0).forEach((found) => found.release());
   }
 
   #respond(parts: readonly FoundPart[]): void {
@@ -106,12 +149,16 @@ export class FetchCall implements CancelTarget {
     );
     const leftMs = this.#endMs - performance.now();
     if (!hasResult && leftMs > 0) {
+      this.#release();
       this.#wait(parts, leftMs);
-    } else {
-      this.#request.reply(encodeFetchReply, { nodeId: this.#partition.nodeId, parts });
+      return;
     }
-    // The response holds a copy.
-    this.#found.splice(0).forEach((found) => found.release());
+    try {
+      this.#request.reply(encodeFetchReply, { nodeId: this.#partition.nodeId, parts });
+    } finally {
+      // The response holds a copy.
+      this.#release();
+    }
   }
 
   #wait(parts: readonly FoundPart[], leftMs: number): void {
@@ -124,6 +171,12 @@ export class FetchCall implements CancelTarget {
       this.run();
       return;
     }
+    const bytes = CALL_BYTES + parts.length * PART_BYTES;
+    if (!memoryBudget.tryReserve("responses", bytes)) {
+      this.#fail(overBudget());
+      return;
+    }
+    this.#heldBytes = bytes;
     this.#waitingAt.forEach((partition) => partition.waiters.add(this.run));
     this.#timer = setTimeout(this.run, leftMs);
     const { connection, seq } = this.#request;
@@ -134,6 +187,7 @@ export class FetchCall implements CancelTarget {
     if (this.#timer !== null) {
       clearTimeout(this.#timer);
       this.#timer = null;
+      this.#release();
       const { connection, seq } = this.#request;
       connection.streams.unlisten(seq, this);
     }
@@ -142,6 +196,7 @@ export class FetchCall implements CancelTarget {
   }
 
   #fail(error: unknown): void {
+    this.#release();
     if (error instanceof RaftError) {
       failRequest(this.#request, error);
     } else {

@@ -1,17 +1,13 @@
 // Hot path: per fetched batch. Bench: apps/bench mq.
-import {
-  BATCH_HEADER_BYTES,
-  BatchField,
-  CODEC_BITS,
-  maxTimestamp,
-  readInt64,
-  recordCount,
-} from "../../batch/layout.ts";
-import { RecordCursor } from "../../batch/record-cursor.ts";
+import type { GroupEntries } from "@dt/raft";
+import { memoryBudget } from "@dt/rpc";
+import { BatchField, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
 import type { FoundBatch, FoundBatches } from "../../command/fetch.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { PartitionGroup } from "../partition-group.ts";
+import { reserve } from "../resources.ts";
+import { visitRecords } from "../unpack.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
 /** A log index and the offset of the first message at or after it. */
@@ -20,7 +16,13 @@ interface ReadPosition {
   readonly offset: number;
 }
 
-interface Piece extends FoundBatches {
+/** The result of a read. */
+export interface ReadBatches extends FoundBatches {
+  /** The memory held until `release`. It includes log entries that the read has skipped. */
+  readonly heldBytes: number;
+}
+
+interface Piece extends ReadBatches {
   /** Where the next read starts, or null if there is nothing to read. */
   readonly next: ReadPosition | null;
 }
@@ -51,12 +53,12 @@ export class PartitionReader {
    * Reads about `maxBytes` of committed batches, starting with the one that contains `offset`. Returns at
    * least one batch unless the offset is at the end. Rejects like the group's `entries`.
    */
-  async read(offset: number, maxBytes: number): Promise<FoundBatches> {
+  async read(offset: number, maxBytes: number): Promise<ReadBatches> {
     const isSequential = this.#positions.has(offset);
     const piece =
       (await this.#ahead.take(offset, maxBytes)) ??
       (await this.#collect(this.#positionOf(offset), offset, maxBytes));
-    const { batches, next } = piece;
+    const { batches, next, heldBytes } = piece;
     if (next !== null && batches.length > 0) {
       this.#remember(next);
     }
@@ -68,33 +70,38 @@ export class PartitionReader {
         this.#ahead.begin(nextOffset, maxBytes, () => this.#collect(next, nextOffset, maxBytes));
       }
     };
-    return { batches, release };
+    return { batches, heldBytes, release };
   }
 
   /**
    * Returns the offset of the first message at or after the timestamp, or the next offset if there
-   * is none. For a compressed batch, returns the offset of its first message.
+   * is none. A batch that cannot be read counts as one message.
    */
   async find(timestampMs: number): Promise<number> {
     const { marks, startOffset } = this.#state;
     const indexEntry = marks.beforeTime(timestampMs);
     let position: ReadPosition | null = indexEntry;
     while (position !== null && position.offset < this.#state.nextOffset) {
-      const read = await this.#group.entries(position.index, SEARCH_BYTES);
-      let next = position.offset;
-      for (const { bizType, payload } of read.entries) {
-        const count = bizType === EntryKind.batch ? recordCount(payload, 0) : 0;
-        if (count > 0 && next + count > startOffset && maxTimestamp(payload, 0) >= timestampMs) {
-          const at = Math.max(next + firstOfTime(payload, timestampMs), startOffset);
-          if (at < next + count) {
-            read.release();
-            return at;
+      await reserve("responses", SEARCH_BYTES);
+      let read: GroupEntries | undefined;
+      try {
+        read = await this.#group.entries(position.index, SEARCH_BYTES);
+        let next: number = position.offset;
+        for (const { bizType, payload } of read.entries) {
+          const count = bizType === EntryKind.batch ? recordCount(payload, 0) : 0;
+          if (count > 0 && next + count > startOffset && maxTimestamp(payload, 0) >= timestampMs) {
+            const at = await firstOfTime(payload, Math.max(0, startOffset - next), timestampMs);
+            if (at !== null) {
+              return next + at;
+            }
           }
+          next += count;
         }
-        next += count;
+        position = { index: read.nextIndex, offset: next };
+      } finally {
+        read?.release();
+        memoryBudget.release("responses", SEARCH_BYTES);
       }
-      read.release();
-      position = { index: read.nextIndex, offset: next };
     }
     return this.#state.nextOffset;
   }
@@ -103,6 +110,7 @@ export class PartitionReader {
     const batches: FoundBatch[] = [];
     const releases: (() => void)[] = [];
     let bytes = 0;
+    let heldBytes = 0;
     let position = from;
     while (position !== null && position.offset < this.#state.nextOffset && bytes < maxBytes) {
       const isSearch = batches.length === 0 && position.offset < offset;
@@ -117,6 +125,7 @@ export class PartitionReader {
       }
       let next = position.offset;
       for (const { bizType, payload, term } of entries) {
+        heldBytes += payload.length;
         const count = bizType === EntryKind.batch ? recordCount(payload, 0) : 0;
         if (count > 0 && next + count > offset) {
           batches.push({ offset: next, term, bytes: payload });
@@ -127,7 +136,7 @@ export class PartitionReader {
       position = { index: nextIndex, offset: next };
     }
     const release = (): void => releases.forEach((each) => each());
-    return { batches, next: position, release };
+    return { batches, heldBytes, next: position, release };
   }
 
   /**
@@ -152,16 +161,17 @@ export class PartitionReader {
   }
 }
 
-/** Returns the position in the batch of the first message at or after the timestamp. */
-function firstOfTime(batch: Buffer, timestampMs: number): number {
-  if ((batch.readUInt16BE(BatchField.attributes) & CODEC_BITS) !== 0) {
-    return 0;
-  }
+/** Returns the position in the batch of the first message from `from` on that is not older than the timestamp, or null. */
+async function firstOfTime(
+  batch: Buffer,
+  from: number,
+  timestampMs: number,
+): Promise<number | null> {
   const deltaMs = timestampMs - readInt64(batch, BatchField.baseTimestamp);
-  const cursor = new RecordCursor();
-  cursor.reset(batch, BATCH_HEADER_BYTES, batch.length);
-  while (cursor.next() && cursor.timestampDelta < deltaMs) {
-    // Skip older records.
-  }
-  return cursor.offsetDelta;
+  let found: number | null = null;
+  const rejection = await visitRecords(batch, ({ timestampDelta }, at) => {
+    found = at >= from && timestampDelta >= deltaMs ? at : null;
+    return found !== null;
+  });
+  return rejection === null ? found : from;
 }

@@ -1,4 +1,5 @@
 // Hot path: per fetch. Bench: apps/bench mq.
+import { memoryBudget } from "@dt/rpc";
 
 /** The number of concurrent read-aheads per partition. */
 const MAX_PIECES = 4;
@@ -34,7 +35,10 @@ export class ReadAhead<T extends Releasable> {
     if (oldest !== undefined && this.#kept.size >= MAX_PIECES) {
       this.#drop(oldest);
     }
-    if (ReadAhead.#keptBytes + maxBytes > MAX_KEPT_BYTES) {
+    if (
+      ReadAhead.#keptBytes + maxBytes > MAX_KEPT_BYTES ||
+      !memoryBudget.tryReserve("responses", maxBytes)
+    ) {
       return;
     }
     ReadAhead.#keptBytes += maxBytes;
@@ -65,5 +69,6 @@ export class ReadAhead<T extends Releasable> {
     this.#kept.delete(offset);
     clearTimeout(timer);
     ReadAhead.#keptBytes -= maxBytes;
+    memoryBudget.release("responses", maxBytes);
   }
 }

@@ -1,20 +1,33 @@
-// Hot path: per batch. Bench: apps/bench mq. No closures, no promises.
-import type { Proposal, RaftError, ReadWaiter } from "@dt/raft";
+// Hot path: per batch. Bench: apps/bench mq. No closures and no promises for an uncompressed batch.
+import { RaftError, type Proposal } from "@dt/raft";
+import { memoryBudget } from "@dt/rpc";
 import { checkBatch } from "../../batch/check-batch.ts";
 import { latestDueMs } from "../../batch/job-headers.ts";
-import { BatchField, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
+import { BatchField, codecOf, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { RejectionCode } from "../../rejection.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
+import { checkPacked } from "./check-packed.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionOptions } from "../partition-options.ts";
 import { isBacklogFull } from "../retention.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import type { PlaceholderQueue } from "../work/placeholder-queue.ts";
 
-/** Validates producers' batches, checks their sequence numbers and proposes them unchanged. */
+/** A batch that waits for its validation, for leadership, or for the batches before it. */
+interface QueuedBatch {
+  readonly waiter: BatchWaiter;
+  readonly batch: Buffer;
+  /** The latest due time of its jobs. Null for a compressed batch, whose records have not been read yet. */
+  readonly dueMs: number | null;
+}
+
+/** The memory of a queued batch, apart from its bytes. */
+const QUEUED_BYTES = 512;
+
+/** Validates producers' batches, checks their sequence numbers and proposes them in their order of arrival. */
 export class ProduceHandler {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
@@ -26,6 +39,8 @@ export class ProduceHandler {
   #isBacklogFull = false;
   /** Describes the batch that was checked last. */
   readonly #facts = { hasHeaders: false };
+  /** In order of arrival. The first one is being processed. */
+  readonly #queue = new Set<QueuedBatch>();
 
   constructor(
     group: PartitionGroup,
@@ -56,22 +71,74 @@ export class ProduceHandler {
   /** The body is a batch and becomes the payload of a log entry. It is copied before this returns. */
   produce(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
     const rejection = this.#check(body, start, end);
-    if (rejection === null) {
-      this.#admit(waiter, body, start, end);
-    } else {
+    if (rejection !== null) {
       waiter.reject(rejection);
+      return;
+    }
+    const isPacked = codecOf(body, start) !== 0;
+    const dueMs = this.#facts.hasHeaders ? latestDueMs(body, start, end) : 0;
+    // Sequence numbers and holds both depend on the current state.
+    const isEarly =
+      this.#term === 0 && (dueMs > 0 || readInt64(body, start + BatchField.producerId) >= 0);
+    if (isPacked || isEarly || this.#queue.size > 0) {
+      memoryBudget.charge("requests", end - start + QUEUED_BYTES);
+      const batch = Buffer.from(body.subarray(start, end));
+      this.#queue.add({ waiter, batch, dueMs: isPacked ? null : dueMs });
+      if (this.#queue.size === 1) {
+        void this.#drain();
+      }
+    } else {
+      this.#admit(waiter, body, start, end, dueMs);
     }
   }
 
-  #admit(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
-    const id = readInt64(body, start + BatchField.producerId);
-    const dueMs = this.#facts.hasHeaders ? latestDueMs(body, start, end) : 0;
-    // Sequence numbers and holds both depend on the current state.
-    if (this.#term === 0 && (id >= 0 || dueMs > 0)) {
-      const copy = Buffer.from(body.subarray(start, end));
-      this.#group.read(new WaitingBatch(this, waiter, copy));
-      return;
+  async #drain(): Promise<void> {
+    for (const queued of this.#queue) {
+      const { waiter, batch } = queued;
+      try {
+        // Only the leader decompresses, and it may lose its leadership meanwhile.
+        await this.#whenLeading();
+        const dueMs = queued.dueMs ?? (await checkPacked(batch));
+        if (typeof dueMs === "string") {
+          waiter.reject(dueMs);
+        } else {
+          do {
+            await this.#whenLeading();
+          } while (this.#term === 0);
+          this.#admit(waiter, batch, 0, batch.length, dueMs);
+        }
+        this.#dequeue(queued);
+      } catch (cause) {
+        // The later batches fail too, so that they do not overtake the retry of this one.
+        const error =
+          cause instanceof RaftError
+            ? cause
+            : new RaftError({ code: "DT_RAFT_NOT_READY" }, { cause });
+        for (const each of this.#queue) {
+          each.waiter.fail(error);
+          this.#dequeue(each);
+        }
+      }
     }
+  }
+
+  #dequeue(queued: QueuedBatch): void {
+    this.#queue.delete(queued);
+    memoryBudget.release("requests", queued.batch.length + QUEUED_BYTES);
+  }
+
+  /** Rejects with a redirect if this node is not the leader. */
+  async #whenLeading(): Promise<void> {
+    while (this.#term === 0) {
+      await new Promise((resolve, reject) => {
+        // The handler is notified of leadership only after the group's current turn.
+        this.#group.read({ ready: () => void setImmediate(resolve), fail: reject });
+      });
+    }
+  }
+
+  #admit(waiter: BatchWaiter, body: Buffer, start: number, end: number, dueMs: number): void {
+    const id = readInt64(body, start + BatchField.producerId);
     if (id < 0) {
       const rejection = this.#whyFull();
       if (rejection === null) {
@@ -128,30 +195,4 @@ export class ProduceHandler {
       ? "DT_MQ_TIMESTAMP_AHEAD"
       : rejection;
   }
-}
-
-/** A batch that arrived at a node that is not the leader or has just been elected. */
-class WaitingBatch implements ReadWaiter {
-  readonly #handler: ProduceHandler;
-  readonly #waiter: BatchWaiter;
-  readonly #batch: Buffer;
-
-  constructor(handler: ProduceHandler, waiter: BatchWaiter, batch: Buffer) {
-    this.#handler = handler;
-    this.#waiter = waiter;
-    this.#batch = batch;
-  }
-
-  ready(): void {
-    // The handler is notified of leadership only after this turn.
-    setImmediate(again, this.#handler, this.#waiter, this.#batch);
-  }
-
-  fail(error: RaftError): void {
-    this.#waiter.fail(error);
-  }
-}
-
-function again(handler: ProduceHandler, waiter: BatchWaiter, batch: Buffer): void {
-  handler.produce(waiter, batch, 0, batch.length);
 }

@@ -2,6 +2,8 @@ import type { OpenJob } from "../../partition/work-change.ts";
 
 /** The minimum interval between scans of a queue's open jobs, which can be numerous. */
 const SCAN_MS = 5;
+/** The interval grows with the number of jobs, so that scans take a fixed share of the time. */
+const JOBS_PER_MS = 1000;
 
 /** Finds the jobs of a queue that are due. */
 export class DueJobs {
@@ -61,6 +63,6 @@ export class DueJobs {
       }
     }
     this.#found = due.toSorted(([, a], [, b]) => b - a).map(([offset]) => offset);
-    this.#nextMs = Math.max(nextMs, nowMs + SCAN_MS);
+    this.#nextMs = Math.max(nextMs, nowMs + Math.max(SCAN_MS, Math.floor(open.size / JOBS_PER_MS)));
   }
 }

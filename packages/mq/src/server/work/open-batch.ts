@@ -2,19 +2,26 @@ import {
   BATCH_HEADER_BYTES,
   BatchField,
   CODEC_BITS,
+  MAX_UNPACKED_BYTES,
   readInt64,
   recordCount,
   writeInt64,
 } from "../../batch/layout.ts";
 import { NO_JOB_HEADERS, readJobHeaders, type JobHeaders } from "../../batch/job-headers.ts";
 import { RecordCursor } from "../../batch/record-cursor.ts";
+import { walkRecords } from "../../batch/walk-records.ts";
 import type { FoundBatch } from "../../command/fetch.ts";
-import { MqError } from "../../errors.ts";
 import { RaftError } from "@dt/raft";
-import { BatchCodecs } from "../../batch/compression.ts";
+import { memoryBudget } from "@dt/rpc";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
+import { reserve, runPaced } from "../resources.ts";
+import { unpack, type Unpacked } from "../unpack.ts";
 
 const cursor = new RecordCursor();
+const MIN_RECORD_BYTES = 7;
+/** Messages of a larger total size are sent in their compressed batch, because they might not fit into a response. */
+const MAX_PICKED_BYTES = 4 << 20;
+const UNREADABLE: Unpacked = { records: Buffer.alloc(0), release: () => {} };
 
 /** A stored batch, indexed so that its messages can go to different workers. */
 export class OpenBatch {
@@ -24,16 +31,46 @@ export class OpenBatch {
   readonly #stored: Buffer;
   readonly #records: Buffer;
   /** The start of each record and the end of the last. Null if the batch can only be delivered whole. */
-  readonly #starts: readonly number[] | null;
+  readonly #starts: Uint32Array | null;
+  /** The bytes that were processed to open the batch. */
+  readonly cost: number;
+  /** Returns the batch's memory to the budget. */
+  readonly release: () => void;
 
-  constructor({ offset, bytes }: FoundBatch, codecs: BatchCodecs) {
-    const count = recordCount(bytes, 0);
+  /** Rejects like `reserve`. */
+  static async open(found: FoundBatch): Promise<OpenBatch> {
+    const result = await unpack(found.bytes);
+    const unpacked = typeof result === "string" ? UNREADABLE : result;
+    const { records } = unpacked;
+    const count = recordCount(found.bytes, 0);
+    if (count * MIN_RECORD_BYTES > records.length) {
+      const cost = result === "DT_MQ_BATCH_TOO_LARGE" ? MAX_UNPACKED_BYTES : records.length;
+      return new OpenBatch(found, unpacked, null, cost);
+    }
+    const starts = new Uint32Array(count + 1);
+    const walk = walkRecords(records, count, ({ nextAt }, at) => void (starts[at + 1] = nextAt));
+    const isValid = (await runPaced(walk, records.length)) === null;
+    return new OpenBatch(found, unpacked, isValid ? starts : null, records.length);
+  }
+
+  private constructor(
+    { offset, bytes }: FoundBatch,
+    { records, release }: Unpacked,
+    starts: Uint32Array | null,
+    cost: number,
+  ) {
     this.offset = offset;
-    this.endOffset = offset + count;
+    this.endOffset = offset + recordCount(bytes, 0);
     this.#stored = bytes;
-    this.#records = recordsOf(bytes, codecs);
-    const starts = startsOf(this.#records);
-    this.#starts = starts?.length === count + 1 ? starts : null;
+    this.#records = records;
+    this.#starts = starts;
+    this.cost = Math.max(cost, bytes.length);
+    const indexBytes = starts?.byteLength ?? 0;
+    memoryBudget.charge("decompression", indexBytes);
+    this.release = () => {
+      memoryBudget.release("decompression", indexBytes);
+      release();
+    };
   }
 
   has(offset: number): boolean {
@@ -60,9 +97,10 @@ export class OpenBatch {
       : (this.#starts[at + 1] as number) - (this.#starts[at] as number);
   }
 
-  /** Returns a batch with only these messages, for `readMessages`. A batch that cannot be decoded is returned whole. */
+  /** Returns a batch with only these messages, for `MessageReader`. A batch that cannot be decoded is returned whole. */
   pick(offsets: readonly number[]): Buffer {
-    const starts = this.#starts;
+    const bytes = offsets.reduce((sum, offset) => sum + this.byteLength(offset), 0);
+    const starts = bytes > Math.max(MAX_PICKED_BYTES, this.#stored.length) ? null : this.#starts;
     const parts =
       starts === null
         ? [this.#stored.subarray(BATCH_HEADER_BYTES)]
@@ -81,40 +119,17 @@ export class OpenBatch {
   }
 }
 
-/** Returns an empty buffer if the codec is unsupported or the data is corrupt. */
-function recordsOf(batch: Buffer, codecs: BatchCodecs): Buffer {
-  const codec = batch.readUInt16BE(BatchField.attributes) & CODEC_BITS;
-  const records = batch.subarray(BATCH_HEADER_BYTES);
-  if (codec === 0) {
-    return records;
-  }
-  try {
-    return codecs.decompress(codec, records);
-  } catch (error) {
-    if (error instanceof MqError) {
-      return Buffer.alloc(0);
-    }
-    throw error;
-  }
-}
-
-function startsOf(records: Buffer): readonly number[] | null {
-  const starts = [0];
-  cursor.reset(records, 0, records.length);
-  while (cursor.next()) {
-    starts.push(cursor.nextAt);
-  }
-  return cursor.isTorn ? null : starts;
-}
-
 const READ_BYTES = 256 << 10;
-const codecs = new BatchCodecs();
+/** A finder that is not used for this long releases its batches. */
+const KEPT_MS = 1000;
 
 /** Finds the batch that contains an offset. It caches the last read, which usually contains the next message too. */
 export class BatchFinder {
   readonly #reader: PartitionReader;
   #read: readonly FoundBatch[] = [];
+  #readBytes = 0;
   #open: OpenBatch | null = null;
+  #timer: NodeJS.Timeout | null = null;
 
   constructor(reader: PartitionReader) {
     this.#reader = reader;
@@ -123,32 +138,54 @@ export class BatchFinder {
   /** Returns null if the message has been deleted in the meantime. */
   async find(offset: number): Promise<OpenBatch | null> {
     if (this.#open?.has(offset) === true) {
+      this.#timer?.refresh();
       return this.#open;
     }
-    let found = this.#read.find((batch) => holds(batch, offset));
-    if (found === undefined) {
-      this.#read = await this.#readFrom(offset);
-      found = this.#read.find((batch) => holds(batch, offset));
+    this.#close();
+    try {
+      let found = this.#read.find((batch) => holds(batch, offset));
+      if (found === undefined) {
+        this.clear();
+        this.#read = await this.#readFrom(offset);
+        found = this.#read.find((batch) => holds(batch, offset));
+      }
+      this.#open = found === undefined ? null : await OpenBatch.open(found);
+      return this.#open;
+    } finally {
+      this.#timer = setTimeout(() => this.clear(), KEPT_MS).unref();
     }
-    this.#open = found === undefined ? null : new OpenBatch(found, codecs);
-    return this.#open;
   }
 
   /** Releases the cached batches. */
   clear(): void {
+    this.#close();
+    memoryBudget.release("responses", this.#readBytes);
+    this.#readBytes = 0;
     this.#read = [];
+  }
+
+  #close(): void {
+    clearTimeout(this.#timer ?? undefined);
+    this.#timer = null;
+    this.#open?.release();
     this.#open = null;
   }
 
   async #readFrom(offset: number): Promise<readonly FoundBatch[]> {
+    await reserve("responses", READ_BYTES);
     try {
-      return (await this.#reader.read(offset, READ_BYTES)).batches;
+      const { batches, heldBytes } = await this.#reader.read(offset, READ_BYTES);
+      memoryBudget.charge("responses", heldBytes);
+      this.#readBytes = heldBytes;
+      return batches;
     } catch (error) {
       const isGone = offset < this.#reader.startOffset;
       if (isGone && error instanceof RaftError && error.code === "DT_RAFT_COMPACTED") {
         return [];
       }
       throw error;
+    } finally {
+      memoryBudget.release("responses", READ_BYTES);
     }
   }
 }

@@ -1,5 +1,6 @@
 import { failRequest, RaftError } from "@dt/raft";
-import type { IncomingRequest } from "@dt/rpc";
+import { memoryBudget, type IncomingRequest } from "@dt/rpc";
+import { SLICE_BYTES } from "../../batch/slices.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import {
   encodeGiven,
@@ -15,6 +16,7 @@ import type { WorkQueue } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
+import { pace } from "../resources.ts";
 import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
 import { WorkPlan } from "./work-plan.ts";
@@ -25,6 +27,12 @@ const MAX_OPEN = 100_000;
 const MAX_EXAMINED = 10_000;
 /** No more messages are added to a response of this size. */
 const RESPONSE_BYTES = 1 << 20;
+/** No more batches are opened for a response after this many bytes. The worker then asks again. */
+const MAX_OPENED_BYTES = 32 << 20;
+/** No more requests share a log entry once their responses have this size. */
+const MAX_HELD_BYTES = 16 << 20;
+/** The work of examining or settling one job, for `pace`. */
+const JOB_BYTES = 64;
 
 /** A worker's pending request. */
 export interface WorkCall {
@@ -47,6 +55,8 @@ export class QueueDispatcher {
   #isBusy = false;
   /** The last queue version that this dispatcher has seen. */
   #version = 0;
+  /** The size of the responses that wait for their log entry. It counts against the memory budget. */
+  #heldBytes = 0;
 
   constructor(name: string, group: PartitionGroup, state: PartitionState, reader: PartitionReader) {
     this.#name = name;
@@ -110,6 +120,8 @@ export class QueueDispatcher {
         this.#due.reset();
         calls.forEach(({ request }) => fail(request, error));
       }
+      memoryBudget.release("responses", this.#heldBytes);
+      this.#heldBytes = 0;
     }
     this.#isBusy = false;
   }
@@ -122,17 +134,21 @@ export class QueueDispatcher {
     const plan = new WorkPlan(queue, tags, startOffset, Date.now());
     const responses: (() => void)[] = [];
     for (const [at, { request, message }] of calls.entries()) {
-      if (plan.isFull) {
-        this.#calls.unshift(...calls.splice(at));
+      if (plan.isFull || this.#heldBytes >= MAX_HELD_BYTES) {
+        this.#calls = calls.splice(at).concat(this.#calls);
         break;
       }
       if ("jobs" in message) {
+        await pace(message.jobs.length * JOB_BYTES);
         const lost = message.jobs.filter((job) => !plan.settle(job)).map(({ offset }) => offset);
         responses.push(() => request.reply(encodeLost, lost));
       } else if (!isSame(message.tags, plan.tags)) {
         responses.push(() => rejectRequest(request, "DT_MQ_QUEUE_TAGS"));
       } else {
         const given = await this.#give(plan, message);
+        const bytes = given.batches.reduce((sum, { length }) => sum + length, 0);
+        memoryBudget.charge("responses", bytes);
+        this.#heldBytes += bytes;
         const isStuck =
           given.jobs.length === 0 &&
           plan.openCount >= MAX_OPEN &&
@@ -156,12 +172,26 @@ export class QueueDispatcher {
   async #give(plan: WorkPlan, { count, leaseMs }: TakeRequest): Promise<Given> {
     const response = new TakeResponse();
     const isOpen = (): boolean => response.jobs.length < count && response.bytes < RESPONSE_BYTES;
+    let batch = null as OpenBatch | null;
+    let openedBytes = 0;
+    const open = async (finder: BatchFinder, offset: number): Promise<OpenBatch | null> => {
+      // The response must not retain the previous batch while the next one is decompressed.
+      response.pick();
+      const opened = await finder.find(offset);
+      openedBytes += opened?.cost ?? 0;
+      return opened;
+    };
     while (isOpen()) {
       const offset = this.#due.first(plan.open, plan.find, plan.nowMs);
       if (offset === null) {
         break;
       }
-      const batch = await this.#again.find(offset);
+      if (batch?.has(offset) !== true) {
+        if (openedBytes >= MAX_OPENED_BYTES) {
+          break;
+        }
+        batch = await open(this.#again, offset);
+      }
       if (batch === null) {
         plan.set(offset, null);
       } else {
@@ -169,18 +199,27 @@ export class QueueDispatcher {
       }
     }
     const endOffset = Math.min(this.#state.nextOffset, plan.nextOffset + MAX_EXAMINED);
-    while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset) {
-      const batch = await this.#fresh.find(plan.nextOffset);
+    const hasRoom = (): boolean =>
+      isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset;
+    while (hasRoom() && openedBytes < MAX_OPENED_BYTES) {
+      batch = await open(this.#fresh, plan.nextOffset);
       if (batch === null) {
         // Retention deleted the message. The next scan begins at the new start offset.
         break;
       }
-      while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < batch.endOffset) {
+      let work = 0;
+      while (hasRoom() && plan.nextOffset < batch.endOffset) {
         const offset = plan.nextOffset++;
         if (plan.admit(offset, batch.headersOf(offset))) {
           response.add(batch, plan.give(offset, leaseMs));
         }
+        work += JOB_BYTES + batch.byteLength(offset);
+        if (work >= SLICE_BYTES) {
+          await pace(work);
+          work = 0;
+        }
       }
+      await pace(work);
     }
     return response.toGiven();
   }
@@ -216,24 +255,31 @@ export class QueueDispatcher {
 class TakeResponse {
   readonly jobs: GivenJob[] = [];
   bytes = 0;
-  readonly #picked: { readonly batch: OpenBatch; readonly offsets: number[] }[] = [];
+  readonly #batches: Buffer[] = [];
+  /** The messages of the last batch, which are not copied yet. */
+  #last: { readonly batch: OpenBatch; readonly offsets: number[] } | null = null;
 
   add(batch: OpenBatch, job: GivenJob): void {
-    const last = this.#picked.at(-1);
-    if (last?.batch === batch) {
-      last.offsets.push(job.offset);
-    } else {
-      this.#picked.push({ batch, offsets: [job.offset] });
+    if (this.#last?.batch !== batch) {
+      this.pick();
     }
+    this.#last ??= { batch, offsets: [] };
+    this.#last.offsets.push(job.offset);
     this.jobs.push(job);
     this.bytes += batch.byteLength(job.offset);
   }
 
+  /** Copies the messages out of the last batch. */
+  pick(): void {
+    if (this.#last !== null) {
+      this.#batches.push(this.#last.batch.pick(this.#last.offsets));
+      this.#last = null;
+    }
+  }
+
   toGiven(): Given {
-    return {
-      jobs: this.jobs,
-      batches: this.#picked.map(({ batch, offsets }) => batch.pick(offsets)),
-    };
+    this.pick();
+    return { jobs: this.jobs, batches: this.#batches };
   }
 }
 

@@ -1,7 +1,7 @@
 import { failRequest } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { EntryKind, MqCommand } from "../../command/numbers.ts";
-import { readAwait, readSettle, readTake } from "../../command/work.ts";
+import { MAX_NAME_BYTES, readAwait, readSettle, readTake } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
 import { OffsetProposal } from "../offset-proposal.ts";
 import type { ServedPartition } from "../served-partition.ts";
@@ -53,9 +53,13 @@ export class WorkQueueHandler {
         const ready = (): void => request.reply(encodeJson, this.#partition.state.queueSummaries());
         this.#group.read({ ready, fail: (error) => failRequest(request, error) });
       })
-      .on(MqCommand.deleteQueue, (request, body, start, end) =>
-        this.#group.propose(EntryKind.deleteQueue, body, start, end, new OffsetProposal(request)),
-      );
+      .on(MqCommand.deleteQueue, (request, body, start, end) => {
+        if (end - start > MAX_NAME_BYTES) {
+          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
+        } else {
+          this.#group.propose(EntryKind.deleteQueue, body, start, end, new OffsetProposal(request));
+        }
+      });
   }
 
   #dispatch(request: IncomingRequest, message: WorkCall["message"] | null): void {

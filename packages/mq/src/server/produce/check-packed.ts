@@ -1,0 +1,31 @@
+import { crc32c } from "@dt/codec";
+import { readDueMs } from "../../batch/job-headers.ts";
+import { BatchField, maxTimestamp, readInt64, writeInt64 } from "../../batch/layout.ts";
+import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
+import type { RejectionCode } from "../../rejection.ts";
+import { visitRecords } from "../unpack.ts";
+
+/**
+ * Validates the records of a compressed batch that has passed `checkBatch`. Resolves with a rejection code, or with the latest
+ * due time of its delayed jobs, 0 for none. Corrects the batch's max timestamp in place, because seeking by time relies on it.
+ */
+export async function checkPacked(batch: Buffer): Promise<RejectionCode | number> {
+  let maxDelta = -Infinity;
+  let dueMs = 0;
+  const rejection = await visitRecords(batch, (cursor) => {
+    maxDelta = Math.max(maxDelta, cursor.timestampDelta);
+    dueMs = Math.max(dueMs, readDueMs(cursor));
+  });
+  const latestMs = readInt64(batch, BatchField.baseTimestamp) + maxDelta;
+  if (rejection !== null || latestMs < 0) {
+    return rejection ?? "DT_MQ_BATCH_MALFORMED";
+  }
+  if (latestMs > Date.now() + MAX_AHEAD_MS) {
+    return "DT_MQ_TIMESTAMP_AHEAD";
+  }
+  if (latestMs !== maxTimestamp(batch, 0)) {
+    writeInt64(batch, BatchField.maxTimestamp, latestMs);
+    batch.writeUInt32BE(crc32c(batch, BatchField.attributes, batch.length), BatchField.crc);
+  }
+  return dueMs > Date.now() ? dueMs : 0;
+}

@@ -1,0 +1,128 @@
+import * as zlib from "node:zlib";
+import { memoryBudget } from "@dt/rpc";
+import { builtInDecompress } from "../batch/compression.ts";
+import { OutputLimitError } from "../batch/copy-back.ts";
+import { BATCH_HEADER_BYTES, codecOf, MAX_UNPACKED_BYTES, recordCount } from "../batch/layout.ts";
+import { lz4Slices } from "../batch/read-lz4.ts";
+import { snappySlices } from "../batch/read-snappy.ts";
+import type { RecordCursor } from "../batch/record-cursor.ts";
+import { walkRecords } from "../batch/walk-records.ts";
+import type { RejectionCode } from "../rejection.ts";
+import { pace, reserve, runPaced } from "./resources.ts";
+
+/** A batch within these sizes is decompressed in one step on the event loop, which is cheaper than a thread. */
+const SMALL_PACKED_BYTES = 128 << 10;
+const SMALL_BYTES = 1 << 20;
+/** The size of the output is unknown in advance, so a larger batch is tried with each of these limits. */
+const LIMITS = [8 << 20, MAX_UNPACKED_BYTES];
+const CHUNK_BYTES = 512 << 10;
+
+/** The uncompressed records of a batch. They count against the memory budget until `release` is called, once. */
+export interface Unpacked {
+  readonly records: Buffer;
+  readonly release: () => void;
+}
+
+/** Large batches are decompressed one at a time, because the raft log needs the thread pool too. */
+let lastLarge: Promise<unknown> = Promise.resolve();
+
+/**
+ * Returns the records of a batch, or the reason why they cannot be decompressed, without blocking the event loop. Rejects
+ * like `reserve`.
+ */
+export async function unpack(batch: Buffer): Promise<Unpacked | RejectionCode> {
+  const codec = codecOf(batch, 0);
+  const packed = batch.subarray(BATCH_HEADER_BYTES);
+  if (codec === 0) {
+    return { records: packed, release: () => {} };
+  }
+  const decompress = builtInDecompress(codec);
+  if (decompress === undefined) {
+    return "DT_MQ_BATCH_NOT_SUPPORTED";
+  }
+  if (packed.length <= SMALL_PACKED_BYTES) {
+    const small = await unpackSmall(() => decompress(packed, SMALL_BYTES));
+    if (small !== "DT_MQ_BATCH_TOO_LARGE") {
+      return small;
+    }
+  }
+  const large = lastLarge.then(() => unpackLarge(codec, packed));
+  // The caller receives the error. The chain must not retain the records.
+  lastLarge = large.then(ignore, ignore);
+  return large;
+}
+
+async function unpackSmall(decompress: () => Buffer): Promise<Unpacked | RejectionCode> {
+  // Pacing admits only a few batches in a turn, so the rest of the output can be counted afterwards.
+  await pace(SMALL_BYTES / 4);
+  await reserve("decompression", SMALL_PACKED_BYTES);
+  try {
+    return hold(decompress());
+  } catch (error) {
+    return rejectionOf(error);
+  } finally {
+    memoryBudget.release("decompression", SMALL_PACKED_BYTES);
+  }
+}
+
+async function unpackLarge(codec: number, packed: Buffer): Promise<Unpacked | RejectionCode> {
+  for (const maxBytes of LIMITS) {
+    await reserve("decompression", maxBytes);
+    try {
+      return hold(await decompressLarge(codec, packed, maxBytes));
+    } catch (error) {
+      if (rejectionOf(error) !== "DT_MQ_BATCH_TOO_LARGE") {
+        return rejectionOf(error);
+      }
+    } finally {
+      memoryBudget.release("decompression", maxBytes);
+    }
+  }
+  return "DT_MQ_BATCH_TOO_LARGE";
+}
+
+async function decompressLarge(codec: number, packed: Buffer, maxBytes: number): Promise<Buffer> {
+  if (codec === 2 || codec === 3) {
+    return runPaced((codec === 2 ? snappySlices : lz4Slices)(packed, maxBytes), maxBytes);
+  }
+  const options = { chunkSize: CHUNK_BYTES };
+  const stream = codec === 1 ? zlib.createGunzip(options) : zlib.createZstdDecompress(options);
+  // Pages that are never written take no memory.
+  const out = Buffer.allocUnsafeSlow(maxBytes);
+  let length = 0;
+  for await (const chunk of stream.end(packed) as AsyncIterable<Buffer>) {
+    if (length + chunk.length > maxBytes) {
+      throw new OutputLimitError(maxBytes);
+    }
+    length += chunk.copy(out, length);
+  }
+  return out.subarray(0, length);
+}
+
+function hold(records: Buffer): Unpacked {
+  memoryBudget.charge("decompression", records.length);
+  return { records, release: () => memoryBudget.release("decompression", records.length) };
+}
+
+function rejectionOf(error: unknown): RejectionCode {
+  return (error as { code?: unknown }).code === "ERR_BUFFER_TOO_LARGE"
+    ? "DT_MQ_BATCH_TOO_LARGE"
+    : "DT_MQ_BATCH_MALFORMED";
+}
+
+/** Calls `visit` for the records of a batch, like `walkRecords`. Resolves with a rejection code if the batch is invalid. */
+export async function visitRecords(
+  batch: Buffer,
+  visit: (cursor: RecordCursor, at: number) => boolean | void,
+): Promise<RejectionCode | null> {
+  const unpacked = await unpack(batch);
+  if (typeof unpacked === "string") {
+    return unpacked;
+  }
+  const { records, release } = unpacked;
+  return runPaced(walkRecords(records, recordCount(batch, 0), visit), records.length).finally(
+    release,
+  );
+}
+
+function ignore(): void {}
