@@ -100,7 +100,7 @@ async function read(
 describe.each(PACKERS)("a %s batch", (_name, id, pack) => {
   it("is stored only if its records can be read", async () => {
     const { produce, mq } = await start([GROUP_ID], 8 << 20);
-    for (const padding of ["", "x".repeat(2 << 20)]) {
+    for (const padding of ["", "\0".repeat(2 << 20)]) {
       const batch = plain("a", padding);
       const changed = (change: (records: Buffer) => Buffer) =>
         produce(packedBatch(batch, id, change));

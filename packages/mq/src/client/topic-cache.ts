@@ -2,7 +2,7 @@ import { MqCommand } from "../command/numbers.ts";
 import { decodeTopics, encodeNames, type TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
 import { decodeJson } from "../group/group-request.ts";
-import { isNamed, isPattern } from "../group/topic-names.ts";
+import { isPattern, matcherOf } from "../group/topic-names.ts";
 import { partitionOf } from "./producer/partitioner.ts";
 import type { MqChannel } from "./channel.ts";
 
@@ -35,12 +35,13 @@ export class TopicCache {
   async named(names: readonly string[]): Promise<readonly TopicInfo[]> {
     const wanted = [...new Set(names)];
     const found = await this.#call(wanted.some(isPattern) ? [] : wanted);
-    const isThere = (name: string): boolean => found.some((topic) => topic.name === name);
-    const missing = wanted.find((name) => !isPattern(name) && !isThere(name));
+    const there = new Set(found.map(({ name }) => name));
+    const missing = wanted.find((name) => !isPattern(name) && !there.has(name));
     if (missing !== undefined) {
       throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: missing });
     }
-    return found.filter(({ name }) => isNamed(name, wanted));
+    const isWanted = matcherOf(wanted);
+    return found.filter(({ name }) => isWanted(name));
   }
 
   /** Invalidates a cached topic. */

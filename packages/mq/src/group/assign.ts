@@ -1,4 +1,5 @@
-import { isNamed } from "./topic-names.ts";
+import { hash } from "node:crypto";
+import { matcherOf } from "./topic-names.ts";
 
 /** `<topic>/<number>`. Topic names cannot contain a slash. */
 export type PartitionName = string;
@@ -15,82 +16,101 @@ export function readPartitionName(name: PartitionName): {
   return { topic: name.slice(0, at), partition: Number(name.slice(at + 1)) };
 }
 
+/** Whether a member subscribes to a topic. Members with equal subscriptions share one function. */
+type Subscription = (topic: string) => boolean;
+
+interface Share {
+  readonly id: string;
+  readonly wants: Subscription;
+  readonly partitions: { readonly name: PartitionName; readonly topic: string }[];
+}
+
+/** A member's list of topics never changes, so its key is computed once. */
+const KEYS = new WeakMap<readonly string[], string>();
+
 /**
  * Assigns partitions to members as evenly as their subscriptions allow, moving as few as possible.
- * The result is deterministic, so all replicas agree.
+ * Replicas of all versions apply this, so its result for a given input must never change.
  */
 export function assign(
   topics: ReadonlyMap<string, number>,
   members: ReadonlyMap<string, readonly string[]>,
   before: ReadonlyMap<PartitionName, string>,
 ): Map<PartitionName, string> {
+  const subscriptions = subscriptionsOf(members.values());
+  const shares = Array.from(members.keys(), (id, at): Share => ({
+    id,
+    wants: subscriptions[at] as Subscription,
+    partitions: [],
+  }));
+  const byId = new Map(shares.map((share) => [share.id, share]));
   const next = new Map<PartitionName, string>();
-  const loads = new Map<string, PartitionName[]>([...members.keys()].map((id) => [id, []]));
-  const free: { readonly name: PartitionName; readonly wanted: readonly string[] }[] = [];
+  const free = new Map<string, PartitionName[]>();
   for (const [topic, count] of topics) {
-    const wanted = [...members].filter(([, names]) => isNamed(topic, names)).map(([id]) => id);
+    const names: PartitionName[] = [];
     for (let partition = 0; partition < count; partition++) {
       const name = partitionName(topic, partition);
-      const owner = before.get(name) ?? "";
-      if (wanted.includes(owner)) {
-        next.set(name, owner);
-        loads.get(owner)?.push(name);
-      } else if (wanted.length > 0) {
-        free.push({ name, wanted });
+      const owner = byId.get(before.get(name) ?? "");
+      if (owner?.wants(topic) === true) {
+        next.set(name, owner.id);
+        owner.partitions.push({ name, topic });
+      } else {
+        names.push(name);
       }
     }
+    free.set(topic, names);
   }
-  for (const { name, wanted } of free) {
-    const id = leastOf(wanted, loads);
-    next.set(name, id);
-    loads.get(id)?.push(name);
+  for (const [topic, names] of free) {
+    const wanting = names.length === 0 ? [] : shares.filter(({ wants }) => wants(topic));
+    for (const name of wanting.length === 0 ? [] : names) {
+      const least = wanting.reduce((one, other) =>
+        other.partitions.length < one.partitions.length ? other : one,
+      );
+      next.set(name, least.id);
+      least.partitions.push({ name, topic });
+    }
   }
-  level(members, loads, next);
+  while (moveOne(shares, next)) {
+    // Each move reduces the imbalance.
+  }
   return next;
 }
 
-/** Moves partitions one at a time from members that have at least two more than another subscribed member. */
-function level(
-  members: ReadonlyMap<string, readonly string[]>,
-  loads: ReadonlyMap<string, PartitionName[]>,
-  next: Map<PartitionName, string>,
-): void {
-  for (let move = findMove(members, loads); move !== null; move = findMove(members, loads)) {
-    const { name, from, to } = move;
-    const names = loads.get(from) ?? [];
-    names.splice(names.indexOf(name), 1);
-    loads.get(to)?.push(name);
-    next.set(name, to);
+/** Returns one subscription for each list of topic names and patterns. */
+export function subscriptionsOf(lists: Iterable<readonly string[]>): Subscription[] {
+  const distinct = new Map<string, Subscription>();
+  return Array.from(lists, (names) => {
+    const key = KEYS.get(names) ?? hash("sha256", JSON.stringify(names), "base64");
+    KEYS.set(names, key);
+    const subscription = distinct.get(key) ?? matcherOf(names);
+    distinct.set(key, subscription);
+    return subscription;
+  });
+}
+
+/** Moves a partition from a member that has at least two more than another subscribed member. Returns false if there is none. */
+function moveOne(shares: readonly Share[], next: Map<PartitionName, string>): boolean {
+  const byLoad = shares.toSorted((a, b) => a.partitions.length - b.partitions.length);
+  // Of the members with one subscription, only the least loaded can be the target.
+  const targets = new Map<Subscription, Share>();
+  for (const share of byLoad) {
+    if (!targets.has(share.wants)) {
+      targets.set(share.wants, share);
+    }
   }
-}
-
-interface Move {
-  readonly name: PartitionName;
-  readonly from: string;
-  readonly to: string;
-}
-
-function findMove(
-  members: ReadonlyMap<string, readonly string[]>,
-  loads: ReadonlyMap<string, PartitionName[]>,
-): Move | null {
-  const byLoad = [...loads].toSorted(([, a], [, b]) => a.length - b.length);
-  for (const [from, names] of byLoad.toReversed()) {
-    for (const [to, others] of byLoad) {
-      if (others.length + 1 >= names.length) {
+  for (const { partitions } of byLoad.toReversed()) {
+    for (const to of targets.values()) {
+      if (to.partitions.length + 1 >= partitions.length) {
         break;
       }
-      const wanted = members.get(to) ?? [];
-      const name = names.findLast((each) => isNamed(readPartitionName(each).topic, wanted));
-      if (name !== undefined) {
-        return { name, from, to };
+      const at = partitions.findLastIndex(({ topic }) => to.wants(topic));
+      const [moved] = at < 0 ? [] : partitions.splice(at, 1);
+      if (moved !== undefined) {
+        to.partitions.push(moved);
+        next.set(moved.name, to.id);
+        return true;
       }
     }
   }
-  return null;
-}
-
-function leastOf(ids: readonly string[], loads: ReadonlyMap<string, PartitionName[]>): string {
-  const loadOf = (id: string): number => loads.get(id)?.length ?? 0;
-  return ids.reduce((least, id) => (loadOf(id) < loadOf(least) ? id : least));
+  return false;
 }

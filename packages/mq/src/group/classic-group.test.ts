@@ -15,6 +15,7 @@ const GATHERED_MS = 500;
 let nowMs = 0;
 /** Callbacks of writes that are not committed yet. */
 let stored: (() => void)[] = [];
+let failWrite: (isTooLarge: boolean) => void;
 let group: ClassicGroup;
 let joined: Map<string, JoinResponse>;
 let synced: Map<string, SyncResponse>;
@@ -24,7 +25,10 @@ beforeEach(() => {
   stored = [];
   joined = new Map();
   synced = new Map();
-  const store = (_: object, then: () => void): void => void stored.push(then);
+  const store = (_: object, then: () => void, fail: typeof failWrite): void => {
+    stored.push(then);
+    failWrite = fail;
+  };
   group = new ClassicGroup({ nowMs: () => nowMs, store }, null);
 });
 
@@ -169,5 +173,33 @@ describe("a group", () => {
     expect(group.state).toBe("Empty");
     group.leave("a", "", (error) => (response = error));
     expect(response).toBe(ClassicError.unknownMember);
+  });
+});
+
+describe("limits", () => {
+  test.each([
+    [true, ClassicError.groupTooLarge],
+    [false, ClassicError.rebalancing],
+  ])(
+    "responds to every sync when the generation cannot be stored (too large: %s)",
+    (isTooLarge, error) => {
+      join("a");
+      join("b");
+      nowMs += GATHERED_MS;
+      group.tick();
+      sync("b");
+      sync("a");
+      failWrite(isTooLarge);
+      expect([...synced.values()]).toMatchObject([{ error }, { error }]);
+    },
+  );
+
+  test("rejects a member whose metadata would not fit into the leader's response", () => {
+    const protocols = [["range", "x".repeat(7 << 20)]] as const;
+    join("a", { protocols });
+    join("a", { protocols });
+    join("b", { protocols });
+    expect(joined.get("b")?.error).toBe(ClassicError.groupTooLarge);
+    expect(group.describe()).toHaveLength(1);
   });
 });

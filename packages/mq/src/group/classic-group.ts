@@ -35,6 +35,7 @@ export const ClassicError = {
   unknownMember: 25,
   rebalancing: 27,
   memberIdRequired: 79,
+  groupTooLarge: 81,
   fencedInstance: 82,
 } as const;
 export type ClassicError = (typeof ClassicError)[keyof typeof ClassicError];
@@ -60,9 +61,9 @@ export interface SyncResponse {
 export interface ClassicHost {
   nowMs(): number;
   /**
-   * Writes a generation to the log. `then` is called once it is applied, and not at all if this node loses leadership.
+   * Writes a generation to the log. `then` is called once it is applied, and `fail` if the write fails.
    */
-  store(generation: ClassicGeneration, then: () => void): void;
+  store(generation: ClassicGeneration, then: () => void, fail: (isTooLarge: boolean) => void): void;
 }
 
 interface Present {
@@ -75,6 +76,17 @@ interface Present {
 
 /** How long the first rebalance of an empty group waits for more members. */
 const GATHER_MS = 300;
+/** The leader receives the metadata of all members in one response, which must fit into an rpc frame. */
+const MAX_GROUP_BYTES = 12 << 20;
+/** The size of a member, apart from its protocols. */
+const MEMBER_BYTES = 1024;
+
+function sizeOf({ protocols }: ClassicMember): number {
+  return protocols.reduce(
+    (sum, [name, metadata]) => sum + name.length + metadata.length,
+    MEMBER_BYTES,
+  );
+}
 
 export class ClassicGroup {
   readonly #host: ClassicHost;
@@ -109,6 +121,11 @@ export class ClassicGroup {
     return this.#members.size === 0;
   }
 
+  /** True until a member joins for the first time. */
+  get isUnused(): boolean {
+    return this.isEmpty && this.#generation === 0;
+  }
+
   /** The state name that Kafka's tools use. */
   get state(): string {
     const busy = this.#phase === "joining" ? "PreparingRebalance" : "CompletingRebalance";
@@ -131,6 +148,16 @@ export class ClassicGroup {
     const isOther = !this.isEmpty && protocolType !== this.#protocolType;
     if (member.protocols.length === 0 || isOther || !this.#isShared(member)) {
       respond({ ...this.#rejection(ClassicError.inconsistentProtocol), memberId });
+      return;
+    }
+    let bytes = sizeOf(member);
+    for (const { member: other } of this.#members.values()) {
+      const isSame =
+        other.memberId === memberId || (instanceId !== "" && other.instanceId === instanceId);
+      bytes += isSame ? 0 : sizeOf(other);
+    }
+    if (bytes > MAX_GROUP_BYTES) {
+      respond({ ...this.#rejection(ClassicError.groupTooLarge), memberId });
       return;
     }
     const replacedId =
@@ -293,7 +320,8 @@ export class ClassicGroup {
       this.#leaderId = "";
       this.#generation++;
       this.#phase = "stable";
-      this.#host.store(this.#toStored(), then);
+      // The member has left even if the write fails. Its stored session then expires under the next leader.
+      this.#host.store(this.#toStored(), then, then);
     } else {
       this.#rebalance(null);
       then();
@@ -360,14 +388,22 @@ export class ClassicGroup {
       present.assignment = assignments.get(id) ?? "";
     }
     const generation = this.#generation;
-    this.#host.store(this.#toStored(), () => {
-      if (this.#generation !== generation || this.#phase !== "sharing") {
-        return;
+    const isCurrent = (): boolean => this.#generation === generation && this.#phase === "sharing";
+    const succeed = (): void => {
+      if (isCurrent()) {
+        this.#phase = "stable";
+        for (const present of this.#members.values()) {
+          present.sync?.(this.#syncResponse(ClassicError.none, present.assignment));
+          present.sync = null;
+        }
       }
-      this.#phase = "stable";
-      for (const present of this.#members.values()) {
-        present.sync?.(this.#syncResponse(ClassicError.none, present.assignment));
-        present.sync = null;
+    };
+    this.#host.store(this.#toStored(), succeed, (isTooLarge) => {
+      if (isCurrent()) {
+        for (const id of isTooLarge ? this.#members.keys() : []) {
+          this.#rejectWaiting(id, ClassicError.groupTooLarge);
+        }
+        this.#rebalance(null);
       }
     });
   }

@@ -7,11 +7,18 @@ export interface ClassicHandlerHost {
   stored(group: string): ClassicGeneration | null;
   /** Whether the group has members that use server-side assignment. */
   isOfOthers(group: string): boolean;
-  store(group: string, generation: ClassicGeneration, then: () => void): void;
+  store(
+    group: string,
+    generation: ClassicGeneration,
+    then: () => void,
+    fail: (isTooLarge: boolean) => void,
+  ): void;
 }
 
 /** How long a new member has to rejoin with the id it was issued. */
 const ID_MS = 60_000;
+/** Beyond this many issued ids, the oldest expire early. */
+const MAX_IDS = 100_000;
 const NOTHING = { generation: -1, protocolType: "", protocol: "", leaderId: "", members: [] };
 
 /** Manages the classic groups of a coordinator while it is the leader. */
@@ -42,7 +49,7 @@ export class ClassicHandler {
 
   /** Includes members that are still joining. */
   hasMembers(group: string): boolean {
-    return (this.find(group)?.describe().length ?? 0) > 0;
+    return this.find(group)?.isEmpty === false;
   }
 
   /**
@@ -73,11 +80,17 @@ export class ClassicHandler {
 
   tick(): void {
     const nowMs = performance.now();
-    this.#groups.forEach((group) => group.tick());
-    for (const [id, givenMs] of this.#givenMs) {
-      if (nowMs - givenMs > ID_MS) {
-        this.#givenMs.delete(id);
+    for (const [name, group] of this.#groups) {
+      group.tick();
+      if (group.isUnused) {
+        this.#groups.delete(name);
       }
+    }
+    for (const [id, givenMs] of this.#givenMs) {
+      if (nowMs - givenMs <= ID_MS && this.#givenMs.size <= MAX_IDS) {
+        break;
+      }
+      this.#givenMs.delete(id);
     }
   }
 
@@ -105,7 +118,7 @@ export class ClassicHandler {
     const group = new ClassicGroup(
       {
         nowMs: () => performance.now(),
-        store: (generation, then) => this.#host.store(name, generation, then),
+        store: (generation, then, fail) => this.#host.store(name, generation, then, fail),
       },
       this.#host.stored(name),
     );

@@ -1,6 +1,6 @@
-import { assign, type PartitionName } from "./assign.ts";
+import { assign, subscriptionsOf, type PartitionName } from "./assign.ts";
 import type { ClassicGeneration } from "./classic-group.ts";
-import { isNamed } from "./topic-names.ts";
+import type { Shares } from "./group-request.ts";
 
 const FORGET_AFTER_MS = 7 * 24 * 3_600_000;
 
@@ -31,6 +31,12 @@ export interface GroupPosition {
   readonly sentAs?: number;
   /** The partition's raft group. A recreated topic has different raft groups, which invalidates the position. */
   readonly groupId?: number;
+}
+
+/** The partitions that a member holds and those it must release. */
+interface MemberShares {
+  readonly held: PartitionName[];
+  readonly revoked: PartitionName[];
 }
 
 /** A consumer group as stored in snapshots. */
@@ -67,6 +73,9 @@ export class ConsumerGroup {
   forgetAfterMs: number;
   /** The state of a group that uses client-side assignment. */
   classic: ClassicGeneration | null;
+  /** Computed on demand. Null after a change. */
+  #shares: Map<string, MemberShares> | null = null;
+  #wantedNames: ReadonlySet<string> | null = null;
 
   constructor(stored: StoredGroup | null = null) {
     this.members = new Map(stored?.members.map((member) => [member.memberId, member]));
@@ -90,7 +99,12 @@ export class ConsumerGroup {
 
   /** The topic names and patterns that the members subscribe to. */
   get wantedNames(): ReadonlySet<string> {
-    return new Set([...this.members.values()].flatMap((member) => member.topics));
+    if (this.#wantedNames === null) {
+      const lists = Array.from(this.members.values(), ({ topics }) => topics);
+      const distinct = new Map(subscriptionsOf(lists).map((each, at) => [each, lists[at] ?? []]));
+      this.#wantedNames = new Set([...distinct.values()].flat());
+    }
+    return this.#wantedNames;
   }
 
   /** Returns the error code for an id that is not a member. */
@@ -104,16 +118,16 @@ export class ConsumerGroup {
     return this.#owners.get(name) ?? null;
   }
 
-  /** Returns the partitions that a member holds and those it must release. */
-  sharesOf(memberId: string): {
-    readonly held: PartitionName[];
-    readonly revoked: PartitionName[];
-  } {
-    const owned = [...this.#owners].filter(([, id]) => id === memberId).map(([name]) => name);
-    return {
-      held: owned.filter((name) => this.#target.get(name) === memberId),
-      revoked: owned.filter((name) => this.#target.get(name) !== memberId),
-    };
+  sharesOf(memberId: string): Pick<Shares, "held" | "revoked"> {
+    if (this.#shares === null) {
+      this.#shares = new Map();
+      for (const [name, id] of this.#owners) {
+        const shares = this.#shares.get(id) ?? { held: [], revoked: [] };
+        this.#shares.set(id, shares);
+        (this.#target.get(name) === id ? shares.held : shares.revoked).push(name);
+      }
+    }
+    return this.#shares.get(memberId) ?? { held: [], revoked: [] };
   }
 
   /** A returning static member replaces its previous incarnation and takes over its partitions immediately. */
@@ -155,8 +169,9 @@ export class ConsumerGroup {
   /** Recomputes the target assignment after members or topics have changed. */
   share(topics: ReadonlyMap<string, number>): void {
     const wanted = new Map([...this.members].map(([id, member]) => [id, member.topics]));
-    const isWanted = (topic: string): boolean =>
-      [...wanted.values()].some((names) => isNamed(topic, names));
+    const subscriptions = [...new Set(subscriptionsOf(wanted.values()))];
+    const isWanted = (topic: string): boolean => subscriptions.some((wants) => wants(topic));
+    this.#wantedNames = null;
     this.#topics = new Map([...topics].filter(([topic]) => isWanted(topic)));
     this.#target = assign(this.#topics, wanted, this.#target);
     this.version++;
@@ -179,6 +194,7 @@ export class ConsumerGroup {
 
   /** Gives each unowned partition to its target member. */
   #grant(): void {
+    this.#shares = null;
     for (const [name, id] of this.#target) {
       if (!this.#owners.has(name)) {
         this.#owners.set(name, id);

@@ -13,15 +13,21 @@ const PROTOCOL: GroupOutcome = Object.freeze({ code: "DT_MQ_GROUP_PROTOCOL", ref
 /** The consumer groups of one coordinator. */
 export class CoordinatorState implements StateMachine<GroupOutcome> {
   readonly groups = new Map<string, ConsumerGroup>();
-  /** Called after entries were applied. It must only schedule work. */
+  /** Called after entries that may have changed an assignment. It must only schedule work. */
   onChange: (() => void) | null = null;
 
   applyBatch(entries: EntryCursor, results: GroupOutcome[]): void {
+    let isReassigned = false;
     while (entries.next()) {
-      const text = entries.buf.toString("utf8", entries.start, entries.end);
-      results.push(this.#apply(JSON.parse(text) as GroupChange, entries.timestampMs));
+      const change = JSON.parse(
+        entries.buf.toString("utf8", entries.start, entries.end),
+      ) as GroupChange;
+      isReassigned ||= change.kind !== "commit";
+      results.push(this.#apply(change, entries.timestampMs));
     }
-    this.onChange?.();
+    if (isReassigned) {
+      this.onChange?.();
+    }
   }
 
   accepts(bizType: number): boolean {

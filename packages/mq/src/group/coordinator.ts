@@ -1,11 +1,19 @@
-import { failRequest, type LeaderHint, type Proposal, type ReadWaiter } from "@dt/raft";
-import type { CommandTable, IncomingRequest } from "@dt/rpc";
+import {
+  failRequest,
+  type LeaderHint,
+  type Proposal,
+  type RaftError,
+  type ReadWaiter,
+} from "@dt/raft";
+import { memoryBudget, type CommandTable, type IncomingRequest } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
 import { rejectRequest } from "../rejection.ts";
+import { overBudget } from "../server/resources.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
 import { readPartitionName, type PartitionName } from "./assign.ts";
 import { ClassicHandler } from "./classic-handler.ts";
 import type { ClassicRequest } from "./classic-requests.ts";
+import { compactGeneration } from "./compact-generation.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { CoordinatorState } from "./coordinator-state.ts";
 import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
@@ -21,7 +29,7 @@ import {
   type Shares,
 } from "./group-request.ts";
 import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-permissions.ts";
-import { isNamed, isPattern } from "./topic-names.ts";
+import { isPattern, matcherOf } from "./topic-names.ts";
 
 /** What a coordinator requires of its raft group. `RaftGroup` from @dt/raft implements it. */
 export interface CoordinatorGroup {
@@ -48,6 +56,9 @@ const TICK_MS = 100;
 const RELEASE_MS = 60_000;
 /** The retry interval for expiring a group that only this node's clock considers old. */
 const FORGET_AGAIN_MS = 60_000;
+/** Each of these entries recomputes a group's assignment, so only a few are in flight and applied in one turn. */
+const REBALANCING: ReadonlySet<GroupChange["kind"]> = new Set(["join", "leave", "topics"]);
+const MAX_REBALANCES = 4;
 
 /**
  * Serves the consumer groups of one raft group on its leader. Heartbeat times are not replicated,
@@ -66,6 +77,13 @@ export class Coordinator {
   readonly #forgetMs = new Map<string, number>();
   readonly #classic: ClassicHandler;
   #waiting: Waiting[] = [];
+  /** The version of each group and the revision of the topics at which its partition counts were last found correct. */
+  readonly #counted = new WeakMap<ConsumerGroup, string>();
+  /** The groups whose new partition counts are proposed but not applied yet. */
+  readonly #recounting = new Set<string>();
+  /** The proposals that wait for `MAX_REBALANCES`, in order. */
+  readonly #queued = new Set<() => void>();
+  #rebalances = 0;
   /** The term in which this node is leader, or null. */
   #term: number | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -84,10 +102,13 @@ export class Coordinator {
     this.#classic = new ClassicHandler({
       stored: (name) => this.#find(name)?.classic ?? null,
       isOfOthers: (name) => (this.#find(name)?.members.size ?? 0) > 0,
-      store: (name, classic, then) => {
+      store: (name, classic, then, fail) => {
         const succeed = ({ code }: GroupOutcome): void =>
           code === "" ? then() : this.#classic.forget(name);
-        this.#propose({ kind: "classic", group: name, classic }, { succeed, fail: () => {} });
+        this.#propose(
+          { kind: "classic", group: name, classic: compactGeneration(classic) },
+          { succeed, fail: ({ code }) => fail(code === "DT_RAFT_ENTRY_TOO_LARGE") },
+        );
       },
     });
   }
@@ -274,8 +295,10 @@ export class Coordinator {
       const { sessionTimeoutMs } = member;
       // Cap the wait, so that a dead client does not outlive its session timeout.
       const endMs = performance.now() + Math.min(waitMs, sessionTimeoutMs);
-      this.#waiting.push({ request, heartbeat, endMs });
-      this.#respondToHeartbeats();
+      const waiting = { request, heartbeat, endMs };
+      if (!this.#respond(waiting, performance.now())) {
+        this.#waiting.push(waiting);
+      }
     };
     if (released.length > 0) {
       const partitions = released;
@@ -289,41 +312,63 @@ export class Coordinator {
   /** Responds to the pending heartbeats whose assignment has changed or whose wait has expired. */
   #respondToHeartbeats(): void {
     const nowMs = performance.now();
-    this.#waiting = this.#waiting.filter(({ request, heartbeat, endMs }) => {
-      const { group, memberId, version } = heartbeat;
-      const known = this.#find(group);
-      if (known?.members.has(memberId) !== true) {
-        rejectRequest(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
-        return false;
-      }
-      if (known.version === version && nowMs < endMs) {
-        return true;
-      }
-      this.#touch(group, memberId);
-      request.reply(encodeJson, this.#sharesOf(group, memberId));
+    this.#waiting = this.#waiting.filter((waiting) => !this.#respond(waiting, nowMs));
+  }
+
+  /** Returns false if the heartbeat must keep waiting. */
+  #respond({ request, heartbeat, endMs }: Waiting, nowMs: number): boolean {
+    const { group, memberId, version } = heartbeat;
+    const known = this.#find(group);
+    if (known?.members.has(memberId) !== true) {
+      rejectRequest(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
+      return true;
+    }
+    if (known.version === version && nowMs < endMs) {
       return false;
-    });
+    }
+    this.#touch(group, memberId);
+    request.reply(encodeJson, this.#sharesOf(group, memberId));
+    return true;
   }
 
   #tick(): void {
     this.#respondToHeartbeats();
     this.#classic.tick();
     const nowMs = performance.now();
+    const waitingIds = new Set(this.#waiting.map(({ heartbeat }) => heartbeat.memberId));
     for (const [group, known] of this.#state.groups) {
       if ((known.classic?.members.length ?? 0) > 0) {
         // Load groups from an earlier leader's term, so that their dead members expire.
         this.#classic.find(group);
       }
-      const topics = this.#count(known.wantedNames);
-      if (topics.some(([name, count]) => known.topics.get(name) !== count)) {
-        this.#propose({ kind: "topics", group, topics });
+      if (known.members.size > 0) {
+        this.#checkTopics(group, known);
       }
       for (const member of known.members.values()) {
-        this.#checkMember(group, known, member, nowMs);
+        this.#checkMember(group, known, member, waitingIds.has(member.memberId), nowMs);
       }
       if (!known.hasMembers) {
         this.#forget(group, known, nowMs);
       }
+    }
+  }
+
+  #checkTopics(group: string, known: ConsumerGroup): void {
+    const { revision } = this.#topics;
+    const checked = `${known.version}/${revision}`;
+    if (
+      this.#recounting.has(group) ||
+      (revision !== undefined && this.#counted.get(known) === checked)
+    ) {
+      return;
+    }
+    const topics = this.#count(known.wantedNames);
+    if (topics.some(([name, count]) => known.topics.get(name) !== count)) {
+      const end = (): void => void this.#recounting.delete(group);
+      this.#recounting.add(group);
+      this.#propose({ kind: "topics", group, topics }, { succeed: end, fail: end });
+    } else {
+      this.#counted.set(known, checked);
     }
   }
 
@@ -340,6 +385,7 @@ export class Coordinator {
     group: string,
     known: ConsumerGroup,
     { memberId, sessionTimeoutMs }: { memberId: string; sessionTimeoutMs: number },
+    isWaiting: boolean,
     nowMs: number,
   ): void {
     const key = `${group}/${memberId}`;
@@ -351,11 +397,12 @@ export class Coordinator {
       this.#revokedMs.set(key, nowMs);
     }
     const isStuck = nowMs - (this.#revokedMs.get(key) ?? nowMs) > RELEASE_MS;
-    const isWaiting = this.#waiting.some(({ heartbeat }) => heartbeat.memberId === memberId);
     if (isStuck || (!isWaiting && nowMs - lastSeenMs > sessionTimeoutMs)) {
-      this.#lastSeenMs.delete(key);
+      const end = (): void => void this.#lastSeenMs.delete(key);
+      // The member must not expire again while the entry waits.
+      this.#lastSeenMs.set(key, Infinity);
       this.#revokedMs.delete(key);
-      this.#propose({ kind: "leave", group, memberId });
+      this.#propose({ kind: "leave", group, memberId }, { succeed: end, fail: end });
     }
   }
 
@@ -428,8 +475,9 @@ export class Coordinator {
   /** Returns the existing topics that match, with their partition counts. */
   #count(names: Iterable<string>): (readonly [string, number])[] {
     const wanted = [...new Set(names)];
+    const isWanted = matcherOf(wanted);
     const topics = wanted.some(isPattern)
-      ? this.#topics.all().filter(({ name }) => isNamed(name, wanted))
+      ? this.#topics.all().filter(({ name }) => isWanted(name))
       : wanted.flatMap((name) => this.#topics.find(name) ?? []);
     return topics.map(({ name, groupIds }) => [name, groupIds.length] as const);
   }
@@ -455,6 +503,41 @@ export class Coordinator {
     // A proposal queued during a leadership transfer could otherwise undo a change that another
     // leader has acknowledged.
     const onlyInTerm = this.#term ?? undefined;
-    this.#group.propose(GROUP_CHANGE, payload, 0, payload.length, { ...proposal, onlyInTerm });
+    if (REBALANCING.has(change.kind) && !memoryBudget.tryReserve("requests", payload.length)) {
+      proposal.fail(overBudget());
+      return;
+    }
+    if (!REBALANCING.has(change.kind)) {
+      this.#group.propose(GROUP_CHANGE, payload, 0, payload.length, { ...proposal, onlyInTerm });
+      return;
+    }
+    const end = (): void => {
+      this.#rebalances--;
+      memoryBudget.release("requests", payload.length);
+      queueMicrotask(() => this.#proposeQueued());
+    };
+    const succeed = (outcome: GroupOutcome, index: number): void => {
+      end();
+      proposal.succeed(outcome, index);
+    };
+    const fail = (error: RaftError): void => {
+      end();
+      proposal.fail(error);
+    };
+    this.#queued.add(() =>
+      this.#group.propose(GROUP_CHANGE, payload, 0, payload.length, { succeed, fail, onlyInTerm }),
+    );
+    this.#proposeQueued();
+  }
+
+  #proposeQueued(): void {
+    for (const propose of this.#queued) {
+      if (this.#rebalances >= MAX_REBALANCES) {
+        return;
+      }
+      this.#queued.delete(propose);
+      this.#rebalances++;
+      propose();
+    }
   }
 }

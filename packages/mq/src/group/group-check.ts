@@ -4,6 +4,8 @@ import { readJson } from "./group-request.ts";
 const MAX_NAME = 249;
 const MAX_POSITIONS = 10_000;
 const MAX_TOPICS = 1000;
+/** Twice the JSON values of the largest commit. Parsing takes time for each value, however short it is. */
+const MAX_VALUES = 200_000;
 const MIN_SESSION_MS = 100;
 const MAX_SESSION_MS = 3_600_000;
 
@@ -42,6 +44,9 @@ export function checkRequest(
   start: number,
   end: number,
 ): object | null {
+  if (end - start > MAX_VALUES && countValues(body, start, end) > MAX_VALUES) {
+    return null;
+  }
   let message: unknown;
   try {
     message = readJson(body, start, end);
@@ -50,6 +55,22 @@ export function checkRequest(
     return null;
   }
   return isRecord(message) && CHECKS[name]?.(message) === true ? message : null;
+}
+
+/** An upper bound: the number of commas, opening brackets and opening braces. */
+function countValues(body: Buffer, start: number, end: number): number {
+  const bytes = body.subarray(start, end);
+  let count = 0;
+  for (const byte of Buffer.from(",[{")) {
+    for (
+      let at = bytes.indexOf(byte);
+      at >= 0 && count <= MAX_VALUES;
+      at = bytes.indexOf(byte, at + 1)
+    ) {
+      count++;
+    }
+  }
+  return count;
 }
 
 function isMember(member: Fields): boolean {

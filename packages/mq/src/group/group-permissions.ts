@@ -16,7 +16,9 @@ export interface GroupGuard {
 
 /** A subscription that cannot be parsed is treated as a subscription to all topics. */
 const ALL = ["*"];
-const CONSUMER = "consumer";
+/** So is a subscription to more topics than this. */
+const MAX_SUBSCRIBED = 100_000;
+export const CONSUMER = "consumer";
 
 /**
  * Returns the topics and patterns that a group subscribes to, and the existing topics in which it
@@ -27,13 +29,16 @@ export function topicsOfGroup(
   topics: TopicSource,
 ): readonly string[] {
   const read = positions.map(([name]) => readPartitionName(name).topic);
-  const shared = classic?.members.flatMap((member) =>
-    subscribedTopics(classic.protocolType, member),
+  // Most members of a group send the same subscription.
+  const distinct = new Set(
+    classic?.members.flatMap(({ protocols }) => protocols.map(([, text]) => text)),
   );
+  const protocols = Array.from(distinct, (text) => ["", text] as const);
+  const shared = subscribedTopics(classic?.protocolType ?? "", { protocols });
   return [
     ...new Set([
       ...members.flatMap((member) => member.topics),
-      ...(shared ?? []),
+      ...shared,
       ...read.filter((name) => topics.find(name) !== null),
     ]),
   ];
@@ -58,6 +63,9 @@ function readSubscription(bytes: Buffer): readonly string[] {
   try {
     const count = bytes.readInt32BE(2);
     let at = 6;
+    if (count > MAX_SUBSCRIBED) {
+      return ALL;
+    }
     for (let read = 0; read < count; read++) {
       const start = at + 2;
       at = start + bytes.readUInt16BE(at);
