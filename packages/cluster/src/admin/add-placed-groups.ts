@@ -1,5 +1,6 @@
+import { ServerError } from "../errors.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
-import { toPlaced } from "../placement/placed-groups.ts";
 import { placeTogether } from "../placement/placement.ts";
 import type { ClusterAdmin } from "./cluster-admin.ts";
 
@@ -21,18 +22,22 @@ export async function addPlacedGroups(
   size: number,
   siblings: readonly number[] = [],
 ): Promise<number[]> {
-  const clusterStatus = await cluster.look();
-  const ids = clusterStatus.nodes.filter(({ reason }) => reason === "").map(({ nodeId }) => nodeId);
-  const placements = placeTogether(count, size, siblings, toPlaced(clusterStatus.groups), ids);
-  // Two replicas need a witness, because neither is a majority.
-  const wanted = placements.map((members) => ({
-    kind,
-    members,
-    replicas: size,
-    topic,
-    // This includes a group that got two replicas because a third node is down.
-    hasWitness: members.length === REPLICAS_WITH_WITNESS,
-  }));
-  const added = await cluster.groups.addAll(wanted);
+  const added = await cluster.groups.addPlanned((listed, reachable, voters) => {
+    const existing = listed.flatMap(({ groupId, entry }) =>
+      entry instanceof ServerError || entry.state === "removed"
+        ? []
+        : { groupId, members: entry.members },
+    );
+    existing.push({ groupId: CONFIG_GROUP_ID, members: [...voters] });
+    // Two replicas need a witness, because neither is a majority.
+    return placeTogether(count, size, siblings, existing, reachable).map((members) => ({
+      kind,
+      members,
+      replicas: size,
+      topic,
+      // This includes a group that got two replicas because a third node is down.
+      hasWitness: members.length === REPLICAS_WITH_WITNESS,
+    }));
+  });
   return added.map(({ groupId }) => groupId);
 }

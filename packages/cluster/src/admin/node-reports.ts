@@ -39,18 +39,19 @@ async function connectWithin(
   }
 }
 
-/** Requests the reports of all nodes in parallel. Never rejects. */
+/** Requests the reports of all nodes in parallel, on the groups from `firstGroupId` on. Never rejects. */
 export function askNodes(
   raft: RaftClient,
   nodes: readonly Member[],
   timeoutMs: number,
+  firstGroupId: number = 0,
 ): Promise<NodeResponse[]> {
   return Promise.all(
     nodes.map(async (node) => {
       const { nodeId } = node;
       try {
         const service = await nodeService(raft, node, timeoutMs);
-        return { nodeId, report: await service.report({}), reason: "" };
+        return { nodeId, report: await service.report({ firstGroupId }), reason: "" };
       } catch (error) {
         return { nodeId, report: null, reason: errorCode(error) };
       }

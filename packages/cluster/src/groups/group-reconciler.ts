@@ -40,6 +40,8 @@ class ReconciledGroup {
   /** Why the voters do not match the cluster metadata yet. */
   changeProblem: Error | null = null;
   failure: Failure | null = null;
+  /** The entry that the running replica was found to match. Passes skip the replica until this or the replica changes. */
+  matched: SeenEntry | null = null;
 
   constructor(groupId: number, record: GroupRecord | null) {
     this.groupId = groupId;
@@ -130,12 +132,23 @@ export class GroupReconciler {
     this.#pass(false);
   }
 
-  /** Schedules a reconciliation. Must be called whenever the cluster metadata or a replica may have changed. */
+  /** Schedules a reconciliation of all replicas. Must be called whenever the cluster's nodes may have changed. */
   schedule(): void {
+    this.#groups.forEach((replica) => (replica.matched = null));
+    this.scheduleChanged();
+  }
+
+  /** Schedules a reconciliation of the replicas that do not match their entries. Must be called whenever the entries change. */
+  scheduleChanged(): void {
     this.#nextPass ??= setImmediate(() => {
       this.#nextPass = null;
       this.#pass(false);
     });
+  }
+
+  #scheduleOne(replica: ReconciledGroup): void {
+    replica.matched = null;
+    this.scheduleChanged();
   }
 
   /** The revision of the cluster metadata on this node. */
@@ -143,25 +156,27 @@ export class GroupReconciler {
     return this.#parts.source.revision;
   }
 
-  /** Reports the groups that are on this node, or should be. */
-  reports(): GroupReport[] {
+  /** Reports the groups that are on this node, or should be, from `firstGroupId` on. */
+  reports(firstGroupId: number = 0): GroupReport[] {
     const entries = this.#parts.source.entries();
-    return [...this.#groups.values()].map((replica) => {
-      const { groupId, record, problem, failure } = replica;
-      const seen = entries.get(groupId)?.entry;
-      const entry = record?.entry ?? (seen instanceof ServerError ? null : (seen ?? null));
-      return {
-        groupId,
-        kind: entry?.kind ?? "",
-        incarnation: entry?.incarnation ?? 0,
-        phase: replica.phase(this.#stepOf(replica, entries.get(groupId) ?? null).kind),
-        // Only the current leader reports on the membership change.
-        problem: failure?.error ?? problem ?? (replica.isLeading ? replica.changeProblem : null),
-        voters: replica.group === null ? [] : replicasOf(replica.group.configuration),
-        leaderId: replica.group?.leader()?.nodeId ?? 0,
-        status: replica.group?.status() ?? null,
-      };
-    });
+    return [...this.#groups.values()]
+      .filter(({ groupId }) => groupId >= firstGroupId)
+      .map((replica) => {
+        const { groupId, record, problem, failure } = replica;
+        const seen = entries.get(groupId)?.entry;
+        const entry = record?.entry ?? (seen instanceof ServerError ? null : (seen ?? null));
+        return {
+          groupId,
+          kind: entry?.kind ?? "",
+          incarnation: entry?.incarnation ?? 0,
+          phase: replica.phase(this.#stepOf(replica, entries.get(groupId) ?? null).kind),
+          // Only the current leader reports on the membership change.
+          problem: failure?.error ?? problem ?? (replica.isLeading ? replica.changeProblem : null),
+          voters: replica.group === null ? [] : replicasOf(replica.group.configuration),
+          leaderId: replica.group?.leader()?.nodeId ?? 0,
+          status: replica.group?.status() ?? null,
+        };
+      });
   }
 
   /** Null for a group that is not running on this node. */
@@ -195,8 +210,8 @@ export class GroupReconciler {
     }
     let mustConfirm = false;
     for (const replica of this.#groups.values()) {
-      if (!replica.isBusy) {
-        const seen = entries.get(replica.groupId) ?? null;
+      const seen = entries.get(replica.groupId) ?? null;
+      if (!replica.isBusy && (seen === null || seen !== replica.matched)) {
         const step = this.#stepOf(replica, seen);
         const revision = seen?.revision ?? replica.record?.revision ?? 0;
         this.#note(replica, step);
@@ -206,6 +221,9 @@ export class GroupReconciler {
           mustConfirm = true;
         } else {
           this.#follow(replica, step, revision);
+          const isIdle =
+            !replica.isBusy && replica.change === null && replica.changeProblem === null;
+          replica.matched = step.kind === "run" && step.problem === null && isIdle ? seen : null;
         }
       }
     }
@@ -299,7 +317,7 @@ export class GroupReconciler {
       }
       this.#work.delete(running);
       replica.isBusy = false;
-      this.schedule();
+      this.#scheduleOne(replica);
     };
     const running = Promise.resolve().then(run);
     this.#work.add(running);
@@ -340,12 +358,12 @@ export class GroupReconciler {
     replica.group = await this.#parts.hosted.open(groupId, record.entry, start, {
       onLeading: (term) => {
         replica.isLeading = term !== null;
-        this.schedule();
+        this.#scheduleOne(replica);
       },
       onFailed: (error) => {
         replica.group = null;
         this.#failed(replica, replica.record?.revision ?? 0, error);
-        this.schedule();
+        this.#scheduleOne(replica);
       },
     });
     const { kind, incarnation } = record.entry;
@@ -426,10 +444,10 @@ export class GroupReconciler {
         await group.changeMembers(target, { force, mayReturn: true, signal: abort.signal });
         const ids = voters.map(({ nodeId }) => nodeId);
         this.#parts.logger.info({ groupId, voters: ids }, "group membership changed");
-        this.schedule();
+        this.#scheduleOne(replica);
       } catch (cause) {
         if (abort.signal.aborted) {
-          this.schedule();
+          this.#scheduleOne(replica);
           return;
         }
         const error = asError(cause);

@@ -198,7 +198,7 @@ export class GroupAdmin {
   async add(group: NewGroup): Promise<ListedGroup> {
     const endMs = performance.now() + this.#timeoutMs;
     for (;;) {
-      const groupId = group.groupId ?? (await this.#freeId());
+      const groupId = group.groupId ?? idAfter(await this.list());
       const before = await this.get(groupId);
       const previous = removedIncarnation(before);
       // Another caller may have taken the free id. Then the next one is tried.
@@ -237,14 +237,57 @@ export class GroupAdmin {
    * groups may have been added.
    */
   async addAll(groups: readonly NewGroup[]): Promise<ListedGroup[]> {
-    const responses = await this.#askNodes();
-    const firstId = await this.#freeId();
+    return this.addPlanned(() => groups);
+  }
+
+  /** Like `addAll`, for groups that `plan` derives from the existing groups, the reachable nodes and the config group's voters. @internal */
+  async addPlanned(
+    plan: (
+      listed: readonly ListedGroup[],
+      reachable: readonly number[],
+      voters: readonly number[],
+    ) => readonly NewGroup[],
+  ): Promise<ListedGroup[]> {
+    const timeoutMs = this.#timeoutMs;
+    const [{ configuration }, listed] = await Promise.all([
+      new RaftAdmin(this.#raft, CONFIG_GROUP_ID).status({ timeoutMs }),
+      whenSupported(timeoutMs, () => this.list()),
+    ]);
+    const { members = [], voters = [] } = configuration ?? {};
+    const firstId = idAfter(listed);
+    const responses = await askNodes(
+      this.#raft,
+      members,
+      Math.min(timeoutMs, RESPONSE_MS),
+      firstId,
+    );
+    const reachable = responses.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId));
+    const groups = plan(listed, reachable, voters);
+    // A group that another caller has added since the list is no obstacle: its id is skipped below.
+    const taken = new Set<number>();
+    for (const { report } of responses) {
+      for (const { groupId } of report?.groups ?? []) {
+        if (
+          groupId >= firstId &&
+          groupId < firstId + groups.length &&
+          !taken.has(groupId) &&
+          (await this.get(groupId)) !== null
+        ) {
+          taken.add(groupId);
+        }
+      }
+    }
     groups.forEach((group, at) =>
-      checkNewGroup({ ...group, groupId: firstId + at }, null, responses),
+      taken.has(firstId + at)
+        ? undefined
+        : checkNewGroup({ ...group, groupId: firstId + at }, null, responses),
     );
     return Promise.all(
       groups.map(async (group, at): Promise<ListedGroup> => {
         const groupId = firstId + at;
+        if (taken.has(groupId)) {
+          return this.add(group);
+        }
         const entry = newEntry(groupId, group, null);
         await this.#createWitness(groupId, entry);
         const revision = await this.#store(groupId, entry, 0);
@@ -461,11 +504,11 @@ export class GroupAdmin {
     );
     return result.isSwapped ? result.revision : null;
   }
+}
 
-  async #freeId(): Promise<number> {
-    const ids = (await this.list()).map(({ groupId }) => groupId);
-    return Math.max(CONFIG_GROUP_ID, ...ids) + 1;
-  }
+/** One above the highest id ever used. `listed` is in id order. */
+function idAfter(listed: readonly ListedGroup[]): number {
+  return Math.max(CONFIG_GROUP_ID, listed.at(-1)?.groupId ?? 0) + 1;
 }
 
 /** `previous` is the removed incarnation that had this id, or null. */

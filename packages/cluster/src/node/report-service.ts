@@ -7,6 +7,7 @@ import {
   type DrainRequest,
   type NodeReport,
   type ReportedGroup,
+  type ReportRequest,
   type TakeOverRequest,
 } from "../gen/groups.ts";
 import type { GroupKinds } from "../groups/group-kinds.ts";
@@ -29,15 +30,15 @@ export function addReportService(
   table: CommandTable,
   { nodeId, reconciler, kinds, drain, check, space, underReplicated }: ReportSources,
 ): void {
-  const report = async (): Promise<NodeReport> => ({
+  const report = async ({ firstGroupId = 0 }: ReportRequest): Promise<NodeReport> => ({
     nodeId,
     revision: reconciler.revision,
     kinds: kinds.names,
-    groups: reconciler.reports().map(toReported),
+    groups: reconciler.reports(firstGroupId).map(toReported),
     isDrained: drain.isOn,
     differences: [...check.differences],
     lacksSpace: space.isLow,
-    underReplicated: underReplicated(),
+    underReplicated: firstGroupId === 0 ? underReplicated() : [],
   });
   const service = {
     report,

@@ -232,7 +232,7 @@ class NodeHost {
       logger: groupsLogger,
     });
     this.#reconciler = reconciler;
-    onChange(stateMachine.directory, GROUPS, () => reconciler.schedule());
+    onChange(stateMachine.directory, GROUPS, () => reconciler.scheduleChanged());
     onApplied = () => {
       if (source.hasOtherNodes()) {
         reconciler.schedule();

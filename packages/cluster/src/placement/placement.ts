@@ -56,17 +56,19 @@ export function placeTogether(
   count: number,
   size: number,
   siblings: readonly number[],
-  groups: readonly PlacedGroup[],
+  groups: readonly Pick<PlacedGroup, "groupId" | "members">[],
   nodes: readonly number[],
 ): readonly (readonly number[])[] {
-  const others = groups.filter(({ groupId }) => !siblings.includes(groupId));
+  const siblingIds = new Set(siblings);
   // All other groups together weigh less than one sibling.
-  const loads = new Map(others.map(({ groupId }) => [groupId, 1 / (others.length + 1)]));
-  const placed = groups.map((group) => ({ ...group, isFixed: true }));
+  const siblingLoad = groups.length + 1;
+  const stored = new Tally(nodes);
+  for (const { groupId, members } of groups) {
+    members.forEach((id) => stored.add(id, siblingIds.has(groupId) ? siblingLoad : 1));
+  }
   return Array.from({ length: count }, () => {
-    const group = { groupId: 0, members: [], leaderId: 0, size };
-    const { members = [], leaderId = 0 } = placeEvenly([group, ...placed], nodes, loads) ?? {};
-    placed.push({ ...group, members, leaderId, isFixed: true });
+    const members = stored.nodes.slice(0, size).toSorted((a, b) => a - b);
+    members.forEach((id) => stored.add(id, siblingLoad));
     return members;
   });
 }

@@ -42,7 +42,7 @@ export function addBroker(node: OpenNode): Broker {
           guardTopic(table, guard, topics);
         }
       },
-      onStopped: () => partitions.forgetStopped(),
+      onStopped: () => partitions.forgetStopped(groupId),
       options: PARTITION_OPTIONS,
     };
   };

@@ -19,13 +19,19 @@ export class LocalTopics implements TopicSource {
   readonly #stateMachine: KvStateMachine;
   readonly #maxEntryBytes: number;
   #topics: ReadonlyMap<string, KnownTopic> = new Map();
-  #byGroup: ReadonlyMap<number, KnownTopic> = new Map();
+  readonly #byGroup = new Map<number, KnownTopic>();
   #seenRevision = -1;
+  #revision = 0;
 
   /** `maxEntryBytes` is the largest entry of a partition on this node. It caps the batches of every topic. */
   constructor(stateMachine: KvStateMachine, maxEntryBytes: number = Infinity) {
     this.#maxEntryBytes = maxEntryBytes;
     this.#stateMachine = stateMachine;
+  }
+
+  get revision(): number {
+    this.#refresh();
+    return this.#revision;
   }
 
   find(name: string): TopicInfo | null {
@@ -75,9 +81,21 @@ export class LocalTopics implements TopicSource {
         topics.set(name, known);
       }
     }
+    for (const [name, before] of this.#topics) {
+      if (topics.get(name) !== before) {
+        this.#revision++;
+        before.info.groupIds.forEach(
+          (id) => this.#byGroup.get(id) === before && this.#byGroup.delete(id),
+        );
+      }
+    }
+    for (const [name, known] of topics) {
+      if (this.#topics.get(name) !== known) {
+        this.#revision++;
+        known.info.groupIds.forEach((id) => this.#byGroup.set(id, known));
+      }
+    }
     this.#topics = topics;
-    const known = [...topics.values()];
-    this.#byGroup = new Map(known.flatMap((each) => each.info.groupIds.map((id) => [id, each])));
   }
 }
 

@@ -58,6 +58,8 @@ export interface PartitionParts {
 export class PartitionHost {
   readonly #partitions = new Map<number, Partition>();
   readonly #hasSpace: () => boolean;
+  /** The number of partitions at which a start looks for stopped ones. */
+  #sweepAt = 0;
 
   /**
    * `hasSpace` is called for each batch. While it returns false, partitions with a replica on this node
@@ -74,7 +76,10 @@ export class PartitionHost {
     return {
       stateMachine,
       commands: (table, group) => {
-        this.forgetStopped();
+        // Sweeping only after some growth keeps the start of many partitions linear.
+        if (this.#partitions.size >= this.#sweepAt) {
+          this.forgetStopped();
+        }
         partition = new Partition(group, stateMachine, options);
         this.#partitions.set(group.groupId, partition);
         partition.addCommands(table, this.#find);
@@ -102,13 +107,14 @@ export class PartitionHost {
     return this.#find(groupId)?.state.startOffset ?? null;
   }
 
-  /** Releases the partitions whose raft groups have stopped on this node. Also runs whenever a group starts. */
-  forgetStopped(): void {
-    for (const [groupId, { isStopped }] of this.#partitions) {
-      if (isStopped) {
-        this.#partitions.delete(groupId);
+  /** Releases the partitions whose raft groups have stopped on this node, or only the one with `groupId`. Also runs from time to time when a group starts. */
+  forgetStopped(groupId?: number): void {
+    for (const id of groupId === undefined ? this.#partitions.keys() : [groupId]) {
+      if (this.#partitions.get(id)?.isStopped === true) {
+        this.#partitions.delete(id);
       }
     }
+    this.#sweepAt = Math.floor(this.#partitions.size * 1.1);
   }
 
   readonly #find = (groupId: number): Partition | null => {

@@ -13,7 +13,7 @@ import {
   whenSupported,
 } from "@dt/cluster/internal";
 import { KvClient, type KvNode } from "@dt/kv";
-import { RaftAdmin, type RaftClient } from "@dt/raft";
+import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { decodeSummary, type PartitionSummary } from "../command/describe.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset, encodeOffset } from "../command/offset.ts";
@@ -132,12 +132,9 @@ export class TopicAdmin {
     if (topics.length === 0) {
       return [];
     }
-    const [listed, { configuration }] = await Promise.all([
-      this.#cluster.groups.list(),
-      new RaftAdmin(this.#raft, CONFIG_GROUP_ID).status({ timeoutMs: this.#timeoutMs }),
-    ]);
+    const [listed, members] = await Promise.all([this.#cluster.groups.list(), this.#nodes()]);
     const wanted = await this.#cluster.groups.wantedReplicas(listed);
-    const nodes = new Set(configuration?.members.map(({ nodeId }) => nodeId));
+    const nodes = new Set(members.map(({ nodeId }) => nodeId));
     const counts = new Map<number, number>();
     for (const { groupId, entry } of listed) {
       if (!(entry instanceof ServerError)) {
@@ -155,6 +152,13 @@ export class TopicAdmin {
     });
   }
 
+  async #nodes(): Promise<readonly Member[]> {
+    const status = await new RaftAdmin(this.#raft, CONFIG_GROUP_ID).status({
+      timeoutMs: this.#timeoutMs,
+    });
+    return status.configuration?.members ?? [];
+  }
+
   /** Returns the entry as stored. */
   async #get(name: string): Promise<KnownTopic> {
     const listed = await this.#find(name);
@@ -169,7 +173,7 @@ export class TopicAdmin {
 
   /** Creates a topic. Resolves when every partition has a leader. */
   async create({ name, partitions = 1, replicas, options = {} }: NewTopic): Promise<TopicEntry> {
-    const { nodes } = await this.#cluster.look();
+    const nodes = await this.#nodes();
     const wanted = replicas ?? DEFAULT_REPLICAS;
     const size = replicas ?? Math.min(wanted, nodes.length);
     const entry = checkTopicEntry(name, {
@@ -245,7 +249,7 @@ export class TopicAdmin {
     });
     checkCounts(name, partitions ?? 1, entry.replicas, Infinity);
     if (replicas !== undefined) {
-      const problem = problemOfReplicas(replicas, (await this.#cluster.look()).nodes.length);
+      const problem = problemOfReplicas(replicas, (await this.#nodes()).length);
       if (problem !== null) {
         throw invalid(name, problem);
       }
