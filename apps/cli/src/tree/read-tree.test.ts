@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Alias } from "yaml";
 import { flattenTree } from "./flatten-tree.ts";
 import { formatOfFile, readTree, type SourceFormat } from "./read-tree.ts";
 import { startReading, type Reading } from "./reading.ts";
@@ -262,4 +263,12 @@ describe(".env", () => {
       'line 4: the value of B has no closing "',
     ]);
   });
+});
+
+it("resolves each YAML alias to the latest anchor, without searching the document", () => {
+  const search = vi.spyOn(Alias.prototype, "resolve");
+  onTestFinished(() => search.mockRestore());
+  const stored = storedOf("a: &x 1\nb: *x\nc: &x { d: &x 2, e: *x }\nf: *x\n", "yaml");
+  expect(stored).toMatchObject({ b: "1", "c/e": "2", f: "2" });
+  expect(search).not.toHaveBeenCalled();
 });

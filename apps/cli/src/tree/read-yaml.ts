@@ -6,6 +6,7 @@ import {
   isSeq,
   LineCounter,
   parseAllDocuments,
+  visit,
   type Alias,
   type Document,
   type Node,
@@ -60,13 +61,35 @@ function isNothing(contents: unknown): boolean {
   );
 }
 
+/**
+ * Returns the node of each alias that has one: the last node before it with that anchor. `Alias.resolve` searches the
+ * whole document for each alias, which takes quadratic time.
+ */
+function resolveAliases(document: Document): Map<Alias, Node> {
+  const anchors = new Map<string, Node>();
+  const targets = new Map<Alias, Node>();
+  visit(document, {
+    Node: (_key, node) => {
+      if (isAlias(node)) {
+        const target = anchors.get(node.source);
+        if (target !== undefined) {
+          targets.set(node, target);
+        }
+      } else if (node.anchor !== undefined) {
+        anchors.set(node.anchor, node);
+      }
+    },
+  });
+  return targets;
+}
+
 interface YamlPair {
   readonly key: unknown;
   readonly value: unknown;
 }
 
 class YamlReader {
-  readonly #document: Document;
+  readonly #aliases: ReadonlyMap<Alias, Node>;
   readonly #lines: LineCounter;
   readonly #reading: Reading;
   readonly #merges: boolean;
@@ -76,7 +99,7 @@ class YamlReader {
   readonly #copies = new Map<Node, Tree>();
 
   constructor(document: Document, lines: LineCounter, reading: Reading) {
-    this.#document = document;
+    this.#aliases = resolveAliases(document);
     this.#lines = lines;
     this.#reading = reading;
     this.#merges = reading.mergeKeys || document.directives?.yaml.version === "1.1";
@@ -108,7 +131,7 @@ class YamlReader {
 
   /** Reads each anchor once, because a small document may expand to any number of copies. */
   #readAlias(alias: Alias): Tree {
-    const node = alias.resolve(this.#document);
+    const node = this.#aliases.get(alias);
     if (node === undefined) {
       return this.#reject(alias, `the alias *${alias.source} is not defined`);
     }

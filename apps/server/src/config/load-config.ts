@@ -6,7 +6,10 @@ import { resolveConfig } from "./resolve-config.ts";
 import type { ServerConfig } from "./server-config.ts";
 import { substituteVariables } from "./substitute.ts";
 import { messageOf } from "@dt/codec/internal";
-import { LineCounter, isNode, parseDocument, visit, type Document } from "yaml";
+import { LineCounter, isNode, parseDocument, visit, type Document, type Node } from "yaml";
+
+/** The YAML library takes quadratic time to expand aliases. */
+const MAX_ALIASES = 1000;
 
 /** A parsed configuration file, with the position of each value. */
 interface ConfigDocument {
@@ -32,9 +35,18 @@ function readDocument(text: string, problems: ConfigProblem[]): ConfigDocument {
 
 /** An alias must refer to a node that ends before it. */
 function checkAliases(document: Document, lines: LineCounter, problems: ConfigProblem[]): void {
+  // `Alias.resolve` would search the whole document for each alias.
+  const anchors = new Map<string, Node>();
+  let aliases = 0;
   visit(document, {
+    Value: (_key, node) => {
+      if (node.anchor !== undefined) {
+        anchors.set(node.anchor, node);
+      }
+    },
     Alias: (_key, alias, path) => {
-      const node = alias.resolve(document);
+      aliases++;
+      const node = anchors.get(alias.source);
       if (node === undefined || path.includes(node)) {
         const { line, col } = lines.linePos(alias.range?.[0] ?? 0);
         const what = node === undefined ? "is not defined" : "is circular";
@@ -43,6 +55,9 @@ function checkAliases(document: Document, lines: LineCounter, problems: ConfigPr
       }
     },
   });
+  if (aliases > MAX_ALIASES) {
+    problems.push({ path: "", message: `the file has more than ${MAX_ALIASES} aliases` });
+  }
 }
 
 /** The YAML library rejects aliases that expand excessively. */
