@@ -3,6 +3,7 @@ import { FreshAcl, startStep } from "@dt/cluster/internal";
 import { addBroker, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
 import type { FileSystem } from "@dt/raft-log-file";
+import { memoryBudget } from "@dt/rpc";
 import type { Logger } from "pino";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ClientAccess } from "./endpoints/client-access.ts";
@@ -41,6 +42,7 @@ export async function startServer(
   onGroupFailed: (error: RaftError) => void,
   deps: ServerDeps = {},
 ): Promise<RunningServer> {
+  memoryBudget.limitBytes = given.memoryBudgetBytes ?? memoryBudget.limitBytes;
   const security = await startStep(
     ExitCode.config,
     "cannot load keys and credentials",

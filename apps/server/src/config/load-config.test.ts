@@ -100,6 +100,7 @@ describe("aliases", () => {
     ],
     ["of their own parent", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
     ["that expand excessively", MINIMAL + copies.join(""), /^Excessive alias count/u],
+    ["in excess", `${MINIMAL}a: [&a x${", *a".repeat(1001)}]\n`, /more than 1000 aliases$/u],
   ])("%s are rejected", (_name, text, message) => {
     expect(problemsOf(text)).toEqual([{ path: "", message: expect.stringMatching(message) }]);
   });
@@ -207,6 +208,20 @@ describe("flags and environment variables that override the file", () => {
       listen: { host: "::1", port: 9 },
       logLevel: "debug",
     });
+  });
+
+  it("set the memory budget", () => {
+    const text = `${MINIMAL}memory: { budgetBytes: 100000000 }\n`;
+    const env = { DT_MEMORY_BUDGET: "200000000" };
+    const configs = [
+      parseConfig(text, FILE),
+      parseConfig(text, FILE, {}, env),
+      parseConfig(text, FILE, { memoryBudget: "300000000" }, env),
+    ];
+    expect(configs.map((config) => config.memoryBudgetBytes)).toEqual([1e8, 2e8, 3e8]);
+    expect(problemsOf(MINIMAL, { memoryBudget: "512" })).toMatchObject([
+      { path: "memory.budgetBytes" },
+    ]);
   });
 
   it("are named in the problems that they cause", () => {

@@ -7,6 +7,7 @@ export interface Overrides {
   readonly dataDir?: string | undefined;
   readonly listen?: string | undefined;
   readonly logLevel?: string | undefined;
+  readonly memoryBudget?: string | undefined;
 }
 
 interface Override {
@@ -21,6 +22,11 @@ const NAMES = {
   dataDir: { path: "dataDir", flag: "--data-dir", variable: "DT_DATA_DIR" },
   listen: { path: "listen", flag: "--listen", variable: "DT_LISTEN" },
   logLevel: { path: "log.level", flag: "--log-level", variable: "DT_LOG_LEVEL" },
+  memoryBudget: {
+    path: "memory.budgetBytes",
+    flag: "--memory-budget",
+    variable: "DT_MEMORY_BUDGET",
+  },
 } as const;
 
 /** Variables that identify one node. Child processes must not inherit them. */

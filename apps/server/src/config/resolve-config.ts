@@ -97,6 +97,7 @@ function complete(
     logLevel: log.level,
     stopTimeoutMs: stop.timeoutMs,
     compareEveryMs: compare.everySeconds * 1000,
+    memoryBudgetBytes: raw.memory.budgetBytes,
     ...options,
     security,
   });

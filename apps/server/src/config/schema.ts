@@ -9,6 +9,7 @@ const MAX_COMPARE_SECONDS = 1_000_000;
 const MAX_SNAPSHOTS = 100;
 const MAX_STOP_TIMEOUT_MS = 3_600_000;
 const MAX_HTTP_CONNECTIONS = 2 ** 20;
+const MIN_MEMORY_BUDGET_BYTES = 16 << 20;
 const MAX_LOGIN_FAILURES = 2 ** 20;
 const MAX_LOGIN_FAILURE_MS = 86_400_000;
 
@@ -175,6 +176,7 @@ export const SECTIONS = {
   compare: z
     .strictObject({ everySeconds: integer(0, MAX_COMPARE_SECONDS).default(600) })
     .prefault({}),
+  memory: z.strictObject({ budgetBytes: integer(MIN_MEMORY_BUDGET_BYTES).optional() }).prefault({}),
   limits: z.strictObject(numbers([...GROUP_LIMIT_KEYS, ...RPC_LIMIT_KEYS])).prefault({}),
   tls: TLS.optional(),
   auth: AUTH.optional(),

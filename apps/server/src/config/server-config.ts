@@ -49,6 +49,8 @@ export interface ServerConfig {
   readonly stopTimeoutMs: number;
   /** Interval of the replica consistency check. 0 disables it. */
   readonly compareEveryMs: number;
+  /** The size of `memoryBudget`, which the whole process shares. If omitted, the budget keeps its size. */
+  readonly memoryBudgetBytes?: number | undefined;
   readonly group: ResolvedGroupOptions;
   readonly storage: ResolvedFileLogOptions;
   readonly rpc: RpcLimits;

@@ -5,7 +5,7 @@ import { RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import type { Logger } from "pino";
 import { HttpError } from "./http-error.ts";
-import { jsonResponse, type JsonResponse } from "./response.ts";
+import { boundedMessage, jsonResponse, type JsonResponse } from "./response.ts";
 
 /** HTTP statuses of the cluster errors that do not mean "retry later". */
 const STATUSES: Readonly<Record<string, number>> = {
@@ -89,5 +89,5 @@ function nameOf(error: KvError | RaftError | RpcError): {
 }
 
 function withoutCode(code: string, message: string): string {
-  return message.startsWith(`${code}: `) ? message.slice(code.length + 2) : message;
+  return boundedMessage(message.startsWith(`${code}: `) ? message.slice(code.length + 2) : message);
 }

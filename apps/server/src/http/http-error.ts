@@ -1,4 +1,4 @@
-import { jsonResponse, type JsonResponse } from "./response.ts";
+import { boundedMessage, jsonResponse, type JsonResponse } from "./response.ts";
 
 /** The codes of the HTTP layer's own rejections, and their statuses. */
 export const HTTP_REJECTIONS = {
@@ -38,7 +38,7 @@ export class HttpError extends Error {
     headers: Readonly<Record<string, string>> = {},
     facts: object = {},
   ) {
-    super(message);
+    super(boundedMessage(message));
     this.code = code;
     this.headers = headers;
     this.facts = facts;

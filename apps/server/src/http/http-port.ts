@@ -10,15 +10,18 @@ import {
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { HostPort } from "@dt/cluster";
-import type { ServerTls } from "@dt/rpc";
+import { memoryBudget, type ServerTls } from "@dt/rpc";
 import type { Logger } from "pino";
 import { tlsMaterial, tlsOptions } from "../security/tls-options.ts";
 import { failureOf } from "./error-response.ts";
 import type { HostGuard } from "./host-guard.ts";
 import { HttpError } from "./http-error.ts";
+import { budgetExhausted, RequestMemory } from "./request-memory.ts";
 import type { HttpResponse } from "./response.ts";
 import { Routes, type Route } from "./route.ts";
+import { sendBody } from "./send-body.ts";
 
 const MESSAGES = {
   HPE_HEADER_OVERFLOW: ["DT_HTTP_HEADERS_TOO_LARGE", "the headers are too large"],
@@ -53,6 +56,11 @@ const LIMITS: ServerOptions = {
 };
 /** A client that reads nothing for this long is disconnected. */
 const IDLE_MS = 30_000;
+/** A response up to this size is sent even if the memory budget is exhausted. */
+const SMALL_RESPONSE_BYTES = 64 << 10;
+/** The most requests that may wait behind another one on a connection, and the estimated memory of each. */
+const MAX_PIPELINED = 4096;
+const PIPELINED_BYTES = 4096;
 
 const CLIENT_GONE: HttpResponse = { status: 400, body: "" };
 
@@ -77,6 +85,8 @@ export class HttpPort {
   readonly #sockets = new Map<string, Socket>();
   /** Connections with a request in flight. */
   readonly #busy = new Set<string>();
+  /** The number of requests that wait behind another one. */
+  readonly #pipelined = new WeakMap<Socket, number>();
 
   constructor(parts: HttpPortParts) {
     const { tls } = parts;
@@ -146,43 +156,68 @@ export class HttpPort {
   }
 
   async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { socket } = request;
+    if (response.socket === null && !(await this.#awaitTurn(request, response))) {
+      return;
+    }
     const gone = new AbortController();
-    const end = this.#begin(request.socket);
+    const memory = new RequestMemory(gone.signal, () => socket.destroy());
+    const end = this.#begin(socket);
     response.once("close", () => {
       end();
       gone.abort();
     });
     // A cluster operation may take minutes, during which the connection is silent.
-    request.socket.setTimeout(0);
-    const result = await this.#find(request, gone.signal);
+    socket.setTimeout(0);
+    const found = await this.#find(request, gone.signal, memory);
     if (response.destroyed) {
       return; // The client has disconnected.
     }
-    request.socket.setTimeout(IDLE_MS);
+    socket.setTimeout(IDLE_MS);
+    const result = withinBudget(found, request, memory);
     const { status, body, contentType = "text/plain; charset=utf-8", headers } = result;
-    const shared = {
+    response.writeHead(status, {
       "Content-Type": contentType,
       "Cache-Control": "no-store",
       "X-Content-Type-Options": "nosniff",
       ...headers,
-    };
-    const isHead = request.method === "HEAD";
-    if (typeof body === "string" || body instanceof Uint8Array) {
-      const bytes = Buffer.from(body);
-      response.writeHead(status, { ...shared, "Content-Length": bytes.length });
-      response.end(isHead ? undefined : bytes);
+      ...(body instanceof Uint8Array ? { "Content-Length": body.length } : {}),
+    });
+    if (request.method === "HEAD") {
+      response.end();
     } else {
-      response.writeHead(status, shared);
-      if (isHead) {
-        response.end();
-      } else {
-        await sendPieces(response, body, gone.signal);
-      }
+      await sendBody(response, body, memory, gone.signal);
     }
   }
 
+  /**
+   * Holds a pipelined request until the earlier responses are sent, so that a connection has one response in memory.
+   * Returns false if the connection has closed.
+   */
+  async #awaitTurn(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
+    const { socket } = request;
+    const count = (this.#pipelined.get(socket) ?? 0) + 1;
+    if (count > MAX_PIPELINED || !memoryBudget.tryReserve("requests", PIPELINED_BYTES)) {
+      socket.destroy();
+      return false;
+    }
+    this.#pipelined.set(socket, count);
+    await new Promise((resolve) => {
+      response.once("socket", resolve);
+      request.once("close", resolve);
+    });
+    await nextTurn();
+    this.#pipelined.set(socket, (this.#pipelined.get(socket) ?? 1) - 1);
+    memoryBudget.release("requests", PIPELINED_BYTES);
+    return !socket.destroyed;
+  }
+
   /** Never rejects. */
-  async #find(request: IncomingMessage, signal: AbortSignal): Promise<HttpResponse> {
+  async #find(
+    request: IncomingMessage,
+    signal: AbortSignal,
+    memory: RequestMemory,
+  ): Promise<HttpResponse> {
     try {
       this.#parts.guard.check(request);
       const [path = "", ...query] = (request.url ?? "").split("?");
@@ -204,33 +239,33 @@ export class HttpPort {
       // Node decodes the URL's bytes as Latin-1.
       const text = Buffer.from(query.join("?"), "latin1").toString();
       const parameters = new URLSearchParams(text);
-      return await handle({ request, rest, parameters, signal });
+      return await handle({ request, rest, parameters, signal, memory });
     } catch (error) {
       if (signal.aborted || (request.destroyed && !request.complete)) {
         return CLIENT_GONE;
       }
-      const isRead = request.method === "GET" || request.method === "HEAD";
-      return failureOf(error, isRead, this.#parts.logger);
+      return failureOf(error, isRead(request), this.#parts.logger);
     }
   }
 }
 
-/** Never rejects. */
-async function sendPieces(
-  response: ServerResponse,
-  pieces: AsyncIterable<string>,
-  gone: AbortSignal,
-): Promise<void> {
-  try {
-    for await (const piece of pieces) {
-      if (!response.write(piece)) {
-        await once(response, "drain", { signal: gone });
-      }
-    }
-    response.end();
-  } catch {
-    response.destroy(); // The client has disconnected.
-  }
+function isRead({ method }: IncomingMessage): boolean {
+  return method === "GET" || method === "HEAD";
+}
+
+/** Encodes the body and counts it in the budget. A large response that does not fit is replaced by an error. */
+function withinBudget(
+  response: HttpResponse,
+  request: IncomingMessage,
+  memory: RequestMemory,
+): HttpResponse & { readonly body: Uint8Array | AsyncIterable<string> } {
+  const body = typeof response.body === "string" ? Buffer.from(response.body) : response.body;
+  const bytes = body instanceof Uint8Array ? body.length : 0;
+  memory.hold("requests", 0);
+  const fits = memory.hold("responses", bytes);
+  return fits || bytes <= SMALL_RESPONSE_BYTES || response.isEssential === true
+    ? { ...response, body }
+    : withinBudget(budgetExhausted(!isRead(request)).toResponse(), request, memory);
 }
 
 /** The name is the same for a TCP socket and the TLS socket that wraps it. */

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { RaftServer, RaftServerDeps } from "@dt/raft";
 import { addService } from "@dt/rpc";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -33,6 +34,8 @@ export class Monitor {
   readonly #groupId: number;
   #sources: MetricSources | null = null;
   #isStopping = false;
+  /** The scrapes that start in the next event loop turn, by content type. All requests of a turn share one. */
+  readonly #scrapes = new Map<string, Promise<Buffer>>();
 
   constructor(groupId: number, login: Login, load: LoadHistory | null = null) {
     this.#groupId = groupId;
@@ -115,8 +118,16 @@ export class Monitor {
       throw new HttpError("DT_HTTP_STARTING", "the node is starting");
     }
     const format = negotiate(request.headers.accept);
-    const families = await this.#metrics.collect(this.#sources);
-    return { status: 200, contentType: format.contentType, body: format.write(families) };
+    const { contentType } = format;
+    const sources = this.#sources;
+    let scrape = this.#scrapes.get(contentType);
+    if (scrape === undefined) {
+      scrape = nextTurn()
+        .finally(() => this.#scrapes.delete(contentType))
+        .then(async () => Buffer.from(format.write(await this.#metrics.collect(sources))));
+      this.#scrapes.set(contentType, scrape);
+    }
+    return { status: 200, contentType, body: await scrape, isEssential: true };
   }
 }
 

@@ -1,9 +1,17 @@
-import type { IncomingMessage } from "node:http";
 import { HttpError } from "./http-error.ts";
+import type { Query } from "./route.ts";
 
-/** Reads the whole body. Throws `tooLarge()` and discards the body if it exceeds `maxBytes`. */
+/** A body is reserved only once more than this has arrived, so announcing a large one holds nothing. */
+const UNRESERVED_BYTES = 64 << 10;
+/** A body exists as bytes, as parsed values, and as the request to the cluster. */
+const COPIES = 3;
+
+/**
+ * Reads the whole body within the memory budget. Throws `tooLarge()` if it exceeds `maxBytes`, or DT_HTTP_BUSY, and
+ * then discards the body.
+ */
 export async function readBody(
-  request: IncomingMessage,
+  { request, memory }: Pick<Query, "request" | "memory">,
   maxBytes: number,
   tooLarge: () => Error,
 ): Promise<Buffer> {
@@ -13,17 +21,31 @@ export async function readBody(
   }
   const chunks: Buffer[] = [];
   let bytes = 0;
-  if (Number(request.headers["content-length"] ?? 0) > maxBytes) {
+  const announced = request.headers["content-length"];
+  const expectedBytes = announced === undefined ? maxBytes : Number(announced);
+  if (expectedBytes > maxBytes) {
     throw tooLarge();
   }
-  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > maxBytes) {
-      // Drain the rest, so that the client can read the response.
-      request.resume();
-      throw tooLarge();
+  try {
+    const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
+    for await (const chunk of body) {
+      const wasSmall = bytes <= UNRESERVED_BYTES;
+      bytes += chunk.length;
+      if (bytes > maxBytes) {
+        throw tooLarge();
+      }
+      if (wasSmall && bytes > UNRESERVED_BYTES) {
+        await memory.reserve("requests", COPIES * expectedBytes);
+        memory.expect(expectedBytes);
+      }
+      memory.moved(chunk.length);
+      chunks.push(chunk);
     }
-    chunks.push(chunk);
+  } finally {
+    memory.expect(0);
+    // Drain any rest, so that the client can read the response.
+    request.resume();
   }
+  memory.hold("requests", COPIES * bytes);
   return Buffer.concat(chunks, bytes);
 }

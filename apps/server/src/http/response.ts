@@ -5,10 +5,21 @@ export interface HttpResponse {
   /** Default: plain text. */
   readonly contentType?: string;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Sent even if the memory budget is exhausted. */
+  readonly isEssential?: boolean;
 }
 
 export interface JsonResponse extends HttpResponse {
   readonly body: string;
+}
+
+const MAX_MESSAGE_CHARACTERS = 4096;
+
+/** Truncates an error message, which may quote the request. */
+export function boundedMessage(message: string): string {
+  return message.length > MAX_MESSAGE_CHARACTERS
+    ? `${message.slice(0, MAX_MESSAGE_CHARACTERS).toWellFormed()}…`
+    : message;
 }
 
 export function jsonResponse(

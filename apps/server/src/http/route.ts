@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import type { RequestMemory } from "./request-memory.ts";
 import type { HttpResponse } from "./response.ts";
 
 export interface Query {
@@ -8,6 +9,7 @@ export interface Query {
   readonly parameters: URLSearchParams;
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
+  readonly memory: RequestMemory;
 }
 
 /** A thrown error also becomes a response: see `HttpError`. */

@@ -39,6 +39,11 @@ async function rpcMetrics(
       "Connections that closed during the handshake, for example after a wrong password.",
       counters.handshakesFailed,
     ),
+    counter(
+      "dt_rpc_closed_at_budget_total",
+      "Connections closed because they stalled or waited too long at the memory budget.",
+      counters.closedAtBudget,
+    ),
     counter("dt_rpc_received_bytes_total", "Bytes of all frames received.", received),
     counter("dt_rpc_sent_bytes_total", "Bytes of all frames sent.", sent),
   ];

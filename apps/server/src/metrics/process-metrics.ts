@@ -1,7 +1,7 @@
 import { getHeapStatistics } from "node:v8";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
 import { counter, gauge, histogram, type Family } from "./family.ts";
-import { LatencyHistogram } from "@dt/rpc";
+import { LatencyHistogram, memoryBudget } from "@dt/rpc";
 
 const INTERVAL_MS = 100;
 
@@ -45,6 +45,21 @@ export function processMetrics(
     ),
     gauge("dt_heap_used_bytes", "JavaScript heap in use.", usedBytes),
     gauge("dt_heap_limit_bytes", "Heap size limit, at which the process exits.", limitBytes),
+    gauge(
+      "dt_memory_budget_limit_bytes",
+      "Size of the memory budget for clients.",
+      memoryBudget.limitBytes,
+    ),
+    gauge(
+      "dt_memory_budget_used_bytes",
+      "Memory budget in use, by purpose.",
+      Object.entries(memoryBudget.used).map(([use, value]) => ({ labels: { use }, value })),
+    ),
+    counter(
+      "dt_memory_budget_exhausted_total",
+      "Times that a client was delayed or rejected at the memory budget.",
+      memoryBudget.exhaustedCount,
+    ),
     counter(
       "process_cpu_seconds_total",
       "User and system CPU time of all threads.",

@@ -24,6 +24,7 @@ Runs one node until it receives SIGTERM or SIGINT.
   --data-dir DIR     overrides dataDir (also DT_DATA_DIR)
   --listen HOST:PORT overrides listen (also DT_LISTEN)
   --log-level LEVEL  overrides log.level (also DT_LOG_LEVEL)
+  --memory-budget N  overrides memory.budgetBytes (also DT_MEMORY_BUDGET)
   --help             print this help
 
 exit codes: 0 stopped, 1 unexpected error, 2 invalid arguments or configuration, 3 data directory rejected,
@@ -37,6 +38,7 @@ const OPTIONS = {
   "data-dir": { type: "string" },
   listen: { type: "string" },
   "log-level": { type: "string" },
+  "memory-budget": { type: "string" },
   help: { type: "boolean" },
 } as const;
 
@@ -62,6 +64,7 @@ export function parseServerCommand(argv: readonly string[]): ServerCommand {
       dataDir: values["data-dir"],
       listen: values.listen,
       logLevel: values["log-level"],
+      memoryBudget: values["memory-budget"],
     },
   };
 }

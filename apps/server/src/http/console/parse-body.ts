@@ -1,8 +1,13 @@
 import type { z } from "zod";
 import { HttpError } from "../http-error.ts";
+import { jsonExcess } from "../json-limits.ts";
 
 /** Parses and validates a JSON body. Throws DT_HTTP_REQUEST. */
 export function parseBody<T extends z.ZodType>(schema: T, body: Buffer): z.infer<T> {
+  const excess = jsonExcess(body);
+  if (excess !== null) {
+    throw new HttpError("DT_HTTP_REQUEST", excess);
+  }
   let json: unknown;
   try {
     json = JSON.parse(body.toString("utf8"));

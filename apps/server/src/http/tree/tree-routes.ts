@@ -4,6 +4,7 @@ import { KvError, MAX_VALUE_BYTES, type KvClient, type KvRight, type WatchOption
 import type { Logger } from "pino";
 import type { Login } from "../console/session-login.ts";
 import { HttpError } from "../http-error.ts";
+import { jsonExcess } from "../json-limits.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../response.ts";
@@ -14,7 +15,7 @@ import { grantLease, renewLease, revokeLease } from "./lease-routes.ts";
 import { nodeJson } from "./node-json.ts";
 import { OpenWatches } from "./open-watches.ts";
 import { withHeader, type OwnOptions } from "./response-header.ts";
-import { parseTxn, txnJson } from "./txn-json.ts";
+import { parseBoundedTxn, txnJson } from "./txn-json.ts";
 import { permissionsFor } from "./txn-keys.ts";
 
 /** The parsed options of a watch request. */
@@ -175,9 +176,13 @@ export class TreeRoutes {
   }
 
   async #txn(query: Query, { caller, acl }: Admitted): Promise<HttpResponse> {
-    const { request, parameters } = query;
-    new Parameters(parameters).finish();
-    const txn = parseTxn(await readBody(request, MAX_TXN_BYTES, txnTooLarge));
+    new Parameters(query.parameters).finish();
+    const body = await readBody(query, MAX_TXN_BYTES, txnTooLarge);
+    const excess = jsonExcess(body);
+    if (excess !== null) {
+      throw new KvError({ code: "DT_KV_TOO_MANY_OPERATIONS", reason: excess });
+    }
+    const txn = parseBoundedTxn(body);
     if (typeof txn === "string") {
       throw new HttpError("DT_HTTP_REQUEST", txn);
     }
@@ -254,7 +259,7 @@ async function getKey({ tree, own, key, parameters }: TreeCall): Promise<HttpRes
 async function putKey({ tree, own, key, parameters, query }: TreeCall): Promise<HttpResponse> {
   const ifRevision = parameters.integer("ifRevision");
   parameters.finish();
-  const value = await readBody(query.request, MAX_VALUE_BYTES, () => {
+  const value = await readBody(query, MAX_VALUE_BYTES, () => {
     const reason = `the value is larger than ${MAX_VALUE_BYTES} bytes`;
     return new KvError({ code: "DT_KV_VALUE_TOO_LARGE", reason, key });
   });

@@ -7,6 +7,8 @@ import type {
   TxnResult,
 } from "@dt/kv";
 import * as z from "zod";
+import { jsonExcess } from "../json-limits.ts";
+import { boundedMessage } from "../response.ts";
 import { nodeJson, nodeOrNull } from "./node-json.ts";
 
 const revision = z.int().min(0).optional();
@@ -25,6 +27,7 @@ const targetFields = {
   from: text.optional(),
   to: text.optional(),
 };
+const MAX_PROBLEMS = 20;
 const ONE_TARGET = "must have exactly one of key, prefix and from";
 
 const COMPARE = z
@@ -118,16 +121,23 @@ function withBytes<T extends { readonly valueBase64?: string | undefined }>({
     : { ...others, value: Buffer.from(valueBase64, "base64") };
 }
 
-/** Parses a transaction in the JSON format of the HTTP API. Returns a description of all problems if it is invalid. */
+/** Parses a transaction in the JSON format of the HTTP API. Returns a description of its first problems if it is invalid. */
 export function parseTxn(json: Uint8Array): Txn | string {
+  return jsonExcess(json) ?? parseBoundedTxn(json);
+}
+
+/** Like `parseTxn`, for a text that has passed `jsonExcess`. */
+export function parseBoundedTxn(json: Uint8Array): Txn | string {
   let given: unknown;
   try {
     given = JSON.parse(new TextDecoder("utf8", { fatal: true }).decode(json));
   } catch (cause) {
-    return `not valid JSON: ${String(cause)}`;
+    return boundedMessage(`not valid JSON: ${String(cause)}`);
   }
   const result = TXN.safeParse(given);
-  return result.success ? result.data : z.prettifyError(result.error);
+  return result.success
+    ? result.data
+    : boundedMessage(z.prettifyError({ issues: result.error.issues.slice(0, MAX_PROBLEMS) }));
 }
 
 /** Converts a transaction's result to the JSON of the HTTP API. Nodes are formatted as by `nodeJson`. */

@@ -25,6 +25,7 @@ import { parseBody } from "../parse-body.ts";
 import { guarded, type Login } from "../session-login.ts";
 import { pageOf } from "./group-page.ts";
 import { nameSome, overviewOf } from "./overview.ts";
+import { SharedReading } from "./shared-reading.ts";
 
 /** Timeout without progress. Browsers wait longer than this. */
 const ACTION_TIMEOUT_MS = 20_000;
@@ -68,6 +69,8 @@ async function administrate(
 
 const MAX_ACTION_BYTES = 10_000;
 const SHOWN_GROUPS = 100;
+const REUSE_MS_PER_GROUP = 2;
+const MAX_REUSE_MS = 20_000;
 type Names = Pick<Cluster, "clusterId" | "nodeId">;
 
 /** The console's cluster-wide routes. Any node can serve them. */
@@ -78,13 +81,19 @@ export function clusterRoutes(
   isAdmin: (identity: AuthIdentity) => boolean,
   monitor: Pick<Monitor, "copies">,
 ): [string, Route][] {
+  const cluster = new SharedReading(
+    () => readCluster(client),
+    ({ groups }) => reuseMsFor(groups.length),
+  );
   return [
-    ["/console/overview", guarded(login, isAdmin, "GET", () => showOverview(names, client))],
+    ["/console/overview", guarded(login, isAdmin, "GET", () => showOverview(names, cluster))],
     [
       "/console/cluster",
       {
-        ...guarded(login, isAdmin, "GET", (query) => showCluster(query, names, client)),
-        ...guarded(login, isAdmin, "POST", (query) => act(query, client)),
+        ...guarded(login, isAdmin, "GET", (query) => showCluster(query, names, cluster)),
+        ...guarded(login, isAdmin, "POST", (query) =>
+          act(query, client).finally(() => cluster.invalidate()),
+        ),
       },
     ],
     [
@@ -94,28 +103,37 @@ export function clusterRoutes(
   ];
 }
 
-async function showOverview(names: Names, client: NodeClient): Promise<HttpResponse> {
-  const { nodes, groups } = await readCluster(client);
+/** A reading queries every group, so a large cluster is read less often. A small one is read for each request. */
+function reuseMsFor(groupCount: number): number {
+  return groupCount <= SHOWN_GROUPS ? 0 : Math.min(MAX_REUSE_MS, groupCount * REUSE_MS_PER_GROUP);
+}
+
+async function showOverview(
+  names: Names,
+  cluster: SharedReading<ClusterView>,
+): Promise<HttpResponse> {
+  const { nodes, groups } = await cluster.get();
   return jsonResponse(200, overviewOf(names, nodes, groups));
 }
 
 async function showCluster(
   { parameters }: Query,
   names: Names,
-  client: NodeClient,
+  cluster: SharedReading<ClusterView>,
 ): Promise<HttpResponse> {
   const given = new Parameters(parameters);
   const wanted = { find: given.text("find") ?? "", limit: given.integer("limit") ?? SHOWN_GROUPS };
   given.finish();
-  const { clusterStatus, nodes, groups } = await readCluster(client);
-  const managed = nodes.map((node) => ({
+  const reading = await cluster.get();
+  const { clusterStatus, nodes, groups } = reading;
+  reading.managed ??= nodes.map((node) => ({
     ...node,
     absence: view(riskOfAbsence(clusterStatus, node.nodeId)),
     departure: view(riskOfDeparture(clusterStatus, node.nodeId, null)),
   }));
   return jsonResponse(200, {
     ...names,
-    nodes: managed,
+    nodes: reading.managed,
     ...pageOf(groups, wanted),
   } satisfies Cluster);
 }
@@ -128,6 +146,8 @@ interface ClusterView {
   readonly clusterStatus: ClusterStatus;
   readonly nodes: readonly NodeRow[];
   readonly groups: readonly GroupRow[];
+  /** The nodes with their risks, computed on first use. */
+  managed?: Cluster["nodes"];
 }
 
 async function readCluster({ raft }: NodeClient): Promise<ClusterView> {
@@ -164,9 +184,9 @@ function adminOf(raft: RaftClient): ClusterAdmin {
   return admin;
 }
 
-async function act({ request }: Query, client: NodeClient): Promise<HttpResponse> {
+async function act(query: Query, client: NodeClient): Promise<HttpResponse> {
   const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the request body is too large");
-  const body = await readBody(request, MAX_ACTION_BYTES, tooLarge);
+  const body = await readBody(query, MAX_ACTION_BYTES, tooLarge);
   return jsonResponse(200, await administrate(parseBody(CLUSTER_ACTION, body), client));
 }
 

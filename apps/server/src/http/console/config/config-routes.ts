@@ -141,10 +141,7 @@ export class ConfigRoutes {
     const namespace = keyOf(query.rest);
     const { caller, acl } = await this.#admission.admit(query.request);
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
-    const action = parseBody(
-      CONFIG_ACTION,
-      await readBody(query.request, MAX_BODY_BYTES, tooLarge),
-    );
+    const action = parseBody(CONFIG_ACTION, await readBody(query, MAX_BODY_BYTES, tooLarge));
     const isEdit = action.action === "edit" || action.action === "discard";
     acl.check(caller, "write", `${ROOT}/${namespace}${isEdit ? "/draft" : ""}`);
     const author = caller.identity.name === "" ? "console" : caller.identity.name;

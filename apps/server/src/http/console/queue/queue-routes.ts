@@ -177,11 +177,11 @@ const ACTION = z.strictObject({
   count: z.int().min(1).max(SHOWN_MESSAGES),
 });
 
-async function act({ request, rest }: Query, { raft }: NodeClient): Promise<HttpResponse> {
+async function act(query: Query, { raft }: NodeClient): Promise<HttpResponse> {
   const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the request body is too large");
-  const body = await readBody(request, MAX_ACTION_BYTES, tooLarge);
+  const body = await readBody(query, MAX_ACTION_BYTES, tooLarge);
   const { partition, offset, count } = parseBody(ACTION, body);
-  const sent = await sendBack(new MqClient(raft), keyOf(rest), partition, offset, count);
+  const sent = await sendBack(new MqClient(raft), keyOf(query.rest), partition, offset, count);
   return jsonResponse(200, { sent });
 }
 
