@@ -137,16 +137,20 @@ describe("memory budget", () => {
   });
 });
 
+/** Keeps the fake clock monotonic across tests. */
+let lastFakeMs = 0;
+
 test.each([1, 20])("slow requests on %i connections are spread over turns", async (count) => {
   const { server, address } = await startThrottled(BUDGET);
   const clients = await Promise.all(Array.from({ length: count }, () => startClient({ address })));
   // Each request takes 5 ms on a clock that only the handler advances.
-  let nowMs = performance.now();
+  let nowMs = Math.max(performance.now(), lastFakeMs);
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => clock.mockRestore());
   let handled = 0;
   server.commands.on(NOTE, (request) => {
     nowMs += 5;
+    lastFakeMs = nowMs;
     handled++;
     request.replyEmpty();
   });

@@ -113,7 +113,7 @@ function remoteError(status: number, { code, message, detail }: ErrorResponse): 
 /** Within one chunk the clock is read again after this many frames. */
 const FRAMES_PER_CLOCK_READ = 64;
 /** With a pace, it is read after this many frames, and after every frame while they are slow to handle. */
-const FRAMES_PER_PACE_CHECK = 8;
+const FRAMES_PER_PACE_CHECK = 16;
 const SLOW_MS = 1;
 
 /** Decides whether the receiver continues with the next frame of a chunk. */

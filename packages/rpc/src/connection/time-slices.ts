@@ -1,8 +1,10 @@
-// Hot path: per chunk. Bench: bench/echo.bench.ts. One timer per event loop turn.
+// Hot path: per chunk. Bench: bench/echo.bench.ts. At most one timer per event loop turn.
 
 /** A turn spends this long on newly received bytes of throttled connections, and as long again on deferred ones. */
 const SLICE_MS = 20;
 const MIN_SHARE_MS = 1;
+/** A slice needs a timer, which would slow down short turns. One therefore starts at most this often. */
+const START_EVERY_MS = 2;
 
 /** A connection whose work did not fit in a time slice. */
 export interface Deferred {
@@ -17,11 +19,16 @@ class TimeSlices {
   readonly #deferred = new Set<Deferred>();
   /** 0 until the slice of this turn has started. */
   #endMs = 0;
+  #startedMs = -Infinity;
   #isScheduled = false;
 
-  /** Whether the current slice has time left. The first call in a turn starts the slice. */
+  /** Whether the current slice has time left. Starts the slice of this turn. */
   hasTime(nowMs: number): boolean {
     if (this.#endMs === 0) {
+      if (nowMs - this.#startedMs < START_EVERY_MS) {
+        return true;
+      }
+      this.#startedMs = nowMs;
       this.#endMs = nowMs + SLICE_MS;
       this.#schedule();
     }
