@@ -23,6 +23,7 @@ import { keysCommand } from "./kv/keys-bench.ts";
 import { logCommands } from "./log/log-commands.ts";
 import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq/mq-command.ts";
 import { metricsCommand } from "./kv/metrics-bench.ts";
+import { overloadCommand } from "./overload/overload-bench.ts";
 import { powerLossCommand } from "./log/power-loss-command.ts";
 import { runRaftBench, type RaftBenchOptions } from "./raft/raft-bench.ts";
 import { formatResults, recordResults, type RecordOptions } from "./suites/record.ts";
@@ -52,6 +53,7 @@ export function registerBenchCommands(program: Command): void {
     metricsCommand(),
     compareCommand(),
     crashCommand(),
+    overloadCommand(),
     powerLossCommand(),
     upgradeCommand(),
     recordCommand(),

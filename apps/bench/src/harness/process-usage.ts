@@ -24,7 +24,7 @@ export function processorSeconds(pids: readonly number[]): number | null {
 }
 
 /** Returns the highest peak resident memory among the processes, or null if it is unavailable. */
-function peakMiB(pids: readonly number[]): number | null {
+export function peakMiB(pids: readonly number[]): number | null {
   try {
     const peaks = pids.map((pid) =>
       /^VmHWM:\s*(\d+) kB$/mu.exec(readFileSync(`/proc/${pid}/status`, "utf8")),
