@@ -1,13 +1,17 @@
 import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "@dt/mq";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
-import type { Caller } from "./handler.ts";
+import { BUDGET_EXHAUSTED, ProtocolError } from "../protocol/protocol-error.ts";
+import { mapPaced, type Caller } from "./handler.ts";
 import { changeTopicConfigs, OPTIONS, type ConfigChange } from "./topic-configs.ts";
 
 /** Values from the Kafka protocol. */
 const ResourceType = { topic: 2, broker: 4 } as const;
 const Source = { topic: 1, default: 5 } as const;
 const ConfigType = { string: 2, long: 5, list: 7 } as const;
+
+/** The estimated heap of one described topic. */
+const RESOURCE_BYTES = 2000;
 
 interface Resource {
   readonly resourceType: number;
@@ -35,12 +39,16 @@ interface DescribeRequest {
 }
 
 /** Describes topic configs. Broker configs are empty, because nodes are configured through files. */
-export function describeConfigs(
+export async function describeConfigs(
   host: KafkaHost,
   { resources, includeSynonyms = false }: DescribeRequest,
-  { peer }: Caller,
-): object {
-  const results = resources.map(({ resourceType, resourceName, names }) => {
+  { peer, memory }: Caller,
+): Promise<object> {
+  const bytes = resources.length * RESOURCE_BYTES;
+  if (!memory.tryGrow(bytes) && !(await memory.grow(bytes))) {
+    throw new ProtocolError(BUDGET_EXHAUSTED);
+  }
+  const results = await mapPaced(resources, ({ resourceType, resourceName, names }) => {
     const respond = (errorCode: ErrorCode, configs: readonly Config[]): object => ({
       errorCode,
       errorMessage: null,
@@ -48,7 +56,7 @@ export function describeConfigs(
       resourceName,
       configs: (names === null || names.length === 0
         ? configs
-        : names.flatMap((wanted) => configs.find(({ name }) => name === wanted) ?? [])
+        : [...new Set(names)].flatMap((wanted) => configs.find(({ name }) => name === wanted) ?? [])
       ).map((config) => ({
         ...config,
         isDefault: config.configSource === Source.default,
@@ -97,7 +105,7 @@ export async function alterConfigs(
   { resources, validateOnly }: AlterRequest,
   { peer }: Caller,
 ): Promise<object> {
-  const responses = resources.map(async ({ resourceType, resourceName, configs }) => {
+  const responses = mapPaced(resources, async ({ resourceType, resourceName, configs }) => {
     const respond = (errorCode: ErrorCode, errorMessage: string | null): object => {
       return { errorCode, errorMessage, resourceType, resourceName };
     };
@@ -128,5 +136,5 @@ export async function alterConfigs(
       return respond(code === ErrorCode.invalidTopic ? ErrorCode.invalidConfig : code, message);
     }
   });
-  return { responses: await Promise.all(responses) };
+  return { responses: await responses };
 }

@@ -15,9 +15,10 @@ import {
   syncGroup,
 } from "./groups.ts";
 import type { Caller, Handler, Origin } from "./handler.ts";
+import type { KafkaLogin } from "./kafka-login.ts";
 import { saslAuthenticate, saslHandshake } from "./login.ts";
 import { createPartitions, deleteRecords } from "./partitions.ts";
-import { produce } from "./produce.ts";
+import { countBatches, produce } from "./produce.ts";
 import { alterQuotas, describeQuotas } from "./quotas.ts";
 import { createTopics, deleteTopics, initProducerId, listOffsets, metadata } from "./topics.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
@@ -61,6 +62,9 @@ const HANDLERS: Readonly<Record<ApiName, Handler>> = {
 
 /** The requests that are allowed before authentication. */
 const OPEN: ReadonlySet<ApiName> = new Set(["apiVersions", "saslHandshake", "saslAuthenticate"]);
+const WAITING: ReadonlySet<ApiName> = new Set(["fetch", "joinGroup", "syncGroup"]);
+/** The API key, version, correlation ID and the length of the client ID. */
+const HEADER_BYTES = 10;
 const ANONYMOUS: KafkaPeer = { identity: { kind: "anonymous", name: "" }, address: "" };
 
 const VERSIONS = {
@@ -72,20 +76,24 @@ const VERSIONS = {
   })),
 };
 
-/**
- * Handles one request. `frame` excludes the length prefix. Resolves with null if no response is
- * expected, and rejects with a ProtocolError.
- */
-export async function dispatch(
-  host: KafkaHost,
-  frame: Buffer,
-  origin: Origin,
-): Promise<readonly Buffer[] | null> {
-  const { login } = origin;
+/** A decoded request. */
+export interface Request {
+  /** The number of array elements and record batches. */
+  readonly elementCount: number;
+  /** An estimate of the heap that the strings use. */
+  readonly textBytes: number;
+  /** Whether the client decides how long the request waits. */
+  readonly mayWait?: boolean;
+  /** Resolves with the encoded response, or with null if none is expected. */
+  handle(host: KafkaHost, origin: Origin): Promise<readonly Buffer[] | null>;
+}
+
+/** Decodes a request without its length prefix. Throws a ProtocolError, which may be a TooManyElements. */
+export function decodeRequest(frame: Buffer, login: KafkaLogin, maxElements: number): Request {
   if (login.isRaw) {
-    return login.rawStep(frame);
+    return { elementCount: 0, textBytes: 0, handle: () => login.rawStep(frame) };
   }
-  if (frame.length < 8) {
+  if (frame.length < HEADER_BYTES) {
     throw new ProtocolError(`a request of ${frame.length} bytes is too short`);
   }
   const key = frame.readInt16BE(0);
@@ -105,28 +113,46 @@ export async function dispatch(
       throw new ProtocolError(`version ${version} of ${api.name} is not supported`);
     }
     // Respond in version 0, which every client can parse.
-    return encode(api, 0, correlation, { ...VERSIONS, errorCode: ErrorCode.unsupportedVersion });
+    const response = { ...VERSIONS, errorCode: ErrorCode.unsupportedVersion };
+    return { elementCount: 0, textBytes: 0, handle: () => encode(api, 0, correlation, response) };
   }
   const isFlexible = version >= api.flexible;
   const clientIdLength = frame.readInt16BE(8);
-  const clientIdEnd = 10 + Math.max(0, clientIdLength);
-  const reader = new MessageReader(frame, clientIdEnd, frame.length, version, isFlexible);
+  const clientIdEnd = HEADER_BYTES + Math.max(0, clientIdLength);
+  const reader = new MessageReader(
+    frame,
+    clientIdEnd,
+    frame.length,
+    version,
+    isFlexible,
+    maxElements,
+  );
   if (isFlexible) {
     reader.skipTags();
   }
   const request = reader.message(api.request);
-  const clientId = frame.toString("utf8", 10, clientIdEnd);
-  const caller: Caller = { ...origin, peer: peer ?? ANONYMOUS, clientId, version };
-  const response = await HANDLERS[name](host, request as never, caller);
-  return response === null ? null : encode(api, version, correlation, response);
+  if (name === "produce") {
+    reader.count(countBatches(request as never, maxElements));
+  }
+  const clientId = frame.toString("utf8", HEADER_BYTES, clientIdEnd);
+  return {
+    elementCount: reader.elementCount,
+    textBytes: reader.textBytes,
+    mayWait: WAITING.has(name),
+    handle: async (host, origin) => {
+      const caller: Caller = { ...origin, peer: peer ?? ANONYMOUS, clientId, version };
+      const response = await HANDLERS[name](host, request as never, caller);
+      return response === null ? null : encode(api, version, correlation, response);
+    },
+  };
 }
 
-function encode(
+async function encode(
   api: Api,
   version: number,
   correlation: number,
   response: object,
-): readonly Buffer[] {
+): Promise<readonly Buffer[]> {
   const isFlexible = version >= api.flexible;
   const writer = new MessageWriter(version, isFlexible);
   // A placeholder for the length.
@@ -136,7 +162,7 @@ function encode(
     writer.tags();
   }
   writer.message(api.response, response as Readonly<Record<string, unknown>>);
-  const parts = writer.finish();
+  const parts = await writer.finish();
   const byteLength = parts.reduce((sum, part) => sum + part.length, 0);
   parts[0]?.writeInt32BE(byteLength - 4, 0);
   return parts;

@@ -1,4 +1,5 @@
 import { MAX_FETCH_PARTS } from "@dt/mq";
+import { Reservation } from "@dt/rpc";
 import { expect, it } from "vitest";
 import type { KafkaHost } from "../kafka-host.ts";
 import { fetch } from "./fetch.ts";
@@ -31,6 +32,6 @@ it("splits a fetch at the leader's partition limit", async () => {
     maxBytes: 1,
     topics: [{ name: "many", partitions }],
   };
-  await fetch(host, request, {} as Caller);
+  await fetch(host, request, { memory: new Reservation("responses") } as Caller);
   expect(asked).toEqual([MAX_FETCH_PARTS, 10]);
 });

@@ -1,4 +1,5 @@
 // Hot path: per fetch. Bench: apps/bench mq.
+import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { readUint64 } from "@dt/codec";
 import {
@@ -10,8 +11,9 @@ import {
   recordCount,
   type Fetched,
 } from "@dt/mq";
+import { pace, type Reservation } from "@dt/rpc";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
-import type { KafkaHost } from "../kafka-host.ts";
+import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { batchesOf } from "./produce.ts";
 
@@ -29,7 +31,6 @@ interface FetchRequest {
 }
 
 interface Part {
-  readonly topic: string;
   readonly index: number;
   readonly groupId: number;
   /** The offset of the next message to fetch. */
@@ -41,6 +42,22 @@ interface Part {
   readonly records: Buffer[];
 }
 
+/** One fetch in progress. */
+interface Fetching {
+  readonly host: KafkaHost;
+  readonly memory: Reservation;
+  /** The size of the records so far. */
+  bytes: number;
+  /** The size of the last poll result that did not fit in the memory budget, or 0. */
+  droppedBytes: number;
+}
+
+/** Once a response has this many bytes, the results of further polls are left for the next fetch. */
+const MAX_RESPONSE_BYTES = 32 << 20;
+/** The most partitions of one poll that are requested individually. */
+const MAX_SINGLE_POLLS = 128;
+/** The estimated time to poll one partition, in microseconds. */
+const PART_COST = 2;
 const MAX_WAIT_MS = 60_000;
 /** After the first leader responds, the others have this long to respond. */
 const LATE_MS = 500;
@@ -48,6 +65,7 @@ const LATE_MS = 500;
 const MAX_WAITING_BYTES = 4 << 20;
 /** The pause between polls, so that small batches are not fetched one by one. */
 const PAUSE_MS = 10;
+const NO_RECORDS = Buffer.alloc(0);
 
 /**
  * Polls immediately, then waits until `minBytes` are available or the time is up. The wait starts only after the
@@ -56,45 +74,89 @@ const PAUSE_MS = 10;
 export async function fetch(
   host: KafkaHost,
   request: FetchRequest,
-  { peer, turn, closed }: Caller,
+  { peer, turn, closed, memory }: Caller,
 ): Promise<object> {
-  const parts = request.topics.flatMap(({ name, partitions }) => {
-    const isAllowed = host.access.allows(peer, "read", name);
-    return partitions.map(({ index, fetchOffset }): Part => {
-      const groupId = groupOf(host, name, index);
-      const known = groupId === null ? ErrorCode.unknownTopicOrPartition : ErrorCode.none;
-      const errorCode = isAllowed ? known : ErrorCode.topicDenied;
-      const found = { errorCode, startOffset: -1, nextOffset: -1, records: [] };
-      return { topic: name, index, groupId: groupId ?? 0, offset: fetchOffset, ...found };
-    });
-  });
+  const topics = toParts(host, peer, request.topics);
+  const parts = [...topics.values()].flatMap((partitions) => [...partitions.values()]);
   const known = parts.filter(({ errorCode }) => errorCode === ErrorCode.none);
+  const fetching: Fetching = { host, memory, bytes: 0, droppedBytes: 0 };
   const limit = Math.max(1, request.maxBytes);
-  await pollNow(host, known, limit);
+  await pollNow(fetching, known, limit);
   const waitMs = Math.min(request.maxWaitMs, MAX_WAIT_MS);
   const minBytes = Math.min(request.minBytes, limit, MAX_WAITING_BYTES);
-  if (waitMs > 0 && known.length > 0 && !hasEnough(parts, minBytes)) {
+  const hasEnough = (): boolean =>
+    fetching.bytes >= minBytes ||
+    fetching.droppedBytes > 0 ||
+    parts.some(({ errorCode }) => errorCode !== ErrorCode.none);
+  if (waitMs > 0 && known.length > 0 && !hasEnough()) {
     await turn;
     const endMs = performance.now() + waitMs;
     let leftMs = waitMs;
-    while (leftMs > 0 && !closed.aborted && !hasEnough(parts, minBytes)) {
-      await pollUntil(host, known, limit - bytesOf(parts), leftMs, closed);
+    while (leftMs > 0 && !closed.aborted && !hasEnough()) {
+      await pace(PART_COST * known.length);
+      await pollUntil(fetching, known, limit - fetching.bytes, leftMs, closed);
       leftMs = Math.floor(endMs - performance.now());
-      if (leftMs > 0 && !hasEnough(parts, minBytes)) {
+      if (leftMs > 0 && !hasEnough()) {
         await sleep(Math.min(leftMs, PAUSE_MS));
       }
     }
   }
-  return { sessionId: 0, responses: toResponses(request.topics, parts) };
+  if (fetching.bytes === 0 && fetching.droppedBytes > 0) {
+    // An immediate empty response would make the client poll in a tight loop.
+    await turn;
+    if (await memory.grow(fetching.droppedBytes)) {
+      await pollNow(fetching, known, limit);
+    }
+  }
+  const responses = [...topics].map(([name, partitions]) => ({
+    name,
+    partitions: [...partitions.values()].map(toResponse),
+  }));
+  return { sessionId: 0, responses };
+}
+
+/** Returns the partitions by topic and index. As in Kafka, a repeated partition is fetched and reported once. */
+function toParts(
+  host: KafkaHost,
+  peer: KafkaPeer,
+  wanted: FetchRequest["topics"],
+): ReadonlyMap<string, ReadonlyMap<number, Part>> {
+  const topics = new Map<string, Map<number, Part>>();
+  for (const { name, partitions } of wanted) {
+    const isAllowed = host.access.allows(peer, "read", name);
+    const parts = topics.get(name) ?? new Map<number, Part>();
+    topics.set(name, parts);
+    for (const { index, fetchOffset: offset } of partitions) {
+      const groupId = groupOf(host, name, index);
+      const isInRange = offset >= 0 && offset <= Number.MAX_SAFE_INTEGER;
+      const found = isInRange ? ErrorCode.none : ErrorCode.offsetOutOfRange;
+      const known = groupId === null ? ErrorCode.unknownTopicOrPartition : found;
+      const errorCode = isAllowed ? known : ErrorCode.topicDenied;
+      parts.set(index, {
+        index,
+        groupId: groupId ?? 0,
+        offset,
+        errorCode,
+        startOffset: -1,
+        nextOffset: -1,
+        records: [],
+      });
+    }
+  }
+  return topics;
 }
 
 /**
  * Polls all leaders without waiting for data. A slow leader does not delay the others for long; its
  * partitions are returned empty.
  */
-async function pollNow(host: KafkaHost, parts: readonly Part[], maxBytes: number): Promise<void> {
+async function pollNow(
+  fetching: Fetching,
+  parts: readonly Part[],
+  maxBytes: number,
+): Promise<void> {
   const late = new AbortController();
-  const polls = byLeader(host, parts).map((some) => poll(host, some, maxBytes, 0, late.signal));
+  const polls = pollLeaders(fetching, parts, maxBytes, 0, late.signal);
   if (polls.length > 0) {
     await Promise.race(polls);
   }
@@ -107,7 +169,7 @@ async function pollNow(host: KafkaHost, parts: readonly Part[], maxBytes: number
  * Polls for records after the last poll. Resolves when one leader responds, the time is up or the client disconnects.
  */
 async function pollUntil(
-  host: KafkaHost,
+  fetching: Fetching,
   parts: readonly Part[],
   maxBytes: number,
   waitMs: number,
@@ -119,7 +181,7 @@ async function pollUntil(
   closed.addEventListener("abort", end, { signal });
   const timer = setTimeout(end, waitMs);
   parts.forEach(advanceOffset);
-  const polls = byLeader(host, parts).map((some) => poll(host, some, maxBytes, waitMs, signal));
+  const polls = pollLeaders(fetching, parts, maxBytes, waitMs, signal);
   await Promise.race(polls);
   clearTimeout(timer);
   end();
@@ -133,19 +195,43 @@ function advanceOffset(part: Part): void {
   }
 }
 
-/** Groups partitions by leader. Partitions with an unknown leader are requested individually. */
-function byLeader(host: KafkaHost, parts: readonly Part[]): readonly (readonly Part[])[] {
-  const groups = Map.groupBy(parts, ({ groupId }) => host.leaderOf(groupId));
-  return [...groups].flatMap(([leader, some]) => {
-    const count = leader === 0 ? 1 : MAX_FETCH_PARTS;
-    return Array.from({ length: Math.ceil(some.length / count) }, (_, at) =>
-      some.slice(at * count, (at + 1) * count),
-    );
-  });
+/** Starts one poll for each leader. Partitions with an unknown leader are requested individually. */
+function pollLeaders(
+  fetching: Fetching,
+  parts: readonly Part[],
+  maxBytes: number,
+  waitMs: number,
+  signal: AbortSignal,
+): Promise<void>[] {
+  const groups = Map.groupBy(parts, ({ groupId }) => fetching.host.leaderOf(groupId));
+  return [...groups].flatMap(([leader, some]) =>
+    leader === 0
+      ? pollEach(fetching, some, maxBytes, waitMs, signal)
+      : Array.from({ length: Math.ceil(some.length / MAX_FETCH_PARTS) }, (_, at) => {
+          const slice = some.slice(at * MAX_FETCH_PARTS, (at + 1) * MAX_FETCH_PARTS);
+          return poll(fetching, slice, maxBytes, waitMs, signal);
+        }),
+  );
+}
+
+/** Polls partitions individually. If there are too many, a random start gives each of them a chance. */
+function pollEach(
+  fetching: Fetching,
+  parts: readonly Part[],
+  maxBytes: number,
+  waitMs: number,
+  signal: AbortSignal,
+): Promise<void>[] {
+  const length = Math.min(parts.length, MAX_SINGLE_POLLS);
+  const start = length < parts.length ? randomInt(parts.length) : 0;
+  const share = Math.ceil(Math.min(maxBytes, MAX_RESPONSE_BYTES) / length);
+  return Array.from({ length }, (_, at) =>
+    poll(fetching, [parts[(start + at) % parts.length] as Part], share, waitMs, signal),
+  );
 }
 
 async function poll(
-  host: KafkaHost,
+  fetching: Fetching,
   parts: readonly Part[],
   maxBytes: number,
   waitMs: number,
@@ -153,7 +239,7 @@ async function poll(
 ): Promise<void> {
   const groupId = parts[0]?.groupId ?? 0;
   try {
-    const fetched = await host.channel.call(
+    const fetched = await fetching.host.channel.call(
       MqCommand.fetch,
       groupId,
       encodeFetch,
@@ -165,13 +251,11 @@ async function poll(
         signal,
       },
     );
-    take(parts, fetched);
+    take(fetching, parts, fetched);
     const elsewhere = parts.filter((_, at) => fetched.parts[at]?.outcome === PartOutcome.elsewhere);
-    await Promise.all(
-      parts.length === 1
-        ? []
-        : elsewhere.map((part) => poll(host, [part], maxBytes, waitMs, signal)),
-    );
+    if (parts.length > 1 && elsewhere.length > 0) {
+      await Promise.all(pollEach(fetching, elsewhere, maxBytes, waitMs, signal));
+    }
   } catch (error) {
     if (!signal.aborted) {
       parts.forEach((part) => (part.errorCode = codeOf(error)));
@@ -179,7 +263,11 @@ async function poll(
   }
 }
 
-function take(parts: readonly Part[], fetched: Fetched): void {
+function take(fetching: Fetching, parts: readonly Part[], fetched: Fetched): void {
+  const isKept = keep(
+    fetching,
+    fetched.parts.reduce((sum, { bytes }) => sum + bytes.length, 0),
+  );
   for (const [at, part] of parts.entries()) {
     const found = fetched.parts[at];
     if (found === undefined || found.outcome === PartOutcome.elsewhere) {
@@ -188,42 +276,35 @@ function take(parts: readonly Part[], fetched: Fetched): void {
     part.errorCode = found.outcome === PartOutcome.ok ? ErrorCode.none : ErrorCode.offsetOutOfRange;
     part.startOffset = found.startOffset;
     part.nextOffset = found.nextOffset;
-    if (found.bytes.length > 0) {
+    if (isKept && found.bytes.length > 0) {
       part.records.push(found.bytes);
     }
   }
 }
 
-function hasEnough(parts: readonly Part[], minBytes: number): boolean {
-  return bytesOf(parts) >= minBytes || parts.some(({ errorCode }) => errorCode !== ErrorCode.none);
-}
-
-function bytesOf(parts: readonly Part[]): number {
-  let bytes = 0;
-  for (const { records } of parts) {
-    for (const { length } of records) {
-      bytes += length;
-    }
+/** Reserves memory for the records of a poll. Records that do not fit are dropped and fetched again later. */
+function keep(fetching: Fetching, bytes: number): boolean {
+  if (fetching.bytes >= MAX_RESPONSE_BYTES) {
+    return false;
   }
-  return bytes;
+  const missing = fetching.bytes + bytes - fetching.memory.bytes;
+  if (missing > 0 && !fetching.memory.tryKeep(missing)) {
+    fetching.droppedBytes = bytes;
+    return false;
+  }
+  fetching.bytes += bytes;
+  return true;
 }
 
-function toResponses(topics: FetchRequest["topics"], parts: readonly Part[]): object[] {
-  let at = 0;
-  return topics.map(({ name, partitions }) => ({
-    name,
-    partitions: partitions.map(() => {
-      const { index, errorCode, startOffset, nextOffset, records } = parts[at++] as Part;
-      return {
-        index,
-        errorCode,
-        highWatermark: nextOffset,
-        lastStableOffset: nextOffset,
-        logStartOffset: startOffset,
-        abortedTransactions: null,
-        preferredReadReplica: -1,
-        records: records.length === 1 ? records[0] : Buffer.concat(records),
-      };
-    }),
-  }));
+function toResponse({ index, errorCode, startOffset, nextOffset, records }: Part): object {
+  return {
+    index,
+    errorCode,
+    highWatermark: nextOffset,
+    lastStableOffset: nextOffset,
+    logStartOffset: startOffset,
+    abortedTransactions: null,
+    preferredReadReplica: -1,
+    records: records.length <= 1 ? (records[0] ?? NO_RECORDS) : Buffer.concat(records),
+  };
 }

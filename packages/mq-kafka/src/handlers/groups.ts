@@ -15,13 +15,57 @@ import {
   type SeekTarget,
   type SyncResponse,
 } from "@dt/mq";
-import { codeOf, ErrorCode } from "../protocol/error-code.ts";
+import { pace, type Decode, type Reservation } from "@dt/rpc";
+import { codeOf, ErrorCode, KafkaRejection } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import { findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
+import {
+  eachPartition,
+  findOffset,
+  groupOf,
+  mapPaced,
+  type Caller,
+  type TopicPart,
+} from "./handler.ts";
 import { GROUP_OPERATIONS, NOT_ASKED } from "./operations.ts";
 
 /** The rebalance timeout for members that do not send one. */
 const REBALANCE_MS = 60_000;
+/** The coordinator's limit for the session and rebalance timeouts. */
+const MAX_TIMEOUT_MS = 3_600_000;
+/** The coordinator's limit for group IDs, member IDs and offset metadata. */
+const MAX_TEXT_LENGTH = 249;
+/** A member ID consists of the client ID, a hyphen and a UUID. */
+const MAX_CLIENT_ID_LENGTH = MAX_TEXT_LENGTH - 37;
+/** Larger subscriptions or assignments do not fit in an RPC frame once they are in base64. */
+const MAX_PAYLOAD_BYTES = 12 << 20;
+/** The most offsets in one call to the coordinator. */
+const COMMIT_POSITIONS = 10_000;
+/** A description may be large, so few of them are read concurrently. */
+const DESCRIBE_WIDTH = 8;
+/** The estimated heap of a description for each byte of its JSON. */
+const HEAP_PER_BYTE = 3;
+
+function isGroupId(group: string): boolean {
+  return group !== "" && group.length <= MAX_TEXT_LENGTH;
+}
+
+/** Converts subscriptions or assignments to base64. Rejects if they are too large for the coordinator. */
+async function toBase64(
+  pairs: readonly (readonly [string, Buffer])[],
+): Promise<(readonly [string, string])[]> {
+  const bytes = pairs.reduce((sum, [, { length }]) => sum + length, 0);
+  if (bytes > MAX_PAYLOAD_BYTES) {
+    throw new KafkaRejection(ErrorCode.messageTooLarge);
+  }
+  await pace(bytes >> 8);
+  return pairs.map(([name, payload]) => [name, payload.toString("base64")]);
+}
+
+/** Returns a decoder that reserves memory for the descriptions first, or returns null if they do not fit. */
+function decodeWithin(memory: Reservation): Decode<readonly GroupDescription[] | null> {
+  return (body, start, end) =>
+    memory.tryKeep(HEAP_PER_BYTE * (end - start)) ? decodeJson(body, start, end) : null;
+}
 
 /** Returns the raft group that coordinates a consumer group, or null while no topic exists. */
 function coordinatorOf(host: KafkaHost, group: string): number | null {
@@ -37,13 +81,17 @@ function callCoordinator<T>(
   command: number,
   request: object,
   timeoutMs = 10_000,
+  decode: Decode<T> = decodeJson<T>,
 ): Promise<T> {
+  if (!isGroupId(group)) {
+    return Promise.reject(new KafkaRejection(ErrorCode.invalidGroupId));
+  }
   const coordinator = coordinatorOf(host, group);
   if (coordinator === null) {
-    return Promise.reject(Object.assign(new Error("no coordinator"), { code: "" }));
+    return Promise.reject(new KafkaRejection(ErrorCode.coordinatorNotAvailable));
   }
   const options = { idempotent: true, timeoutMs };
-  return host.channel.call(command, coordinator, encodeJson, request, decodeJson<T>, options);
+  return host.channel.call(command, coordinator, encodeJson, request, decode, options);
 }
 
 function callClassic<T>(host: KafkaHost, request: ClassicRequest, timeoutMs?: number): Promise<T> {
@@ -72,7 +120,7 @@ async function checkUse(
     const found = await describe(host, group);
     const read = found === null ? [] : topicsOfGroup(found, host.topics);
     if (!mayRead(host, peer, [...topics, ...read])) {
-      throw Object.assign(new Error("denied"), { code: "DT_SERVER_RIGHTS_DENIED" });
+      throw new KafkaRejection(ErrorCode.topicDenied);
     }
   }
 }
@@ -105,7 +153,10 @@ export async function findCoordinator(
       ? { errorCode: ErrorCode.coordinatorNotAvailable, nodeId: -1, host: "", port: -1 }
       : { errorCode: ErrorCode.none, ...found };
   };
-  return { ...find(key), coordinators: keys.map((each) => ({ key: each, ...find(each) })) };
+  return {
+    ...find(key),
+    coordinators: await mapPaced(keys, (each) => ({ key: each, ...find(each) })),
+  };
 }
 
 interface JoinRequest {
@@ -124,19 +175,22 @@ export async function joinGroup(
   { peer, clientId, clientHost, version }: Caller,
 ): Promise<object> {
   const { groupId, sessionTimeoutMs, memberId, groupInstanceId, protocolType } = request;
-  const rebalanceTimeoutMs = request.rebalanceTimeoutMs ?? REBALANCE_MS;
-  const member = {
-    memberId,
-    instanceId: groupInstanceId ?? "",
-    clientId,
-    clientHost,
-    sessionTimeoutMs,
-    rebalanceTimeoutMs,
-    protocols: request.protocols.map(
-      ({ name, metadata }) => [name, metadata.toString("base64")] as const,
-    ),
-  };
+  const { rebalanceTimeoutMs: wantedMs = REBALANCE_MS } = request;
+  // Clients send `max.poll.interval.ms` here, which has no upper limit.
+  const rebalanceTimeoutMs = Math.min(wantedMs < 0 ? sessionTimeoutMs : wantedMs, MAX_TIMEOUT_MS);
   try {
+    if (sessionTimeoutMs < 0 || sessionTimeoutMs > MAX_TIMEOUT_MS) {
+      throw new KafkaRejection(ErrorCode.invalidSessionTimeout);
+    }
+    const member = {
+      memberId,
+      instanceId: groupInstanceId ?? "",
+      clientId: clientId.slice(0, MAX_CLIENT_ID_LENGTH),
+      clientHost,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs,
+      protocols: await toBase64(request.protocols.map(({ name, metadata }) => [name, metadata])),
+    };
     await checkUse(host, peer, groupId, subscribedTopics(protocolType, member));
     const response = await callClassic<JoinResponse>(
       host,
@@ -172,9 +226,7 @@ export async function syncGroup(
   { groupId, generationId, memberId, assignments }: SyncRequest,
 ): Promise<object> {
   try {
-    const shares = assignments.map(
-      (each) => [each.memberId, each.assignment.toString("base64")] as const,
-    );
+    const shares = await toBase64(assignments.map((each) => [each.memberId, each.assignment]));
     const { error, assignment = "" } = await callClassic<Partial<SyncResponse>>(
       host,
       { ask: "sync", group: groupId, memberId, generation: generationId, assignments: shares },
@@ -225,19 +277,17 @@ export async function leaveGroup(
     if (leaving.some((member) => member.memberId === "")) {
       await checkUse(host, peer, groupId);
     }
-    const left = await Promise.all(
-      leaving.map(async (member) => {
-        const instanceId = member.groupInstanceId ?? "";
-        const asked = {
-          ask: "leave",
-          group: groupId,
-          memberId: member.memberId,
-          instanceId,
-        } as const;
-        const { error } = await callClassic<{ readonly error: number }>(host, asked);
-        return { ...member, errorCode: error };
-      }),
-    );
+    const left = await mapPaced(leaving, async (member) => {
+      const instanceId = member.groupInstanceId ?? "";
+      const asked = {
+        ask: "leave",
+        group: groupId,
+        memberId: member.memberId,
+        instanceId,
+      } as const;
+      const { error } = await callClassic<{ readonly error: number }>(host, asked);
+      return { ...member, errorCode: error };
+    });
     const errorCode = members === undefined ? left[0]?.errorCode : ErrorCode.none;
     return { errorCode, members: left };
   } catch (error) {
@@ -257,6 +307,16 @@ interface CommitRequest {
   }>[];
 }
 
+/** The offset to commit for one partition. */
+interface Commit {
+  readonly name: string;
+  /** The partition's raft group. */
+  readonly partition: number;
+  readonly offset: number;
+  readonly about: object;
+  readonly result: { readonly index: number; errorCode: ErrorCode };
+}
+
 /** Special offsets for the end and the start of a partition. */
 const SEEK_TARGETS: ReadonlyMap<number, SeekTarget> = new Map([
   [-1, "latest"],
@@ -269,51 +329,56 @@ export async function offsetCommit(
   { peer }: Caller,
 ): Promise<object> {
   const { groupId, generationId, memberId, topics } = request;
-  const allowed = new Set(topics.filter(({ name }) => mayRead(host, peer, [name])));
-  const committed = [...allowed].flatMap(({ name, partitions }) =>
-    partitions.flatMap(({ index, offset, leaderEpoch = -1, metadata }) => {
-      const partition = groupOf(host, name, index);
-      const epoch = leaderEpoch < 0 ? {} : { leaderEpoch };
-      const about = { metadata: metadata ?? "", ...epoch };
-      return partition === null
-        ? []
-        : [{ partition, name: partitionName(name, index), offset, about }];
-    }),
+  /** The last offset of a repeated partition wins. */
+  const commits = new Map<string, Commit>();
+  const checked = await eachPartition(
+    topics,
+    (topic, { index, offset, leaderEpoch = -1, metadata }) => {
+      const partition = groupOf(host, topic, index);
+      if (!mayRead(host, peer, [topic])) {
+        return { index, errorCode: ErrorCode.topicDenied };
+      }
+      if (partition === null) {
+        return { index, errorCode: ErrorCode.unknownTopicOrPartition };
+      }
+      if ((metadata?.length ?? 0) > MAX_TEXT_LENGTH) {
+        return { index, errorCode: ErrorCode.offsetMetadataTooLarge };
+      }
+      const name = partitionName(topic, index);
+      const result = commits.get(name)?.result ?? { index, errorCode: ErrorCode.none };
+      const about = { metadata: metadata ?? "", ...(leaderEpoch < 0 ? {} : { leaderEpoch }) };
+      commits.set(name, { name, partition, offset, about, result });
+      return result;
+    },
   );
-  let errorCode: ErrorCode = ErrorCode.none;
+  const pending = [...commits.values()];
   try {
     if (memberId === "") {
       await checkUse(host, peer, groupId);
     }
-    const positions = await Promise.all(
-      committed.map(async ({ partition, name, offset, about }) => {
-        const target = SEEK_TARGETS.get(offset);
-        return target === undefined
-          ? [name, { ...about, offset }]
-          : [name, { ...about, offset: await findOffset(host, partition, target), sentAs: offset }];
-      }),
-    );
     const generation = memberId === "" ? {} : { generation: generationId };
-    const commit = { group: groupId, memberId, positions, ...generation };
-    if (positions.length > 0) {
+    while (pending.length > 0) {
+      const positions = await mapPaced(
+        pending.slice(0, COMMIT_POSITIONS),
+        async ({ partition, name, offset, about }) => {
+          const target = SEEK_TARGETS.get(offset);
+          return target === undefined
+            ? [name, { ...about, offset }]
+            : [
+                name,
+                { ...about, offset: await findOffset(host, partition, target), sentAs: offset },
+              ];
+        },
+      );
+      const commit = { group: groupId, memberId, positions, ...generation };
       await callCoordinator<CommitReply>(host, groupId, MqCommand.commit, commit);
+      pending.splice(0, COMMIT_POSITIONS);
     }
   } catch (error) {
-    errorCode = codeOfGroup(error);
+    const errorCode = codeOfGroup(error);
+    pending.forEach(({ result }) => (result.errorCode = errorCode));
   }
-  return {
-    topics: topics.map((topic) => ({
-      name: topic.name,
-      partitions: topic.partitions.map(({ index }) => ({
-        index,
-        errorCode: !allowed.has(topic)
-          ? ErrorCode.topicDenied
-          : groupOf(host, topic.name, index) === null
-            ? ErrorCode.unknownTopicOrPartition
-            : errorCode,
-      })),
-    })),
-  };
+  return { topics: checked };
 }
 
 interface WantedOffsets {
@@ -324,22 +389,24 @@ interface WantedOffsets {
 export async function offsetFetch(
   host: KafkaHost,
   request: Partial<WantedOffsets> & { readonly groups?: readonly WantedOffsets[] },
-  { peer }: Caller,
+  caller: Caller,
 ): Promise<object> {
   const { groupId = "", topics = null, groups } = request;
   if (groups !== undefined) {
-    return { groups: await Promise.all(groups.map((group) => offsetsOf(host, group, peer))) };
+    return {
+      groups: await mapPaced(groups, (group) => offsetsOf(host, group, caller), DESCRIBE_WIDTH),
+    };
   }
-  return offsetsOf(host, { groupId, topics }, peer);
+  return offsetsOf(host, { groupId, topics }, caller);
 }
 
 async function offsetsOf(
   host: KafkaHost,
   { groupId, topics }: WantedOffsets,
-  peer: KafkaPeer,
+  { peer, memory }: Caller,
 ): Promise<object> {
   try {
-    const found = await describe(host, groupId);
+    const found = await describe(host, groupId, memory);
     // A recreated topic has a different raft group, where the old offset is meaningless.
     const positions = new Map(
       found?.positions.filter(([partition, position]) => {
@@ -356,7 +423,7 @@ async function offsetsOf(
     return {
       groupId,
       errorCode: ErrorCode.none,
-      topics: wanted.map(({ name, indexes }) => {
+      topics: await mapPaced(wanted, ({ name, indexes }) => {
         const isAllowed = mayRead(host, peer, [name]);
         const errorCode = isAllowed ? ErrorCode.none : ErrorCode.topicDenied;
         const partitions = indexes.map((index) => {
@@ -372,33 +439,62 @@ async function offsetsOf(
   }
 }
 
-async function describe(host: KafkaHost, group: string): Promise<GroupDescription | null> {
-  const command = MqCommand.describeGroup;
-  const [found] = await callCoordinator<readonly GroupDescription[]>(host, group, command, {
+/** Returns null for an unknown group. Pass `memory` if the description is kept for the response. */
+async function describe(
+  host: KafkaHost,
+  group: string,
+  memory?: Reservation,
+): Promise<GroupDescription | null> {
+  if (!isGroupId(group)) {
+    return null;
+  }
+  const decode = memory === undefined ? undefined : decodeWithin(memory);
+  const found = await callCoordinator(
+    host,
     group,
-  });
-  return found ?? null;
+    MqCommand.describeGroup,
+    { group },
+    undefined,
+    decode,
+  );
+  return orRetry(found)[0] ?? null;
+}
+
+/** Makes the client retry if the descriptions did not fit in the memory budget. */
+function orRetry(found: readonly GroupDescription[] | null): readonly GroupDescription[] {
+  if (found === null) {
+    throw new KafkaRejection(ErrorCode.coordinatorNotAvailable);
+  }
+  return found;
 }
 
 export async function describeGroups(
   host: KafkaHost,
   request: { readonly groups: readonly string[]; readonly includeAuthorizedOperations?: boolean },
-  { peer }: Caller,
+  caller: Caller,
 ): Promise<object> {
   const { groups, includeAuthorizedOperations = false } = request;
   const authorizedOperations = includeAuthorizedOperations ? GROUP_OPERATIONS : NOT_ASKED;
-  const described = groups.map(async (groupId) => ({
-    groupId,
-    authorizedOperations,
-    ...(await describeOne(host, groupId, peer)),
-  }));
-  return { groups: await Promise.all(described) };
+  const described = mapPaced(
+    [...new Set(groups)],
+    async (groupId) => ({
+      groupId,
+      authorizedOperations,
+      ...(await describeOne(host, groupId, caller)),
+    }),
+    DESCRIBE_WIDTH,
+  );
+  return { groups: await described };
 }
 
-async function describeOne(host: KafkaHost, groupId: string, peer: KafkaPeer): Promise<object> {
+async function describeOne(
+  host: KafkaHost,
+  groupId: string,
+  { peer, memory }: Caller,
+): Promise<object> {
   try {
     await checkUse(host, peer, groupId);
-    const classic = (await describe(host, groupId))?.classic ?? null;
+    const classic = (await describe(host, groupId, memory))?.classic ?? null;
     if (classic === null) {
       return { errorCode: ErrorCode.none, state: "Dead" };
     }
@@ -427,30 +523,34 @@ export async function deleteGroups(
   { groups }: { readonly groups: readonly string[] },
   { peer }: Caller,
 ): Promise<object> {
-  const results = groups.map(async (groupId) => {
-    try {
-      await checkUse(host, peer, groupId);
-      const request = { group: groupId };
-      const { isDeleted } = await callCoordinator<DeleteReply>(
-        host,
-        groupId,
-        MqCommand.deleteGroup,
-        request,
-      );
-      return { groupId, errorCode: isDeleted ? ErrorCode.none : ErrorCode.unknownGroup };
-    } catch (error) {
-      const isInUse = (error as { remoteCode?: string }).remoteCode === "DT_MQ_GROUP_IN_USE";
-      return { groupId, errorCode: isInUse ? ErrorCode.groupInUse : codeOfGroup(error) };
-    }
-  });
-  return { results: await Promise.all(results) };
+  const results = mapPaced(
+    [...new Set(groups)],
+    async (groupId) => {
+      try {
+        await checkUse(host, peer, groupId);
+        const request = { group: groupId };
+        const { isDeleted } = await callCoordinator<DeleteReply>(
+          host,
+          groupId,
+          MqCommand.deleteGroup,
+          request,
+        );
+        return { groupId, errorCode: isDeleted ? ErrorCode.none : ErrorCode.unknownGroup };
+      } catch (error) {
+        const isInUse = (error as { remoteCode?: string }).remoteCode === "DT_MQ_GROUP_IN_USE";
+        return { groupId, errorCode: isInUse ? ErrorCode.groupInUse : codeOfGroup(error) };
+      }
+    },
+    DESCRIBE_WIDTH,
+  );
+  return { results: await results };
 }
 
 /** Lists the groups of this node's share of the coordinators. Clients query every node and merge the results. */
 export async function listGroups(
   host: KafkaHost,
   { statesFilter = [] }: { readonly statesFilter?: readonly string[] },
-  { peer }: Caller,
+  { peer, memory }: Caller,
 ): Promise<object> {
   try {
     const brokers = await host.brokers();
@@ -464,21 +564,21 @@ export async function listGroups(
           coordinator,
           encodeJson,
           { group: "" },
-          decodeJson<readonly GroupDescription[]>,
+          decodeWithin(memory),
           { idempotent: true },
         ),
       ),
     );
     const open = found
-      .flat()
+      .flatMap(orRetry)
       .filter((group) => mayRead(host, peer, topicsOfGroup(group, host.topics)));
     const groups = open.map(({ group, classic, members }) => ({
       groupId: group,
       protocolType: classic?.protocolType ?? "consumer",
       state: classic?.state ?? (members.length > 0 ? "Stable" : "Empty"),
     }));
-    const isWanted = (state: string): boolean =>
-      statesFilter.length === 0 || statesFilter.includes(state);
+    const states = new Set(statesFilter);
+    const isWanted = (state: string): boolean => states.size === 0 || states.has(state);
     return { errorCode: ErrorCode.none, groups: groups.filter(({ state }) => isWanted(state)) };
   } catch (error) {
     return { errorCode: codeOfGroup(error) };

@@ -1,4 +1,5 @@
 import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
+import { pace, type Reservation } from "@dt/rpc";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
 
@@ -10,6 +11,8 @@ export interface Origin {
   readonly turn: Promise<void>;
   /** Aborted when the connection closes. */
   readonly closed: AbortSignal;
+  /** Holds the memory of the response until it is sent. */
+  readonly memory: Reservation;
 }
 
 /** The sender of a request. */
@@ -43,15 +46,53 @@ export function findOffset(host: KafkaHost, groupId: number, target: SeekTarget)
   return host.channel.call(MqCommand.find, groupId, encodeFind, target, decodeOffset, options);
 }
 
-/** Handles each partition independently. */
+/** The default number of elements of one request that are handled concurrently. */
+const WIDTH = 256;
+/** The estimated time to handle one element, in microseconds. */
+const ELEMENT_COST = 20;
+
+/** Maps the items with at most `width` calls in flight, over as many turns as needed. The calls start in order. */
+export async function mapPaced<T, R>(
+  items: readonly T[],
+  handle: (item: T) => Promise<R> | R,
+  width: number = WIDTH,
+): Promise<R[]> {
+  if (items.length <= width) {
+    return Promise.all(items.map((item) => handle(item)));
+  }
+  const results: R[] = [];
+  let next = 0;
+  let turn: Promise<void> | null = null;
+  const work = async (): Promise<void> => {
+    while (next < items.length) {
+      if (turn !== null) {
+        await turn;
+        continue;
+      }
+      const at = next++;
+      if (next % WIDTH === 0) {
+        turn = pace(WIDTH * ELEMENT_COST)?.then(() => void (turn = null)) ?? null;
+      }
+      results[at] = await handle(items[at] as T);
+    }
+  };
+  await Promise.all(Array.from({ length: width }, work));
+  return results;
+}
+
+/** Handles each partition independently, as `mapPaced` does. */
 export async function eachPartition<P, R>(
   topics: readonly TopicPart<P>[],
-  handle: (topic: string, partition: P) => Promise<R>,
+  handle: (topic: string, partition: P) => Promise<R> | R,
+  width?: number,
 ): Promise<{ name: string; partitions: R[] }[]> {
-  return Promise.all(
-    topics.map(async ({ name, partitions }) => ({
-      name,
-      partitions: await Promise.all(partitions.map((partition) => handle(name, partition))),
-    })),
+  const all = topics.flatMap(({ name, partitions }) =>
+    partitions.map((partition) => ({ name, partition })),
   );
+  const results = await mapPaced(all, ({ name, partition }) => handle(name, partition), width);
+  let end = 0;
+  return topics.map(({ name, partitions: { length } }) => {
+    end += length;
+    return { name, partitions: results.slice(end - length, end) };
+  });
 }

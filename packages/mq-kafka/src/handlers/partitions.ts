@@ -1,7 +1,14 @@
 import { decodeOffset, encodeOffset, MqCommand } from "@dt/mq";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
-import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
+import {
+  eachPartition,
+  findOffset,
+  groupOf,
+  mapPaced,
+  type Caller,
+  type TopicPart,
+} from "./handler.ts";
 
 interface CreateRequest {
   readonly topics: readonly {
@@ -20,7 +27,7 @@ export async function createPartitions(
   { peer }: Caller,
 ): Promise<object> {
   const nodeIds = new Set((await host.brokers()).map(({ nodeId }) => nodeId));
-  const results = topics.map(async ({ name, count, assignments }) => {
+  const results = mapPaced(topics, async ({ name, count, assignments }) => {
     const respond = (errorCode: ErrorCode, errorMessage: string | null): object => {
       return { name, errorCode, errorMessage };
     };
@@ -49,7 +56,7 @@ export async function createPartitions(
       return respond(codeOf(error), error instanceof Error ? error.message : null);
     }
   });
-  return { results: await Promise.all(results) };
+  return { results: await results };
 }
 
 interface DeleteRequest {

@@ -4,7 +4,7 @@ import { RaftError } from "@dt/raft";
 import type { ByteWriter } from "@dt/rpc";
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
-import { eachPartition, groupOf, type Caller, type TopicPart } from "./handler.ts";
+import { groupOf, mapPaced, type Caller, type TopicPart } from "./handler.ts";
 
 interface ProduceRequest {
   readonly transactionalId?: string | null;
@@ -16,16 +16,28 @@ interface ProduceRequest {
   }>[];
 }
 
-interface Stored {
+interface PartitionResult {
   readonly index: number;
-  readonly errorCode: ErrorCode;
-  readonly baseOffset: number;
+  errorCode: ErrorCode;
+  baseOffset: number;
   readonly logAppendTimeMs: number;
-  readonly logStartOffset: number;
+  logStartOffset: number;
+}
+
+interface Write {
+  readonly groupId: number;
+  readonly batch: Buffer;
+  readonly result: PartitionResult;
+  /** Whether the batch is the first of its partition. */
+  readonly isFirst: boolean;
 }
 
 /** The bytes of a batch that its length field does not count. */
 const HEAD_BYTES = 12;
+/** The size of a batch without records. */
+const MIN_BATCH_BYTES = 61;
+/** The most batches of one request that are in flight. */
+const WIDTH = 1024;
 
 /** Forwards the batches unchanged. Every batch is acknowledged by a quorum, even with `acks=1`. */
 export async function produce(
@@ -33,43 +45,54 @@ export async function produce(
   request: ProduceRequest,
   { peer }: Caller,
 ): Promise<object | null> {
-  const isRejected = typeof request.transactionalId === "string";
-  const responses = await eachPartition(request.topics, async (topic, { index, records }) => {
-    if (isRejected) {
-      return failed(index, ErrorCode.transactionsDenied);
-    }
-    return host.access.allows(peer, "write", topic)
-      ? store(host, topic, index, records, request.timeoutMs)
-      : failed(index, ErrorCode.topicDenied);
+  const { topics, transactionalId } = request;
+  const timeoutMs = Math.max(1, request.timeoutMs);
+  const writes: Write[] = [];
+  const responses = topics.map(({ name, partitions }) => {
+    const rejection =
+      typeof transactionalId === "string"
+        ? ErrorCode.transactionsDenied
+        : host.access.allows(peer, "write", name)
+          ? null
+          : ErrorCode.topicDenied;
+    const results = partitions.map(({ index, records }) => {
+      const groupId = groupOf(host, name, index);
+      if (rejection !== null || groupId === null) {
+        return resultOf(index, rejection ?? ErrorCode.unknownTopicOrPartition);
+      }
+      const batches = batchesOf(records);
+      const result = resultOf(
+        index,
+        batches.length === 0 ? ErrorCode.corruptMessage : ErrorCode.none,
+      );
+      batches.forEach((batch, at) => writes.push({ groupId, batch, result, isFirst: at === 0 }));
+      return result;
+    });
+    return { name, partitions: results };
   });
+  await mapPaced(writes, (write) => store(host, write, timeoutMs), WIDTH);
   return request.acks === 0 ? null : { responses };
 }
 
+/** Stores one batch and updates the result of its partition, which reports the first failure. */
 async function store(
   host: KafkaHost,
-  topic: string,
-  index: number,
-  records: Buffer | null,
+  { groupId, batch, result, isFirst }: Write,
   timeoutMs: number,
-): Promise<Stored> {
-  const groupId = groupOf(host, topic, index);
-  if (groupId === null) {
-    return failed(index, ErrorCode.unknownTopicOrPartition);
+): Promise<void> {
+  if (result.errorCode !== ErrorCode.none) {
+    return;
   }
   try {
-    const offsets = await Promise.all(
-      batchesOf(records).map((batch) => storeBatch(host, groupId, batch, Math.max(1, timeoutMs))),
-    );
-    const [baseOffset] = offsets;
-    return baseOffset === undefined
-      ? failed(index, ErrorCode.corruptMessage)
-      : {
-          ...failed(index, ErrorCode.none),
-          baseOffset,
-          logStartOffset: host.partitions.startOffset(groupId) ?? -1,
-        };
+    const offset = await storeBatch(host, groupId, batch, timeoutMs);
+    if (isFirst && result.errorCode === ErrorCode.none) {
+      result.baseOffset = offset;
+      result.logStartOffset = host.partitions.startOffset(groupId) ?? -1;
+    }
   } catch (error) {
-    return failed(index, codeOf(error));
+    if (result.errorCode === ErrorCode.none) {
+      Object.assign(result, resultOf(result.index, codeOf(error)));
+    }
   }
 }
 
@@ -103,17 +126,37 @@ function encodeBatch(writer: ByteWriter, batch: Buffer): void {
 /** Splits records into batches. Clients usually send one per partition, but may send several. */
 export function batchesOf(records: Buffer | null): readonly Buffer[] {
   const batches: Buffer[] = [];
-  const bytes = records ?? Buffer.alloc(0);
-  for (let at = 0; at + HEAD_BYTES <= bytes.length;) {
-    const end = at + HEAD_BYTES + bytes.readInt32BE(at + 8);
-    // Pass on the rest of a batch with an invalid length, so that it is rejected as a whole.
-    const isWhole = end > at && end <= bytes.length;
-    batches.push(bytes.subarray(at, isWhole ? end : bytes.length));
-    at = isWhole ? end : bytes.length;
+  for (let at = 0; records !== null && at + HEAD_BYTES <= records.length;) {
+    const end = endOfBatch(records, at);
+    batches.push(records.subarray(at, end));
+    at = end;
   }
   return batches;
 }
 
-function failed(index: number, errorCode: ErrorCode): Stored {
+/** Counts the batches of a request, and stops when there are more than `max`. */
+export function countBatches({ topics }: ProduceRequest, max: number): number {
+  let count = 0;
+  for (const { partitions } of topics) {
+    for (const { records } of partitions) {
+      for (
+        let at = 0;
+        records !== null && at + HEAD_BYTES <= records.length && count <= max;
+        count++
+      ) {
+        at = endOfBatch(records, at);
+      }
+    }
+  }
+  return count;
+}
+
+/** A batch with an invalid length extends to the end of the records, so that it is rejected as a whole. */
+function endOfBatch(records: Buffer, at: number): number {
+  const end = at + HEAD_BYTES + records.readInt32BE(at + 8);
+  return end >= at + MIN_BATCH_BYTES && end <= records.length ? end : records.length;
+}
+
+function resultOf(index: number, errorCode: ErrorCode): PartitionResult {
   return { index, errorCode, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 };
 }

@@ -1,8 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { decodeFetchReply, encodeFetch, MqCommand, timeOfMessage, type SeekTarget } from "@dt/mq";
+import { pace } from "@dt/rpc";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
+import {
+  eachPartition,
+  findOffset,
+  groupOf,
+  mapPaced,
+  type Caller,
+  type TopicPart,
+} from "./handler.ts";
+import { BUDGET_EXHAUSTED, ProtocolError } from "../protocol/protocol-error.ts";
 import { clusterOperations, NOT_ASKED, topicOperations } from "./operations.ts";
 import { readTopicConfigs, type TopicConfig } from "./topic-configs.ts";
 
@@ -15,6 +24,12 @@ interface MetadataRequest {
 
 /** Kafka's rule for topic names. */
 const NAME = /^[A-Za-z0-9._-]{1,249}$/u;
+/** The most topics that one Metadata request creates. The client's retry creates the next ones. */
+const MAX_CREATED_TOPICS = 100;
+/** The estimated heap of one partition in a Metadata response. */
+const PARTITION_BYTES = 300;
+/** A lookup by time reads a batch, so fewer of them run concurrently. */
+const LOOKUP_WIDTH = 32;
 const LATEST = -1;
 const EARLIEST = -2;
 const NO_BATCH = Buffer.alloc(0);
@@ -22,20 +37,33 @@ const NO_BATCH = Buffer.alloc(0);
 export async function metadata(
   host: KafkaHost,
   request: MetadataRequest,
-  { version, peer }: Caller,
+  { version, peer, memory }: Caller,
 ): Promise<object> {
   const { topics, allowAutoTopicCreation = true } = request;
   const isAll = topics === null || (version === 0 && topics.length === 0);
-  const names = isAll ? host.topics.all().map(({ name }) => name) : topics.map(({ name }) => name);
+  const names = [...new Set((isAll ? host.topics.all() : topics).map(({ name }) => name))];
   const brokers = await host.brokers();
-  const errorCodes = await Promise.all(
-    names.map((name) => ensure(host, peer, name, allowAutoTopicCreation)),
-  );
+  let createdCount = 0;
+  const found = await mapPaced(names, async (name) => {
+    const errorCode = checkTopic(host, peer, name, allowAutoTopicCreation);
+    const mayCreate = errorCode === null && createdCount++ < MAX_CREATED_TOPICS;
+    return {
+      name,
+      errorCode: mayCreate
+        ? await autoCreate(host, name)
+        : (errorCode ?? ErrorCode.leaderNotAvailable),
+    };
+  });
   const partitionsOf = (name: string): readonly number[] => host.topics.find(name)?.groupIds ?? [];
+  const count = names.reduce((sum, name) => sum + 1 + partitionsOf(name).length, 0);
+  if (!memory.tryGrow(count * PARTITION_BYTES) && !(await memory.grow(count * PARTITION_BYTES))) {
+    throw new ProtocolError(BUDGET_EXHAUSTED);
+  }
+  await pace(count);
   // If nodes report different leaders, a client fetches from both and receives duplicates.
   await host.findLeaders(names.flatMap(partitionsOf));
-  const described = names.map((name, at) => {
-    const errorCode = errorCodes[at];
+  await pace(count);
+  const described = await mapPaced(found, ({ name, errorCode }) => {
     const partitions = partitionsOf(name);
     return {
       name,
@@ -79,12 +107,13 @@ function partitionOf(
   };
 }
 
-async function ensure(
+/** Returns the error code of a topic, or null if the topic should be created. */
+function checkTopic(
   host: KafkaHost,
   peer: KafkaPeer,
   name: string,
   mayCreate: boolean,
-): Promise<ErrorCode> {
+): ErrorCode | null {
   if (!NAME.test(name)) {
     return ErrorCode.invalidTopic;
   }
@@ -94,9 +123,10 @@ async function ensure(
   if (!mayCreate) {
     return ErrorCode.unknownTopicOrPartition;
   }
-  if (!host.access.allows(peer, "admin", name)) {
-    return ErrorCode.topicDenied;
-  }
+  return host.access.allows(peer, "admin", name) ? null : ErrorCode.topicDenied;
+}
+
+async function autoCreate(host: KafkaHost, name: string): Promise<ErrorCode> {
   try {
     await host.createTopic({ name, partitions: 1, replicas: undefined });
     return host.topics.find(name) === null ? ErrorCode.leaderNotAvailable : ErrorCode.none;
@@ -116,43 +146,47 @@ export async function listOffsets(
   { peer }: Caller,
 ): Promise<object> {
   return {
-    topics: await eachPartition(topics, async (topic, { index, timestamp }) => {
-      const groupId = groupOf(host, topic, index);
-      const nothing = { index, timestamp: -1, offset: -1, leaderEpoch: -1 };
-      if (!host.access.allows(peer, "read", topic)) {
-        return { ...nothing, errorCode: ErrorCode.topicDenied };
-      }
-      if (groupId === null) {
-        return { ...nothing, errorCode: ErrorCode.unknownTopicOrPartition };
-      }
-      try {
-        const target = toSeekTarget(timestamp);
-        const offset = await findOffset(host, groupId, target);
-        if (typeof target === "string") {
-          return { ...nothing, offset, errorCode: ErrorCode.none };
+    topics: await eachPartition(
+      topics,
+      async (topic, { index, timestamp }) => {
+        const groupId = groupOf(host, topic, index);
+        const nothing = { index, timestamp: -1, offset: -1, leaderEpoch: -1 };
+        if (!host.access.allows(peer, "read", topic)) {
+          return { ...nothing, errorCode: ErrorCode.topicDenied };
         }
-        const { parts } = await host.channel.call(
-          MqCommand.fetch,
-          groupId,
-          encodeFetch,
-          { maxBytes: 1, waitMs: 0, parts: [{ groupId, offset }] },
-          decodeFetchReply,
-          { idempotent: true },
-        );
-        const batch = parts[0]?.bytes ?? NO_BATCH;
-        // An empty batch means that no message has this timestamp or a later one.
-        return batch.length === 0
-          ? { ...nothing, errorCode: ErrorCode.none }
-          : {
-              ...nothing,
-              timestamp: timeOfMessage(batch, offset),
-              offset,
-              errorCode: ErrorCode.none,
-            };
-      } catch (error) {
-        return { ...nothing, errorCode: codeOf(error) };
-      }
-    }),
+        if (groupId === null) {
+          return { ...nothing, errorCode: ErrorCode.unknownTopicOrPartition };
+        }
+        try {
+          const target = toSeekTarget(timestamp);
+          const offset = await findOffset(host, groupId, target);
+          if (typeof target === "string") {
+            return { ...nothing, offset, errorCode: ErrorCode.none };
+          }
+          const { parts } = await host.channel.call(
+            MqCommand.fetch,
+            groupId,
+            encodeFetch,
+            { maxBytes: 1, waitMs: 0, parts: [{ groupId, offset }] },
+            decodeFetchReply,
+            { idempotent: true },
+          );
+          const batch = parts[0]?.bytes ?? NO_BATCH;
+          // An empty batch means that no message has this timestamp or a later one.
+          return batch.length === 0
+            ? { ...nothing, errorCode: ErrorCode.none }
+            : {
+                ...nothing,
+                timestamp: timeOfMessage(batch, offset),
+                offset,
+                errorCode: ErrorCode.none,
+              };
+        } catch (error) {
+          return { ...nothing, errorCode: codeOf(error) };
+        }
+      },
+      LOOKUP_WIDTH,
+    ),
   };
 }
 
@@ -179,7 +213,7 @@ export async function createTopics(
   { topics, validateOnly }: CreateRequest,
   { peer }: Caller,
 ): Promise<object> {
-  const created = topics.map(async (wanted) => {
+  const created = mapPaced(topics, async (wanted) => {
     const { name, assignments } = wanted;
     // Assignments only determine the number of partitions and replicas. The cluster decides the placement.
     const partitions = wanted.partitions === -1 ? assignments.length || 1 : wanted.partitions;
@@ -218,7 +252,7 @@ export async function createTopics(
       return respond(codeOf(error), error instanceof Error ? error.message : null);
     }
   });
-  return { topics: await Promise.all(created) };
+  return { topics: await created };
 }
 
 interface DeleteRequest {
@@ -232,7 +266,7 @@ export async function deleteTopics(
   { peer }: Caller,
 ): Promise<object> {
   const wanted = [...names, ...topics.map(({ name }) => name)];
-  const responses = wanted.map(async (name) => {
+  const responses = mapPaced(wanted, async (name) => {
     if (!host.access.allows(peer, "admin", name ?? "")) {
       const errorMessage = "deleting a topic requires the admin permission";
       return { name, errorCode: ErrorCode.topicDenied, errorMessage };
@@ -246,7 +280,7 @@ export async function deleteTopics(
       return { name, errorCode: codeOf(error), errorMessage };
     }
   });
-  return { responses: await Promise.all(responses) };
+  return { responses: await responses };
 }
 
 function unknownTopic(): Error {

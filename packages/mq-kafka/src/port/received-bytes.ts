@@ -43,6 +43,7 @@ export class ReceivedBytes {
   #byteLength = 0;
   #lengthBytes = 0;
   #filled = 0;
+  #queuedBytes = 0;
   #pool: SlabPool | null = null;
   #memory: Buffer = NOTHING;
 
@@ -68,15 +69,38 @@ export class ReceivedBytes {
       at += count;
       if (this.#filled === this.#byteLength) {
         this.#whole.push(new ReceivedFrame(this.#pool, this.#memory, this.#byteLength));
+        this.#queuedBytes += this.#byteLength;
         this.#memory = NOTHING;
         this.#lengthBytes = 0;
       }
     }
   }
 
+  /**
+   * The memory to reserve for the request being received. An announced length counts only once the first part has
+   * arrived, so that four bytes cannot claim a large part of the budget.
+   */
+  get neededBytes(): number {
+    if (this.#lengthBytes < LENGTH_BYTES) {
+      return 0;
+    }
+    return this.#filled < FIRST_BYTES ? Math.min(this.#byteLength, FIRST_BYTES) : this.#byteLength;
+  }
+
+  /** The size of the complete requests that `next` has not returned yet. */
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
+  get hasNext(): boolean {
+    return this.#whole.length > 0;
+  }
+
   /** Returns the next complete request, or null. */
   next(): ReceivedFrame | null {
-    return this.#whole.shift() ?? null;
+    const frame = this.#whole.shift() ?? null;
+    this.#queuedBytes -= frame?.bytes.length ?? 0;
+    return frame;
   }
 
   #begin(maxBytes: number): void {

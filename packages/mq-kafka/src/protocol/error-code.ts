@@ -11,11 +11,14 @@ export const ErrorCode = {
   notLeader: 6,
   requestTimedOut: 7,
   messageTooLarge: 10,
+  offsetMetadataTooLarge: 12,
   coordinatorNotAvailable: 15,
   invalidTopic: 17,
   illegalGeneration: 22,
   inconsistentProtocol: 23,
+  invalidGroupId: 24,
   unknownMember: 25,
+  invalidSessionTimeout: 26,
   topicDenied: 29,
   invalidTimestamp: 32,
   unknownMechanism: 33,
@@ -61,6 +64,7 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
   DT_MQ_MEMBER_FENCED: ErrorCode.fencedInstance,
   DT_MQ_GROUP_IN_USE: ErrorCode.unknownMember,
   DT_MQ_GROUP_PROTOCOL: ErrorCode.inconsistentProtocol,
+  DT_MQ_REQUEST_MALFORMED: ErrorCode.invalidRequest,
   DT_MQ_GENERATION: ErrorCode.illegalGeneration,
   DT_SERVER_RIGHTS_DENIED: ErrorCode.topicDenied,
   DT_RAFT_GROUP_NOT_FOUND: ErrorCode.unknownTopicOrPartition,
@@ -68,11 +72,25 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
   DT_RPC_TOO_LARGE: ErrorCode.messageTooLarge,
 };
 
+/** Fails a request, or a part of it, with a Kafka error code. */
+export class KafkaRejection extends Error {
+  override readonly name = "KafkaRejection";
+  readonly errorCode: ErrorCode;
+
+  constructor(errorCode: ErrorCode) {
+    super(`Kafka error ${errorCode}`);
+    this.errorCode = errorCode;
+  }
+}
+
 /**
  * Converts an error to a Kafka error code. Unlisted errors other than MqError are treated as
  * transient, so the client retries.
  */
 export function codeOf(error: unknown): ErrorCode {
+  if (error instanceof KafkaRejection) {
+    return error.errorCode;
+  }
   const { code = "", remoteCode = "" } = error as { code?: string; remoteCode?: string | null };
   return (
     CODES[remoteCode ?? ""] ??

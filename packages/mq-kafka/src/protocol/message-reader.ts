@@ -1,9 +1,21 @@
 import { ProtocolError } from "./protocol-error.ts";
-import type { Field, FieldType, Scalar } from "./schema.ts";
+import { defaultOf, type Field, type FieldType, type Scalar } from "./schema.ts";
 
-const MAX_ELEMENTS = 1_000_000;
+/** The most array elements, tagged fields and record batches in one request, at all levels together. */
+export const MAX_ELEMENTS = 100_000;
+/** Kafka's limit for one string. */
+export const MAX_STRING_BYTES = 0x7fff;
+/** The limit for all strings of one request. */
+const MAX_TEXT_BYTES = 8 << 20;
 
-/** Decodes Kafka protocol types from buf[pos, end). Throws a ProtocolError for a truncated message. */
+/** The request has more elements than the reader allows. */
+export class TooManyElements extends ProtocolError {
+  constructor(maxElements: number) {
+    super(`a request has more than ${maxElements} elements`);
+  }
+}
+
+/** Decodes Kafka protocol types from buf[pos, end). Throws a ProtocolError for an invalid message. */
 export class MessageReader {
   readonly #buf: Buffer;
   #pos: number;
@@ -11,8 +23,19 @@ export class MessageReader {
   readonly #version: number;
   /** Flexible versions have compact lengths and may have unknown tagged fields. */
   readonly #isFlexible: boolean;
+  readonly #maxElements: number;
+  #elementCount = 0;
+  #textBytes = 0;
 
-  constructor(buf: Buffer, pos: number, end: number, version: number, isFlexible: boolean) {
+  constructor(
+    buf: Buffer,
+    pos: number,
+    end: number,
+    version: number,
+    isFlexible: boolean,
+    maxElements: number = MAX_ELEMENTS,
+  ) {
+    this.#maxElements = maxElements;
     this.#buf = buf;
     this.#pos = pos;
     this.#end = end;
@@ -20,11 +43,29 @@ export class MessageReader {
     this.#isFlexible = isFlexible;
   }
 
+  /** An estimate of the heap that the decoded strings use. */
+  get textBytes(): number {
+    return 2 * this.#textBytes;
+  }
+
+  get elementCount(): number {
+    return this.#elementCount;
+  }
+
+  /** Counts elements toward the limit, before they are allocated. */
+  count(elements: number): void {
+    this.#elementCount += elements;
+    if (this.#elementCount > this.#maxElements) {
+      throw new TooManyElements(this.#maxElements);
+    }
+  }
+
+  /** A null in a field that is not nullable is read as an empty value. */
   message(fields: readonly Field[]): Record<string, unknown> {
     const message: Record<string, unknown> = {};
-    for (const { name, type, first, last } of fields) {
+    for (const { name, type, isNullable, first, last } of fields) {
       if (this.#version >= first && this.#version <= last) {
-        message[name] = this.#value(type);
+        message[name] = this.#value(type) ?? (isNullable ? null : defaultOf(type));
       }
     }
     if (this.#isFlexible) {
@@ -34,7 +75,9 @@ export class MessageReader {
   }
 
   skipTags(): void {
-    for (let left = this.#uvarint(); left > 0; left--) {
+    const count = this.#uvarint();
+    this.count(count);
+    for (let left = count; left > 0; left--) {
       this.#uvarint();
       this.#take(this.#uvarint());
     }
@@ -48,14 +91,15 @@ export class MessageReader {
     if (count < 0) {
       return null;
     }
-    if (count > MAX_ELEMENTS || count > this.#end - this.#pos) {
+    if (count > this.#end - this.#pos) {
       throw new ProtocolError(
         `an array of ${count} elements is too long; ${this.#end - this.#pos} bytes remain`,
       );
     }
+    this.count(count);
     const { of } = type;
     return Array.from({ length: count }, () =>
-      typeof of === "string" ? this.#scalar(of) : this.message(of),
+      typeof of === "string" ? (this.#scalar(of) ?? "") : this.message(of),
     );
   }
 
@@ -80,13 +124,23 @@ export class MessageReader {
       }
       case "string": {
         const length = this.#isFlexible ? this.#uvarint() - 1 : buf.readInt16BE(this.#take(2));
-        return length < 0 ? null : buf.toString("utf8", this.#take(length), this.#pos);
+        return length < 0 ? null : this.#string(length);
       }
       case "bytes": {
         const length = this.#isFlexible ? this.#uvarint() - 1 : buf.readInt32BE(this.#take(4));
         return length < 0 ? null : buf.subarray(this.#take(length), this.#pos);
       }
     }
+  }
+
+  #string(length: number): string {
+    this.#textBytes += length;
+    if (length > MAX_STRING_BYTES || this.#textBytes > MAX_TEXT_BYTES) {
+      throw new ProtocolError(
+        `a string exceeds ${MAX_STRING_BYTES} bytes, or all strings exceed ${MAX_TEXT_BYTES} bytes`,
+      );
+    }
+    return this.#buf.toString("utf8", this.#take(length), this.#pos);
   }
 
   #uvarint(): number {

@@ -1,12 +1,28 @@
-import type { Field, FieldType, Scalar } from "./schema.ts";
+import { pace } from "@dt/rpc";
+import { MAX_STRING_BYTES } from "./message-reader.ts";
+import { defaultOf, type Field, type FieldType, type Scalar } from "./schema.ts";
+
+/** The array elements that are encoded before `finish`, and then in each slice. */
+const FIRST_ELEMENTS = 200;
+const SLICE_ELEMENTS = 4000;
+
+/** The elements of an array that a later slice encodes. */
+interface Remainder {
+  readonly of: Scalar | readonly Field[];
+  readonly items: readonly unknown[];
+  readonly from: number;
+}
 
 /** Encodes Kafka protocol messages as a list of buffers, so that large fields are not copied. */
 export class MessageWriter {
   readonly #version: number;
   readonly #isFlexible: boolean;
-  readonly #parts: Buffer[] = [];
+  readonly #parts: (Buffer | Remainder)[] = [];
   #buf: Buffer = Buffer.allocUnsafe(512);
+  /** The bytes of `#buf` before this offset are already in `#parts`. */
+  #start = 0;
   #pos = 0;
+  #elementsLeft = FIRST_ELEMENTS;
 
   constructor(version: number, isFlexible: boolean) {
     this.#version = version;
@@ -34,8 +50,36 @@ export class MessageWriter {
     this.#pos = this.#buf.writeInt32BE(value, this.#pos);
   }
 
-  finish(): readonly Buffer[] {
-    return [...this.#parts, this.#buf.subarray(0, this.#pos)];
+  /** Encodes the rest of long arrays in slices, and resolves with the whole message. */
+  async finish(): Promise<readonly Buffer[]> {
+    const buffers: Buffer[] = [];
+    const stack = this.#takeParts();
+    for (let part = stack.pop(); part !== undefined; part = stack.pop()) {
+      if (Buffer.isBuffer(part)) {
+        buffers.push(part);
+        continue;
+      }
+      if (this.#elementsLeft === 0) {
+        await pace(SLICE_ELEMENTS);
+        this.#elementsLeft = SLICE_ELEMENTS;
+      }
+      this.#elements(part.of, part.items, part.from);
+      stack.push(...this.#takeParts());
+    }
+    return buffers;
+  }
+
+  /** Returns the parts in reverse order. */
+  #takeParts(): (Buffer | Remainder)[] {
+    this.#endPart();
+    return this.#parts.splice(0).toReversed();
+  }
+
+  #endPart(): void {
+    if (this.#pos > this.#start) {
+      this.#parts.push(this.#buf.subarray(this.#start, this.#pos));
+      this.#start = this.#pos;
+    }
   }
 
   #value(type: FieldType, value: unknown): void {
@@ -45,11 +89,23 @@ export class MessageWriter {
     }
     const items = value as readonly unknown[] | null;
     this.#length(items === null ? -1 : items.length, 4);
-    for (const item of items ?? []) {
-      if (typeof type.of === "string") {
-        this.#scalar(type.of, item);
+    if (items !== null) {
+      this.#elements(type.of, items, 0);
+    }
+  }
+
+  #elements(of: Remainder["of"], items: readonly unknown[], from: number): void {
+    for (let at = from; at < items.length; at++) {
+      if (this.#elementsLeft === 0) {
+        this.#endPart();
+        this.#parts.push({ of, items, from: at });
+        return;
+      }
+      this.#elementsLeft--;
+      if (typeof of === "string") {
+        this.#scalar(of, items[at]);
       } else {
-        this.message(type.of, item as Record<string, unknown>);
+        this.message(of, items[at] as Record<string, unknown>);
       }
     }
   }
@@ -79,7 +135,12 @@ export class MessageWriter {
         this.#pos += this.#buf.write((value as string).padStart(32, "0"), this.#pos, "hex");
         return;
       case "string": {
-        const bytes = value === null ? null : Buffer.from(value as string);
+        // An error message that quotes the request may exceed the limit.
+        const whole = value === null ? null : Buffer.from(value as string);
+        const bytes =
+          whole !== null && whole.length > MAX_STRING_BYTES
+            ? whole.subarray(0, MAX_STRING_BYTES)
+            : whole;
         this.#length(bytes === null ? -1 : bytes.length, 2);
         this.#bytes(bytes);
         return;
@@ -107,9 +168,8 @@ export class MessageWriter {
       return;
     }
     if (bytes.length > 4096) {
-      this.#parts.push(this.#buf.subarray(0, this.#pos), bytes);
-      this.#buf = Buffer.allocUnsafe(512);
-      this.#pos = 0;
+      this.#endPart();
+      this.#parts.push(bytes);
       return;
     }
     this.#room(bytes.length);
@@ -128,20 +188,10 @@ export class MessageWriter {
 
   #room(count: number): void {
     if (this.#pos + count > this.#buf.length) {
-      this.#parts.push(this.#buf.subarray(0, this.#pos));
+      this.#endPart();
       this.#buf = Buffer.allocUnsafe(Math.max(4096, count));
+      this.#start = 0;
       this.#pos = 0;
     }
   }
-}
-
-function defaultOf(type: FieldType): unknown {
-  if (type.kind === "array") {
-    return [];
-  }
-  return type.scalar === "string" || type.scalar === "uuid"
-    ? ""
-    : type.scalar === "bytes"
-      ? Buffer.alloc(0)
-      : 0;
 }

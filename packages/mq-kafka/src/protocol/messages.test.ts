@@ -29,27 +29,31 @@ function sample(fields: readonly Field[], version: number): Record<string, unkno
   );
 }
 
-function bytesOf(fields: readonly Field[], version: number, isFlexible: boolean): Buffer {
+async function bytesOf(
+  fields: readonly Field[],
+  version: number,
+  isFlexible: boolean,
+): Promise<Buffer> {
   const writer = new MessageWriter(version, isFlexible);
   writer.message(fields, sample(fields, version));
-  return Buffer.concat(writer.finish());
+  return Buffer.concat(await writer.finish());
 }
 
 describe.each(Object.values(Apis) as Api[])(
   "$name",
   ({ first, last, flexible, request, response }) => {
-    test("round-trips in every version", () => {
+    test("round-trips in every version", async () => {
       for (let version = first; version <= last; version++) {
         for (const fields of [request, response]) {
-          const bytes = bytesOf(fields, version, version >= flexible);
+          const bytes = await bytesOf(fields, version, version >= flexible);
           const reader = new MessageReader(bytes, 0, bytes.length, version, version >= flexible);
           expect(reader.message(fields)).toEqual(sample(fields, version));
         }
       }
     });
 
-    test("is rejected when truncated", () => {
-      const bytes = bytesOf(request, last, last >= flexible);
+    test("is rejected when truncated", async () => {
+      const bytes = await bytesOf(request, last, last >= flexible);
       for (let length = 0; length < Math.min(bytes.length, 200); length++) {
         const reader = new MessageReader(bytes, 0, length, last, last >= flexible);
         expect(() => reader.message(request)).toThrow("DT_KAFKA_PROTOCOL");

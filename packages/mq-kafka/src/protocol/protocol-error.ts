@@ -7,3 +7,6 @@ export class ProtocolError extends Error {
     super(`DT_KAFKA_PROTOCOL: ${reason}`);
   }
 }
+
+/** The reason for closing a connection that cannot get memory. Clients reconnect and retry. */
+export const BUDGET_EXHAUSTED = "the node's memory budget is exhausted";

@@ -81,3 +81,15 @@ function readType(type: string, line: string, lines: string[]): FieldType {
   }
   return isArray ? { kind: "array", of: scalar } : { kind: "scalar", scalar };
 }
+
+/** Returns the empty value of a type. */
+export function defaultOf(type: FieldType): unknown {
+  if (type.kind === "array") {
+    return [];
+  }
+  return type.scalar === "string" || type.scalar === "uuid"
+    ? ""
+    : type.scalar === "bytes"
+      ? Buffer.alloc(0)
+      : 0;
+}
