@@ -1,10 +1,15 @@
+import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { pace } from "@dt/rpc";
 import type protobuf from "protobufjs";
-import { EtcdError, GrpcStatus, toEtcdError } from "../protocol/etcd-error.ts";
-import { readJson, writeJson } from "../protocol/json.ts";
-import type { Plain } from "../protocol/messages.ts";
+import { EtcdError, GrpcStatus, rejected, toEtcdError } from "../protocol/etcd-error.ts";
+import { readJson } from "../protocol/json.ts";
+import { parseBody } from "../protocol/json-body.ts";
+import { MAX_VALUES, type Plain } from "../protocol/messages.ts";
+import type { EtcdResponse } from "../protocol/sliced-response.ts";
 import { ETCD_VERSION } from "../services/cluster.ts";
-import type { EtcdOrigin } from "../services/auth.ts";
+import { endOf, type EtcdOrigin } from "../services/auth.ts";
 import {
   call,
   JSON_METHODS,
@@ -19,15 +24,137 @@ import { rejectUnsupported } from "../services/unsupported.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
 import { MAX_REQUEST_BYTES } from "./grpc-frames.ts";
-import { whenWritable } from "./when-writable.ts";
+import { RequestMemory } from "./request-memory.ts";
+import { ResponseWriter } from "./response-writer.ts";
 
-/** Serves one JSON request. */
+/** Base64 makes a request larger than its protobuf form. */
+const MAX_BODY_BYTES = 2 * MAX_REQUEST_BYTES;
+/** A connection is closed if more requests wait for an earlier one. Node does not stop reading them. */
+const MAX_PIPELINED = 1000;
+/** The estimated time of a request in microseconds, without parsing. */
+const REQUEST_COST = 30;
+const WATCH_PATH = "/v3/watch";
+const OBSERVE_PATH = "/v3/election/observe";
+const KEEP_ALIVE_PATH = "/v3/lease/keepalive";
+
+const pipelined = new WeakMap<Socket, number>();
+
+/** The body and the responses of one HTTP request. */
+class JsonCall {
+  readonly origin: EtcdOrigin;
+  readonly requestMemory: RequestMemory;
+  readonly writer: ResponseWriter;
+  readonly #request: IncomingMessage;
+  readonly #response: ServerResponse;
+
+  constructor(request: IncomingMessage, response: ServerResponse) {
+    const { socket, headers } = request;
+    const abort = (): void => void socket.destroy();
+    this.#request = request;
+    this.#response = response;
+    this.requestMemory = new RequestMemory(response, abort);
+    this.writer = new ResponseWriter(response, abort);
+    const token = headers.authorization ?? "";
+    this.origin = { socket, token, response, memory: this.writer.memory };
+  }
+
+  /** Resolves with the messages of the body, of which there is at least one. */
+  async read(type: protobuf.Type): Promise<Plain[]> {
+    const body = await this.#readBody();
+    await this.requestMemory.hold(body.length);
+    await pace(REQUEST_COST + Math.min(body.length, 2 * MAX_VALUES) / 10 + body.length / 100);
+    // A lock request or a stream may be idle indefinitely.
+    this.#request.socket.setTimeout(0);
+    return parseBody(body).map((value) => readJson(type, value));
+  }
+
+  async #readBody(): Promise<Buffer> {
+    const announced = Number(this.#request.headers["content-length"] ?? MAX_BODY_BYTES);
+    let body: Buffer = Buffer.alloc(0);
+    let length = 0;
+    for await (const each of this.#request.iterator({ destroyOnReturn: false })) {
+      const chunk = each as Buffer;
+      if (announced > MAX_BODY_BYTES || length + chunk.length > MAX_BODY_BYTES) {
+        throw rejected("request is too large");
+      }
+      if (length === 0) {
+        body = chunk;
+      } else {
+        // One growing buffer, because a list of tiny chunks would take far more memory than their bytes.
+        if (length + chunk.length > body.length) {
+          body = Buffer.concat([body], Math.min(announced, 4 * (length + chunk.length)));
+        }
+        chunk.copy(body, length);
+      }
+      length += chunk.length;
+      if (length < announced) {
+        await this.requestMemory.expect(chunk.length, announced);
+      }
+    }
+    return body.subarray(0, length);
+  }
+
+  /** Sends the only response. */
+  async respond(type: protobuf.Type, message: EtcdResponse): Promise<void> {
+    const begin = (length: number | null): void => this.#begin(length);
+    await this.writer.sendJson(type, message, begin, ["", ""]);
+    this.#response.end();
+  }
+
+  /** From here on, errors are sent as a line of the stream. */
+  beginStream(): void {
+    this.#begin(null);
+  }
+
+  /** Sends one line of a stream, and resolves when the stream can accept more. */
+  sendLine(type: protobuf.Type, message: EtcdResponse): Promise<void> {
+    return this.writer.sendJson(type, message, () => this.#begin(null), ['{"result":', "}\n"]);
+  }
+
+  #begin(length: number | null): void {
+    if (!this.#response.headersSent) {
+      const sized = length === null ? {} : { "content-length": length };
+      this.#response.writeHead(200, { "content-type": "application/json", ...sized });
+    }
+  }
+
+  fail(error: unknown): void {
+    const response = this.#response;
+    const { message, status, httpStatus } = toEtcdError(error);
+    const body = { error: message, message, code: status };
+    if (this.writer.isPartial) {
+      // The client must not mistake the part for the whole response.
+      response.destroy();
+    } else if (!response.headersSent) {
+      send(response, httpStatus, body);
+    } else if (!response.writableEnded) {
+      response.end(`${JSON.stringify({ error: body })}\n`);
+    }
+  }
+}
+
+/** Serves one JSON request. Pipelined requests are handled one at a time. */
 export async function serveJson(
   store: EtcdStore,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   response.on("error", () => {});
+  const { socket } = request;
+  if (response.socket === null) {
+    const count = (pipelined.get(socket) ?? 0) + 1;
+    pipelined.set(socket, count);
+    if (count > MAX_PIPELINED) {
+      socket.destroy();
+      return;
+    }
+    await once(response, "socket");
+    pipelined.set(socket, (pipelined.get(socket) ?? 1) - 1);
+  }
+  if (socket.destroyed) {
+    return;
+  }
+  const json = new JsonCall(request, response);
   try {
     // /v3beta/ is an alias of /v3/.
     const path = (request.url ?? "").replace(/^\/v3beta\//u, "/v3/").replace(/\?.*$/u, "");
@@ -36,116 +163,95 @@ export async function serveJson(
     } else if (request.method === "GET" && path === "/health") {
       const { leaderId } = await store.host.status();
       send(response, leaderId === 0 ? 503 : 200, { health: String(leaderId !== 0) });
-    } else if (path === "/v3/watch") {
-      await serveWatch(store, request, response);
-    } else if (path === "/v3/election/observe") {
-      await serveLeaders(store, request, response);
+    } else if (request.method !== "POST" && isEndpoint(path)) {
+      const message = "Method Not Allowed";
+      response.setHeader("allow", "POST");
+      send(response, 405, { error: message, message, code: GrpcStatus.unimplemented });
+    } else if (path === WATCH_PATH) {
+      await serveWatch(store, json);
+    } else if (path === OBSERVE_PATH) {
+      await serveLeaders(store, json);
+    } else if (path === KEEP_ALIVE_PATH) {
+      await serveKeepAlive(store, json, response);
     } else {
-      await serveMethod(store, path, request, response);
+      await serveMethod(store, path, json);
     }
   } catch (error) {
-    const { message, status, httpStatus } = toEtcdError(error);
-    const body = { error: message, message, code: status };
-    if (response.headersSent) {
-      response.end(`${JSON.stringify({ error: body })}\n`);
-    } else {
-      send(response, httpStatus, body);
-    }
+    json.fail(error);
   }
+  json.requestMemory.release();
+  json.writer.finish();
+  // Discard the rest of a rejected body.
+  request.resume();
 }
 
-async function serveMethod(
-  store: EtcdStore,
-  path: string,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
-  const isKeepAlive = path === "/v3/lease/keepalive";
-  const method = isKeepAlive ? KEEP_ALIVE : JSON_METHODS.get(path);
+function isEndpoint(path: string): boolean {
+  return JSON_METHODS.has(path) || [WATCH_PATH, OBSERVE_PATH, KEEP_ALIVE_PATH].includes(path);
+}
+
+async function serveMethod(store: EtcdStore, path: string, json: JsonCall): Promise<void> {
+  const method = JSON_METHODS.get(path);
   if (method === undefined) {
     rejectUnsupported(path);
     throw new EtcdError(GrpcStatus.notFound, "Not Found");
   }
-  const message = readJson(method.request, await readBody(request));
-  // A lock request may wait indefinitely.
-  request.socket.setTimeout(0);
-  const result = writeJson(
-    method.response,
-    await call(method, store, message, originOf(request, response)),
-  );
-  send(response, 200, isKeepAlive ? { result: result } : result);
+  const [message = {}, ...others] = await json.read(method.request);
+  if (others.length > 0) {
+    throw new EtcdError(GrpcStatus.invalid, "the request body has more than one JSON value");
+  }
+  if (method.mayWait === true) {
+    json.requestMemory.mayWait();
+  }
+  await json.respond(method.response, await call(method, store, message, json.origin));
 }
 
-async function serveWatch(
+async function serveKeepAlive(
   store: EtcdStore,
-  request: IncomingMessage,
+  json: JsonCall,
   response: ServerResponse,
 ): Promise<void> {
-  const message = readJson(WATCH_REQUEST, await readBody(request));
-  const sendResult = beginStream(request, response, WATCH_RESPONSE);
-  const session = new WatchSession(store, originOf(request, response), sendResult);
-  const closed = new Promise((resolve) => {
-    response.once("close", resolve);
-  });
+  for (const message of await json.read(KEEP_ALIVE.request)) {
+    await pace(REQUEST_COST);
+    if (!response.destroyed) {
+      await json.sendLine(KEEP_ALIVE.response, await call(KEEP_ALIVE, store, message, json.origin));
+    }
+  }
+  response.end();
+}
+
+async function serveWatch(store: EtcdStore, json: JsonCall): Promise<void> {
+  const messages = await json.read(WATCH_REQUEST);
+  const sendLine = (message: EtcdResponse): Promise<void> => json.sendLine(WATCH_RESPONSE, message);
+  const session = new WatchSession(store, json.origin, sendLine, (error) => json.fail(error));
+  const closed = endOf(json.origin);
+  closed.addEventListener("abort", () => session.close());
+  json.beginStream();
   try {
-    await session.take(message);
-    await closed;
+    // Remove each message from the list, because the stream outlives the reservation for its body.
+    for (
+      let message = messages.shift();
+      message !== undefined && !closed.aborted;
+      message = messages.shift()
+    ) {
+      await pace(REQUEST_COST);
+      await session.take(message);
+    }
+    json.requestMemory.release();
+    if (!closed.aborted) {
+      await once(closed, "abort");
+    }
   } finally {
     session.close();
   }
 }
 
-async function serveLeaders(
-  store: EtcdStore,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
-  const message = readJson(LEADER_REQUEST, await readBody(request));
-  const origin = originOf(request, response);
-  await serveObserver(store, message, origin, beginStream(request, response, LEADER_RESPONSE));
-}
-
-/** Returns a function that sends one response and resolves when the stream can accept more. */
-function beginStream(
-  request: IncomingMessage,
-  response: ServerResponse,
-  type: protobuf.Type,
-): (result: Plain) => Promise<void> {
-  // The stream may be idle for a long time.
-  request.socket.setTimeout(0);
-  response.writeHead(200, { "content-type": "application/json" });
-  return async (result) => {
-    const line = JSON.stringify({ result: writeJson(type, result) });
-    if (!response.write(`${line}\n`)) {
-      await whenWritable(response);
-    }
-  };
-}
-
-function originOf({ socket, headers }: IncomingMessage, response: ServerResponse): EtcdOrigin {
-  return { socket, token: headers.authorization ?? "", response };
-}
-
-async function readBody(request: IncomingMessage): Promise<unknown> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request) {
-    bytes += (chunk as Buffer).length;
-    if (bytes > 2 * MAX_REQUEST_BYTES) {
-      throw new EtcdError(GrpcStatus.invalid, "etcdserver: request is too large");
-    }
-    chunks.push(chunk as Buffer);
-  }
-  const text = Buffer.concat(chunks).toString();
-  try {
-    return text.trim() === "" ? {} : JSON.parse(text);
-  } catch (cause) {
-    throw new EtcdError(
-      GrpcStatus.invalid,
-      `the request body is not valid JSON: ${String(cause)}`,
-      { cause },
-    );
-  }
+async function serveLeaders(store: EtcdStore, json: JsonCall): Promise<void> {
+  const [message = {}] = await json.read(LEADER_REQUEST);
+  json.requestMemory.mayWait();
+  json.beginStream();
+  await serveObserver(store, message, json.origin, (leader) =>
+    json.sendLine(LEADER_RESPONSE, leader),
+  );
 }
 
 function send(response: ServerResponse, status: number, body: Plain): void {

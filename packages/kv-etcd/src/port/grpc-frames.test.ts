@@ -3,7 +3,7 @@ import { GrpcFrames, MAX_REQUEST_BYTES, toFrame } from "./grpc-frames.ts";
 
 it("reassembles messages from chunks of any size", () => {
   const messages = ["", "a", "b".repeat(300)].map((text) => Buffer.from(text));
-  const bytes = Buffer.concat(messages.map(toFrame));
+  const bytes = Buffer.concat(messages.map((message) => toFrame(message)));
   for (const size of [1, 2, 7, bytes.length]) {
     const frames = new GrpcFrames();
     const found: string[] = [];

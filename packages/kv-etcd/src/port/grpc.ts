@@ -1,7 +1,11 @@
+import { once } from "node:events";
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import { pace } from "@dt/rpc";
+import type protobuf from "protobufjs";
 import { EtcdError, GrpcStatus, NO_LEADER, toEtcdError } from "../protocol/etcd-error.ts";
-import { decodeMessage, encodeMessage, type Plain } from "../protocol/messages.ts";
-import type { EtcdOrigin } from "../services/auth.ts";
+import { decodeMessage, MAX_VALUES, type Plain } from "../protocol/messages.ts";
+import type { EtcdResponse } from "../protocol/sliced-response.ts";
+import { endOf, type EtcdOrigin } from "../services/auth.ts";
 import {
   call,
   GRPC_METHODS,
@@ -11,13 +15,13 @@ import {
   serveObserver,
   WATCH_REQUEST,
   WATCH_RESPONSE,
-  type Method,
 } from "../services/methods.ts";
 import { rejectUnsupported } from "../services/unsupported.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
-import { GrpcFrames, toFrame } from "./grpc-frames.ts";
-import { whenWritable } from "./when-writable.ts";
+import { GrpcFrames } from "./grpc-frames.ts";
+import { RequestMemory } from "./request-memory.ts";
+import { ResponseWriter } from "./response-writer.ts";
 import type { EtcdHost } from "../etcd-host.ts";
 
 const CHECK_INTERVAL_MS = 1000;
@@ -41,6 +45,65 @@ function watchLeader(host: EtcdHost, onLost: () => void): () => void {
 }
 
 const TYPE = "application/grpc";
+/** The estimated time of a request in microseconds, without decoding. */
+const REQUEST_COST = 30;
+
+/** The messages of one call in both directions. */
+class GrpcCall {
+  readonly stream: ServerHttp2Stream;
+  readonly writer: ResponseWriter;
+  readonly requestMemory: RequestMemory;
+
+  constructor(stream: ServerHttp2Stream) {
+    // Destroying discards unsent data, for which a graceful close would wait.
+    const abort = (): void => void stream.destroy(new Error("the client is too slow"));
+    this.stream = stream;
+    this.writer = new ResponseWriter(stream, abort);
+    this.requestMemory = new RequestMemory(stream, abort);
+  }
+
+  /** Yields the requests. Each counts in the memory budget until the next one is requested. */
+  async *requests(type: protobuf.Type): AsyncGenerator<Plain> {
+    const memory = this.requestMemory;
+    const frames = new GrpcFrames();
+    for await (const chunk of this.stream.iterator({ destroyOnReturn: false })) {
+      for (const message of frames.add(chunk as Buffer)) {
+        await memory.hold(message.length);
+        await pace(
+          REQUEST_COST + Math.min(message.length, MAX_VALUES) / 10 + message.length / 1000,
+        );
+        yield decodeMessage(type, message);
+        memory.release();
+      }
+      if (frames.neededBytes > 0) {
+        await memory.expect((chunk as Buffer).length, frames.neededBytes);
+      }
+    }
+  }
+
+  async send(type: protobuf.Type, response: EtcdResponse): Promise<void> {
+    const { stream } = this;
+    await this.writer.sendGrpc(type, response, () => {
+      if (!stream.headersSent && !isOver(stream)) {
+        stream.respond({ ":status": 200, "content-type": TYPE }, { waitForTrailers: true });
+      }
+    });
+  }
+
+  /** Ends the call with a status, unless it has ended. */
+  finish(status: number, message: string): void {
+    this.requestMemory.release();
+    finish(this.stream, status, message);
+    // Discard the rest of the request, so that the stream can close.
+    this.stream.resume();
+    this.writer.finish();
+  }
+
+  fail(error: unknown): void {
+    const { status, message } = toEtcdError(error);
+    this.finish(status, message);
+  }
+}
 
 /** Serves one gRPC call. */
 export async function serveGrpc(
@@ -56,6 +119,7 @@ export async function serveGrpc(
     stream.respond({ ":status": 415 }, { endStream: true });
     return;
   }
+  const grpc = new GrpcCall(stream);
   try {
     const socket = stream.session?.socket;
     if (socket === undefined) {
@@ -64,11 +128,11 @@ export async function serveGrpc(
     if (headers["hasleader"] === "true") {
       await onlyWithLeader(store, stream);
     }
-    await route(store, stream, path, { socket, token: String(token), response: stream });
-    finish(stream, 0, "");
+    const origin = { socket, token: String(token), response: stream, memory: grpc.writer.memory };
+    await route(store, grpc, path, origin);
+    grpc.finish(0, "");
   } catch (error) {
-    const { status, message } = toEtcdError(error);
-    finish(stream, status, message);
+    grpc.fail(error);
   }
 }
 
@@ -89,21 +153,22 @@ async function onlyWithLeader(store: EtcdStore, stream: ServerHttp2Stream): Prom
 
 async function route(
   store: EtcdStore,
-  stream: ServerHttp2Stream,
+  grpc: GrpcCall,
   path: string,
   origin: EtcdOrigin,
 ): Promise<void> {
   const method = GRPC_METHODS.get(path);
   if (path === "/etcdserverpb.Watch/Watch") {
-    await serveWatches(store, stream, origin);
+    await serveWatches(store, grpc, origin);
   } else if (path === "/etcdserverpb.Lease/LeaseKeepAlive") {
-    for await (const message of messagesOf(stream)) {
-      await write(stream, await run(KEEP_ALIVE, store, message, origin));
+    for await (const request of grpc.requests(KEEP_ALIVE.request)) {
+      await grpc.send(KEEP_ALIVE.response, await call(KEEP_ALIVE, store, request, origin));
     }
   } else if (path === "/v3electionpb.Election/Observe") {
-    for await (const message of messagesOf(stream)) {
-      await serveObserver(store, decode(LEADER_REQUEST, message), origin, (response) =>
-        write(stream, encodeMessage(LEADER_RESPONSE, response)),
+    for await (const request of grpc.requests(LEADER_REQUEST)) {
+      grpc.requestMemory.mayWait();
+      await serveObserver(store, request, origin, (response) =>
+        grpc.send(LEADER_RESPONSE, response),
       );
       return;
     }
@@ -111,66 +176,31 @@ async function route(
     rejectUnsupported(path);
     throw new EtcdError(GrpcStatus.unimplemented, `unknown method ${path}`);
   } else {
-    for await (const message of messagesOf(stream)) {
-      await write(stream, await run(method, store, message, origin));
+    for await (const request of grpc.requests(method.request)) {
+      if (method.mayWait === true) {
+        grpc.requestMemory.mayWait();
+      }
+      await grpc.send(method.response, await call(method, store, request, origin));
       return;
     }
   }
 }
 
-async function serveWatches(
-  store: EtcdStore,
-  stream: ServerHttp2Stream,
-  origin: EtcdOrigin,
-): Promise<void> {
-  const session = new WatchSession(store, origin, (response) =>
-    write(stream, encodeMessage(WATCH_RESPONSE, response)),
-  );
-  stream.once("close", () => session.close());
+async function serveWatches(store: EtcdStore, grpc: GrpcCall, origin: EtcdOrigin): Promise<void> {
+  const send = (response: EtcdResponse): Promise<void> => grpc.send(WATCH_RESPONSE, response);
+  const session = new WatchSession(store, origin, send, (error) => grpc.fail(error));
+  const closed = endOf(origin);
+  closed.addEventListener("abort", () => session.close());
   try {
-    for await (const message of messagesOf(stream)) {
-      await session.take(decode(WATCH_REQUEST, message));
+    for await (const request of grpc.requests(WATCH_REQUEST)) {
+      await session.take(request);
+    }
+    // As in etcd, the watches continue after the client has closed its side of the stream.
+    if (session.hasWatches && !closed.aborted) {
+      await once(closed, "abort");
     }
   } finally {
     session.close();
-  }
-}
-
-async function run(
-  method: Method,
-  store: EtcdStore,
-  message: Buffer,
-  origin: EtcdOrigin,
-): Promise<Uint8Array> {
-  const response = await call(method, store, decode(method.request, message), origin);
-  return encodeMessage(method.response, response);
-}
-
-function decode(type: Method["request"], message: Buffer): Plain {
-  try {
-    return decodeMessage(type, message);
-  } catch (cause) {
-    throw new EtcdError(GrpcStatus.internal, `the message is not a valid ${type.name}`, { cause });
-  }
-}
-
-async function* messagesOf(stream: ServerHttp2Stream): AsyncGenerator<Buffer> {
-  const frames = new GrpcFrames();
-  for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
-    yield* frames.add(chunk as Buffer);
-  }
-}
-
-/** Resolves when the stream can accept more. */
-async function write(stream: ServerHttp2Stream, message: Uint8Array): Promise<void> {
-  if (isOver(stream)) {
-    return;
-  }
-  if (!stream.headersSent) {
-    stream.respond({ ":status": 200, "content-type": TYPE }, { waitForTrailers: true });
-  }
-  if (!stream.write(toFrame(message))) {
-    await whenWritable(stream);
   }
 }
 
@@ -180,7 +210,7 @@ function isOver(stream: ServerHttp2Stream): boolean {
 }
 
 function finish(stream: ServerHttp2Stream, status: number, message: string): void {
-  if (isOver(stream)) {
+  if (isOver(stream) || stream.writableEnded) {
     return;
   }
   const trailers = {

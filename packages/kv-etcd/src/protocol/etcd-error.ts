@@ -30,13 +30,19 @@ const HTTP_STATUS: Readonly<Record<GrpcStatus, number>> = {
   [GrpcStatus.unauthenticated]: 401,
 };
 
+/** A message may quote the request, and has to fit in an HTTP/2 header. */
+const MAX_MESSAGE_LENGTH = 500;
+
 /** An error that is sent to an etcd client. Clients match on etcd's exact message texts. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly status: GrpcStatus;
 
   constructor(status: GrpcStatus, message: string, options?: ErrorOptions) {
-    super(message, options);
+    super(
+      message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH)}...` : message,
+      options,
+    );
     this.status = status;
   }
 
@@ -51,6 +57,14 @@ export const NO_LEADER = "etcdserver: no leader";
 
 export function rejected(text: string): EtcdError {
   return new EtcdError(GrpcStatus.invalid, `etcdserver: ${text}`);
+}
+
+/** Client libraries retry `Unavailable`, but not etcd's own "too many requests". */
+export function budgetExhausted(outcome: string): EtcdError {
+  return new EtcdError(
+    GrpcStatus.unavailable,
+    `etcdserver: the node's memory budget is exhausted; ${outcome}`,
+  );
 }
 
 const REJECTIONS: Readonly<Record<string, readonly [GrpcStatus, string]>> = {

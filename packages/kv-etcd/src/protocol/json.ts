@@ -29,11 +29,21 @@ export function readJson(type: protobuf.Type, value: unknown): Plain {
   return message;
 }
 
+const FIELDS = new Map<protobuf.Type, ReadonlyMap<string, protobuf.Field>>();
+
 /** Accepts both spellings, such as `range_end` and `rangeEnd`. */
 function findField(type: protobuf.Type, name: string): protobuf.Field | undefined {
-  return type.fieldsArray.find(
-    (field) => field.name === name || protobuf.util.camelCase(field.name) === name,
-  );
+  let fields = FIELDS.get(type);
+  if (fields === undefined) {
+    fields = new Map(
+      type.fieldsArray.flatMap((field) => [
+        [field.name, field],
+        [protobuf.util.camelCase(field.name), field],
+      ]),
+    );
+    FIELDS.set(type, fields);
+  }
+  return fields.get(name);
 }
 
 function readField(field: protobuf.Field, value: unknown): unknown {
@@ -54,7 +64,7 @@ function readField(field: protobuf.Field, value: unknown): unknown {
     if (typeof value === (type === "bool" ? "boolean" : type)) {
       return value;
     }
-  } else if (/^-?\d{1,20}$/u.test(String(value))) {
+  } else if (typeof value !== "object" && /^-?\d{1,20}$/u.test(String(value))) {
     return WIDE.has(type) ? String(value) : Number(value);
   }
   const expected = type === "bytes" ? "base64" : type;
@@ -85,7 +95,8 @@ function writeField({ resolvedType, type }: protobuf.Field, value: unknown): unk
     return writeJson(resolvedType, value as Plain);
   }
   if (type === "bytes") {
-    return Buffer.from(value as Uint8Array).toString("base64");
+    const { buffer, byteOffset, length } = value as Uint8Array;
+    return Buffer.from(buffer, byteOffset, length).toString("base64");
   }
   return WIDE.has(type) ? String(value as number | string) : value;
 }

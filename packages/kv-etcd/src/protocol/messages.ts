@@ -1,4 +1,5 @@
 import protobuf from "protobufjs";
+import { EtcdError, GrpcStatus, rejected } from "./etcd-error.ts";
 
 /*
  * The supported messages of the etcd v3 API, with etcd's field numbers and names. The JSON gateway uses the same names.
@@ -357,7 +358,44 @@ export function encodeMessage(type: protobuf.Type, message: Plain): Uint8Array {
   return type.encode(type.fromObject(message)).finish();
 }
 
-/** Throws if the message is malformed. Fields with default values are omitted. */
+/** The most fields and list items in one request, at all levels together. A full transaction has about 3000. */
+export const MAX_VALUES = 20_000;
+const LENGTH_DELIMITED = 2;
+
+/** Throws an EtcdError if the message is malformed or too complex. Fields with default values are omitted. */
 export function decodeMessage(type: protobuf.Type, bytes: Uint8Array): Plain {
-  return type.toObject(type.decode(bytes), { longs: String, enums: String });
+  try {
+    // Every value takes at least one byte.
+    if (bytes.length <= MAX_VALUES || countValues(type, bytes, 0, MAX_VALUES) <= MAX_VALUES) {
+      return type.toObject(type.decode(bytes), { longs: String, enums: String });
+    }
+  } catch (cause) {
+    throw new EtcdError(GrpcStatus.internal, `the message is not a valid ${type.name}`, { cause });
+  }
+  throw rejected(
+    type.name === "TxnRequest" ? "too many operations in txn request" : "request is too large",
+  );
+}
+
+/** Counts the values of a message without decoding them, and stops when there are more than `max`. */
+function countValues(type: protobuf.Type, bytes: Uint8Array, depth: number, max: number): number {
+  if (depth > protobuf.util.recursionLimit) {
+    throw new Error("the message is nested too deeply");
+  }
+  const reader = protobuf.Reader.create(bytes);
+  let count = 0;
+  for (; reader.pos < reader.len && count <= max; count++) {
+    const tag = reader.uint32();
+    const field = type.fieldsById[tag >>> 3];
+    if ((tag & 7) !== LENGTH_DELIMITED) {
+      reader.skipType(tag & 7);
+    } else if (field?.resolvedType instanceof protobuf.Type) {
+      count += countValues(field.resolvedType, reader.bytes(), depth + 1, max - count);
+    } else {
+      // Each byte of a packed list may be an item.
+      const { length } = reader.bytes();
+      count += field?.repeated === true ? length : 0;
+    }
+  }
+  return count;
 }

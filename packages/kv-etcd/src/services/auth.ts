@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
+import type { Reservation } from "@dt/rpc";
 import type { EtcdCaller, EtcdPermission } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
@@ -12,6 +13,8 @@ export interface EtcdOrigin {
   readonly token: string;
   /** The response stream. */
   readonly response: Writable;
+  /** Holds the memory of the response until it is sent. */
+  readonly memory: Reservation;
 }
 
 /** Returns a signal that is aborted when the response stream closes. */

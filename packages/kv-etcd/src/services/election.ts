@@ -3,7 +3,7 @@ import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
 import { isReplaced, toBytes, toKeyValue, toText, type EtcdStore } from "./store.ts";
-import { joinQueue, readQueue, waitForTurn } from "./wait-queue.ts";
+import { joinQueue, readFirstWaiter, waitForTurn } from "./wait-queue.ts";
 
 const NOTHING = new Uint8Array();
 
@@ -81,7 +81,7 @@ export async function leaderOf(
   store: EtcdStore,
   { name = NOTHING }: LeaderRequest,
 ): Promise<Plain> {
-  const { entries, revision } = await readQueue(await store.client(), toText(name));
+  const { entries, revision } = await readFirstWaiter(await store.client(), toText(name));
   const [first] = entries;
   if (first === undefined) {
     throw new EtcdError(GrpcStatus.unknown, "election: no leader");
@@ -100,7 +100,7 @@ export async function observe(
   const signal = endOf(origin);
   let sentRevision = 0;
   const sendLeader = async (client: KvClient): Promise<number> => {
-    const { entries, revision } = await readQueue(client, queue);
+    const { entries, revision } = await readFirstWaiter(client, queue);
     const [first] = entries;
     if (first !== undefined && first.node.modRevision !== sentRevision) {
       sentRevision = first.node.modRevision;

@@ -1,8 +1,13 @@
 import type { KvRight } from "@dt/kv";
+import { pace } from "@dt/rpc";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
+import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
 import { callerOf, mustAllow, type EtcdOrigin } from "./auth.ts";
 import { toBytes, type EtcdStore } from "./store.ts";
+
+/** The number of keys whose permissions are checked in one step. */
+const CHECKED_KEYS = 2000;
 
 interface LeaseRequest {
   readonly ID?: string;
@@ -50,7 +55,7 @@ export async function timeToLive(
   store: EtcdStore,
   { ID = "0", keys: wantsKeys = false }: LeaseRequest & { readonly keys?: boolean },
   origin: EtcdOrigin,
-): Promise<Plain> {
+): Promise<EtcdResponse> {
   const client = await store.client();
   const id = toId(ID);
   const [lease] = id === null ? [] : await client.leases.list([id]);
@@ -60,19 +65,23 @@ export async function timeToLive(
   if (wantsKeys) {
     await mustAllowKeys(store, origin, "read", lease.keys);
   }
-  return {
+  const head = {
     header: store.header(),
     ID,
     TTL: Math.floor(lease.remainingMs / 1000),
     grantedTTL: Math.round(lease.ttlMs / 1000),
-    keys: wantsKeys ? lease.keys.map(toBytes) : [],
   };
+  const items = wantsKeys ? lease.keys : [];
+  return withList(head, { field: "keys", items, sizeOf: (key) => key.length, convert: toBytes });
 }
 
-export async function leases(store: EtcdStore): Promise<Plain> {
+export async function leases(store: EtcdStore): Promise<EtcdResponse> {
   const client = await store.client();
   const all = await client.leases.list();
-  return { header: store.header(), leases: all.map(({ id }) => ({ ID: String(id) })) };
+  return withList(
+    { header: store.header() },
+    { field: "leases", items: all, sizeOf: () => 0, convert: ({ id }) => ({ ID: String(id) }) },
+  );
 }
 
 async function mustAllowKeys(
@@ -81,8 +90,12 @@ async function mustAllowKeys(
   right: KvRight,
   keys: readonly string[],
 ): Promise<void> {
-  const needs = keys.map((key) => ({ right, key, isPrefix: false }));
-  await mustAllow(store, await callerOf(store, origin), needs);
+  const caller = await callerOf(store, origin);
+  for (let at = 0; at < keys.length && store.host.access.isOn; at += CHECKED_KEYS) {
+    const needs = keys.slice(at, at + CHECKED_KEYS).map((key) => ({ right, key, isPrefix: false }));
+    await pace(2 * needs.length);
+    await mustAllow(store, caller, needs);
+  }
 }
 
 /** Returns null for an ID below 1, which no lease can have. */

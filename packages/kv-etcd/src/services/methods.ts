@@ -1,5 +1,6 @@
 import type protobuf from "protobufjs";
 import { messageType, type Plain } from "../protocol/messages.ts";
+import type { EtcdResponse } from "../protocol/sliced-response.ts";
 import {
   authenticate,
   authStatus,
@@ -45,7 +46,9 @@ export interface Method {
   readonly response: protobuf.Type;
   /** Returns the permissions that a request requires. Null if the method needs no authentication. */
   readonly needs: ((request: Plain) => readonly RequiredPermission[]) | null;
-  run(store: EtcdStore, request: Plain, origin: EtcdOrigin): Promise<Plain>;
+  /** Whether a call may wait indefinitely for other clients. */
+  readonly mayWait?: boolean;
+  run(store: EtcdStore, request: Plain, origin: EtcdOrigin): Promise<EtcdResponse>;
 }
 
 const noPermissions = (): readonly RequiredPermission[] => [];
@@ -74,7 +77,7 @@ export async function call(
   store: EtcdStore,
   request: Plain,
   origin: EtcdOrigin,
-): Promise<Plain> {
+): Promise<EtcdResponse> {
   if (called.needs !== null) {
     await mustAllow(store, await callerOf(store, origin), called.needs(request));
   }
@@ -149,12 +152,12 @@ const METHODS: readonly (readonly [grpc: string, json: readonly string[], Method
     ["auth/role/revoke"],
     forAdmins("AuthRoleRevokePermission", roleRevoke),
   ],
-  ["v3lockpb.Lock/Lock", ["lock/lock"], method("Lock", lock, toWriteQueue)],
+  ["v3lockpb.Lock/Lock", ["lock/lock"], { ...method("Lock", lock, toWriteQueue), mayWait: true }],
   ["v3lockpb.Lock/Unlock", ["lock/unlock"], method("Unlock", unlock, toWrite)],
   [
     "v3electionpb.Election/Campaign",
     ["election/campaign"],
-    method("Campaign", campaign, toWriteQueue),
+    { ...method("Campaign", campaign, toWriteQueue), mayWait: true },
   ],
   ["v3electionpb.Election/Proclaim", ["election/proclaim"], method("Proclaim", proclaim, toLead)],
   ["v3electionpb.Election/Resign", ["election/resign"], method("Resign", resign, toLead)],

@@ -1,7 +1,26 @@
-import type { KvClient, KvEntry, ListOptions, SortField } from "@dt/kv";
+import type { KvClient, KvEntry, KvPage, ListOptions, SortField } from "@dt/kv";
+import { memoryBudget, pace, type Reservation } from "@dt/rpc";
+import { budgetExhausted, EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
+import {
+  SlicedResponse,
+  toSlice,
+  withList,
+  type EtcdResponse,
+  type Slice,
+} from "../protocol/sliced-response.ts";
+import type { EtcdOrigin } from "./auth.ts";
 import { toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
-import { toKeyValue, type EtcdStore } from "./store.ts";
+import { sortPaced } from "./sort-paced.ts";
+import { keyValues, sizeOfEntries, toKeyValue, type EtcdStore } from "./store.ts";
+
+/** A page is held as entries, as a message and as encoded bytes. */
+const COPIES = 3;
+/** The memory for sending any number of pages, one at a time. */
+const STREAMING_BYTES = COPIES * (2 << 20);
+/** The estimated time to read a page, in microseconds. */
+const PAGE_COST = 2000;
+const NO_WRITE = "nothing was changed";
 
 const SORT_BY = {
   KEY: "key",
@@ -25,13 +44,22 @@ export interface RangeRequest extends SpanFields {
   readonly max_create_revision?: string;
 }
 
-export interface Found {
-  readonly revision: number;
-  readonly entries: readonly KvEntry[];
-  readonly hasMore: boolean;
+type Page = KvPage<KvEntry>;
+
+/** One range request in progress. */
+interface Reading {
+  readonly client: KvClient;
+  readonly span: KeySpan;
+  readonly request: RangeRequest;
+  readonly options: ListOptions;
+  readonly memory: Reservation;
 }
 
-export async function range(store: EtcdStore, request: RangeRequest): Promise<Plain> {
+export async function range(
+  store: EtcdStore,
+  request: RangeRequest,
+  { memory }: EtcdOrigin,
+): Promise<EtcdResponse> {
   const client = await store.client();
   const span = toSpan(request);
   const { serializable = false, revision: wanted = "0" } = request;
@@ -41,65 +69,179 @@ export async function range(store: EtcdStore, request: RangeRequest): Promise<Pl
   };
   // The header always has the current revision, even for a read of a past one.
   const newest = Number(wanted) > 0 ? await store.revision() : 0;
+  const headAt = (revision: number): Plain => ({
+    header: store.header(Math.max(newest, revision)),
+  });
   if (request.count_only === true) {
     const { revision, count } = await client.count(span, options);
-    return { header: store.header(Math.max(newest, revision)), count };
+    return { ...headAt(revision), count };
   }
-  const found = await readSpan(client, span, request, options);
-  const { entries, hasMore, revision } = found;
-  const count = hasMore || hasBounds(request) ? await countAt(client, span, found) : entries.length;
-  return {
-    header: store.header(Math.max(newest, revision)),
-    kvs: entries.map(({ key, node }) => toKeyValue(key, node, request.keys_only)),
-    more: hasMore,
-    count,
-  };
+  const reading = { client, span, request, options, memory };
+  const limit = limitOf(request);
+  const sorting = sortingOf(request);
+  const isInOrder = sorting.sortBy === "key" && !sorting.descending;
+  if (!hasBounds(request) && (sorting.sortBy === "key" || limit > 0)) {
+    const page = await readFirstPage(reading, { ...options, ...sorting, limit });
+    const { entries, hasMore, revision } = page;
+    if (!hasMore || entries.length === limit) {
+      const count = hasMore ? await countAt(reading, revision) : entries.length;
+      return withList(headAt(revision), keyValues("kvs", entries, request.keys_only), {
+        more: hasMore,
+        count,
+      });
+    }
+    if (isInOrder) {
+      return new SlicedResponse(slicesOf(reading, page, headAt(revision)));
+    }
+  }
+  // The result must be filtered or sorted here.
+  const page = await readFirstPage(reading, options);
+  const head = headAt(page.revision);
+  return isInOrder
+    ? new SlicedResponse(slicesOf(reading, page, head))
+    : sorted(reading, page, head);
+}
+
+/** Reads a page and reserves memory for the response. While it waits for the budget, it holds no page. */
+async function readFirstPage(
+  { client, span, request, memory }: Reading,
+  options: ListOptions,
+): Promise<Page> {
+  memory.resize(0);
+  if ((request.range_end?.length ?? 0) > 0) {
+    await pace(PAGE_COST / 10);
+  }
+  const found = await client.list(span, options).then((page) => {
+    const isLast = !page.hasMore || page.entries.length === options.limit;
+    const bytes = isLast ? COPIES * sizeOfEntries(page.entries) : STREAMING_BYTES;
+    return memory.tryKeep(bytes) ? page : bytes;
+  });
+  if (typeof found !== "number") {
+    return found;
+  }
+  if (!(await memory.grow(found))) {
+    throw budgetExhausted(NO_WRITE);
+  }
+  return client.list(span, options);
 }
 
 /** Counts all keys in the span, ignoring the limit and revision bounds. */
-async function countAt(client: KvClient, span: KeySpan, { revision }: Found): Promise<number> {
+async function countAt({ client, span }: Reading, revision: number): Promise<number> {
   const { count } = await client.count(span, { revision });
   return count;
 }
 
-/** Reads everything that a request selects, across as many pages as needed. */
-export async function readSpan(
+/** Yields `first` and the pages after it in key order, all at the same revision. */
+export async function* pagesOf(
   client: KvClient,
   span: KeySpan,
-  request: RangeRequest,
+  first: Page,
   options: ListOptions,
-): Promise<Found> {
-  const limit = limitOf(request);
-  const sorting = sortingOf(request);
-  if (!hasBounds(request) && (sorting.sortBy === "key" || limit > 0)) {
-    const page = await client.list(span, { ...options, ...sorting, limit });
-    if (!page.hasMore || page.entries.length === limit) {
-      return page;
-    }
+): AsyncGenerator<Page> {
+  let page = first;
+  yield page;
+  while (page.hasMore) {
+    await pace(PAGE_COST);
+    page = await readPage(client, span, {
+      ...options,
+      revision: first.revision,
+      startAfter: page.entries.at(-1)?.key,
+    });
+    yield page;
   }
-  // The result exceeds one page, or must be filtered or sorted here.
-  const isInOrder = !hasBounds(request) && sorting.sortBy === "key" && !sorting.descending;
-  const all = await readAll(client, span, options, isInOrder && limit > 0 ? limit : Infinity);
-  const { entries, hasMore } = choose(all.entries, request);
-  return { revision: all.revision, entries, hasMore };
 }
 
-/** Reads until there are more than `count` entries or the span ends. */
-async function readAll(
-  client: KvClient,
-  span: KeySpan,
-  options: ListOptions,
-  count: number,
-): Promise<Found> {
-  let page = await client.list(span, options);
-  const { revision } = page;
-  const entries = [...page.entries];
-  while (page.hasMore && entries.length <= count) {
-    const startAfter = entries.at(-1)?.key ?? "";
-    page = await client.list(span, { ...options, revision, startAfter });
-    entries.push(...page.entries);
+/** Reads a later page. If the revision is compacted meanwhile, a retry of the request finds a newer one. */
+async function readPage(client: KvClient, span: KeySpan, options: ListOptions): Promise<Page> {
+  try {
+    return await client.list(span, options);
+  } catch (cause) {
+    const isCurrent = options.minRevision !== undefined;
+    if (isCurrent && (cause as { code?: unknown }).code === "DT_KV_COMPACTED") {
+      const text = "etcdserver: the revision was compacted while the range was being read";
+      throw new EtcdError(GrpcStatus.unavailable, text, { cause });
+    }
+    throw cause;
   }
-  return { revision, entries, hasMore: false };
+}
+
+/** Streams a range in key order, with one slice per page. */
+async function* slicesOf(reading: Reading, first: Page, head: Plain): AsyncGenerator<Slice> {
+  const { client, span, request, options } = reading;
+  const { revision } = first;
+  let left = limitOf(request) || Infinity;
+  let count = 0;
+  let startAfter = "";
+  yield toSlice(() => head);
+  for await (const { entries, hasMore } of pagesOf(client, span, first, options)) {
+    const again = reread(
+      reading,
+      { ...options, revision, startAfter, limit: entries.length },
+      left,
+    );
+    const matches = entries.filter((entry) => isWithinBounds(entry, request));
+    yield { message: toMessage(matches.slice(0, left), request), again };
+    count += entries.length;
+    left -= matches.length;
+    startAfter = entries.at(-1)?.key ?? "";
+    if (left < 0) {
+      count = hasMore ? await countAt(reading, revision) : count;
+      break;
+    }
+  }
+  yield toSlice(() => ({ more: left < 0, count }));
+}
+
+/** A function of its own, so that the closure does not keep the page alive. */
+function reread(
+  { client, span, request }: Reading,
+  options: ListOptions,
+  limit: number,
+): Slice["again"] {
+  return async () => {
+    const { entries } = await readPage(client, span, options);
+    return toMessage(
+      entries.filter((entry) => isWithinBounds(entry, request)).slice(0, limit),
+      request,
+    );
+  };
+}
+
+function toMessage(entries: readonly KvEntry[], request: RangeRequest): Plain {
+  return { kvs: entries.map(({ key, node }) => toKeyValue(key, node, request.keys_only)) };
+}
+
+/** Any other order needs all matching entries in memory. */
+async function sorted(reading: Reading, first: Page, head: Plain): Promise<EtcdResponse> {
+  const { client, span, request, options, memory } = reading;
+  const limit = limitOf(request) || Infinity;
+  const { sortBy, descending } = sortingOf(request);
+  const baseBytes = memory.bytes;
+  let kept: KvEntry[] = [];
+  let count = 0;
+  let matchCount = 0;
+  const trim = async (): Promise<KvEntry[]> => {
+    const ordered =
+      sortBy === "key" ? kept : await sortPaced(kept, (a, b) => compare(a, b, sortBy));
+    return descending ? ordered.slice(-limit) : ordered.slice(0, limit);
+  };
+  for await (const { entries } of pagesOf(client, span, first, options)) {
+    const matches = entries.filter((entry) => isWithinBounds(entry, request));
+    if (!memory.tryKeep(sizeOfEntries(matches))) {
+      const canFit = memory.bytes < memoryBudget.limitBytes / 2;
+      throw canFit ? budgetExhausted(NO_WRITE) : rejected("response is too large");
+    }
+    kept.push(...matches);
+    count += entries.length;
+    matchCount += matches.length;
+    if (kept.length > 2 * limit) {
+      kept = await trim();
+      memory.resize(baseBytes + sizeOfEntries(kept));
+    }
+  }
+  kept = await trim();
+  const list = keyValues("kvs", descending ? kept.toReversed() : kept, request.keys_only);
+  return withList(head, list, { more: matchCount > limit, count });
 }
 
 /** A negative limit means no limit. Limits are capped at 2^32 - 1. */
@@ -130,15 +272,18 @@ export function choose(
 ): { readonly entries: readonly KvEntry[]; readonly hasMore: boolean } {
   const limit = limitOf(request);
   const { sortBy, descending } = sortingOf(request);
-  const kept = entries.filter(
-    ({ node }) =>
-      isBetween(node.modRevision, request.min_mod_revision, request.max_mod_revision) &&
-      isBetween(node.createRevision, request.min_create_revision, request.max_create_revision),
-  );
-  const sorted = sortBy === "key" ? kept : kept.toSorted((a, b) => compare(a, b, sortBy));
-  const ordered = descending ? sorted.toReversed() : sorted;
+  const kept = entries.filter((entry) => isWithinBounds(entry, request));
+  const rising = sortBy === "key" ? kept : kept.toSorted((a, b) => compare(a, b, sortBy));
+  const ordered = descending ? rising.toReversed() : rising;
   const hasMore = limit > 0 && ordered.length > limit;
   return { entries: hasMore ? ordered.slice(0, limit) : ordered, hasMore };
+}
+
+function isWithinBounds({ node }: KvEntry, request: RangeRequest): boolean {
+  return (
+    isBetween(node.modRevision, request.min_mod_revision, request.max_mod_revision) &&
+    isBetween(node.createRevision, request.min_create_revision, request.max_create_revision)
+  );
 }
 
 function isBetween(revision: number, least: string = "0", most: string = "0"): boolean {

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
-import type { KvClient, KvNode } from "@dt/kv";
+import type { KvClient, KvEntry, KvNode } from "@dt/kv";
 import type { EtcdHost } from "../etcd-host.ts";
 import type { Plain } from "../protocol/messages.ts";
+import type { List } from "../protocol/sliced-response.ts";
 
 /** A nearly empty key range, for reading only the revision. */
 export const LITTLE = { from: "\0", to: "\0\0" } as const;
@@ -68,5 +69,31 @@ export function toKeyValue(key: string, node: KvNode, isKeyOnly: boolean = false
     version: node.version,
     value: node.kind === "value" && !isKeyOnly ? node.value : undefined,
     lease: node.lease === undefined ? undefined : String(node.lease),
+  };
+}
+
+/** The estimated heap of an entry, without its key and value. */
+const ENTRY_BYTES = 300;
+
+/** Estimates the memory that a key and its node use. */
+export function sizeOfNode(key: string, node: KvNode | null): number {
+  return ENTRY_BYTES + key.length + (node?.kind === "value" ? node.value.length : 0);
+}
+
+export function sizeOfEntries(entries: readonly KvEntry[]): number {
+  return entries.reduce((sum, { key, node }) => sum + sizeOfNode(key, node), 0);
+}
+
+/** Describes entries as a list of KeyValue messages. */
+export function keyValues(
+  field: string,
+  items: readonly KvEntry[],
+  isKeyOnly?: boolean,
+): List<KvEntry> {
+  return {
+    field,
+    items,
+    sizeOf: ({ key, node }) => sizeOfNode(key, node),
+    convert: ({ key, node }) => toKeyValue(key, node, isKeyOnly),
   };
 }

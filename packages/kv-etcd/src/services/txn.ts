@@ -7,11 +7,20 @@ import type {
   TxnOperationResult,
   TxnPut,
 } from "@dt/kv";
-import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
+import { budgetExhausted, EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
+import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
+import type { EtcdOrigin } from "./auth.ts";
 import { toSpan, type SpanFields } from "./key-range.ts";
 import { choose, hasBounds, limitOf, sortingOf, type RangeRequest } from "./range.ts";
-import { toKeyValue, toText, type EtcdStore } from "./store.ts";
+import {
+  keyValues,
+  sizeOfEntries,
+  sizeOfNode,
+  toKeyValue,
+  toText,
+  type EtcdStore,
+} from "./store.ts";
 
 export interface PutRequest {
   readonly key?: Uint8Array;
@@ -50,6 +59,7 @@ export interface TxnRequest {
 }
 
 const RELATIONS = { EQUAL: "=", GREATER: ">", LESS: "<", NOT_EQUAL: "!=" } as const;
+const SMALL_RESULT_BYTES = 64 << 10;
 const EMPTY = new Uint8Array();
 
 export async function put(store: EtcdStore, request: PutRequest): Promise<Plain> {
@@ -58,17 +68,66 @@ export async function put(store: EtcdStore, request: PutRequest): Promise<Plain>
   return { ...putResponse(request, results[0]), header: store.header(revision) };
 }
 
-export async function deleteRange(store: EtcdStore, request: DeleteRequest): Promise<Plain> {
+export async function deleteRange(
+  store: EtcdStore,
+  request: DeleteRequest,
+  origin: EtcdOrigin,
+): Promise<EtcdResponse> {
   const client = await store.client();
   const { revision, results } = await client.txn({ success: [toDelete(request)] });
-  return { ...deleteResponse(results[0]), header: store.header(revision) };
+  keep(results, origin);
+  const [result] = results;
+  const { count = 0, previous = [] } = result?.op === "delete" ? result : {};
+  return withList(
+    { header: store.header(revision), deleted: count },
+    keyValues("prev_kvs", previous),
+  );
 }
 
-export async function txn(store: EtcdStore, request: TxnRequest): Promise<Plain> {
+export async function txn(
+  store: EtcdStore,
+  request: TxnRequest,
+  origin: EtcdOrigin,
+): Promise<EtcdResponse> {
   const client = await store.client();
   const { revision, isSuccess, results } = await client.txn(toTxn(request));
+  keep(results, origin);
   const revisions = new TxnRevision(revision, results);
-  return txnResponse(request, isSuccess, results, store.header(revision), revisions);
+  const asked = (isSuccess ? request.success : request.failure) ?? [];
+  return withList(
+    { header: store.header(revision), succeeded: isSuccess },
+    {
+      field: "responses",
+      items: results.map((result, at) => ({ result, at })),
+      sizeOf: ({ result }) => sizeOfResult(result),
+      convert: ({ result, at }) => toResponse(asked[at] ?? {}, result, revisions),
+    },
+  );
+}
+
+/** Accounts for large results until they are sent. The transaction has been applied, so small ones always pass. */
+function keep(results: readonly TxnOperationResult[], { memory }: EtcdOrigin): void {
+  const bytes = sizeOfResults(results);
+  if (bytes > SMALL_RESULT_BYTES && !memory.tryKeep(bytes)) {
+    throw budgetExhausted("the request was executed, but its response was dropped");
+  }
+}
+
+function sizeOfResults(results: readonly TxnOperationResult[]): number {
+  return results.reduce((sum, result) => sum + sizeOfResult(result), 0);
+}
+
+function sizeOfResult(result: TxnOperationResult): number {
+  switch (result.op) {
+    case "txn":
+      return sizeOfResults(result.results);
+    case "list":
+      return sizeOfEntries(result.entries);
+    case "delete":
+      return sizeOfEntries(result.previous);
+    default:
+      return sizeOfNode("", result.op === "put" ? (result.previous ?? null) : null);
+  }
 }
 
 function toTxn({ compare = [], success = [], failure = [] }: TxnRequest): Txn {
@@ -156,17 +215,23 @@ function toList(request: RangeRequest): TxnList {
 
 /** Tracks the revision of each response in a transaction. It advances at the first write. */
 class TxnRevision {
-  readonly #after: number;
-  #now: number;
+  readonly #revisions = new Map<TxnOperationResult, number>();
 
   constructor(after: number, results: readonly TxnOperationResult[]) {
-    this.#after = after;
-    this.#now = results.some(hasWritten) ? after - 1 : after;
+    let now = results.some(hasWritten) ? after - 1 : after;
+    const visit = (result: TxnOperationResult): void => {
+      if (result.op === "txn") {
+        result.results.forEach(visit);
+      } else {
+        now = hasWritten(result) ? after : now;
+        this.#revisions.set(result, now);
+      }
+    };
+    results.forEach(visit);
   }
 
   headerOf(result: TxnOperationResult): Plain {
-    this.#now = hasWritten(result) ? this.#after : this.#now;
-    return { revision: this.#now };
+    return { revision: this.#revisions.get(result) };
   }
 }
 
@@ -178,16 +243,15 @@ function hasWritten(result: TxnOperationResult): boolean {
   );
 }
 
-function txnResponse(
+function nestedResponse(
   { success = [], failure = [] }: TxnRequest,
   isSuccess: boolean,
   results: readonly TxnOperationResult[],
-  header: Plain,
   revision: TxnRevision,
 ): Plain {
   const asked = isSuccess ? success : failure;
   return {
-    header,
+    header: {},
     succeeded: isSuccess,
     responses: results.map((result, at) => toResponse(asked[at] ?? {}, result, revision)),
   };
@@ -197,7 +261,7 @@ function toResponse(asked: Operation, result: TxnOperationResult, revision: TxnR
   if (result.op === "txn") {
     const { isSuccess, results } = result;
     const request = asked.request_txn ?? {};
-    return { response_txn: txnResponse(request, isSuccess, results, {}, revision) };
+    return { response_txn: nestedResponse(request, isSuccess, results, revision) };
   }
   const header = revision.headerOf(result);
   switch (result.op) {

@@ -1,10 +1,12 @@
-import type { KvClient } from "@dt/kv";
+import type { KvClient, KvEntry, KvPage } from "@dt/kv";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
-import { readSpan, type Found } from "./range.ts";
+import type { KeySpan } from "./key-range.ts";
+import { pagesOf } from "./range.ts";
 import { isReplaced, type EtcdStore } from "./store.ts";
 
 /** The TTL of the lease granted to a caller that has none. */
 const LEASE_MS = 60_000;
+const CURRENT = { minRevision: 0 } as const;
 
 /** A waiter's key in the queue below a name. The first waiter holds the lock or leads the election. */
 export interface QueuePosition {
@@ -64,16 +66,15 @@ async function waitForPredecessor(
   position: QueuePosition,
   signal: AbortSignal,
 ): Promise<number> {
-  const { entries, revision } = await readQueue(client, name);
-  const before = entries.filter(({ node }) => node.createRevision < position.createRevision).at(-1);
-  if (before === undefined) {
-    if (!entries.some(({ key }) => key === position.key)) {
+  const { before, isQueued, revision } = await findPredecessor(client, name, position);
+  if (before === null) {
+    if (!isQueued) {
       throw new EtcdError(GrpcStatus.unavailable, "etcdserver: session expired");
     }
     return revision;
   }
   const options = { from: revision + 1, only: "deletes", signal } as const;
-  const watch = await client.watch(before.key, options);
+  const watch = await client.watch(before, options);
   await watch.next();
   watch.close();
   return 0;
@@ -87,9 +88,35 @@ async function leave(store: EtcdStore, { key }: QueuePosition): Promise<void> {
   }
 }
 
-/** Reads all waiters in arrival order. */
-export function readQueue(client: KvClient, name: string): Promise<Found> {
+/** Scans the queue page by page for the key of the waiter that arrived just before `position`. */
+async function findPredecessor(
+  client: KvClient,
+  name: string,
+  position: QueuePosition,
+): Promise<{ before: string | null; isQueued: boolean; revision: number }> {
+  const span = spanOf(name);
+  const first = await client.list(span, CURRENT);
+  let before: string | null = null;
+  let beforeRevision = 0;
+  let isQueued = false;
+  for await (const { entries } of pagesOf(client, span, first, CURRENT)) {
+    for (const { key, node } of entries) {
+      isQueued ||= key === position.key;
+      if (node.createRevision < position.createRevision && node.createRevision >= beforeRevision) {
+        before = key;
+        beforeRevision = node.createRevision;
+      }
+    }
+  }
+  return { before, isQueued, revision: first.revision };
+}
+
+/** Reads the waiter that arrived first. */
+export function readFirstWaiter(client: KvClient, name: string): Promise<KvPage<KvEntry>> {
+  return client.list(spanOf(name), { ...CURRENT, sortBy: "createRevision", limit: 1 });
+}
+
+function spanOf(name: string): KeySpan {
   // `0` is the character after `/`.
-  const span = { from: `${name}/`, to: `${name}0` };
-  return readSpan(client, span, { sort_target: "CREATE" }, { minRevision: 0 });
+  return { from: `${name}/`, to: `${name}0` };
 }

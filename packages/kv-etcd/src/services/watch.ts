@@ -1,11 +1,13 @@
-import type { KvChange, KvEvent, KvWatch } from "@dt/kv";
+import type { KvEvent, KvWatch } from "@dt/kv";
+import { memoryBudget, pace, Reservation } from "@dt/rpc";
 import type { EtcdCaller } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, toEtcdError } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
+import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
 import { allowsAll, callerOf, denied, type EtcdOrigin, type RequiredPermission } from "./auth.ts";
 import { commonBegin, isWithin, toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
 import { toRead } from "./required-permissions.ts";
-import { isReplaced, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
+import { isReplaced, sizeOfNode, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
 
 export interface WatchCreateRequest extends SpanFields {
   readonly start_revision?: string;
@@ -22,16 +24,31 @@ export interface WatchRequest {
 }
 
 /** Resolves when the client can accept more. */
-type Send = (response: Plain) => Promise<void>;
+type Send = (response: EtcdResponse) => Promise<void>;
 
 interface ServedWatch {
+  readonly id: number;
   readonly end: AbortController;
   readonly caller: EtcdCaller;
   readonly needs: readonly RequiredPermission[];
-  /** All events up to this revision have been sent or precede the watch's start. */
+  /** All events up to this revision are queued or sent, or precede the watch's start. */
   revision: number;
+  /** The size of the queued events. */
+  backlogBytes: number;
 }
 
+/** A watch with a larger backlog stops following the store, and resumes from the history when it has caught up. */
+const MAX_BACKLOG_BYTES = 4 << 20;
+/** A stream with a larger backlog must keep reading while the memory budget is exhausted. */
+const SMALL_BACKLOG_BYTES = 256 << 10;
+/** Further progress requests replace the last pending one. */
+const MAX_PROGRESS_REQUESTS = 1000;
+/** The estimated time to send a response, in microseconds, without the time for its events. */
+const RESPONSE_COST = 20;
+/** The estimated heap of a queued response, without its events. */
+const RESPONSE_BYTES = 500;
+/** Smaller events are counted for each watch that has them, which is cheaper than tracking them. */
+const SHARED_BYTES = 2000;
 /** An empty store has revision 1. */
 const FIRST_WRITE = 2;
 /** The watch ID in responses for the whole stream or for a watch that was not created. */
@@ -43,7 +60,16 @@ const SMALLEST_KEY = Buffer.of(0);
 export class WatchSession {
   readonly #store: EtcdStore;
   readonly #origin: EtcdOrigin;
-  readonly #send: Send;
+  readonly #write: Send;
+  readonly #abort: (error: unknown) => void;
+  /** Resolves when all queued responses have been written. */
+  #last: Promise<void> = Promise.resolve();
+  readonly #backlog = new Reservation("watches");
+  /** Watches of the same keys share their events, so each large event is counted once. */
+  readonly #queued = new Map<KvEvent, number>();
+  /** Watches that had not reached the revision of the first pending progress request when last checked. */
+  #lagging: ServedWatch[] = [];
+  #isClosed = false;
   readonly #watches = new Map<number, ServedWatch>();
   readonly #review = (): void => this.#endDenied();
   /** For each pending progress request, the revision that all watches must reach before the response. */
@@ -52,27 +78,57 @@ export class WatchSession {
   /** The newest revision for which events were sent. */
   #sentRevision = 0;
 
-  constructor(store: EtcdStore, origin: EtcdOrigin, send: Send) {
+  /** `abort` ends the stream when a response cannot be sent. */
+  constructor(store: EtcdStore, origin: EtcdOrigin, send: Send, abort: (error: unknown) => void) {
     this.#store = store;
     this.#origin = origin;
-    this.#send = send;
+    this.#write = send;
+    this.#abort = abort;
     store.host.access.onChange.add(this.#review);
   }
 
+  /** Handles a request. Resolves when the responses so far have been written. */
   async take(request: WatchRequest): Promise<void> {
     if (request.create_request !== undefined) {
       await this.#create(request.create_request);
     } else if (request.cancel_request !== undefined) {
-      await this.#cancel(Number(request.cancel_request.watch_id ?? 0));
+      this.#cancel(Number(request.cancel_request.watch_id ?? 0));
     } else if (request.progress_request !== undefined) {
       await this.#promiseProgress();
     }
+    await this.#last;
+  }
+
+  get hasWatches(): boolean {
+    return this.#watches.size > 0;
   }
 
   close(): void {
+    this.#isClosed = true;
+    this.#backlog.close();
     this.#store.host.access.onChange.delete(this.#review);
     this.#watches.forEach(({ end }) => end.abort());
     this.#watches.clear();
+  }
+
+  #send(response: Plain): void {
+    this.#enqueue(0, () => response);
+  }
+
+  /** Responses are built and written one at a time, so a stream that is not read holds one encoded response. */
+  #enqueue(bytes: number, build: () => EtcdResponse | null): void {
+    const before = this.#last;
+    this.#last = (async () => {
+      await before;
+      await pace(RESPONSE_COST + Math.min(bytes, MAX_BACKLOG_BYTES) / 200);
+      try {
+        const response = this.#isClosed ? null : build();
+        await (response === null ? null : this.#write(response));
+      } catch (error) {
+        this.close();
+        this.#abort(error);
+      }
+    })();
   }
 
   /** An invalid watch is reported as created and canceled. The other watches on the stream continue. */
@@ -87,37 +143,47 @@ export class WatchSession {
     if (caller instanceof EtcdError) {
       // The token has expired since the stream was opened.
       const reason = `rpc error: code = Unauthenticated desc = ${caller.message}`;
-      await this.#reject(NO_WATCH, reason);
+      this.#reject(NO_WATCH, reason);
       return;
     }
     const needs = toRead(request);
     await this.#store.client();
     if (!allowsAll(this.#store, caller, needs)) {
-      await this.#reject(request.watch_id, denied().message);
+      this.#reject(request.watch_id, denied().message);
       return;
     }
     const span = toSpan(request);
     if (span.to !== undefined && span.to <= span.from) {
-      await this.#reject(NO_WATCH, "mvcc: watcher range is empty");
+      this.#reject(NO_WATCH, "mvcc: watcher range is empty");
       return;
     }
     const id = Number(request.watch_id ?? 0) || this.#freeId();
     if (this.#watches.has(id)) {
-      await this.#reject(NO_WATCH, "mvcc: duplicate watch ID provided on the WatchStream");
+      this.#reject(NO_WATCH, "mvcc: duplicate watch ID provided on the WatchStream");
       return;
     }
-    const served: ServedWatch = { end: new AbortController(), caller, needs, revision: 0 };
+    if (this.#isClosed) {
+      return;
+    }
+    const served: ServedWatch = {
+      id,
+      end: new AbortController(),
+      caller,
+      needs,
+      revision: 0,
+      backlogBytes: 0,
+    };
     this.#watches.set(id, served);
     const now = await this.#store.revision();
     const start = Number(request.start_revision ?? 0);
     served.revision = start > 0 ? start - 1 : now;
-    await this.#send({ header: this.#store.header(), watch_id: id, created: true });
+    this.#send({ header: this.#store.header(), watch_id: id, created: true });
     // Run in the background, so that the stream can handle further requests.
-    void this.#run(id, served, span, request);
+    void this.#run(served, span, request);
   }
 
-  async #reject(id: string | number | undefined, reason: string): Promise<void> {
-    await this.#send({
+  #reject(id: string | number | undefined, reason: string): void {
+    this.#send({
       header: this.#store.header(),
       watch_id: id,
       created: true,
@@ -133,44 +199,63 @@ export class WatchSession {
     return this.#nextId++;
   }
 
-  async #run(
-    id: number,
-    served: ServedWatch,
-    span: KeySpan,
-    request: WatchCreateRequest,
-  ): Promise<void> {
+  async #run(served: ServedWatch, span: KeySpan, request: WatchCreateRequest): Promise<void> {
+    const { id, end } = served;
     try {
-      await this.#follow(id, served, span, request);
+      let missedBytes = await this.#follow(served, span, request, false);
+      while (missedBytes > 0) {
+        await this.#last;
+        await untilRoom(missedBytes, end.signal);
+        missedBytes = await this.#follow(served, span, request, true);
+      }
     } catch (error) {
-      if (served.end.signal.aborted) {
+      if (end.signal.aborted) {
         return;
       }
       if (isReplaced(error)) {
-        await this.#run(id, served, span, request);
+        await this.#run(served, span, request);
         return;
       }
       this.#watches.delete(id);
       const { oldestRevision = 0 } = (error as { fault?: { oldestRevision?: number } }).fault ?? {};
-      await this.#send({
+      this.#send({
         header: this.#store.header(oldestRevision > 0 ? 0 : undefined),
         watch_id: id,
         canceled: true,
         compact_revision: oldestRevision,
         cancel_reason: oldestRevision > 0 ? undefined : toEtcdError(error).message,
-      }).catch(ignore);
-      await this.#sendProgress();
+      });
+      this.#sendProgress();
     }
   }
 
+  /**
+   * Queues the changes as they arrive, so that the backlog is counted here. Returns the size of the first change that
+   * does not fit, or 0 at the end of the watch. With `hasWaited`, the first change always fits.
+   */
   async #follow(
-    id: number,
     served: ServedWatch,
     span: KeySpan,
     request: WatchCreateRequest,
-  ): Promise<void> {
-    for await (const change of await this.#open(served, span, request)) {
-      await this.#sendChange(id, served, span, change, request.progress_notify === true);
+    hasWaited: boolean,
+  ): Promise<number> {
+    let isOwed = hasWaited;
+    for await (const { kind, revision, events } of await this.#open(served, span, request)) {
+      const wanted = events.filter(({ key }) => isWithin(key, span));
+      if (wanted.length > 0 || (kind === "bookmark" && request.progress_notify === true)) {
+        const bytes = wanted.reduce((sum, event) => sum + sizeOfEvent(event), RESPONSE_BYTES);
+        const hasRoom =
+          served.backlogBytes < MAX_BACKLOG_BYTES && memoryBudget.hasRoom("watches", bytes);
+        if (!hasRoom && !isOwed) {
+          return bytes;
+        }
+        isOwed &&= wanted.length === 0;
+        this.#queueEvents(served, revision, wanted, bytes);
+      }
+      served.revision = Math.max(served.revision, revision);
+      this.#sendProgress();
     }
+    return 0;
   }
 
   async #open(served: ServedWatch, span: KeySpan, request: WatchCreateRequest): Promise<KvWatch> {
@@ -192,27 +277,54 @@ export class WatchSession {
     });
   }
 
-  async #sendChange(
-    id: number,
+  #queueEvents(
     served: ServedWatch,
-    span: KeySpan,
-    { kind, revision, events }: KvChange,
-    wantsProgress: boolean,
-  ): Promise<void> {
-    served.revision = Math.max(served.revision, revision);
-    const wanted = events.filter(({ key }) => isWithin(key, span));
-    if (wanted.length > 0) {
+    revision: number,
+    events: readonly KvEvent[],
+    bytes: number,
+  ): void {
+    if (events.length > 0) {
       this.#sentRevision = Math.max(this.#sentRevision, revision);
     }
-    if (wanted.length > 0 || (kind === "bookmark" && wantsProgress)) {
-      await this.#send({
-        header: this.#store.header(revision),
-        watch_id: id,
-        events: wanted.map((event) => toEvent(event, revision)),
-      });
-    }
-    await this.#sendProgress();
+    served.backlogBytes += bytes;
+    this.#count(events, 1);
+    this.#enqueue(bytes, () => {
+      const head = { header: this.#store.header(revision), watch_id: served.id };
+      const convert = (event: KvEvent): Plain => toEvent(event, revision);
+      const list = { field: "events", items: events, sizeOf: sizeOfEvent, convert };
+      return served.end.signal.aborted ? null : withList(head, list);
+    });
+    this.#last = this.#last.then(() => {
+      served.backlogBytes -= bytes;
+      this.#count(events, -1);
+    });
   }
+
+  /** Adds the events of one response to the backlog's memory, or removes them. */
+  #count(events: readonly KvEvent[], step: 1 | -1): void {
+    let bytes = RESPONSE_BYTES;
+    for (const event of events) {
+      const size = sizeOfEvent(event);
+      if (size < SHARED_BYTES) {
+        bytes += size;
+        continue;
+      }
+      const before = this.#queued.get(event) ?? 0;
+      bytes += Math.min(before, before + step) === 0 ? size : 0;
+      if (before + step === 0) {
+        this.#queued.delete(event);
+      } else {
+        this.#queued.set(event, before + step);
+      }
+    }
+    const backlog = this.#backlog;
+    backlog.resize(backlog.bytes + step * bytes);
+    backlog.noteTransfer(step < 0 ? bytes : 0);
+    backlog.awaitClient(backlog.bytes > SMALL_BACKLOG_BYTES ? this.#onStall : null);
+  }
+
+  readonly #onStall = (): void =>
+    void this.#origin.response.destroy(new Error("the client is too slow"));
 
   #endDenied(): void {
     for (const [id, { end, caller, needs }] of this.#watches) {
@@ -221,43 +333,49 @@ export class WatchSession {
         end.abort();
         const cancel_reason = denied().message;
         const header = this.#store.header();
-        void this.#send({ header, watch_id: id, canceled: true, cancel_reason }).catch(ignore);
+        this.#send({ header, watch_id: id, canceled: true, cancel_reason });
       }
     }
-    void this.#sendProgress();
+    this.#sendProgress();
   }
 
-  async #cancel(id: number): Promise<void> {
+  #cancel(id: number): void {
     const served = this.#watches.get(id);
     if (served !== undefined) {
       this.#watches.delete(id);
       served.end.abort();
-      await this.#send({ header: this.#store.header(), watch_id: id, canceled: true });
-      await this.#sendProgress();
+      this.#send({ header: this.#store.header(), watch_id: id, canceled: true });
+      this.#sendProgress();
     }
   }
 
   async #promiseProgress(): Promise<void> {
     try {
-      this.#awaited.push(await this.#store.revision());
+      const revision = await this.#store.revision();
+      this.#awaited.splice(MAX_PROGRESS_REQUESTS - 1, 1, revision);
     } catch {
       // Without a leader, the current revision is unknown. The client will ask again.
     }
-    await this.#sendProgress();
+    this.#sendProgress();
   }
 
-  /** Never rejects. Idle watches advance through the bookmarks that they receive every few seconds. */
-  async #sendProgress(): Promise<void> {
+  /** Idle watches advance through the bookmarks that they receive every few seconds. */
+  #sendProgress(): void {
     for (let [asked] = this.#awaited; asked !== undefined; [asked] = this.#awaited) {
       // Clients resume from this revision after a disconnect, so it must cover the events already sent.
       const next = Math.max(asked, this.#sentRevision);
-      for (const { revision } of this.#watches.values()) {
-        if (revision < next) {
-          return;
-        }
+      const isLagging = (served: ServedWatch): boolean =>
+        served.revision < next && this.#watches.get(served.id) === served;
+      // Scanning all watches after each change would take quadratic time.
+      this.#lagging.length = this.#lagging.findLastIndex(isLagging) + 1;
+      if (this.#lagging.length === 0) {
+        this.#lagging = [...this.#watches.values()].filter(isLagging);
+      }
+      if (this.#lagging.length > 0) {
+        return;
       }
       this.#awaited.shift();
-      await this.#send({ header: this.#store.header(next), watch_id: NO_WATCH }).catch(ignore);
+      this.#send({ header: this.#store.header(next), watch_id: NO_WATCH });
     }
   }
 }
@@ -270,5 +388,23 @@ function toEvent({ key, node, previous }: KvEvent, revision: number): Plain {
   };
 }
 
-/** Used when the client has disconnected. */
-function ignore(): void {}
+function sizeOfEvent({ key, node, previous }: KvEvent): number {
+  return sizeOfNode(key, node) + (previous === null ? 0 : sizeOfNode(key, previous));
+}
+
+/** Resolves when the budget has room for the bytes. Rejects when the watch ends. */
+function untilRoom(bytes: number, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => {
+      cancel();
+      reject(signal.reason as Error);
+    };
+    const cancel = memoryBudget.wait("watches", bytes, () => {
+      memoryBudget.release("watches", bytes);
+      signal.removeEventListener("abort", onAbort);
+      resolve();
+    });
+    signal.addEventListener("abort", onAbort);
+  });
+}
