@@ -1,0 +1,40 @@
+import { memoryBudget, Reservation } from "@dt/rpc";
+import { onTestFinished, vi } from "vitest";
+import { waitFor } from "./wait-for.ts";
+
+/** The bytes that the port holds in the memory budget. */
+export function heldBytes(): number {
+  const { requests, responses, watches } = memoryBudget.used;
+  return requests + responses + watches;
+}
+
+export function untilReleased(): Promise<true> {
+  return waitFor("the release of all memory", () => heldBytes() === 0 || null);
+}
+
+export function limitBudget(bytes: number): void {
+  const { limitBytes } = memoryBudget;
+  memoryBudget.limitBytes = bytes;
+  onTestFinished(() => void (memoryBudget.limitBytes = limitBytes));
+}
+
+/** Fills the budget for large reservations. Returns a function that frees it. */
+export function fillBudget(): () => void {
+  const filler = new Reservation("decompression");
+  filler.resize(memoryBudget.limitBytes * (7 / 8));
+  onTestFinished(() => filler.close());
+  return () => filler.close();
+}
+
+/** Returns a function that runs the check that the budget runs every second while it is exhausted. */
+export function watchHolders(): () => void {
+  const added = vi.spyOn(memoryBudget, "addHolder");
+  onTestFinished(() => added.mockRestore());
+  return () => {
+    for (const holder of new Set(added.mock.calls.flat())) {
+      if (holder instanceof Reservation) {
+        holder.onPressure();
+      }
+    }
+  };
+}
