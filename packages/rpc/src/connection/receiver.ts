@@ -338,6 +338,8 @@ export class Receiver implements FrameSink {
     if ((flags & FLAG_COMPRESSED) === 0 || this.#compressed === null) {
       return bodyStart;
     }
+    // A few compressed bytes can take much time and memory, so the pace is checked after this frame.
+    this.#clockFrames = FRAMES_PER_CLOCK_READ;
     const plain = this.#compressed.expand(buf, after - MIN_FRAME_BYTES, bodyStart, end);
     if (plain !== null) {
       this.#dispatch(plain, 0, plain.length);
