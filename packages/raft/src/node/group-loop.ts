@@ -203,7 +203,10 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const { levels, snapshots, availability } = this.#parts;
     this.#ticks.hurry();
     if (output.level !== null) {
-      this.#deps.logger.info({ groupId, featureLevel: output.level }, "log reached a new feature level");
+      this.#deps.logger.info(
+        { groupId, featureLevel: output.level },
+        "log reached a new feature level",
+      );
       levels.raise(output.level);
       this.#deps.transport.setLevel?.(groupId, output.level);
     }

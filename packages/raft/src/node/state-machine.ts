@@ -16,6 +16,9 @@ export interface StateMachine<R = unknown> {
    */
   applyBatch(entries: EntryCursor, results: R[]): void;
 
+  /** Whether `applyBatch` may call `entries.yieldTurn`. Read once. Default false. @internal */
+  readonly yieldsTurns?: boolean;
+
   /**
    * Whether an entry with this `bizType` can be applied at feature level `level`. If not, a leader rejects the proposal
    * with DT_RAFT_ENTRY_UNKNOWN. A replica that finds such an entry in its log, such as an older version during an

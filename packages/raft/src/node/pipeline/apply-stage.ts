@@ -1,5 +1,5 @@
 import { EntryType, recordLength, storedBytes } from "../../entry/record.ts";
-import type { EntryBatch } from "../../entry/entry-batch.ts";
+import { sliceBatch, type EntryBatch } from "../../entry/entry-batch.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 import { EntryCursor } from "./entry-cursor.ts";
@@ -66,6 +66,10 @@ export class ApplyStage<R> {
   #isFetching = false;
   #fetched: readonly EntryBatch[] | null = null;
   #failed = false;
+  /** The batch whose last entry is partly applied, and the results before that entry. */
+  #suspended: { readonly batch: EntryBatch; readonly results: R[] } | null = null;
+  /** Called once, before the next entry is applied. */
+  beforeNextEntry: (() => void) | null = null;
 
   constructor(
     core: RaftCore,
@@ -81,6 +85,7 @@ export class ApplyStage<R> {
     this.kinds = new KindCheck(groupId, stateMachine, sessions);
     this.#cursor = new EntryCursor(sessions, this.kinds);
     this.#cursor.startAt(position.level ?? 0);
+    this.#cursor.canYield = stateMachine.yieldsTurns === true;
     this.#core = core;
     this.#log = log;
     this.#stateMachine = stateMachine;
@@ -100,6 +105,13 @@ export class ApplyStage<R> {
     this.appliedChain = chain;
     this.timestampMs = timestampMs;
     this.#fetched = null;
+    this.#suspended = null;
+    this.#sessions?.abandon();
+  }
+
+  /** An entry is partly applied, so the state machine is not at the applied index. */
+  get isSuspended(): boolean {
+    return this.#suspended !== null;
   }
 
   get appliedIndex(): number {
@@ -120,10 +132,21 @@ export class ApplyStage<R> {
     if (this.#failed || this.#isFetching || core.isStateMissing) {
       return false;
     }
+    if (this.#suspended !== null) {
+      this.#apply(this.#suspended.batch, this.#suspended.results);
+      return !this.#failed && this.#appliedIndex < core.commitIndex;
+    }
+    const { beforeNextEntry } = this;
+    this.beforeNextEntry = null;
+    beforeNextEntry?.();
     const fetched = this.#takeFetched();
     if (fetched !== null) {
       if (!this.#applyAll(fetched)) {
         return false;
+      }
+      if (this.#cursor.hasYielded) {
+        this.#keepRest(fetched, this.#cursor.index + 1);
+        return this.#appliedIndex < core.commitIndex;
       }
       fetched.forEach(releaseBatch);
     }
@@ -142,6 +165,14 @@ export class ApplyStage<R> {
     const hasMore = this.#applyAll(batches) && this.#appliedIndex < core.commitIndex;
     this.#turnsLeft = hasMore ? Math.max(1, this.#turnsLeft - 1) : TURNS;
     return hasMore;
+  }
+
+  /** Keeps the fetched entries from `index` on for a later turn, and releases the others. */
+  #keepRest(fetched: readonly EntryBatch[], index: number): void {
+    fetched.filter(({ lastIndex }) => lastIndex < index).forEach(releaseBatch);
+    this.#fetched = fetched
+      .filter(({ lastIndex }) => lastIndex >= index)
+      .map((batch) => sliceBatch(batch, Math.max(index, batch.firstIndex), batch.lastIndex));
   }
 
   /** Returns the batches read from the log, or null if there are none or they are stale. */
@@ -175,17 +206,20 @@ export class ApplyStage<R> {
 
   #applyAll(batches: readonly EntryBatch[]): boolean {
     for (const batch of batches) {
-      if (!this.#apply(batch)) {
+      this.#cursor.reset(batch);
+      if (!this.#apply(batch, [])) {
         return false;
+      }
+      if (this.#cursor.hasYielded) {
+        break;
       }
     }
     return true;
   }
 
-  #apply(batch: EntryBatch): boolean {
+  #apply(whole: EntryBatch, results: R[]): boolean {
     const cursor = this.#cursor;
-    const results: R[] = [];
-    cursor.reset(batch);
+    let batch = whole;
     try {
       this.#stateMachine.applyBatch(cursor, results);
       while (cursor.isHeld && results.length === cursor.count) {
@@ -194,6 +228,18 @@ export class ApplyStage<R> {
           break;
         }
         this.#stateMachine.applyBatch(cursor, results);
+      }
+      if (cursor.hasYielded) {
+        batch = sliceBatch(whole, whole.firstIndex, cursor.index);
+        if (results.length === cursor.count - 1) {
+          // The batch's memory may be reused before the next turn.
+          this.#suspended ??= {
+            batch: { ...batch, bytes: Buffer.from(batch.bytes), memory: undefined },
+            results,
+          };
+          return true;
+        }
+        this.#suspended = null;
       }
       if (cursor.next() || results.length !== cursor.count) {
         throw new Error(

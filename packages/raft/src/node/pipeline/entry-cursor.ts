@@ -39,6 +39,10 @@ export class EntryCursor {
   end = 0;
   /** The number of entries returned so far. */
   count = 0;
+  /** Whether the state machine may call `yieldTurn`. @internal */
+  canYield = false;
+  /** `yieldTurn` was called in this batch. @internal */
+  hasYielded = false;
   #at = 0;
   /** The end of the records in `buf`. */
   #limit = 0;
@@ -85,6 +89,18 @@ export class EntryCursor {
     this.#isDense = true;
     this.sessionCount = 0;
     this.#isHeld = false;
+    this.hasYielded = false;
+  }
+
+  /**
+   * Ends the batch with the current entry, and leaves the other entries to a later turn of the event loop. If
+   * `applyBatch` returns without the current entry's result, it is called again in later turns until it pushes that
+   * result. Meanwhile the group takes no snapshot, but serves reads of earlier entries, and `buf` is not valid.
+   * @internal
+   */
+  yieldTurn(): void {
+    this.#limit = this.#at;
+    this.hasYielded = true;
   }
 
   /** The current entry is a SESSION entry, and `next` returns false until `resume` is called. */

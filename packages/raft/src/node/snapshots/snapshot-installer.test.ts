@@ -45,6 +45,8 @@ async function started() {
   const { core } = new HandDriven();
   const applies = {
     appliedIndex: 0,
+    isSuspended: false,
+    beforeNextEntry: null,
     appliedTerm: 0,
     appliedChain: 0,
     appliedBytes: 0,

@@ -118,6 +118,15 @@ export class SnapshotManager {
     if (this.#isBuilding || takeState === null) {
       return;
     }
+    if (applies.isSuspended) {
+      // With long entries in a row, no tick may fall between two of them.
+      applies.beforeNextEntry = () => {
+        if (!this.#isClosed) {
+          this.onTick(clock.nowMs());
+        }
+      };
+      return;
+    }
     this.#isBuilding = true;
     this.#isWanted = false;
     const meta = this.#describe();

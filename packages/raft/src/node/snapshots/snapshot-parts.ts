@@ -21,6 +21,8 @@ interface Applied {
   readonly appliedEntries: number;
   readonly timestampMs: number;
   readonly level: number;
+  readonly isSuspended: boolean;
+  beforeNextEntry: (() => void) | null;
   restored(position: AppliedPosition): void;
 }
 
