@@ -6,7 +6,7 @@ import { encodePut } from "../src/command/write/put.ts";
 import { KvStateMachine } from "../src/state-machine.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
 import { DirectoryNode } from "../src/store/node.ts";
-import { listPage } from "../src/store/query/page.ts";
+import { listPage } from "../test/list-page.ts";
 import { measure, print, printEnvironment, pseudoRandom } from "./measure.ts";
 
 const KEY_COUNT = Number(process.argv[2] ?? 100_000);

@@ -90,6 +90,8 @@ export { watchersOf } from "./watch/watch-hub.ts";
 export { valuesIn } from "./store/query/values-in.ts";
 /** @internal */
 export type { LocalValue } from "./store/query/values-in.ts";
+export { treeMemory } from "./server/tree-memory.ts";
+export type { TreeMemory } from "./server/tree-memory.ts";
 export { DEFAULT_KV_SERVER_OPTIONS } from "./server/options.ts";
 export type { KvServerOptions, ResolvedKvServerOptions } from "./server/options.ts";
 export { MAX_KEY_BYTES } from "./store/byte-key.ts";

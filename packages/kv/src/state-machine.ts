@@ -14,7 +14,9 @@ import { TreeSnapshot } from "./snapshot/tree-snapshot.ts";
 import { digestTrees } from "./store/digest.ts";
 import { FLAT_KEYS } from "./store/key-rules.ts";
 import { MAX_NODES, Tree } from "./store/tree.ts";
-import { TreeWriter, type KvResult } from "./apply/tree-writer.ts";
+import { complete, LONGEST_SLICE, type Job } from "./store/work.ts";
+import { applyTurn } from "./apply/apply-turn.ts";
+import { isJob, TreeWriter, type Applying, type KvResult } from "./apply/tree-writer.ts";
 
 /** Concatenates two snapshots, each taken when it was created. */
 class TwoTrees implements SnapshotSource {
@@ -38,6 +40,11 @@ class TwoTrees implements SnapshotSource {
 
 export type { KvResult } from "./apply/tree-writer.ts";
 
+function notify({ history }: Tree): void {
+  history.listener?.changed();
+  history.onResized();
+}
+
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
 /**
@@ -51,6 +58,8 @@ export class KvStateMachine implements StateMachine<KvResult> {
   readonly #writer: TreeWriter;
   /** Created lazily, because most groups have no cluster metadata and even an empty tree uses memory. */
   #directory: TreeWriter | null = null;
+  /** The entry that is partly applied, and the cursor that expects its result. */
+  #pending: { readonly job: Job<KvResult>; readonly entries: EntryCursor } | null = null;
 
   constructor(tree: Tree = new Tree()) {
     this.tree = tree;
@@ -84,21 +93,74 @@ export class KvStateMachine implements StateMachine<KvResult> {
     );
   }
 
+  /** A subclass that overrides `applyBatch` or `apply` gets every entry applied in one call. @internal */
+  get yieldsTurns(): boolean {
+    const base = KvStateMachine.prototype;
+    return this.applyBatch === base.applyBatch && this.apply === base.apply;
+  }
+
   applyBatch(entries: EntryCursor, results: KvResult[]): void {
+    const { slice } = this.tree;
+    if (this.#pending !== null && this.#pending.entries !== entries) {
+      // The group that started this entry has stopped.
+      this.tree.isPaused = false;
+      complete(this.#pending.job, slice);
+      this.#pending = null;
+    }
+    // The cursor may come from the application or from an older version of @dt/raft.
+    const canYield = entries.canYield === true;
+    const granted = canYield ? applyTurn.grant(this) : LONGEST_SLICE;
+    slice.left = granted;
+    if (this.#pending === null) {
+      this.#applyEntries(entries, results, canYield);
+    } else {
+      this.#runSlice(this.#pending.job, entries, results);
+    }
+    if (canYield) {
+      applyTurn.left -= granted - slice.left;
+    }
+    notify(this.tree);
+    if (this.#directory !== null) {
+      notify(this.#directory.tree);
+    }
+  }
+
+  #applyEntries(entries: EntryCursor, results: KvResult[], canYield: boolean): void {
     let prefetched = 0;
     while (entries.next()) {
       const { bizType, buf, start, end, timestampMs, level, term } = entries;
       if (bizType === EntryKind.put && prefetched-- === 0) {
         prefetched = this.#writer.prefetchPuts(entries) - 1;
       }
-      results.push(
-        bizType > DIRECTORY_KINDS && level < DIRECTORY_LEVEL
-          ? Rejection.unknownCommand
-          : this.apply(bizType, buf, start, end, timestampMs, level, term),
-      );
+      let applying: Applying;
+      if (bizType > DIRECTORY_KINDS && level < DIRECTORY_LEVEL) {
+        applying = Rejection.unknownCommand;
+      } else if (bizType > DIRECTORY_KINDS || !canYield) {
+        applying = this.apply(bizType, buf, start, end, timestampMs, level, term);
+      } else {
+        applying = this.#writer.apply(bizType, buf, start, end, timestampMs, level, term);
+      }
+      if (isJob(applying)) {
+        this.#runSlice(applying, entries, results);
+      } else {
+        results.push(applying);
+      }
+      if (canYield && (this.#pending !== null || this.tree.slice.spend(1))) {
+        entries.yieldTurn();
+      }
     }
-    this.tree.history.listener?.changed();
-    this.#directory?.tree.history.listener?.changed();
+  }
+
+  #runSlice(job: Job<KvResult>, entries: EntryCursor, results: KvResult[]): void {
+    this.tree.isPaused = false;
+    const step = job.next();
+    if (step.done === true) {
+      this.#pending = null;
+      results.push(step.value);
+    } else {
+      this.#pending ??= { job, entries };
+      this.tree.isPaused = true;
+    }
   }
 
   /**
@@ -126,17 +188,12 @@ export class KvStateMachine implements StateMachine<KvResult> {
     level: number = 0,
     term: number = 0,
   ): KvResult {
-    return kind > DIRECTORY_KINDS
-      ? this.#directoryWriter().apply(
-          kind - DIRECTORY_KINDS,
-          buf,
-          start,
-          end,
-          timestampMs,
-          level,
-          term,
-        )
-      : this.#writer.apply(kind, buf, start, end, timestampMs, level, term);
+    const isDirectory = kind > DIRECTORY_KINDS;
+    const writer = isDirectory ? this.#directoryWriter() : this.#writer;
+    const plain = isDirectory ? kind - DIRECTORY_KINDS : kind;
+    writer.tree.slice.left = LONGEST_SLICE;
+    const applying = writer.apply(plain, buf, start, end, timestampMs, level, term);
+    return isJob(applying) ? complete(applying, writer.tree.slice) : applying;
   }
 
   /** Takes a point-in-time snapshot. From feature level 1 on, it includes the history and the cluster metadata. */
@@ -164,6 +221,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
       restore.add(chunk);
     }
     restore.finish();
+    this.#pending = null;
     this.tree.takeOver(tree);
     this.tree.history.isKept = level >= HISTORY_LEVEL;
     if (this.#directory !== null || directory.revision > 0) {

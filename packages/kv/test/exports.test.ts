@@ -41,6 +41,7 @@ it("exports these names and no others", () => {
     "openSettings",
     "resolveRelease",
     "surveyTree",
+    "treeMemory",
     "tryLock",
     "valuesIn",
     "watchersOf",

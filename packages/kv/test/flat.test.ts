@@ -8,6 +8,7 @@ import { Rejection } from "../src/rejection.ts";
 import { KvStateMachine } from "../src/state-machine.ts";
 import { FLAT_KEYS } from "../src/store/key-rules.ts";
 import { MAX_NODES, Tree } from "../src/store/tree.ts";
+import { complete } from "../src/store/work.ts";
 import { payload } from "./payload.ts";
 
 // A slash has no special meaning here.
@@ -99,7 +100,7 @@ it("flat keys can have leases and need not be UTF-8", () => {
   machine.apply(EntryKind.txn, body, 0, body.length, 1, TXN_LEVEL);
   expect(machine.tree.find("k\u00ff" as never)).toMatchObject({ createRevision: 1 });
   const lease = machine.tree.leases.find(5n);
-  expect(lease !== null && machine.tree.endLease(lease, 2)).toBe(2);
+  expect(lease !== null && complete(machine.tree.endLease(lease, 2), machine.tree.slice)).toBe(2);
   expect(machine.tree.nodeCount).toBe(0);
 });
 

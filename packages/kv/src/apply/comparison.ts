@@ -3,29 +3,33 @@ import type { CompareFields } from "../command/txn/txn-fields.ts";
 import { NO_LEASE } from "../store/leases.ts";
 import { ValueNode, type Node } from "../store/node.ts";
 import { readLease, RECORD_HEAD_BYTES } from "../store/record.ts";
-import { Scope, walkSelection } from "../store/query/selection.ts";
+import { scan, Scope } from "../store/query/selection.ts";
 import type { TreeReader } from "../store/tree-reader.ts";
+import { bytesWork, type Job, type Meter } from "../store/work.ts";
 
 /**
  * Evaluates a transaction comparison against every selected value. An empty selection is compared
  * as one absent key. Value operands are in `buf`.
  */
-export function holds(tree: TreeReader, compare: CompareFields, buf: Buffer): boolean {
-  const { selection } = compare;
+export function* holds(
+  tree: TreeReader,
+  compare: CompareFields,
+  buf: Buffer,
+  meter: Meter,
+): Job<boolean> {
+  const { selection, value } = compare;
   if (selection.scope === Scope.key) {
     return holdsOf(tree.find(selection.key), compare, buf);
   }
-  const walk = walkSelection(tree, selection, null);
-  let isEmpty = true;
-  for (let node = walk.next(); node !== null; node = walk.next()) {
+  let isHeld: boolean | null = null;
+  yield* scan(tree, selection, null, false, meter, (node) => {
     if (node instanceof ValueNode) {
-      isEmpty = false;
-      if (!holdsOf(node, compare, buf)) {
-        return false;
-      }
+      meter.spend(bytesWork(value.end - value.start));
+      isHeld = holdsOf(node, compare, buf);
     }
-  }
-  return !isEmpty || holdsOf(null, compare, buf);
+    return isHeld !== false;
+  });
+  return isHeld ?? holdsOf(null, compare, buf);
 }
 
 function holdsOf(node: Node | null, compare: CompareFields, buf: Buffer): boolean {

@@ -2,20 +2,22 @@ import { LeaseAction, readLease, type LeaseNote } from "../command/lease.ts";
 import { Rejection } from "../rejection.ts";
 import { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";
+import type { Job } from "../store/work.ts";
 
 /**
  * Applies a lease entry. Returns the revision of the deletion, 0 if nothing was deleted, or a
  * Rejection. `term` is the entry's term.
  */
-export function writeLease(
+export function* writeLease(
   tree: Tree,
   buf: Buffer,
   start: number,
   end: number,
   timestampMs: number,
   term: number,
-): number {
+): Job<number> {
   const fields = readLease(buf, start, end, tree.rules);
+  tree.slice.spend((end - start) >> 2);
   if (typeof fields === "number") {
     return fields;
   }
@@ -29,15 +31,15 @@ export function writeLease(
       return 0;
     case LeaseAction.revoke: {
       const lease = leases.find(fields.id);
-      return lease === null ? Rejection.leaseUnknown : tree.endLease(lease, timestampMs);
+      return lease === null ? Rejection.leaseUnknown : yield* tree.endLease(lease, timestampMs);
     }
-    case LeaseAction.expire:
-      return Math.max(
-        0,
-        ...seen(tree, fields.notes, fields.term, term).map((lease) =>
-          tree.endLease(lease, timestampMs),
-        ),
-      );
+    case LeaseAction.expire: {
+      let revision = 0;
+      for (const lease of seen(tree, fields.notes, fields.term, term)) {
+        revision = Math.max(revision, yield* tree.endLease(lease, timestampMs));
+      }
+      return revision;
+    }
     case LeaseAction.note: {
       const left = new Map(fields.notes.map(({ id, remainingMs }) => [id, remainingMs]));
       for (const lease of seen(tree, fields.notes, fields.term, term)) {

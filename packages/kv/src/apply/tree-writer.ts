@@ -6,9 +6,16 @@ import { checkDelete, deleteKeyStart, isRecursiveDelete } from "../command/write
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import { keptBytes, readKeep } from "../command/keep.ts";
 import { checkMkdir } from "../command/write/mkdir.ts";
-import { EntryKind, HISTORY_LEVEL, LARGE_VALUE_LEVEL, TXN_LEVEL } from "../command/numbers.ts";
+import {
+  EntryKind,
+  HISTORY_LEVEL,
+  LARGE_VALUE_LEVEL,
+  TXN_LEVEL,
+  TXN_WORK_LEVEL,
+} from "../command/numbers.ts";
 import { readRequest } from "../command/request-reader.ts";
 import { readTxns } from "../command/txn/txn-fields.ts";
+import { MAX_TXN_WORK, TXN_WORK_PER_NODE } from "../command/txn/txn-numbers.ts";
 import { writeLease } from "./lease-writer.ts";
 import { Rejection } from "../rejection.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
@@ -16,6 +23,7 @@ import { DirectoryNode, type Node } from "../store/node.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
 import { FIRST_MAX_VALUE_BYTES, MAX_VALUE_BYTES } from "../store/record.ts";
 import type { Tree } from "../store/tree.ts";
+import type { Job } from "../store/work.ts";
 import { TxnRunner } from "./txn-runner.ts";
 
 /**
@@ -28,8 +36,17 @@ import { TxnRunner } from "./txn-runner.ts";
  */
 export type KvResult = number | CasResult | readonly number[] | Buffer;
 
+/** An entry whose work depends on the tree is a job. After its first slice, a job no longer reads the entry's buffer. */
+export type Applying = KvResult | Job<KvResult>;
+
+export function isJob(applying: Applying): applying is Job<KvResult> {
+  return typeof applying !== "number" && "next" in applying;
+}
+
 /** Start and end offsets of the prefetched keys. */
 const bounds = new Int32Array(2 * PREFETCH_KEYS);
+/** A batch put may exceed its slice by this much, so an ordinary batch is never split. */
+const BATCH_OVERRUN_WORK = 50_000;
 const NO_NODES: readonly (Node | null)[] = [];
 
 /** Applies entries to one tree. An entry that cannot be applied returns a rejection and changes nothing. */
@@ -55,7 +72,7 @@ export class TreeWriter {
     timestampMs: number,
     level: number,
     term: number,
-  ): KvResult {
+  ): Applying {
     this.tree.history.isKept = level >= HISTORY_LEVEL;
     this.#maxValueBytes = level >= LARGE_VALUE_LEVEL ? MAX_VALUE_BYTES : FIRST_MAX_VALUE_BYTES;
     switch (kind) {
@@ -76,7 +93,7 @@ export class TreeWriter {
       default:
         return level < TXN_LEVEL
           ? Rejection.unknownCommand
-          : this.#applyLater(kind, buf, start, end, timestampMs, term);
+          : this.#applyLater(kind, buf, start, end, timestampMs, level, term);
     }
   }
 
@@ -108,11 +125,12 @@ export class TreeWriter {
     start: number,
     end: number,
     timestampMs: number,
+    level: number,
     term: number,
-  ): KvResult {
+  ): Applying {
     switch (kind) {
       case EntryKind.txn:
-        return this.#txns(buf, start, end, timestampMs);
+        return this.#txns(Buffer.from(buf.subarray(start, end)), timestampMs, level);
       case EntryKind.lease:
         return writeLease(this.tree, buf, start, end, timestampMs, term);
       case EntryKind.compact:
@@ -171,15 +189,17 @@ export class TreeWriter {
       : this.tree.update(node, buf, valueStart, valueEnd, timestampMs);
   }
 
-  #delete(buf: Buffer, start: number, end: number, timestampMs: number): number {
+  #delete(buf: Buffer, start: number, end: number, timestampMs: number): number | Job<number> {
     const rejection = checkDelete(buf, start, end);
-    return rejection === 0
-      ? this.tree.remove(
-          readKey(buf, deleteKeyStart(buf, start, end), end),
-          isRecursiveDelete(buf, start),
-          timestampMs,
-        )
-      : rejection;
+    if (rejection !== 0) {
+      return rejection;
+    }
+    const key = readKey(buf, deleteKeyStart(buf, start, end), end);
+    const isRecursive = isRecursiveDelete(buf, start);
+    const subtree = isRecursive ? this.tree.findSubtree(key) : null;
+    return subtree === null
+      ? this.tree.remove(key, isRecursive, timestampMs)
+      : this.tree.removeNode(subtree, timestampMs);
   }
 
   #mkdir(buf: Buffer, start: number, end: number, timestampMs: number): number {
@@ -220,17 +240,21 @@ export class TreeWriter {
       : { isSwapped: false, modRevision: node.modRevision };
   }
 
-  #txns(buf: Buffer, start: number, end: number, timestampMs: number): Buffer | Rejection {
-    const txns = readTxns(buf, start, end, this.tree.rules);
-    return typeof txns === "number" ? txns : new TxnRunner(this.tree, buf, timestampMs).run(txns);
+  *#txns(body: Buffer, timestampMs: number, level: number): Job<Buffer | Rejection> {
+    const { tree } = this;
+    const txns = readTxns(body, 0, body.length, tree.rules);
+    if (typeof txns === "number") {
+      return txns;
+    }
+    if (tree.slice.spend(body.length >> 3)) {
+      yield;
+    }
+    const maxWork =
+      level < TXN_WORK_LEVEL ? Infinity : MAX_TXN_WORK + TXN_WORK_PER_NODE * tree.nodeCount;
+    return yield* new TxnRunner(tree, body, timestampMs, maxWork).run(txns);
   }
 
-  #batchPut(
-    buf: Buffer,
-    start: number,
-    end: number,
-    timestampMs: number,
-  ): readonly number[] | Rejection {
+  #batchPut(buf: Buffer, start: number, end: number, timestampMs: number): Applying {
     const walk = new BatchPutWalk(buf, start, end);
     const rejection = walk.check();
     if (rejection !== 0) {
@@ -240,11 +264,30 @@ export class TreeWriter {
     const ahead =
       this.tree.nodeCount < PREFETCH_MIN_NODES ? null : new BatchPutWalk(buf, start, end);
     for (let i = 0, count = walk.count; i < count && walk.next(); i++) {
+      if (this.tree.slice.left < -BATCH_OVERRUN_WORK) {
+        return this.#finishBatch(Buffer.from(buf.subarray(start, end)), outcomes, timestampMs);
+      }
       if (ahead !== null && i % PREFETCH_KEYS === 0) {
         this.#prefetchBatch(buf, ahead);
       }
       const { keyStart: keyFrom, keyEnd, valueStart, valueEnd } = walk;
       outcomes.push(this.#put(buf, keyFrom, keyEnd, valueStart, valueEnd, timestampMs));
+    }
+    return outcomes;
+  }
+
+  /** Applies the puts after those with `outcomes` in slices. Deep keys can create thousands of directories each. */
+  *#finishBatch(body: Buffer, outcomes: number[], timestampMs: number): Job<readonly number[]> {
+    const walk = new BatchPutWalk(body, 0, body.length);
+    this.#ahead = NO_NODES;
+    for (let i = 0; i < walk.count && walk.next(); i++) {
+      if (i === outcomes.length) {
+        if (this.tree.slice.left <= 0) {
+          yield;
+        }
+        const { keyStart: keyFrom, keyEnd, valueStart, valueEnd } = walk;
+        outcomes.push(this.#put(body, keyFrom, keyEnd, valueStart, valueEnd, timestampMs));
+      }
     }
     return outcomes;
   }

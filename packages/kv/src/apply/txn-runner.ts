@@ -16,48 +16,75 @@ import { NO_LEASE } from "../store/leases.ts";
 import { DirectoryNode, ValueNode, type Node } from "../store/node.ts";
 import { readPage } from "../store/query/range-page.ts";
 import { readLease, RECORD_HEAD_BYTES } from "../store/record.ts";
-import { Scope, walkSelection, type Selection } from "../store/query/selection.ts";
+import { scan, Scope, type Selection } from "../store/query/selection.ts";
 import type { Tree } from "../store/tree.ts";
+import { bytesWork, keyWork, NODE_WORK, type Job, type Meter } from "../store/work.ts";
 
 type PutFields = Extract<OperationFields, { readonly kind: typeof OperationKind.put }>;
 type DeleteFields = Extract<OperationFields, { readonly kind: typeof OperationKind.delete }>;
 
+/** Aborts a transaction from any depth. */
+const TOO_MUCH_WORK = new Error("the request exceeds its work limit");
+
 /**
  * Executes transactions and encodes their responses, identically on every replica. Each transaction
  * is one change of the tree. A rejected transaction is rolled back.
+ *
+ * Scans, copies of stored values and rollbacks count against `maxWork`. Other writes do not: the request's size bounds
+ * its puts, and a key can be deleted only once. At the limit, the current and all later transactions are rejected.
  */
-export class TxnRunner {
+export class TxnRunner implements Meter {
   readonly #tree: Tree;
   /** The request that holds the values. */
   readonly #buf: Buffer;
   readonly #timestampMs: number;
   readonly #writer = new ByteWriter(256);
+  #workLeft: number;
 
-  constructor(tree: Tree, buf: Buffer, timestampMs: number) {
+  constructor(tree: Tree, buf: Buffer, timestampMs: number, maxWork: number) {
+    this.#workLeft = maxWork;
     this.#tree = tree;
     this.#buf = buf;
     this.#timestampMs = timestampMs;
   }
 
+  spend(units: number): boolean {
+    this.#workLeft -= units;
+    if (this.#workLeft < 0) {
+      throw TOO_MUCH_WORK;
+    }
+    return this.#tree.slice.spend(units);
+  }
+
   /** `u16 count`, then per transaction `u8 outcome · u64 revision · results`, or `u8 0 · u8 negated rejection`. */
-  run(txns: readonly TxnFields[]): Buffer {
+  *run(txns: readonly TxnFields[]): Job<Buffer> {
     this.#writer.u16(txns.length);
     for (const txn of txns) {
-      this.#runOne(txn);
+      yield* this.#runOne(txn);
     }
     return Buffer.from(this.#writer.buf.subarray(0, this.#writer.pos));
   }
 
-  #runOne(txn: TxnFields): void {
+  *#runOne(txn: TxnFields): Job<void> {
     const tree = this.#tree;
     const writer = this.#writer;
     const begin = writer.pos;
     tree.begin();
     writer.u8(0);
     writer.u64(0);
-    const rejection = this.#execute(txn, begin);
+    let rejection: Rejection | 0;
+    try {
+      rejection =
+        this.#workLeft < 0 ? Rejection.tooManyOperations : yield* this.#execute(txn, begin);
+    } catch (error) {
+      if (error !== TOO_MUCH_WORK) {
+        throw error;
+      }
+      rejection = Rejection.tooManyOperations;
+    }
     if (rejection !== 0) {
-      tree.rollBack();
+      this.#workLeft -= 2 * NODE_WORK * tree.history.pendingCount;
+      yield* tree.rollBack();
       writer.pos = begin;
       writer.u8(TxnOutcome.refused);
       writer.u8(-rejection);
@@ -68,15 +95,32 @@ export class TxnRunner {
   }
 
   /** `u8 operations`, then per operation `u8 kind` and its result. Writes the outcome at `outcomeAt`. */
-  #execute({ compare, success, failure }: TxnFields, outcomeAt: number): Rejection | 0 {
-    const isHeld = compare.every((each) => holds(this.#tree, each, this.#buf));
+  *#execute({ compare, success, failure }: TxnFields, outcomeAt: number): Job<Rejection | 0> {
+    const { slice } = this.#tree;
+    let isHeld = true;
+    for (const each of compare) {
+      isHeld = yield* holds(this.#tree, each, this.#buf, this);
+      if (slice.spend(NODE_WORK * keyWork(each.selection.key))) {
+        yield;
+      }
+      if (!isHeld) {
+        break;
+      }
+    }
     const operations = isHeld ? success : failure;
     const writer = this.#writer;
     writer.buf[outcomeAt] = isHeld ? TxnOutcome.success : TxnOutcome.failure;
     writer.u8(operations.length);
     for (const operation of operations) {
       writer.u8(operation.kind);
-      const rejection = this.#operate(operation);
+      // A nested transaction counts its own results.
+      const isNested = operation.kind === OperationKind.txn;
+      const before = writer.pos;
+      const rejection = yield* this.#operate(operation);
+      this.spend(isNested ? 0 : bytesWork(writer.pos - before));
+      if (slice.spend(NODE_WORK)) {
+        yield;
+      }
       if (rejection !== 0) {
         return rejection;
       }
@@ -90,7 +134,7 @@ export class TxnRunner {
     return 0;
   }
 
-  #operate(operation: OperationFields): Rejection | 0 {
+  *#operate(operation: OperationFields): Job<Rejection | 0> {
     const tree = this.#tree;
     const writer = this.#writer;
     switch (operation.kind) {
@@ -107,14 +151,20 @@ export class TxnRunner {
         return rejectionOf(outcome);
       }
       case OperationKind.delete:
-        return this.#delete(operation);
+        return yield* this.#delete(operation);
       case OperationKind.get:
         writeNode(writer, tree.find(operation.key));
         return 0;
       case OperationKind.list: {
         // See `encodeRangePage`.
         const { query } = operation;
-        const page = readPage(tree, query, MAX_TXN_ENTRIES, MAX_TXN_ANSWER_BYTES - writer.pos);
+        const page = yield* readPage(
+          tree,
+          query,
+          MAX_TXN_ENTRIES,
+          MAX_TXN_ANSWER_BYTES - writer.pos,
+          this,
+        );
         encodeRangePage(writer, page, query.isKeysOnly);
         // A transaction cannot be paged, so reject it if the result stops short of an explicit limit.
         return page.hasMore && page.nodes.length < query.limit ? Rejection.answerTooLarge : 0;
@@ -123,7 +173,7 @@ export class TxnRunner {
         // `u8 outcome`, then the nested results.
         const outcomeAt = writer.pos;
         writer.u8(0);
-        return this.#execute(operation.txn, outcomeAt);
+        return yield* this.#execute(operation.txn, outcomeAt);
       }
     }
   }
@@ -163,6 +213,7 @@ export class TxnRunner {
       return Rejection.leaseUnknown;
     }
     const isKept = (flags & PutFlag.keepValue) !== 0;
+    this.spend(isKept ? bytesWork(node.valueLength) : 0);
     const outcome = isKept
       ? tree.update(
           node,
@@ -185,7 +236,7 @@ export class TxnRunner {
   }
 
   /** `u64 deleted · u32 entries`, then the entries if they were requested. */
-  #delete({ selection, flags }: DeleteFields): Rejection | 0 {
+  *#delete({ selection, flags }: DeleteFields): Job<Rejection | 0> {
     const tree = this.#tree;
     const writer = this.#writer;
     const before = tree.nodeCount;
@@ -194,7 +245,7 @@ export class TxnRunner {
     writer.u32(0);
     const isOne = selection.scope === Scope.key;
     const wantsPrevious = (flags & DeleteFlag.previous) !== 0;
-    const nodes = wantsPrevious || !isOne ? selectedForDelete(tree, selection) : [];
+    const nodes = wantsPrevious || !isOne ? yield* selectedForDelete(tree, selection, this) : [];
     if (wantsPrevious) {
       for (const node of nodes) {
         writeEntry(writer, node, false);
@@ -206,17 +257,16 @@ export class TxnRunner {
     }
     if (isOne) {
       const isRecursive = (flags & DeleteFlag.recursive) !== 0;
-      const outcome = tree.remove(selection.key, isRecursive, this.#timestampMs);
+      const subtree = isRecursive ? tree.findSubtree(selection.key) : null;
+      const outcome =
+        subtree === null
+          ? tree.remove(selection.key, isRecursive, this.#timestampMs)
+          : yield* tree.removeNode(subtree, this.#timestampMs);
       if (outcome < 0) {
         return outcome as Rejection;
       }
     } else {
-      for (const node of nodes) {
-        // Skip nodes that were already deleted with their directory.
-        if (node.isInTree) {
-          tree.remove(node.key, true, this.#timestampMs);
-        }
-      }
+      yield* tree.removeNodes(nodes, this.#timestampMs);
     }
     writeUint64(writer.buf, countAt, before - tree.nodeCount);
     return 0;
@@ -226,7 +276,7 @@ export class TxnRunner {
 /**
  * Includes the descendants of a directory. A range selects only values, because a directory may extend past its end.
  */
-function selectedForDelete(tree: Tree, selection: Selection): readonly Node[] {
+function* selectedForDelete(tree: Tree, selection: Selection, meter: Meter): Job<readonly Node[]> {
   const { scope, key } = selection;
   const nodes: Node[] = [];
   const first = scope === Scope.key ? tree.find(key) : null;
@@ -234,12 +284,12 @@ function selectedForDelete(tree: Tree, selection: Selection): readonly Node[] {
     nodes.push(first);
   }
   const below = scope === Scope.key ? { ...selection, scope: Scope.below } : selection;
-  const walk = walkSelection(tree, below, null);
-  for (let node = walk.next(); node !== null; node = walk.next()) {
+  yield* scan(tree, below, null, false, meter, (node) => {
     if (scope !== Scope.range || node instanceof ValueNode) {
       nodes.push(node);
     }
-  }
+    return true;
+  });
   return nodes;
 }
 

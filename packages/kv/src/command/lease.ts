@@ -4,6 +4,7 @@ import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE, type Lease } from "../store/leases.ts";
 import type { Node } from "../store/node.ts";
+import { keyWork, type Job, type Meter } from "../store/work.ts";
 import { decodeReply } from "./reply.ts";
 import { readRequest, type RequestReader } from "./request-reader.ts";
 
@@ -162,7 +163,11 @@ export interface LeaseInfo {
 }
 
 /** `u32 count`, then per lease `u64 id · u64 ttl · u64 remaining · u32 keys`, each `u16 length · key`. */
-export function encodeLeaseInfos(writer: ByteWriter, infos: readonly LocalLease[]): void {
+export function* writeLeaseInfos(
+  writer: ByteWriter,
+  infos: readonly LocalLease[],
+  meter: Meter,
+): Job<void> {
   writer.u32(infos.length);
   for (const { lease, remainingMs, nodes } of infos) {
     writeBigUint64(writer, lease.id);
@@ -173,6 +178,12 @@ export function encodeLeaseInfos(writer: ByteWriter, infos: readonly LocalLease[
       writer.u16(key.length);
       writer.ensure(key.length);
       writer.pos += writer.buf.write(key, writer.pos, "latin1");
+      if (meter.spend(keyWork(key))) {
+        yield;
+      }
+    }
+    if (meter.spend(1)) {
+      yield;
     }
   }
 }

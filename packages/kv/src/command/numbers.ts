@@ -59,6 +59,8 @@ export const LARGE_VALUE_LEVEL = 1;
 export const JOINED_PUTS_LEVEL = 1;
 /** The feature level that enables EntryKind.txn and all later kinds. */
 export const TXN_LEVEL = 1;
+/** The feature level that limits the work of a transaction entry; see `MAX_TXN_WORK`. */
+export const TXN_WORK_LEVEL = 2;
 
 /** Read flag: any replica may respond from its local state. */
 export const FLAG_STALE = 1;

@@ -1,5 +1,5 @@
 // Hot path: per request. Bench: bench/handlers.bench.ts. No closures, no promises.
-import type { ReadWaiter } from "@dt/raft";
+import { failRequest, RaftError, type ReadWaiter } from "@dt/raft";
 import type { CommandTable, Handler, IncomingRequest } from "@dt/rpc";
 import { checkBatchGet } from "../command/read/batch-get.ts";
 import { BatchPutWalk } from "../command/write/batch-put.ts";
@@ -47,6 +47,8 @@ import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
 import { rejectRequest } from "./reject.ts";
+import { withSizeLimit } from "./size-limit.ts";
+import { treeMemory } from "./tree-memory.ts";
 import { checker } from "../errors.ts";
 import { KvStateMachine } from "../state-machine.ts";
 import { ServedWatches } from "../watch/served-watch-stream.ts";
@@ -137,19 +139,24 @@ function addTreeCommands(
   const resolved = resolveKvServerOptions(options);
   const { guard, hasSpace } = resolved;
   const manager = new QuotaManager(tree);
+  treeMemory.add(tree, group);
+  // The cluster metadata must stay writable, so that an administrator can move or remove groups.
+  const limited =
+    kinds === USERS.kinds ? withSizeLimit(group, tree, resolved.maxTreeBytes ?? Infinity) : group;
   const add = (name: keyof typeof ACCESS, handler: Handler): void => {
     const spared = withSpaceCheck(group, hasSpace, name, tree.rules, handler);
     const fitting = withQuota(group, guard, manager, name, spared);
-    table.on(commandOf(KvCommand[name]), guarded(guard, ACCESS[name], tree.rules, fitting));
+    const checked = guarded(guard, ACCESS[name], tree.rules, fitting);
+    table.on(commandOf(KvCommand[name]), name === "txn" ? sizeFirst(group, checked) : checked);
   };
-  add("put", writeHandler(group, kinds + EntryKind.put, checkPut));
+  add("put", writeHandler(limited, kinds + EntryKind.put, checkPut));
   add("delete", writeHandler(group, kinds + EntryKind.delete, checkDelete));
-  add("cas", writeHandler(group, kinds + EntryKind.cas, checkCas));
-  add("batchPut", writeHandler(group, kinds + EntryKind.batchPut, checkBatchPut));
-  add("mkdir", writeHandler(group, kinds + EntryKind.mkdir, checkMkdir));
-  add("txn", writeHandler(group, kinds + EntryKind.txn, checkTxns(tree.rules)));
+  add("cas", writeHandler(limited, kinds + EntryKind.cas, checkCas));
+  add("batchPut", writeHandler(limited, kinds + EntryKind.batchPut, checkBatchPut));
+  add("mkdir", writeHandler(limited, kinds + EntryKind.mkdir, checkMkdir));
+  add("txn", writeHandler(limited, kinds + EntryKind.txn, checkTxns(tree.rules)));
   if (kinds === USERS.kinds) {
-    table.on(KvCommand.joinedPuts, joinedPutsHandler(group, manager, resolved));
+    table.on(KvCommand.joinedPuts, joinedPutsHandler(limited, manager, resolved));
   }
   add("get", (request, body, start, end) => get(group, tree, request, body, start, end));
   add("batchGet", (request, body, start, end) => {
@@ -175,7 +182,7 @@ function addTreeCommands(
     commandOf(KvCommand.range),
     guarded(guard, allowsRange, tree.rules, rangeHandler(group, tree, resolved)),
   );
-  const lease = leaseHandler(group, tree, kinds + EntryKind.lease, guard);
+  const lease = leaseHandler(limited, tree, kinds + EntryKind.lease, guard);
   table.on(commandOf(KvCommand.lease), withSpaceCheck(group, hasSpace, "lease", tree.rules, lease));
   addWatchCommand(table, commandOf(KvCommand.watch), group, tree, resolved);
 }
@@ -188,6 +195,22 @@ function writeHandler(group: GroupHandle, entryKind: number, check: Check): Hand
       group.propose(entryKind, body, start, end, new WriteProposal(request));
     } else {
       rejectRequest(request, rejection);
+    }
+  };
+}
+
+/** Rejects a request that exceeds an entry before anything parses it. */
+function sizeFirst(group: GroupHandle, handler: Handler): Handler {
+  return (request, body, start, end) => {
+    const maxPayloadBytes = group.options?.maxEntryBytes ?? Infinity;
+    if (end - start > maxPayloadBytes) {
+      const payloadBytes = end - start;
+      failRequest(
+        request,
+        new RaftError({ code: "DT_RAFT_ENTRY_TOO_LARGE", payloadBytes, maxPayloadBytes }),
+      );
+    } else {
+      handler(request, body, start, end);
     }
   };
 }
@@ -217,7 +240,7 @@ function get(
   } else {
     const reply = replyOf(body[start] as number);
     const waiter =
-      node === null
+      node === null || tree.isPaused
         ? new WaitingSearch(request, tree, readKey(body, keyFrom, end), reply)
         : new WaitingGet(request, tree, node, reply);
     group.read(waiter, hasFlag(body[start] as number, FLAG_REPLICA));

@@ -1,24 +1,37 @@
-import { failRequest, type RaftError, type ReadWaiter } from "@dt/raft";
+import { ByteWriter } from "@dt/codec";
+import { encodeBytes } from "@dt/codec/internal";
+import { failRequest, RaftError, type ReadWaiter } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
 import {
-  encodeLeaseInfos,
+  writeLeaseInfos,
   encodeRemaining,
   LeaseAction,
   readLease,
   type LeaseFields,
   type LocalLease,
 } from "../command/lease.ts";
+import { KEY_LENGTH_BYTES } from "../command/key-field.ts";
 import { Rejection } from "../rejection.ts";
 import { keyText } from "../store/byte-key.ts";
-import type { Lease } from "../store/leases.ts";
+import type { Node } from "../store/node.ts";
+import { keyWork, NODE_WORK, sortInSlices, type Job, type Meter } from "../store/work.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import type { KvGuard, KvPermission } from "./guard.ts";
 import { LeaseManager } from "./lease-manager.ts";
 import { WriteProposal } from "./proposals.ts";
+import { serveRead } from "./read-scheduler.ts";
 import { rejectRequest } from "./reject.ts";
 
 type LeaseQuery = Extract<LeaseFields, { readonly ids: readonly bigint[] }>;
+
+/** Whether the caller has the permission for the key of a node. */
+type Allows = (node: Node) => boolean;
+
+/** The permissions for a revocation with more keys are checked in slices. */
+const MAX_INLINE_KEYS = 1000;
+/** Maximum size of the keys in one response. */
+const MAX_LISTED_BYTES = 32 << 20;
 
 /**
  * Revoking a lease requires write permission on its keys, and listing them requires read
@@ -31,16 +44,17 @@ export function leaseHandler(
   guard: KvGuard | null,
 ): Handler {
   const manager = new LeaseManager(group, tree, entryKind);
-  const allows = (
-    request: IncomingRequest,
-    permission: KvPermission,
-    lease: Lease | null,
-  ): boolean =>
-    guard === null ||
-    !guard.isOn ||
-    [...(lease?.nodes ?? [])].every(({ key }) =>
-      guard.allows(request, permission, keyText(key), false),
-    );
+  const checkOf = (request: IncomingRequest, permission: KvPermission): Allows | null =>
+    guard === null || !guard.isOn
+      ? null
+      : ({ key }) => guard.allows(request, permission, keyText(key), false);
+  const propose = (request: IncomingRequest, isAllowed: boolean, body: Buffer): void => {
+    if (isAllowed) {
+      group.propose(entryKind, body, 0, body.length, new WriteProposal(request));
+    } else {
+      rejectRequest(request, Rejection.denied);
+    }
+  };
   return (request, body, start, end) => {
     const fields = readLease(body, start, end, tree.rules);
     if (typeof fields === "number") {
@@ -49,27 +63,48 @@ export function leaseHandler(
     }
     switch (fields.action) {
       case LeaseAction.grant:
-      case LeaseAction.revoke:
-        if (allows(request, "write", tree.leases.find(fields.id))) {
-          group.propose(entryKind, body, start, end, new WriteProposal(request));
-        } else {
-          rejectRequest(request, Rejection.denied);
+      case LeaseAction.revoke: {
+        const allows = checkOf(request, "write");
+        const nodes = tree.leases.find(fields.id)?.nodes ?? new Set();
+        if (allows === null || nodes.size <= MAX_INLINE_KEYS) {
+          propose(request, allows === null || [...nodes].every(allows), body.subarray(start, end));
+          break;
         }
+        const own = Buffer.from(body.subarray(start, end));
+        serveRead({
+          request,
+          tree,
+          revision: 0,
+          *run(_view, meter) {
+            propose(request, yield* allowsAll(nodes, allows, meter), own);
+          },
+        });
         break;
+      }
       case LeaseAction.renew:
       case LeaseAction.list:
-        serve(
-          group,
-          new WaitingLeases(request, tree, fields, manager, (lease) =>
-            allows(request, "read", lease),
-          ),
-        );
+        if (fields.action === LeaseAction.renew && !group.canReadNow()) {
+          manager.extend(fields.ids, performance.now());
+        }
+        serve(group, new WaitingLeases(request, tree, fields, manager, checkOf(request, "read")));
         break;
       default:
         // Only the leader may propose expirations and checkpoints.
         rejectRequest(request, Rejection.requestMalformed);
     }
   };
+}
+
+function* allowsAll(nodes: Iterable<Node>, allows: Allows, meter: Meter): Job<boolean> {
+  for (const node of nodes) {
+    if (!allows(node)) {
+      return false;
+    }
+    if (meter.spend(NODE_WORK + keyWork(node.key))) {
+      yield;
+    }
+  }
+  return true;
 }
 
 function serve(group: GroupHandle, waiter: ReadWaiter): void {
@@ -86,7 +121,7 @@ class WaitingLeases implements ReadWaiter {
   readonly #tree: Tree;
   readonly #fields: LeaseQuery;
   readonly #manager: LeaseManager;
-  readonly #mayRead: (lease: Lease) => boolean;
+  readonly #mayRead: Allows | null;
   readonly #arrivedMs: number = performance.now();
 
   constructor(
@@ -94,7 +129,7 @@ class WaitingLeases implements ReadWaiter {
     tree: Tree,
     fields: LeaseQuery,
     manager: LeaseManager,
-    mayRead: (lease: Lease) => boolean,
+    mayRead: Allows | null,
   ) {
     this.#request = request;
     this.#tree = tree;
@@ -111,7 +146,8 @@ class WaitingLeases implements ReadWaiter {
         fail: (error) => this.fail(error),
       });
     } else {
-      this.#request.reply(encodeLeaseInfos, ids.length === 0 ? this.#all() : this.#some(ids));
+      const run = (_view: unknown, meter: Meter): Job<void> => this.#list(ids, meter);
+      serveRead({ request: this.#request, tree: this.#tree, revision: 0, run });
     }
   }
 
@@ -119,18 +155,42 @@ class WaitingLeases implements ReadWaiter {
     failRequest(this.#request, error);
   }
 
-  #all(): readonly LocalLease[] {
-    return Array.from(this.#tree.leases.all(), (lease) => this.#describe(lease, false));
-  }
-
-  #some(ids: readonly bigint[]): readonly LocalLease[] {
-    const leases = ids.flatMap((id) => this.#tree.leases.find(id) ?? []);
-    return leases.map((lease) => this.#describe(lease, this.#mayRead(lease)));
-  }
-
-  #describe(lease: Lease, hasKeys: boolean): LocalLease {
-    const { rules } = this.#tree;
-    const nodes = hasKeys ? [...lease.nodes].toSorted((a, b) => rules.compare(a.key, b.key)) : [];
-    return { lease, remainingMs: this.#manager.remainingMs(lease), nodes };
+  *#list(ids: readonly bigint[], meter: Meter): Job<void> {
+    const { isPaused, leases, rules } = this.#tree;
+    if (isPaused && ids.length > 0) {
+      // Leases have no past versions, so their keys cannot be read during a write. The client retries.
+      this.fail(new RaftError({ code: "DT_RAFT_NOT_READY" }));
+      return;
+    }
+    const listed =
+      ids.length === 0 ? [...leases.all()] : ids.flatMap((id) => leases.find(id) ?? []);
+    // Copy the keys in the first slice, so that they belong to one revision.
+    const attached = new Map(
+      Array.from(new Set(ids.length === 0 ? [] : listed), (lease) => [lease, [...lease.nodes]]),
+    );
+    const infos: LocalLease[] = [];
+    let bytes = 0;
+    for (const lease of listed) {
+      const all = attached.get(lease) ?? [];
+      const mayRead = this.#mayRead === null || (yield* allowsAll(all, this.#mayRead, meter));
+      const nodes = yield* sortInSlices(
+        mayRead ? all : [],
+        (a, b) => rules.compare(a.key, b.key),
+        ({ key }) => keyWork(key),
+        meter,
+      );
+      bytes = nodes.reduce((sum, { key }) => sum + KEY_LENGTH_BYTES + key.length, bytes);
+      if (bytes > MAX_LISTED_BYTES) {
+        rejectRequest(this.#request, Rejection.answerTooLarge);
+        return;
+      }
+      infos.push({ lease, remainingMs: this.#manager.remainingMs(lease), nodes });
+      if (meter.spend(NODE_WORK)) {
+        yield;
+      }
+    }
+    const writer = new ByteWriter();
+    yield* writeLeaseInfos(writer, infos, meter);
+    this.#request.reply(encodeBytes, writer.buf.subarray(0, writer.pos));
   }
 }

@@ -193,6 +193,14 @@ describe("a lease", () => {
     }
   });
 
+  it("does not expire while its renewal waits for a long entry", () => {
+    grant();
+    pass(TTL_MS - 1000);
+    manager.extend([ID], nowMs);
+    pass(TTL_MS - 1000);
+    expect(lease()).not.toBeNull();
+  });
+
   it("does not expire because the leader stalled", () => {
     grant();
     pass(1000);

@@ -113,6 +113,16 @@ export class LeaseManager {
     note();
   }
 
+  /** Postpones the expiry of leases whose renewal has arrived, but waits for earlier entries to be applied. */
+  extend(ids: readonly bigint[], sinceMs: number): void {
+    for (const id of this.#term === 0 ? [] : ids) {
+      const lease = this.#tree.leases.find(id);
+      if (lease !== null) {
+        lease.deadlineMs = Math.max(this.#deadlineOf(lease), sinceMs + lease.ttlMs);
+      }
+    }
+  }
+
   /** Returns the remaining time of a lease by the clock of this node, which must be the leader. */
   remainingMs(lease: Lease): number {
     this.#lead();

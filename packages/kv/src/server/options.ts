@@ -16,6 +16,11 @@ export interface KvServerOptions {
    * idle watch uses about 1.5 KB.
    */
   readonly maxWatches?: number;
+  /**
+   * The size limit of this tree's keys, values and leases in bytes. At the limit, writes that store data fail with
+   * DT_KV_STORE_FULL. Default null: only `treeMemory.limitBytes`, the limit for all trees of the process, applies.
+   */
+  readonly maxTreeBytes?: number | null;
   /** Access control and quotas. Default null: any client that reaches the group may read and write every key. */
   readonly guard?: KvGuard | null;
   /**
@@ -39,6 +44,7 @@ export const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze(
   maxListEntries: 1000,
   maxReplyBytes: 1 << 20,
   maxWatches: 250_000,
+  maxTreeBytes: null,
   guard: null,
   hasSpace: null,
   joinPuts: false,
@@ -48,6 +54,7 @@ const RULES = {
   maxListEntries: is.integer(1, 100_000),
   maxReplyBytes: is.integer(1, 1 << 30),
   maxWatches: is.integer(1, 10_000_000),
+  maxTreeBytes: is.integer(1, Number.MAX_SAFE_INTEGER),
   joinPuts: is.boolean,
 };
 

@@ -1,16 +1,17 @@
 import { failRequest, type RaftError, type ReadWaiter } from "@dt/raft";
-import { Status, type Handler, type IncomingRequest } from "@dt/rpc";
+import { type Handler, type IncomingRequest } from "@dt/rpc";
 import { FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
-import { encodeRevision } from "../command/write/put.ts";
 import { encodeReadReply, readReadRequest, type ReadFields } from "../command/read/range.ts";
-import { Rejection, rejectionCode } from "../rejection.ts";
-import { rejectionReason } from "../rejection-reason.ts";
+import { Rejection } from "../rejection.ts";
 import { keyText } from "../store/byte-key.ts";
 import { readPage } from "../store/query/range-page.ts";
 import type { Tree } from "../store/tree.ts";
+import type { TreeReader } from "../store/tree-reader.ts";
+import type { Job, Meter } from "../store/work.ts";
 import type { Access } from "./access.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
+import { serveRead, type Read } from "./read-scheduler.ts";
 import { rejectRequest } from "./reject.ts";
 import { allowsSelection } from "./txn-access.ts";
 
@@ -49,9 +50,10 @@ export const allowsRange: Access = (guard, request, body, start, end, rules) => 
   );
 };
 
-class WaitingRange implements ReadWaiter {
-  readonly #request: IncomingRequest;
-  readonly #tree: Tree;
+class WaitingRange implements ReadWaiter, Read {
+  readonly request: IncomingRequest;
+  readonly tree: Tree;
+  readonly revision: number;
   readonly #fields: ReadFields;
   readonly #options: ResolvedKvServerOptions;
 
@@ -61,40 +63,33 @@ class WaitingRange implements ReadWaiter {
     fields: ReadFields,
     options: ResolvedKvServerOptions,
   ) {
-    this.#request = request;
-    this.#tree = tree;
+    this.request = request;
+    this.tree = tree;
+    this.revision = fields.revision;
     this.#fields = fields;
     this.#options = options;
   }
 
   ready(): void {
-    const { query, minRevision } = this.#fields;
-    const revision = this.#fields.revision || this.#tree.revision;
-    const reader = this.#tree.at(revision);
-    if (Math.max(revision, minRevision) > this.#tree.revision) {
-      rejectRequest(this.#request, Rejection.futureRevision);
-    } else if (reader === null) {
-      rejectCompacted(this.#request, this.#tree.history.floor - 1);
+    if (Math.max(this.revision, this.#fields.minRevision) > this.tree.revision) {
+      rejectRequest(this.request, Rejection.futureRevision);
     } else {
-      const { maxListEntries, maxReplyBytes } = this.#options;
-      const page = readPage(reader, query, maxListEntries, maxReplyBytes);
-      const { isKeysOnly } = query;
-      this.#request.reply(encodeReadReply, { revision, page, isKeysOnly });
+      serveRead(this);
     }
   }
 
-  fail(error: RaftError): void {
-    failRequest(this.#request, error);
+  *run(view: TreeReader, meter: Meter): Job<void> {
+    const { query } = this.#fields;
+    const { maxListEntries, maxReplyBytes } = this.#options;
+    const page = yield* readPage(view, query, maxListEntries, maxReplyBytes, meter);
+    this.request.reply(encodeReadReply, {
+      revision: view.revision,
+      page,
+      isKeysOnly: query.isKeysOnly,
+    });
   }
-}
 
-function rejectCompacted(request: IncomingRequest, oldestRevision: number): void {
-  const rejection = Rejection.compacted;
-  request.failWith(
-    Status.invalid,
-    rejectionCode(rejection),
-    rejectionReason(rejection),
-    encodeRevision,
-    oldestRevision,
-  );
+  fail(error: RaftError): void {
+    failRequest(this.request, error);
+  }
 }

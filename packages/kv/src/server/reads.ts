@@ -10,18 +10,22 @@ import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import type { encodeGetReply } from "../command/read/get.ts";
 import { encodeCountReply, encodeListReply, type ListFields } from "../command/read/list.ts";
 import { Rejection } from "../rejection.ts";
-import { checkKey, keyStart, type ByteKey } from "../store/byte-key.ts";
-import { DirectoryNode, ValueNode, type Node } from "../store/node.ts";
-import { countNodes, listPage } from "../store/query/page.ts";
+import { checkKey, keyStart, ROOT_KEY, type ByteKey } from "../store/byte-key.ts";
+import { ValueNode, type Node } from "../store/node.ts";
+import { countSelected, readPage, SortBy } from "../store/query/range-page.ts";
+import { Scope } from "../store/query/selection.ts";
+import type { TreeReader } from "../store/tree-reader.ts";
+import type { Job, Meter } from "../store/work.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
+import { serveRead, type Read } from "./read-scheduler.ts";
 import { rejectRequest } from "./reject.ts";
 
 /** A read that waits until the tree can be read. It keeps no reference to the request buffer. */
 abstract class WaitingRead implements ReadWaiter {
-  protected readonly request: IncomingRequest;
-  protected readonly tree: Tree;
+  readonly request: IncomingRequest;
+  readonly tree: Tree;
 
   constructor(request: IncomingRequest, tree: Tree) {
     this.request = request;
@@ -69,10 +73,21 @@ export class WaitingSearch extends WaitingRead {
   }
 }
 
+/** A read of many keys of the current state, which shares its turn with other reads. */
+abstract class ScheduledRead extends WaitingRead implements Read {
+  readonly revision = 0;
+
+  ready(): void {
+    serveRead(this);
+  }
+
+  abstract run(view: TreeReader, meter: Meter): Job<void>;
+}
+
 /** Start and end offsets of the prefetched keys. */
 const bounds = new Int32Array(2 * PREFETCH_KEYS);
 
-export class WaitingBatchGet extends WaitingRead {
+export class WaitingBatchGet extends ScheduledRead {
   readonly #body: Buffer;
   readonly #hasLeases: boolean;
   readonly #options: ResolvedKvServerOptions;
@@ -91,7 +106,8 @@ export class WaitingBatchGet extends WaitingRead {
     this.#options = options;
   }
 
-  ready(): void {
+  // oxlint-disable-next-line require-yield -- A batch is small enough for one slice.
+  *run(): Job<void> {
     const { maxReplyBytes } = this.#options;
     const outcomes: BatchGetOutcome[] = [];
     const { tree } = this;
@@ -121,7 +137,7 @@ export class WaitingBatchGet extends WaitingRead {
   }
 }
 
-export class WaitingList extends WaitingRead {
+export class WaitingList extends ScheduledRead {
   readonly #fields: ListFields;
   readonly #options: ResolvedKvServerOptions;
 
@@ -136,33 +152,35 @@ export class WaitingList extends WaitingRead {
     this.#options = options;
   }
 
-  ready(): void {
-    const { directory, hasLeases, isCountOnly, isKeysOnly, isRecursive, startAfter } = this.#fields;
-    const { revision } = this.tree;
-    const node = this.tree.find(directory);
-    if (node instanceof ValueNode) {
+  *run(view: TreeReader, meter: Meter): Job<void> {
+    const { directory, hasLeases, isCountOnly, isKeysOnly, isRecursive, limit, startAfter } =
+      this.#fields;
+    const { revision } = view;
+    if (view.find(directory) instanceof ValueNode) {
       rejectRequest(this.request, Rejection.notDirectory);
       return;
     }
+    const selection = {
+      scope: isRecursive ? Scope.below : Scope.children,
+      key: directory,
+      end: ROOT_KEY,
+    };
     if (isCountOnly) {
-      const count = node instanceof DirectoryNode ? countNodes(this.tree, node, isRecursive) : 0;
+      const count = yield* countSelected(view, selection, meter);
       this.request.reply(encodeCountReply, { revision, count });
       return;
     }
     const { maxListEntries, maxReplyBytes } = this.#options;
-    const page =
-      node instanceof DirectoryNode
-        ? listPage(this.tree, node, {
-            isRecursive,
-            startAfter,
-            limit: Math.min(this.#fields.limit || maxListEntries, maxListEntries),
-            maxBytes: maxReplyBytes,
-            isKeysOnly,
-          })
-        : NO_PAGE;
+    const query = {
+      selection,
+      startAfter,
+      limit,
+      isKeysOnly,
+      sortBy: SortBy.key,
+      isDescending: false,
+      isCounted: false,
+    };
+    const page = yield* readPage(view, query, maxListEntries, maxReplyBytes, meter);
     this.request.reply(encodeListReply, { revision, page, isKeysOnly, hasLeases });
   }
 }
-
-/** A missing directory is listed as empty. */
-const NO_PAGE = { nodes: [], hasMore: false } as const;

@@ -106,6 +106,14 @@ export class ChildList<N extends { readonly key: ByteKey }> {
     return new ChildWalk(this.#leaves, leafAt, keys[at] === after ? at + 1 : at);
   }
 
+  /** Like `walk`, but in descending order and before the key `before`. */
+  walkBack(before: ByteKey | null): ChildWalk<N> {
+    const leafAt = before === null ? this.#leaves.length - 1 : this.#leafOf(before);
+    const keys = this.#leaves[leafAt]?.keys ?? [];
+    const end = before === null ? keys.length : lowerBound(keys, before);
+    return new ChildWalk(this.#leaves, leafAt, end - 1, -1);
+  }
+
   /** The last leaf whose first key is not above `key`, or the first leaf. */
   #leafOf(key: ByteKey): number {
     const leaves = this.#leaves;
@@ -128,8 +136,10 @@ export class ChildWalk<N> {
   readonly #leaves: readonly Leaf<N>[];
   #leafAt: number;
   #at: number;
+  readonly #step: 1 | -1;
 
-  constructor(leaves: readonly Leaf<N>[], leafAt: number, at: number) {
+  constructor(leaves: readonly Leaf<N>[], leafAt: number, at: number, step: 1 | -1 = 1) {
+    this.#step = step;
     this.#leaves = leaves;
     this.#leafAt = leafAt;
     this.#at = at;
@@ -138,17 +148,17 @@ export class ChildWalk<N> {
   /** Returns null at the end. */
   next(): N | null {
     for (;;) {
-      const leaf = this.#leaves[this.#leafAt];
+      const leaf = this.#leafAt < 0 ? undefined : this.#leaves[this.#leafAt];
       if (leaf === undefined) {
         return null;
       }
-      const node = leaf.nodes[this.#at];
+      const node = this.#at < 0 ? undefined : leaf.nodes[this.#at];
       if (node !== undefined) {
-        this.#at++;
+        this.#at += this.#step;
         return node;
       }
-      this.#leafAt++;
-      this.#at = 0;
+      this.#leafAt += this.#step;
+      this.#at = this.#step > 0 ? 0 : (this.#leaves[this.#leafAt]?.nodes.length ?? 0) - 1;
     }
   }
 }

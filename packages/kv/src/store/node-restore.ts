@@ -14,10 +14,17 @@ export class NodeRestore {
   readonly #tree: LiveTree;
   readonly #nodes: KeyIndex;
   readonly #records: RecordSpace;
+  readonly #onAdded: (node: Node) => void;
   /** The directories from the root to the parent of the last node. */
   readonly #path: DirectoryNode[];
 
-  constructor(tree: LiveTree, nodes: KeyIndex, records: RecordSpace) {
+  constructor(
+    tree: LiveTree,
+    nodes: KeyIndex,
+    records: RecordSpace,
+    onAdded: (node: Node) => void,
+  ) {
+    this.#onAdded = onAdded;
     this.#tree = tree;
     this.#nodes = nodes;
     this.#records = records;
@@ -49,6 +56,7 @@ export class NodeRestore {
       parent.children.insert(node);
     }
     this.#nodes.addLater(node, buf, keyStart, keyEnd);
+    this.#onAdded(node);
     if (node instanceof DirectoryNode) {
       this.#path.push(node);
     }

@@ -11,9 +11,9 @@ export interface TreeReader {
   find(key: ByteKey): Node | null;
   /**
    * Iterates over the children of a directory in order, starting after `after`. The tree must not
-   * change during the iteration.
+   * change during the iteration. With `isDescending`, the order is reversed.
    */
-  walk(directory: DirectoryNode, after: ByteKey | null): NodeWalk;
+  walk(directory: DirectoryNode, after: ByteKey | null, isDescending?: boolean): NodeWalk;
 }
 
 export interface NodeWalk {
@@ -30,5 +30,7 @@ export interface LiveTree extends TreeReader {
   readonly history: History;
   readonly leases: Leases;
   readonly era: number;
+  /** Like `find`, but also sees a partly applied write. */
+  findLatest(key: ByteKey): Node | null;
   findAt(buf: Buffer, start: number, end: number): Node | null;
 }

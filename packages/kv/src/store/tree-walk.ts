@@ -61,3 +61,45 @@ export class TreeWalk implements NodeWalk {
     return null;
   }
 }
+
+/** Iterates in reverse tree order, so a directory follows its contents. Returns placeholders like `TreeWalk.step`. */
+export class ReverseWalk implements NodeWalk {
+  readonly #tree: TreeReader;
+  readonly #isRecursive: boolean;
+  /** The directories from the top one to the current one, with their walks. */
+  readonly #path: { readonly directory: DirectoryNode; readonly walk: NodeWalk }[] = [];
+
+  /** Starts before the key `before`, which must be below the directory. Null starts at the end. */
+  constructor(tree: TreeReader, top: DirectoryNode, before: ByteKey | null, isRecursive: boolean) {
+    this.#tree = tree;
+    this.#isRecursive = isRecursive;
+    for (let directory = top; ;) {
+      const child = before === null ? null : tree.rules.childOnPath(directory.key, before);
+      const inner = child === null || child === before ? null : tree.find(child);
+      if (!isRecursive || !(inner instanceof DirectoryNode)) {
+        // A node on the path to `before` precedes it.
+        const end = inner === null ? child : (`${inner.key}\0` as ByteKey);
+        this.#path.push({ directory, walk: tree.walk(directory, end, true) });
+        return;
+      }
+      this.#path.push({ directory, walk: tree.walk(directory, child, true) });
+      directory = inner;
+    }
+  }
+
+  next(): Node | null {
+    const path = this.#path;
+    for (let last = path.at(-1); last !== undefined; last = path.at(-1)) {
+      const node = last.walk.next();
+      if (node === null) {
+        path.pop();
+        return path.length === 0 ? null : last.directory;
+      }
+      if (!this.#isRecursive || !(node instanceof DirectoryNode)) {
+        return node;
+      }
+      path.push({ directory: node, walk: this.#tree.walk(node, null, true) });
+    }
+    return null;
+  }
+}

@@ -1,7 +1,7 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no promises.
 import assert from "node:assert/strict";
 import { Rejection } from "../rejection.ts";
-import { isKeyAt, ROOT_KEY, type ByteKey } from "./byte-key.ts";
+import { isKeyAt, readKey, ROOT_KEY, type ByteKey } from "./byte-key.ts";
 import { HistoryRestore } from "./history/history-restore.ts";
 import { History } from "./history/history.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -16,9 +16,24 @@ import { RemovedNodes } from "./history/removed-nodes.ts";
 import { PinnedTree, TreeAt } from "./history/tree-at.ts";
 import type { NodeWalk, TreeReader } from "./tree-reader.ts";
 import { TreeWalk } from "./tree-walk.ts";
+import {
+  bytesWork,
+  complete,
+  keyWork,
+  NODE_WORK,
+  Slice,
+  sortInSlices,
+  UPDATE_WORK,
+  type Job,
+} from "./work.ts";
 
 /** Maximum number of values and directories in a tree. */
 export const MAX_NODES = 10_000_000;
+
+/** The approximate heap memory of a value, a directory and a lease, excluding keys and records. */
+export const VALUE_BYTES = 200;
+export const DIRECTORY_BYTES = 600;
+export const LEASE_OBJECT_BYTES = 400;
 
 /**
  * Stores nodes by key, and the children of each directory in order. A write that changes anything gets one
@@ -35,6 +50,12 @@ export class Tree implements TreeReader {
   readonly rules: KeyRules;
   readonly leases: Leases = new Leases();
   readonly history: History;
+  /** Counts the work of writes. The jobs of this tree yield when it is used up. */
+  readonly slice: Slice = new Slice(0);
+  /** True between the slices of a write. Reads then see the state before that write. */
+  isPaused = false;
+  #nodeBytes = 0;
+  #recordBytes = 0;
   readonly #maxNodes: number;
   #era = 0;
   /** True between `begin` and `commit` or `rollBack`. */
@@ -68,13 +89,27 @@ export class Tree implements TreeReader {
     return this.#nodes.count - 1;
   }
 
+  /** The approximate memory of the keys, values and leases, excluding the history. */
+  get bytes(): number {
+    return this.heapBytes + this.#recordBytes;
+  }
+
+  /** The part of `bytes` that is on the JavaScript heap. */
+  get heapBytes(): number {
+    return this.#nodeBytes + this.leases.size * LEASE_OBJECT_BYTES;
+  }
+
   find(key: ByteKey): Node | null {
+    return this.isPaused ? this.#committed().find(key) : this.#nodes.findKey(key);
+  }
+
+  findLatest(key: ByteKey): Node | null {
     return this.#nodes.findKey(key);
   }
 
   /** Like `find` for the key buf[start, end), without creating a string. */
   findAt(buf: Buffer, start: number, end: number): Node | null {
-    return this.#nodes.find(buf, start, end);
+    return this.isPaused ? this.find(readKey(buf, start, end)) : this.#nodes.find(buf, start, end);
   }
 
   /** See `prefetchKeys`. */
@@ -84,9 +119,9 @@ export class Tree implements TreeReader {
 
   /** Like `findAt`, but skips the lookup if `ahead` matches. `ahead` is the result of `prefetch` in the current era. */
   findAhead(ahead: Node | null, buf: Buffer, start: number, end: number): Node | null {
-    return ahead !== null && ahead.isInTree && isKeyAt(ahead.key, buf, start, end)
+    return ahead !== null && !this.isPaused && ahead.isInTree && isKeyAt(ahead.key, buf, start, end)
       ? ahead
-      : this.#nodes.find(buf, start, end);
+      : this.findAt(buf, start, end);
   }
 
   /** Increases whenever `takeOver` replaces the contents. */
@@ -94,13 +129,16 @@ export class Tree implements TreeReader {
     return this.#era;
   }
 
-  /** Returns the current node for the key of `node`, which was found in `era`. */
+  /** Returns the current node for the key of `node`, which was found in `era` while the tree was not paused. */
   findAgain(node: Node, era: number): Node | null {
-    return era === this.#era && node.isInTree ? node : this.find(node.key);
+    return era === this.#era && !this.isPaused && node.isInTree ? node : this.find(node.key);
   }
 
-  walk(directory: DirectoryNode, after: ByteKey | null): NodeWalk {
-    return directory.children.walk(after);
+  walk(directory: DirectoryNode, after: ByteKey | null, isDescending: boolean = false): NodeWalk {
+    if (this.isPaused) {
+      return this.#committed().walk(directory, after, isDescending);
+    }
+    return isDescending ? directory.children.walkBack(after) : directory.children.walk(after);
   }
 
   /**
@@ -117,9 +155,10 @@ export class Tree implements TreeReader {
 
   /**
    * Returns a point-in-time view, which the caller must close. With `hasHistory`, it also retains the current history.
+   * `at` must accept `revision`.
    */
-  pin(hasHistory: boolean = false): PinnedTree {
-    return new PinnedTree(this, this.#removed, hasHistory);
+  pin(hasHistory: boolean = false, revision: number = this.revision): PinnedTree {
+    return new PinnedTree(this, this.#removed, hasHistory, revision);
   }
 
   /** Groups all writes until `commit` or `rollBack` into one revision. */
@@ -136,9 +175,9 @@ export class Tree implements TreeReader {
   }
 
   /** Undoes all writes since `begin`. */
-  rollBack(): void {
+  rollBack(): Job<void> {
     this.#isOpen = false;
-    this.history.rollBack(this.#undo);
+    return this.history.rollBack(this.#undo, this.slice);
   }
 
   /** Sets the value of a node to a copy of source[start, end), and replaces its lease with `lease`. */
@@ -213,32 +252,70 @@ export class Tree implements TreeReader {
     if (!isRecursive && node instanceof DirectoryNode && node.children.count > 0) {
       return Rejection.notEmpty;
     }
+    if (node instanceof DirectoryNode && node.children.count > 0) {
+      return complete(this.removeNode(node, timestampMs), this.slice);
+    }
     this.#parentOf(node).children.remove(node);
     this.#forget(node, timestampMs);
-    if (node instanceof DirectoryNode) {
-      this.#forgetBelow(node, timestampMs);
+    return this.#end(this.revision + 1, timestampMs);
+  }
+
+  /** Returns the directory at `key` if it has contents and can be removed. Use `removeNode` to remove it in slices. */
+  findSubtree(key: ByteKey): DirectoryNode | null {
+    const node = key === ROOT_KEY ? null : this.#nodes.findKey(key);
+    return node instanceof DirectoryNode && node.children.count > 0 ? node : null;
+  }
+
+  /** Removes a node other than the root, with its subtree, in one write. Returns the revision. */
+  *removeNode(top: Node, timestampMs: number): Job<number> {
+    this.#parentOf(top).children.remove(top);
+    this.#forget(top, timestampMs);
+    if (top instanceof DirectoryNode) {
+      // A directory is removed before its contents. Removed nodes stay in their parent's child list, for `#undo`.
+      const walk = new TreeWalk(this, top, null, true);
+      for (let node = walk.next(); node !== null; node = walk.next()) {
+        this.#forget(node, timestampMs);
+        if (this.slice.left <= 0) {
+          yield;
+        }
+      }
     }
     return this.#end(this.revision + 1, timestampMs);
   }
 
-  /** Removes a lease and its keys in one write. Returns the revision, or 0 if it had no keys. */
-  endLease(lease: Lease, timestampMs: number): number {
-    // The order is recorded in the history, so it must be deterministic.
-    const nodes = [...lease.nodes].toSorted((a, b) => this.rules.compare(a.key, b.key));
-    this.begin();
+  /** Removes the nodes and their subtrees, after `begin`. A directory must precede its contents. */
+  *removeNodes(nodes: readonly Node[], timestampMs: number): Job<void> {
     for (const node of nodes) {
       // Skip nodes that were already removed with their directory.
       if (node.isInTree) {
-        this.remove(node.key, true, timestampMs);
+        yield* this.removeNode(node, timestampMs);
+      }
+      if (this.slice.spend(1)) {
+        yield;
       }
     }
+  }
+
+  /** Removes a lease and its keys in one write. Returns the revision, or 0 if it had no keys. */
+  *endLease(lease: Lease, timestampMs: number): Job<number> {
+    // The order is recorded in the history, so it must be deterministic.
+    const nodes = yield* sortInSlices(
+      [...lease.nodes],
+      (a, b) => this.rules.compare(a.key, b.key),
+      ({ key }) => keyWork(key),
+      this.slice,
+    );
+    this.begin();
+    yield* this.removeNodes(nodes, timestampMs);
     this.leases.remove(lease);
     return this.commit(timestampMs);
   }
 
   /** Starts restoring nodes from a snapshot into an empty tree. They can be found once the restore has finished. */
   restoreNodes(): NodeRestore {
-    return new NodeRestore(this, this.#nodes, this.#records);
+    return new NodeRestore(this, this.#nodes, this.#records, (node) =>
+      this.#resize(node, 0, node.recordEnd - node.recordStart),
+    );
   }
 
   /** Sets the current revision and starts an empty history after it. Only for building a tree. */
@@ -263,6 +340,10 @@ export class Tree implements TreeReader {
     this.#records = other.#records;
     this.#removed = other.#removed;
     this.leases.takeOver(other.leases);
+    this.#nodeBytes = other.#nodeBytes;
+    this.#recordBytes = other.#recordBytes;
+    this.#isOpen = false;
+    this.isPaused = false;
     this.#era++;
     this.history.takeOver(other.history);
   }
@@ -303,6 +384,19 @@ export class Tree implements TreeReader {
     return directory;
   }
 
+  #committed(): TreeReader {
+    return new TreeAt(this, this.#removed, this.revision);
+  }
+
+  /** Accounts for a record that changed its size. A size of 0 means that the node is absent. */
+  #resize(node: Node, before: number, after: number): void {
+    this.#recordBytes += after - before;
+    if (before === 0 || after === 0) {
+      const bytes = node.key.length + (node instanceof ValueNode ? VALUE_BYTES : DIRECTORY_BYTES);
+      this.#nodeBytes += after === 0 ? -bytes : bytes;
+    }
+  }
+
   #add(directory: DirectoryNode, node: Node): void {
     directory.children.insert(node);
     this.#nodes.add(node);
@@ -331,6 +425,11 @@ export class Tree implements TreeReader {
 
   /** Called after the record buf[start, end) of `node` was replaced or dropped. */
   #changed(node: Node, timestampMs: number, buf: Buffer, start: number, end: number): void {
+    const bytes = node.recordEnd - node.recordStart;
+    this.#resize(node, end - start, bytes);
+    this.slice.spend(
+      (end > 0 && bytes > 0 ? UPDATE_WORK : NODE_WORK + 4 * keyWork(node.key)) + bytesWork(bytes),
+    );
     this.history.add(node, timestampMs, buf, start, end);
     if (hasLease(start)) {
       this.#leaseOf(buf, start)?.nodes.delete(node);
@@ -344,17 +443,10 @@ export class Tree implements TreeReader {
     return this.leases.find(readLease(buf, recordStart) ?? NO_LEASE);
   }
 
-  /** Removes each directory before its contents. Removed nodes stay in their parent's child list, for `#undo`. */
-  #forgetBelow(directory: DirectoryNode, timestampMs: number): void {
-    const walk = new TreeWalk(this, directory, null, true);
-    for (let node = walk.next(); node !== null; node = walk.next()) {
-      this.#forget(node, timestampMs);
-    }
-  }
-
   /** Restores the record buf[start, end) of `node`, or removes the node if `end` is 0. */
   readonly #undo = (node: Node, buf: Buffer, start: number, end: number): void => {
     const { recordBuf, recordStart, recordEnd } = node;
+    this.#resize(node, recordEnd - recordStart, end - start);
     if (recordEnd > 0) {
       if (hasLease(recordStart)) {
         this.#leaseOf(recordBuf, recordStart)?.nodes.delete(node);

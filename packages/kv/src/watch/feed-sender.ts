@@ -23,6 +23,11 @@ class StateQueue {
     return this.#reading === null && this.#watches.size === 0;
   }
 
+  /** The state that is being sent. */
+  get reading(): StateReading | null {
+    return this.#reading;
+  }
+
   add(watch: Watch): void {
     this.#watches.add(watch);
   }
@@ -68,6 +73,8 @@ class StateQueue {
 /** Approximate limits on the changes examined and bytes sent in one catch-up step. */
 const SLICE_CHANGES = 2000;
 const SLICE_BYTES = 64 << 10;
+/** The most pairs of a change and a watch that one flush or catch-up step examines, apart from its first change. */
+const SLICE_DELIVERIES = 50_000;
 
 export interface SenderParts {
   readonly tree: Tree;
@@ -103,6 +110,8 @@ export class FeedSender {
   #bookmark = 0;
   /** A bookmark that was not sent because the outbox was full. */
   #missedMark = 0;
+  /** The number of catch-up steps so far. */
+  advanceCount = 0;
 
   constructor(parts: SenderParts) {
     this.#parts = parts;
@@ -115,6 +124,24 @@ export class FeedSender {
     return (this.#live.cursor !== null || hasMore) && !this.#parts.outbox.isFull;
   }
 
+  /** The first revision that the stream must still read from the history, or Infinity. */
+  get position(): number {
+    let position = (this.#states.reading?.revision ?? Infinity) + 1;
+    position = Math.min(position, this.#live.cursor?.position ?? Infinity);
+    for (const { cursor } of this.#joining) {
+      position = Math.min(position, cursor?.position ?? Infinity);
+    }
+    return position;
+  }
+
+  /** Ends the watch whose state is being sent, if the history has passed that state. This unpins the tree. */
+  abandonState(): void {
+    const { reading } = this.#states;
+    if (reading !== null && reading.revision + 1 < this.#parts.tree.history.floor) {
+      this.#parts.onLost(reading.watch);
+    }
+  }
+
   /** Starts delivering changes from `watch.from`, which may be a future revision. */
   follow(watch: Watch): void {
     const { history } = this.#parts.tree;
@@ -123,7 +150,7 @@ export class FeedSender {
       this.note(WatchItem.joined, watch, history.revision);
       return;
     }
-    const cursor = history.from(watch.from);
+    const cursor = history.resume(watch.from);
     if (cursor === null) {
       this.#parts.onLost(watch);
       return;
@@ -169,6 +196,10 @@ export class FeedSender {
     const pending = this.#pending;
     this.#pending = [];
     let before = 0;
+    /** The position of the current revision's first change, and the size of the message before it. */
+    let first = 0;
+    let firstByte = 0;
+    let deliveries = 0;
     for (const position of pending) {
       const { key, revision } = batch.at(position);
       if (revision !== before) {
@@ -176,16 +207,28 @@ export class FeedSender {
         if (message.bytes > SLICE_BYTES) {
           outbox.send(message);
         }
-        if (outbox.isFull || this.#open !== null) {
-          this.fallBehind(revision, position);
-          break;
-        }
+        first = position;
+        firstByte = message.bytes;
+      }
+      if (outbox.isFull || this.#open !== null || deliveries > SLICE_DELIVERIES) {
+        message.writer.pos = firstByte;
+        this.fallBehind(revision, first);
+        break;
       }
       this.#found.length = 0;
       this.#live.index.collect(key, this.#found);
+      deliveries += this.#found.length;
       message.event(batch, position, this.#found);
     }
     this.#send();
+  }
+
+  /** Leaves the queued changes to be read from the history. */
+  defer(batch: ChangeBatch): void {
+    const [first] = this.#pending;
+    if (first !== undefined) {
+      this.fallBehind(batch.at(first).revision, first);
+    }
   }
 
   /**
@@ -198,7 +241,7 @@ export class FeedSender {
     }
     // A later, large revision of the same turn may already have been deferred.
     if (this.#live.cursor === null || this.#live.cursor.from > revision) {
-      this.#live.cursor = this.#parts.tree.history.from(revision);
+      this.#live.cursor = this.#parts.tree.history.resume(revision);
       if (this.#live.cursor === null) {
         this.#lose(this.#live);
       } else {
@@ -213,6 +256,7 @@ export class FeedSender {
     if (outbox.isFull) {
       return;
     }
+    this.advanceCount++;
     const late = this.#open ?? (this.#live.cursor === null ? null : this.#live);
     if (late !== null || this.#states.isEmpty) {
       this.#sendChanges(late ?? this.#joining[0], batch);
@@ -252,11 +296,20 @@ export class FeedSender {
     const { cursor } = feed;
     feed.hasBegun = true;
     let isAtEnd = false;
-    for (let seen = 0; seen < SLICE_CHANGES && message.bytes < SLICE_BYTES && !isAtEnd; seen++) {
+    let deliveries = 0;
+    for (
+      let seen = 0;
+      seen < SLICE_CHANGES &&
+      deliveries < SLICE_DELIVERIES &&
+      message.bytes < SLICE_BYTES &&
+      !isAtEnd;
+      seen++
+    ) {
       isAtEnd = !tree.history.next(cursor);
       if (!isAtEnd) {
         this.#found.length = 0;
         feed.index.collect(cursor.key, this.#found);
+        deliveries += this.#found.length;
         if (this.#found.length > 0) {
           message.event(batch, batch.add(cursor), this.#found);
           batch.clear();

@@ -54,6 +54,8 @@ export class ServedWatches implements WatchSubscriber {
   #unreadMessages = 0;
   #unreadBytes = 0;
   #isOver = false;
+  /** The progress at the last `onPressure` that found the outbox full. */
+  #stalledAt = -1;
 
   constructor(parts: WatchParts, request: IncomingRequest, accepted: AcceptedStream) {
     const { hub } = parts;
@@ -89,6 +91,31 @@ export class ServedWatches implements WatchSubscriber {
 
   get isLate(): boolean {
     return this.#sender.isLate;
+  }
+
+  get position(): number {
+    return this.#sender.position;
+  }
+
+  get progress(): number {
+    return this.#sender.advanceCount + this.#outbox.resumedCount;
+  }
+
+  onOvertaken(): void {
+    this.#sender.abandonState();
+  }
+
+  /** Frees the backlog of a client that has stopped reading. It resumes by revision when it reads again. */
+  onPressure(): void {
+    const stalledAt = this.#outbox.isFull ? this.progress : -1;
+    if (stalledAt >= 0 && stalledAt === this.#stalledAt) {
+      this.leave();
+    }
+    this.#stalledAt = stalledAt;
+  }
+
+  defer(batch: ChangeBatch): void {
+    this.#sender.defer(batch);
   }
 
   take(position: number, revision: number): boolean {
@@ -189,6 +216,7 @@ export class ServedWatches implements WatchSubscriber {
     if (groupStopping !== null) {
       forgetAbort(groupStopping, this.#onStopping);
     }
+    this.#outbox.close();
     this.#parts.hub.remove(this);
     this.#parts.guard?.onChange.delete(this.#review);
     this.#forgetSome();
@@ -224,7 +252,7 @@ export class ServedWatches implements WatchSubscriber {
       this.#rejectRequest(watch, Rejection.denied);
     } else if ((group.status?.().level ?? HISTORY_LEVEL) < HISTORY_LEVEL) {
       this.#rejectRequest(watch, Rejection.unknownCommand);
-    } else if (watch.from > 0 && watch.from < hub.history.floor) {
+    } else if (watch.from > 0 && watch.from < hub.history.watchFloor) {
       this.#rejectRequest(watch, Rejection.compacted);
     } else if (hub.watchCount >= maxWatches) {
       this.#rejectRequest(watch, Rejection.tooManyWatches);

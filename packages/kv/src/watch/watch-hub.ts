@@ -6,7 +6,8 @@ import type { Tree } from "../store/tree.ts";
 import { ChangeBatch } from "./change-batch.ts";
 import { watchedKeysOf, type WatchedKey, type Watch } from "./watch.ts";
 import { WatchIndex } from "./watch-index.ts";
-import type { PeerInfo } from "@dt/rpc";
+import { Retention, type HistoryReader } from "./retention.ts";
+import { memoryBudget, type PeerInfo } from "@dt/rpc";
 import { WatchScope } from "../command/watch/watch-request.ts";
 import { toByteKey, type ByteKey } from "../store/byte-key.ts";
 
@@ -15,6 +16,14 @@ const BATCH_BYTES = 256 << 10;
 /** A larger revision is not batched. Each stream reads it from the history in slices. */
 const LONG_CHANGES = 1000;
 const LONG_BYTES = 4 << 20;
+/** The same applies to a revision with more deliveries, counted per change and stream. */
+const LONG_DELIVERIES = 50_000;
+/** Once a flush has taken this long, its remaining streams read from the history instead. */
+const MAX_FLUSH_MS = 25;
+/** A batch up to this size is sent even if the memory budget is exhausted. */
+const SMALL_BATCH_BYTES = 4096;
+/** Larger batches and catching up require this much room in the budget, so they count as large reservations. */
+const ROOM_BYTES = 512 << 10;
 /** Up to this many streams are flushed immediately, before the writers get their responses. */
 const MAX_EAGER_STREAMS = 8;
 /** Time slice for watches before yielding to the event loop. */
@@ -25,12 +34,16 @@ const CHECK_INTERVAL_MS = 5000;
 const MAX_AGE_MS = 10_000;
 
 /** The hub's interface to one client stream. */
-export interface WatchSubscriber {
+export interface WatchSubscriber extends HistoryReader {
   readonly isLate: boolean;
   readonly peer: PeerInfo;
   take(position: number, revision: number): boolean;
   flush(batch: ChangeBatch): void;
   flushNow(): void;
+  /** Like `flush`, but leaves the changes to be read from the history. */
+  defer(batch: ChangeBatch): void;
+  /** Called periodically while the memory budget is exhausted. */
+  onPressure(): void;
   fallBehind(revision: number, position: number): void;
   advance(batch: ChangeBatch): void;
   mark(revision: number): void;
@@ -41,7 +54,7 @@ export interface WatchSubscriber {
  * Distributes the changes of a tree to its watches. It reads the history after entries are applied,
  * so watches cannot block the apply loop.
  */
-export class WatchHub implements HistoryListener {
+export class WatchHub implements HistoryListener, HistoryReader {
   readonly history: History;
   /** The total across all streams. */
   watchCount = 0;
@@ -67,6 +80,12 @@ export class WatchHub implements HistoryListener {
   #next = 0;
   /** The number of changes read from the current revision. */
   #changesSeen = 0;
+  /** The deliveries of the current revision, or of its current part if it is long. */
+  #deliveries = 0;
+  /** The deliveries in the batch. */
+  #batched = 0;
+  readonly #retention: Retention;
+  #isWaitingForRoom = false;
   #isLong = false;
   #isScheduled = false;
   /** The revision of the last bookmark sent to all streams. */
@@ -75,7 +94,19 @@ export class WatchHub implements HistoryListener {
 
   constructor(history: History) {
     this.history = history;
+    this.#retention = new Retention(history);
   }
+
+  get position(): number {
+    return this.#next;
+  }
+
+  get progress(): number {
+    return this.#cursor?.number ?? 0;
+  }
+
+  /** The next read finds the cursor lost. */
+  onOvertaken(): void {}
 
   get isUrgent(): boolean {
     return this.#streams.size > 0;
@@ -131,6 +162,7 @@ export class WatchHub implements HistoryListener {
 
   /** Schedules a stream to catch up. */
   late(stream: WatchSubscriber): void {
+    this.#retention.extend(stream.position);
     this.#late.add(stream);
     this.#schedule();
   }
@@ -153,6 +185,7 @@ export class WatchHub implements HistoryListener {
       this.#next = this.history.revision + 1;
       this.#cursor = this.history.from(this.#next);
       this.history.listener = this;
+      this.#retention.reset(this.#next);
     }
   }
 
@@ -160,6 +193,7 @@ export class WatchHub implements HistoryListener {
     if (this.#streams.size === 0 && this.#callbacks.isEmpty) {
       this.#cursor = null;
       this.history.listener = null;
+      this.#retention.reset(Infinity);
     }
   }
 
@@ -173,22 +207,59 @@ export class WatchHub implements HistoryListener {
   readonly #run = (): void => {
     this.#isScheduled = false;
     const untilMs = performance.now() + TURN_MS;
-    let isDone = this.#distributeNew(untilMs);
-    this.#callBack();
-    while (isDone && this.#late.size > 0) {
-      for (const stream of this.#late) {
-        stream.advance(this.#lateBatch);
-        if (!stream.isLate) {
-          this.#late.delete(stream);
-        }
-      }
-      isDone = performance.now() < untilMs;
+    const isDistributed = this.#distributeNew(untilMs);
+    if (this.#streams.size === 0) {
+      this.#retention.reset(this.#cursor === null ? Infinity : this.#next);
+    } else if (this.#retention.isDue) {
+      this.#retention.review(this, this.#streams, false);
     }
-    if (!isDone) {
+    this.#callBack();
+    // Streams that catch up get their own time, so that constant writes cannot starve them.
+    const hasCaughtUp = this.#late.size === 0 || this.#catchUp(performance.now() + TURN_MS);
+    if (!isDistributed || !hasCaughtUp) {
       this.#isScheduled = true;
       setImmediate(this.#run);
     }
   };
+
+  /** Advances the late streams in round-robin order. Returns false if the time slice ran out. */
+  #catchUp(untilMs: number): boolean {
+    for (const stream of this.#late) {
+      if (this.#isWaitingForRoom || !hasRoom()) {
+        this.#waitForRoom();
+        return true;
+      }
+      this.#advance(stream);
+      if (performance.now() >= untilMs) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  #advance(stream: WatchSubscriber): void {
+    stream.advance(this.#lateBatch);
+    this.#late.delete(stream);
+    if (stream.isLate && this.#streams.has(stream)) {
+      this.#late.add(stream);
+    }
+  }
+
+  #waitForRoom(): void {
+    if (!this.#isWaitingForRoom) {
+      this.#isWaitingForRoom = true;
+      memoryBudget.wait("watches", ROOM_BYTES, () => {
+        this.#isWaitingForRoom = false;
+        memoryBudget.release("watches", ROOM_BYTES);
+        // One stream advances even if other waiters take the room again.
+        const [first] = this.#late;
+        if (first !== undefined) {
+          this.#advance(first);
+        }
+        this.#schedule();
+      });
+    }
+  }
 
   #callBack(): void {
     if (this.#called.length > 0) {
@@ -213,6 +284,7 @@ export class WatchHub implements HistoryListener {
       this.#found.length = 0;
       this.#index.collect(cursor.key, this.#found);
       this.#callbacks.collect(cursor.key, this.#called);
+      this.#deliveries += this.#found.length;
       if (this.#isLong) {
         this.#postpone(this.#found, revision, Infinity);
       } else if (this.#found.length > 0) {
@@ -224,26 +296,31 @@ export class WatchHub implements HistoryListener {
         this.#isLong = false;
       } else if (
         !this.#isLong &&
-        (this.#changesSeen >= LONG_CHANGES || batch.bytes - firstByte >= LONG_BYTES)
+        (this.#changesSeen >= LONG_CHANGES ||
+          this.#deliveries >= LONG_DELIVERIES ||
+          batch.bytes - firstByte >= LONG_BYTES)
       ) {
         this.#isLong = true;
         this.#postpone(this.#touched, revision, firstPosition);
         batch.cut(firstPosition);
       }
       if (isLastOfRevision || this.#isLong) {
-        if (batch.bytes >= BATCH_BYTES) {
+        const isCheckDue =
+          this.#changesSeen % LONG_CHANGES === 0 || this.#deliveries >= LONG_DELIVERIES;
+        this.#deliveries = isCheckDue ? 0 : this.#deliveries;
+        if (batch.bytes >= BATCH_BYTES || this.#batched >= LONG_DELIVERIES) {
           this.#flush();
         }
         firstPosition = batch.count;
         firstByte = batch.bytes;
-        if (this.#changesSeen % LONG_CHANGES === 0 && performance.now() >= untilMs) {
+        if (isCheckDue && performance.now() >= untilMs) {
           this.#flush();
           return false;
         }
       }
     }
     this.#flush();
-    if (cursor.isLost || this.history.floor > this.#next) {
+    if (cursor.isLost) {
       this.#skip();
     }
     if (this.history.floor + this.history.revision > 2 * this.#markedAt) {
@@ -253,6 +330,7 @@ export class WatchHub implements HistoryListener {
   }
 
   #give(position: number, revision: number): void {
+    this.#batched += this.#found.length;
     for (const stream of this.#found) {
       if (stream.take(position, revision)) {
         this.#touched.push(stream);
@@ -263,8 +341,17 @@ export class WatchHub implements HistoryListener {
   #flush(): void {
     const touched = this.#touched;
     this.#touched = [];
+    this.#batched = 0;
+    const isSmall = this.#batch.bytes <= SMALL_BATCH_BYTES;
+    const untilMs = touched.length > 1 ? performance.now() + MAX_FLUSH_MS : Infinity;
+    let isSending = true;
     for (const stream of touched) {
-      stream.flush(this.#batch);
+      isSending &&= (isSmall || hasRoom()) && (untilMs === Infinity || performance.now() < untilMs);
+      if (isSending) {
+        stream.flush(this.#batch);
+      } else {
+        stream.defer(this.#batch);
+      }
     }
     if (touched.length <= MAX_EAGER_STREAMS) {
       for (const stream of touched) {
@@ -280,13 +367,15 @@ export class WatchHub implements HistoryListener {
     }
   }
 
-  /** Skips a gap: a burst of writes exceeded the history limits, or no history is kept. */
+  /** Skips a gap: a snapshot replaced the tree, or writes outran the hub for too long. */
   #skip(): void {
     this.#postpone([...this.#streams], this.#next, Infinity);
     this.#next = this.history.revision + 1;
     this.#cursor = this.history.from(this.#next);
     this.#changesSeen = 0;
     this.#isLong = false;
+    this.#retention.reset(this.#next);
+    this.#callbacks.collectAll(this.#called);
   }
 
   /** Sends bookmarks, so that idle watches can resume after a disconnect even if their start revision was compacted. */
@@ -298,6 +387,12 @@ export class WatchHub implements HistoryListener {
   }
 
   readonly #check = (): void => {
+    this.#retention.review(this, this.#streams, true);
+    if (this.#isWaitingForRoom || (memoryBudget.used.watches > 0 && !hasRoom())) {
+      for (const stream of this.#streams) {
+        stream.onPressure();
+      }
+    }
     if (this.#markedAt < this.#next - 1) {
       this.#mark();
     }
@@ -320,6 +415,14 @@ export class WatchHub implements HistoryListener {
       this.replaced();
     },
   };
+}
+
+function hasRoom(): boolean {
+  const isReserved = memoryBudget.tryReserve("watches", ROOM_BYTES);
+  if (isReserved) {
+    memoryBudget.release("watches", ROOM_BYTES);
+  }
+  return isReserved;
 }
 
 const hubs = new WeakMap<History, WatchHub>();

@@ -1,6 +1,10 @@
 // Hot path: `collect`, per changed key. Bench: bench/watch.bench.ts. No closures, no promises.
 import type { ByteKey } from "../store/byte-key.ts";
 
+/** An array is smaller, but removing from a long one is slow. */
+type Subscribers<T> = T[] | Set<T>;
+const MAX_ARRAY_LENGTH = 64;
+
 /**
  * A radix tree node, labeled with the characters that all keys below it share. Fields are null
  * instead of empty, because most branches are the end of a single key.
@@ -8,9 +12,9 @@ import type { ByteKey } from "../store/byte-key.ts";
 class Branch<T> {
   label: string;
   /** Subscribers to the key that ends here. */
-  atKey: T[] | null = null;
+  atKey: Subscribers<T> | null = null;
   /** Subscribers to the prefix that ends here. */
-  atPrefix: T[] | null = null;
+  atPrefix: Subscribers<T> | null = null;
   /** Sorted by the first character of their labels, which is unique. */
   children: Branch<T>[] | null = null;
 
@@ -67,20 +71,23 @@ export class WatchIndex<T> {
     }
   }
 
-  /** Returns whether this is the first subscriber to the key or prefix. */
+  /** Returns whether this is the first subscriber to the key or prefix. It must not be one already. */
   add(text: string, isPrefix: boolean, value: T): boolean {
     const branch = this.#make(text);
     const values = isPrefix ? branch.atPrefix : branch.atKey;
-    if (values !== null) {
-      values.push(value);
-      return false;
+    let all: Subscribers<T> = values ?? [];
+    if (Array.isArray(all) && all.length < MAX_ARRAY_LENGTH) {
+      // Unlike `push`, this leaves no spare capacity.
+      all = all.concat([value]);
+    } else {
+      all = (Array.isArray(all) ? new Set(all) : all).add(value);
     }
     if (isPrefix) {
-      branch.atPrefix = [value];
+      branch.atPrefix = all;
     } else {
-      branch.atKey = [value];
+      branch.atKey = all;
     }
-    return true;
+    return values === null;
   }
 
   /** Undoes one `add`. Returns whether that removed the last subscriber. */
@@ -88,13 +95,7 @@ export class WatchIndex<T> {
     const path = this.#pathTo(text);
     const branch = path.at(-1);
     const values = (isPrefix ? branch?.atPrefix : branch?.atKey) ?? [];
-    const at = values.indexOf(value);
-    if (branch === undefined || at < 0) {
-      return false;
-    }
-    if (values.length > 1) {
-      values[at] = values.at(-1) as T;
-      values.pop();
+    if (branch === undefined || !removeSubscriber(values, value)) {
       return false;
     }
     if (isPrefix) {
@@ -143,9 +144,22 @@ export class WatchIndex<T> {
   }
 }
 
-function append<T>(values: readonly T[], found: T[]): void {
-  for (let i = 0; i < values.length; i++) {
-    found.push(values[i] as T);
+/** Removes `value`, and returns whether it was the only subscriber. */
+function removeSubscriber<T>(values: Subscribers<T>, value: T): boolean {
+  if (!Array.isArray(values)) {
+    return values.delete(value) && values.size === 0;
+  }
+  const at = values.indexOf(value);
+  if (at >= 0) {
+    values[at] = values.at(-1) as T;
+    values.pop();
+  }
+  return at >= 0 && values.length === 0;
+}
+
+function append<T>(values: Subscribers<T>, found: T[]): void {
+  for (const value of values) {
+    found.push(value);
   }
 }
 

@@ -1,19 +1,22 @@
 // Hot path: per message of a stream. Bench: bench/watch.bench.ts. No closures, no promises.
 import type { ByteWriter } from "@dt/codec";
 import { encodeBytes } from "@dt/codec/internal";
-import type { Stream } from "@dt/rpc";
+import { memoryBudget, type Stream } from "@dt/rpc";
 import { MESSAGE_TORN } from "../command/watch/watch-message.ts";
 import type { MessageWriter } from "./message-writer.ts";
 
 /**
  * The outgoing messages of a stream. Messages that the client cannot accept yet are queued, and the
- * sender must then pause.
+ * sender must then pause. Queued messages count in the memory budget until `close`.
  */
 export class WatchOutbox {
   readonly #stream: Stream;
   /** The largest message that the client accepts. */
   readonly #maxBytes: number;
   readonly #held: Buffer[] = [];
+  /** The number of queued messages that have been sent. */
+  resumedCount = 0;
+  #isClosed = false;
 
   constructor(stream: Stream, maxBytes: number) {
     this.#stream = stream;
@@ -28,6 +31,10 @@ export class WatchOutbox {
   /** Sends or queues the message, and clears the writer. */
   send(message: MessageWriter): void {
     const { buf, pos } = message.writer;
+    if (this.#isClosed) {
+      message.clear();
+      return;
+    }
     if (this.#held.length > 0 || pos > this.#maxBytes) {
       this.#hold(buf, pos);
       this.resume();
@@ -46,7 +53,20 @@ export class WatchOutbox {
     ) {
       count++;
     }
-    this.#held.splice(0, count);
+    this.resumedCount += count;
+    this.#drop(count);
+  }
+
+  /** Discards the queued messages and all later ones. */
+  close(): void {
+    this.#isClosed = true;
+    this.#drop(this.#held.length);
+  }
+
+  #drop(count: number): void {
+    for (const { length } of this.#held.splice(0, count)) {
+      memoryBudget.release("watches", length);
+    }
   }
 
   /** Queues a copy of buf[0, end), split into as many messages as needed. */
@@ -60,6 +80,7 @@ export class WatchOutbox {
       part[0] = partEnd < end ? MESSAGE_TORN : (buf[0] as number);
       buf.copy(part, 1, start, partEnd);
       this.#held.push(part);
+      memoryBudget.charge("watches", part.length);
       start = partEnd;
     } while (start < end);
   }

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import { keyText, toByteKey } from "../../src/store/byte-key.ts";
 import { DirectoryNode } from "../../src/store/node.ts";
-import { countNodes, listPage } from "../../src/store/query/page.ts";
+import { countNodes, listPage } from "../list-page.ts";
 import { entryOf, keyArbitrary, writeArbitrary, type Write } from "./commands.ts";
 import { describeNode } from "./history-model.ts";
 import { compareInTreeOrder, MapModel, plain } from "./map-model.ts";

@@ -1,7 +1,7 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { Rejection } from "../../rejection.ts";
 import { checkKey, isBelow, keyStart, readKey, type ByteKey } from "../../store/byte-key.ts";
-import type { Page } from "../../store/query/page.ts";
+import type { Page } from "../../store/query/range-page.ts";
 import { FLAG_LEASES } from "../numbers.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField } from "../key-field.ts";
 import {

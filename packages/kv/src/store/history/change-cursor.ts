@@ -38,6 +38,11 @@ export class ChangeCursor {
     this.number = number;
   }
 
+  /** The first revision that has not been read completely. */
+  get position(): number {
+    return Math.max(this.from, this.isLastOfRevision ? this.revision + 1 : this.revision);
+  }
+
   /** Loads a change. Only History calls this. */
   show(page: ChangePage, slot: number): void {
     const node = page.nodeOf(slot);

@@ -2,6 +2,7 @@
 import { ChangePage, PAGE_CHANGES } from "./change-page.ts";
 
 const PAGE_SHIFT: number = Math.log2(PAGE_CHANGES);
+const MAX_SPARE_PAGES = 256;
 
 /** Changes, numbered from 0. They are appended at the end and can be removed from either end. */
 export class ChangeLog {
@@ -13,7 +14,7 @@ export class ChangeLog {
   #pagesBegin = 0;
   /** The page of `end`, unless `end` starts a page. With thousands of small trees, `#pages` is not in the CPU cache. */
   #last: ChangePage | null = null;
-  /** Empty pages for reuse. Like record slabs, they are never freed. */
+  /** Empty pages for reuse. */
   readonly #spares: ChangePage[] = [];
 
   /** Allocates a change and returns its page. Its slot is `slotOf(end - 1)`. */
@@ -46,7 +47,10 @@ export class ChangeLog {
   dropFirst(): void {
     this.begin++;
     if (slotOf(this.begin) === 0) {
-      this.#spares.push(this.#pages.shift() as ChangePage);
+      const page = this.#pages.shift() as ChangePage;
+      if (this.#spares.length < MAX_SPARE_PAGES) {
+        this.#spares.push(page);
+      }
       this.#pagesBegin = this.begin;
     }
   }

@@ -7,7 +7,7 @@ import { LEASE_BYTES } from "../record.ts";
 export const PAGE_CHANGES = 256;
 
 const REFS = 3;
-const INTS = 9;
+const INTS = 11;
 const HIGH = 2 ** 32;
 /** A record up to this size is in a slab, even with a lease. */
 const SLAB_RECORD_BYTES = SLOT_MAX_BYTES - LEASE_BYTES;
@@ -20,8 +20,8 @@ export class ChangePage {
   /** Per slot: the changed node (null if the slot is free), and the buffers of its old and new records. */
   readonly #refs: (Node | Buffer | null)[] = emptyRefs();
   /**
-   * Per slot: the start and end of both records, the number of the key's previous change, and the revision
-   * and leader timestamp as two halves each. See `makeSlab` for why the memory is shared.
+   * Per slot: the start and end of both records, the number of the key's previous change, and the revision,
+   * leader timestamp and byte offset as two halves each. See `makeSlab` for why the memory is shared.
    */
   readonly #ints: Int32Array = new Int32Array(new SharedArrayBuffer(4 * PAGE_CHANGES * INTS));
 
@@ -88,6 +88,16 @@ export class ChangePage {
 
   timestampOf(slot: number): number {
     return this.#wide(slot * INTS + 7);
+  }
+
+  /** The total size of all earlier changes. */
+  offsetOf(slot: number): number {
+    return this.#wide(slot * INTS + 9);
+  }
+
+  setOffset(slot: number, offset: number): void {
+    this.#ints[slot * INTS + 9] = offset / HIGH;
+    this.#ints[slot * INTS + 10] = offset;
   }
 
   beforeStart(slot: number): number {

@@ -7,12 +7,17 @@ import { CHANGE_BYTES, DEFAULT_LIMITS, type HistoryLimits } from "./history-limi
 import type { RecordSpace } from "../record-space.ts";
 import { readModRevision } from "../record.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
+import { keyWork, nextTurn, NODE_WORK, UPDATE_WORK, type Job, type Meter } from "../work.ts";
 
 /** The overhead charged for a deleted key that only the history retains. */
 const REMOVED_KEY_BYTES = 128;
 
 /** Change numbers in links wrap around at this mask, so that they stay small integers in V8. */
 const LINK_MASK = 0x3fff_ffff;
+
+/** The work that a write spends on freeing discarded changes. The rest is freed in later turns. */
+const INLINE_FREE_WORK = 2048;
+const TURN_FREE_WORK = 50_000;
 
 export type { ChangeCursor } from "./change-cursor.ts";
 
@@ -34,7 +39,8 @@ export interface Pin {
 
 /**
  * The changes of a store, back to the revision `floor`. They are identical on all replicas, including those
- * restored from a snapshot, so a reader can resume on another replica with only a revision.
+ * restored from a snapshot, so a reader can resume on another replica with only a revision. A replica that is short of
+ * memory has a higher floor than the others; see `trim`.
  *
  * ```
  * const cursor = history.from(revision);       // null if the revision is below the floor
@@ -46,11 +52,16 @@ export interface Pin {
 export class History {
   /** The only listener, or null. */
   listener: HistoryListener | null = null;
+  /** Called after a batch of entries, and when memory was freed. */
+  onResized: () => void = () => {};
+  /** The size of all records ever written. Deletes do not count, because they only move memory into the history. */
+  writtenBytes = 0;
+  /** The revision of the last explicit compaction. */
+  compactedBelow = 0;
   /** If false, every change is discarded immediately. */
   isKept = false;
   /** A key was written twice since the last commit. */
   hasRewritten = false;
-  /** Retention depends only on these limits and on entry timestamps, so all replicas have the same floor. */
   #limits = DEFAULT_LIMITS;
   #log = new ChangeLog();
   #removed: RemovedNodes;
@@ -62,10 +73,19 @@ export class History {
   #committed = 0;
   /** The oldest revision whose changes are in memory. */
   #oldest = 1;
-  #bytes = 0;
+  /** The number of the first readable change. Earlier ones wait to be freed. It starts a revision. */
+  #begin = 0;
+  /** Earlier revisions were discarded by age or by compaction, not for their size. */
+  #expiredBelow = 0;
+  /** The total size of the changes before `#first`, and of all changes. */
+  #firstOffset = 0;
+  #endOffset = 0;
+  #isFreeing = false;
   /** Incremented by `takeOver`. */
   #era = 0;
   #pins = new Set<Pin>();
+  /** The first change that the listener retains, and the first that anything retains. */
+  #retained = Infinity;
   #pinned = Infinity;
 
   /** The slots of discarded records are released to `records`. */
@@ -93,22 +113,48 @@ export class History {
 
   /** The size that counts against the `bytes` limit. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#endOffset - this.#firstOffset;
+  }
+
+  /** The number of uncommitted changes. */
+  get pendingCount(): number {
+    return this.#log.end - this.#committed;
+  }
+
+  /** Like `bytes`, but includes the changes before the floor that are still in memory. */
+  get heldBytes(): number {
+    return this.#endOffset - this.#offsetOf(this.#log.begin);
+  }
+
+  /** The oldest revision at which a new watch can start. It is below the floor while large changes are retained. */
+  get watchFloor(): number {
+    return Math.max(this.#expiredBelow, this.#revisionAt(this.#begin));
   }
 
   /**
    * Returns a cursor before the first change of `revision`, which may be in the future. Returns null below the floor.
    */
   from(revision: number): ChangeCursor | null {
-    return revision < this.#floor
+    return revision < this.#floor ? null : this.resume(revision);
+  }
+
+  /** Like `from`, but also accepts a revision below the floor if it is retained. */
+  resume(revision: number): ChangeCursor | null {
+    return revision < this.#revisionAt(this.#begin)
       ? null
-      : new ChangeCursor(this.#era, revision, this.#log.search(revision, this.#first));
+      : new ChangeCursor(this.#era, revision, this.#search(revision));
+  }
+
+  /** Keeps the changes from `revision` on readable for the listener, even below the floor. Infinity releases them. */
+  retain(revision: number): void {
+    this.#retained = revision === Infinity ? Infinity : this.#search(revision);
+    this.#repin();
   }
 
   /** Advances the cursor. Returns false if there is no next change yet, or if the cursor is lost. */
   next(cursor: ChangeCursor): boolean {
     const log = this.#log;
-    if (cursor.era !== this.#era || cursor.number < log.begin) {
+    if (cursor.era !== this.#era || cursor.number < this.#begin) {
       cursor.isLost = true;
       return false;
     }
@@ -139,11 +185,17 @@ export class History {
     this.#first = other.#first;
     this.#committed = other.#committed;
     this.#oldest = other.#oldest;
-    this.#bytes = other.#bytes;
+    this.#begin = other.#begin;
+    this.#expiredBelow = 0;
+    this.compactedBelow = 0;
+    this.#firstOffset = other.#firstOffset;
+    this.#endOffset = other.#endOffset;
+    this.#retained = Infinity;
     this.#pins = other.#pins;
     this.#pinned = other.#pinned;
     this.#era++;
     this.listener?.replaced();
+    this.onResized();
   }
 
   /** Loads the change with this number into the cursor. The change must be in memory. */
@@ -172,10 +224,13 @@ export class History {
     }
     page.set(slotOf(number), node, revision, timestampMs, buf, start, end, previous);
     node.lastChange = number & LINK_MASK;
-    this.#bytes += CHANGE_BYTES + end - start;
+    page.setOffset(slotOf(number), this.#endOffset);
+    this.#endOffset += CHANGE_BYTES + end - start;
     if (node.recordEnd === 0) {
       this.#removed.add(node);
-      this.#bytes += REMOVED_KEY_BYTES + node.key.length;
+      this.#endOffset += REMOVED_KEY_BYTES + node.key.length;
+    } else {
+      this.writtenBytes += CHANGE_BYTES + node.recordEnd - node.recordStart;
     }
   }
 
@@ -200,14 +255,17 @@ export class History {
    * Undoes all uncommitted changes, newest first. `undo` restores a node's record buf[start, end),
    * or removes the node if `end` is 0.
    */
-  rollBack(undo: (node: Node, buf: Buffer, start: number, end: number) => void): void {
+  *rollBack(
+    undo: (node: Node, buf: Buffer, start: number, end: number) => void,
+    meter: Meter,
+  ): Job<void> {
     const log = this.#log;
     while (log.end > this.#committed) {
       const page = log.pageOf(log.end - 1);
       const slot = slotOf(log.end - 1);
       const node = page.nodeOf(slot);
       const previous = page.previousOf(slot);
-      this.#bytes -= bytesOf(page, slot);
+      this.#endOffset = page.offsetOf(slot);
       if (page.afterEnd(slot) === 0) {
         this.#removed.remove(node);
       }
@@ -215,18 +273,37 @@ export class History {
       undo(node, page.beforeBuf(slot), page.beforeStart(slot), page.beforeEnd(slot));
       if (page.beforeEnd(slot) === 0 && previous !== NO_CHANGE) {
         const removal = this.#numberOf(previous);
-        this.#removed.add(log.pageOf(removal).nodeOf(slotOf(removal)));
+        // The earlier removal may have been freed between two slices of this write.
+        if (removal >= log.begin) {
+          this.#removed.add(log.pageOf(removal).nodeOf(slotOf(removal)));
+        }
       }
       log.dropLast();
+      if (meter.spend(NODE_WORK + keyWork(node.key))) {
+        yield;
+      }
     }
     this.hasRewritten = false;
   }
 
   /** Moves the floor up to `revision`, but not beyond the next write. */
   forgetBelow(revision: number): void {
-    while (this.#first < this.#committed && this.#floor < revision) {
+    const floor = Math.min(revision, this.#revision + 1);
+    if (floor > this.#floor) {
+      this.#moveFloor(floor, this.#search(floor));
+      this.#free(INLINE_FREE_WORK);
+    }
+    this.#expiredBelow = Math.max(this.#expiredBelow, floor);
+    this.compactedBelow = Math.max(this.compactedBelow, floor);
+    this.listener?.changed();
+  }
+
+  /** Discards the oldest revisions until at most `maxBytes` are left. It affects only this replica. */
+  trim(maxBytes: number): void {
+    while (this.#first < this.#committed && this.bytes > maxBytes) {
       this.#passFloor();
     }
+    this.#free(0);
   }
 
   /**
@@ -255,29 +332,19 @@ export class History {
   }
 
   /**
-   * Keeps the state at the current revision readable until `unpin`. With `isWhole`, also retains
-   * the whole current history.
+   * Keeps the changes after `revision`, and therefore the state at it, readable until `unpin`. `revision` must be at
+   * least `floor - 1`.
    */
-  pin(isWhole: boolean): Pin {
-    const end = this.#committed;
-    const pin: Pin = { begin: isWhole ? this.#first : end, end };
+  pin(revision: number): Pin {
+    const pin: Pin = { begin: this.#search(revision + 1), end: this.#committed };
     this.#pins.add(pin);
     this.#pinned = Math.min(this.#pinned, pin.begin);
     return pin;
   }
 
   unpin(pin: Pin): void {
-    if (!this.#pins.delete(pin)) {
-      return;
-    }
-    this.#pinned = Math.min(Infinity, ...[...this.#pins].map(({ begin }) => begin));
-    const log = this.#log;
-    const end = Math.min(this.#first, this.#pinned);
-    if (log.begin < end) {
-      while (log.begin < end) {
-        this.#release(log.pageOf(log.begin), slotOf(log.begin));
-      }
-      this.#oldest = end < log.end ? log.revisionOf(end) : this.#revision + 1;
+    if (this.#pins.delete(pin)) {
+      this.#repin();
     }
   }
 
@@ -300,21 +367,39 @@ export class History {
   /** Computes the size after a restore. */
   count(): void {
     for (let number = this.#first; number < this.#committed; number++) {
-      this.#bytes += bytesOf(this.#log.pageOf(number), slotOf(number));
+      const page = this.#log.pageOf(number);
+      page.setOffset(slotOf(number), this.#endOffset);
+      this.#endOffset += bytesOf(page, slotOf(number));
+    }
+  }
+
+  #repin(): void {
+    this.#pinned = this.#retained;
+    for (const { begin } of this.#pins) {
+      this.#pinned = Math.min(this.#pinned, begin);
+    }
+    if (this.#begin < this.#first) {
+      this.#free(INLINE_FREE_WORK);
+      this.onResized();
     }
   }
 
   #forget(timestampMs: number): void {
-    while (this.#first < this.#committed && (!this.isKept || this.#isOver(timestampMs))) {
+    while (this.#first < this.#committed) {
+      if (!this.isKept || this.#isExpired(timestampMs)) {
+        this.#expiredBelow = this.#floor + 1;
+      } else if (this.bytes <= this.#limits.bytes) {
+        break;
+      }
       this.#passFloor();
+    }
+    if (this.#log.begin < this.#first) {
+      this.#free(this.#isFreeing ? NODE_WORK : INLINE_FREE_WORK);
     }
   }
 
-  #isOver(nowMs: number): boolean {
-    const { revisions, ageMs, bytes } = this.#limits;
-    if (this.#bytes > bytes) {
-      return true;
-    }
+  #isExpired(nowMs: number): boolean {
+    const { revisions, ageMs } = this.#limits;
     const isCountReached = this.#revision - this.#floor >= revisions;
     return (
       isCountReached &&
@@ -324,21 +409,66 @@ export class History {
 
   /** Discards the revision at the floor. */
   #passFloor(): void {
+    const floor = this.#floor + 1;
+    const next = this.#first + 1;
+    const isSingle = next === this.#committed || this.#log.revisionOf(next) === floor;
+    this.#moveFloor(floor, isSingle ? next : this.#search(floor));
+  }
+
+  #moveFloor(floor: number, first: number): void {
+    this.#floor = floor;
+    this.#first = first;
+    this.#firstOffset = this.#offsetOf(first);
+  }
+
+  /** Frees the changes that nothing retains. Any that exceed `work` are freed in later turns. */
+  #free(work: number): void {
     const log = this.#log;
-    const revision = this.#floor;
-    do {
-      const page = log.pageOf(this.#first);
-      const slot = slotOf(this.#first);
-      this.#bytes -= bytesOf(page, slot);
-      if (this.#first < this.#pinned) {
-        this.#release(page, slot);
-      }
-      this.#first++;
-    } while (this.#first < this.#committed && log.revisionOf(this.#first) === revision);
-    this.#floor = revision + 1;
-    if (log.begin === this.#first) {
-      this.#oldest = revision + 1;
+    this.#begin = Math.max(this.#begin, Math.min(this.#first, this.#pinned));
+    for (let left = work; left > 0 && log.begin < this.#begin;) {
+      const page = log.pageOf(log.begin);
+      const slot = slotOf(log.begin);
+      left -= page.afterEnd(slot) === 0 ? NODE_WORK + keyWork(page.nodeOf(slot).key) : UPDATE_WORK;
+      this.#release(page, slot);
     }
+    this.#oldest = this.#revisionAt(log.begin);
+    if (log.begin < this.#begin && !this.#isFreeing) {
+      this.#isFreeing = true;
+      History.#freeLater(this);
+    }
+  }
+
+  /** The histories with changes to free. They take turns, one per turn of the event loop. */
+  static readonly #freeing: History[] = [];
+
+  static #freeLater(history: History): void {
+    if (History.#freeing.push(history) === 1) {
+      nextTurn(History.#freeNext);
+    }
+  }
+
+  static #freeNext(this: void): void {
+    const history = History.#freeing.shift() as History;
+    if (History.#freeing.length > 0) {
+      nextTurn(History.#freeNext);
+    }
+    history.#isFreeing = false;
+    history.#free(TURN_FREE_WORK);
+    history.onResized();
+  }
+
+  /** Returns the number of the first readable change at or after `revision`, or of the first uncommitted one. */
+  #search(revision: number): number {
+    return revision > this.#revision ? this.#committed : this.#log.search(revision, this.#begin);
+  }
+
+  #revisionAt(number: number): number {
+    return number < this.#committed ? this.#log.revisionOf(number) : this.#revision + 1;
+  }
+
+  #offsetOf(number: number): number {
+    const log = this.#log;
+    return number < log.end ? log.pageOf(number).offsetOf(slotOf(number)) : this.#endOffset;
   }
 
   /** Frees the oldest change. */

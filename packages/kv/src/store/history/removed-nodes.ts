@@ -1,5 +1,5 @@
 import type { ByteKey } from "../byte-key.ts";
-import { ChildList, type ChildWalk } from "../child-list.ts";
+import { ChildList } from "../child-list.ts";
 import type { KeyRules } from "../key-rules.ts";
 import type { Node } from "../node.ts";
 
@@ -43,8 +43,8 @@ export class RemovedNodes {
     }
   }
 
-  /** Iterates over the removed nodes of a directory after the key `after`. Returns null if the directory has none. */
-  walk(directory: ByteKey, after: ByteKey | null): ChildWalk<Node> | null {
-    return this.#lists.get(directory)?.walk(after) ?? null;
+  /** Returns the removed nodes of a directory, or null if it has none. */
+  childrenOf(directory: ByteKey): ChildList<Node> | null {
+    return this.#lists.get(directory) ?? null;
   }
 }

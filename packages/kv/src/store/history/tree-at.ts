@@ -21,19 +21,19 @@ export class TreeAt implements TreeReader {
   }
 
   find(key: ByteKey): Node | null {
-    const node = this.#tree.find(key) ?? this.#removed.find(key);
+    const node = this.#tree.findLatest(key) ?? this.#removed.find(key);
     return node === null ? null : versionAt(this.#tree.history, node, this.revision);
   }
 
-  walk(directory: DirectoryNode, after: ByteKey | null): NodeWalk {
-    const { key } = directory;
-    const present = this.#tree.find(key);
-    return new WalkAt(
-      this.#tree.history,
-      this.revision,
-      present instanceof DirectoryNode ? present.children.walk(after) : null,
-      this.#removed.walk(key, after),
-    );
+  walk({ key }: DirectoryNode, after: ByteKey | null, isDescending = false): NodeWalk {
+    // While a recursive delete is partly applied, the removed directory still lists the remaining nodes.
+    const last = this.#tree.findLatest(key) ?? this.#removed.find(key);
+    const [present, removed] = [
+      last instanceof DirectoryNode ? last.children : null,
+      this.#removed.childrenOf(key),
+    ].map((list) => (isDescending ? list?.walkBack(after) : list?.walk(after)));
+    const { history } = this.#tree;
+    return new WalkAt(history, this.revision, present ?? null, removed ?? null, isDescending);
   }
 }
 
@@ -47,14 +47,14 @@ export class PinnedTree implements TreeReader {
   readonly #era: number;
   readonly #pin: Pin;
 
-  constructor(tree: LiveTree, removed: RemovedNodes, hasHistory: boolean) {
+  constructor(tree: LiveTree, removed: RemovedNodes, hasHistory: boolean, revision: number) {
     this.rules = tree.rules;
-    this.revision = tree.revision;
+    this.revision = revision;
     this.root = tree.root;
     this.#tree = tree;
     this.#era = tree.era;
     this.#view = new TreeAt(tree, removed, this.revision);
-    this.#pin = tree.history.pin(hasHistory);
+    this.#pin = tree.history.pin(hasHistory ? tree.history.floor - 1 : revision);
   }
 
   /** Returns the changes up to the pinned revision, newest first. Empty if the tree was pinned without its history. */
@@ -72,9 +72,9 @@ export class PinnedTree implements TreeReader {
     return this.#view.find(key);
   }
 
-  walk(directory: DirectoryNode, after: ByteKey | null): NodeWalk {
+  walk(directory: DirectoryNode, after: ByteKey | null, isDescending = false): NodeWalk {
     this.#assertThere();
-    return this.#view.walk(directory, after);
+    return this.#view.walk(directory, after, isDescending);
   }
 
   close(): void {
@@ -123,6 +123,7 @@ class WalkAt implements NodeWalk {
   readonly #revision: number;
   readonly #present: NodeWalk | null;
   readonly #removed: NodeWalk | null;
+  readonly #isDescending: boolean;
   #nextPresent: Node | null;
   #nextRemoved: Node | null;
 
@@ -131,7 +132,9 @@ class WalkAt implements NodeWalk {
     revision: number,
     present: NodeWalk | null,
     removed: NodeWalk | null,
+    isDescending: boolean,
   ) {
+    this.#isDescending = isDescending;
     this.#history = history;
     this.#revision = revision;
     this.#present = present;
@@ -150,7 +153,12 @@ class WalkAt implements NodeWalk {
   #take(): Node | null {
     const present = this.#nextPresent;
     const removed = this.#nextRemoved;
-    if (removed === null || (present !== null && present.key < removed.key)) {
+    if (present !== null && present.key === removed?.key) {
+      this.#nextPresent = this.#present?.next() ?? null;
+    } else if (
+      removed === null ||
+      (present !== null && present.key < removed.key !== this.#isDescending)
+    ) {
       this.#nextPresent = this.#present?.next() ?? null;
       return present;
     }

@@ -1,7 +1,8 @@
-import { ROOT_KEY, type ByteKey } from "../byte-key.ts";
+import { isBelow, ROOT_KEY, type ByteKey } from "../byte-key.ts";
 import { DirectoryNode, type Node } from "../node.ts";
 import type { NodeWalk, TreeReader } from "../tree-reader.ts";
-import { TreeWalk } from "../tree-walk.ts";
+import { ReverseWalk, TreeWalk } from "../tree-walk.ts";
+import { keyWork, type Job, type Meter } from "../work.ts";
 
 export const Scope = { key: 0, children: 1, below: 2, prefix: 3, range: 4 } as const;
 export type Scope = (typeof Scope)[keyof typeof Scope];
@@ -17,8 +18,37 @@ export interface Selection {
 
 const NOTHING: NodeWalk = { next: () => null };
 
-/** Iterates over the selected nodes in tree order, starting after `after`. */
-export function walkSelection(
+/** Sorts after every byte. A key with this suffix is the upper bound of all keys that start with it. */
+const BEYOND = "\u0100";
+
+/**
+ * Calls `visit` for the selected nodes in tree order or its reverse, starting after `after`, until it returns false.
+ * The view must keep its revision between slices.
+ */
+export function* scan(
+  tree: TreeReader,
+  selection: Selection,
+  after: ByteKey | null,
+  isDescending: boolean,
+  meter: Meter,
+  visit: (node: Node) => boolean,
+): Job<void> {
+  const open = isDescending ? walkSelectionBack : walkSelection;
+  let walk = open(tree, selection, after);
+  for (let node = walk.next(); node !== null; node = walk.next()) {
+    if (node.isInTree && !visit(node)) {
+      return;
+    }
+    if (meter.spend(keyWork(node.key))) {
+      yield;
+      // Writes may have moved the nodes in their lists.
+      walk = open(tree, selection, node.key);
+    }
+  }
+}
+
+/** Iterates over the selected nodes in tree order, starting after `after`. Includes placeholders; see `NodeWalk`. */
+function walkSelection(
   tree: TreeReader,
   { scope, key, end }: Selection,
   after: ByteKey | null,
@@ -30,7 +60,7 @@ export function walkSelection(
     case Scope.below: {
       const directory = tree.find(key);
       return directory instanceof DirectoryNode
-        ? new TreeWalk(tree, directory, after, scope === Scope.below)
+        ? steps(new TreeWalk(tree, directory, after, scope === Scope.below))
         : NOTHING;
     }
     case Scope.prefix:
@@ -51,7 +81,44 @@ function walkFrom(tree: TreeReader, key: ByteKey, after: ByteKey | null): NodeWa
   const isBegun = after !== null && tree.rules.compare(after, key) >= 0;
   const start = isBegun ? after : key;
   const first = isBegun || key === ROOT_KEY ? null : tree.find(key);
-  return new FirstWalk(first, new TreeWalk(tree, root, start === ROOT_KEY ? null : start, true));
+  return new FirstWalk(
+    first,
+    steps(new TreeWalk(tree, root, start === ROOT_KEY ? null : start, true)),
+  );
+}
+
+function steps(walk: TreeWalk): NodeWalk {
+  return { next: () => walk.step() };
+}
+
+/** Like `walkSelection`, but in reverse order and before `before`. */
+function walkSelectionBack(
+  tree: TreeReader,
+  { scope, key, end }: Selection,
+  before: ByteKey | null,
+): NodeWalk {
+  const { rules } = tree;
+  if (before !== null && rules.compare(before, key) <= 0) {
+    return NOTHING;
+  }
+  if (scope === Scope.key) {
+    return new FirstWalk(tree.find(key), NOTHING);
+  }
+  if (scope === Scope.children || scope === Scope.below) {
+    const directory = tree.find(key);
+    const start = before !== null && isBelow(before, key) ? before : null;
+    return directory instanceof DirectoryNode
+      ? new ReverseWalk(tree, directory, start, scope === Scope.below)
+      : NOTHING;
+  }
+  const bound =
+    scope === Scope.prefix ? ((key + BEYOND) as ByteKey) : end === ROOT_KEY ? null : end;
+  const start =
+    bound === null || (before !== null && rules.compare(before, bound) < 0) ? before : bound;
+  return new UntilWalk(
+    new ReverseWalk(tree, tree.find(ROOT_KEY) as DirectoryNode, start, true),
+    (node) => rules.compare(node.key, key) < 0,
+  );
 }
 
 /** Yields an optional first node, then the nodes of another walk. */

@@ -19,9 +19,9 @@ export function* valuesIn(tree: Tree, directory: string): Generator<LocalValue> 
   if (!(node instanceof DirectoryNode)) {
     return;
   }
-  const walk = node.children.walk(null);
+  const walk = tree.walk(node, null);
   for (let child = walk.next(); child !== null; child = walk.next()) {
-    if (child instanceof ValueNode) {
+    if (child instanceof ValueNode && child.isInTree) {
       const value = child;
       const { modRevision } = value;
       yield { key: keyText(value.key), modRevision, copyValue: () => value.copyValue() };

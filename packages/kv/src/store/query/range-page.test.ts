@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { toByteKey } from "../byte-key.ts";
 import { DirectoryNode } from "../node.ts";
-import { countNodes, listPage, type Page, type PageRequest } from "./page.ts";
+import { countNodes, listPage, type PageRequest } from "../../../test/list-page.ts";
+import type { Page } from "./range-page.ts";
 import { Tree } from "../tree.ts";
 
 const VALUE = Buffer.from("0123456789");

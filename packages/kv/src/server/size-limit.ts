@@ -1,0 +1,202 @@
+// Hot path: per write. Bench: bench/handlers.bench.ts. No closures, no promises.
+import { RaftError, type Proposal } from "@dt/raft";
+import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
+import { LeaseAction } from "../command/lease.ts";
+import { EntryKind } from "../command/numbers.ts";
+import { readTxns, type TxnFields } from "../command/txn/txn-fields.ts";
+import { OperationKind } from "../command/txn/txn-numbers.ts";
+import { BatchPutWalk } from "../command/write/batch-put.ts";
+import { readCas } from "../command/write/cas.ts";
+import { Rejection } from "../rejection.ts";
+import type { KvResult } from "../state-machine.ts";
+import { SLASH } from "../store/byte-key.ts";
+import { DIRECTORY_BYTES, LEASE_OBJECT_BYTES, VALUE_BYTES, type Tree } from "../store/tree.ts";
+import { leads } from "./disk-space.ts";
+import type { GroupHandle } from "./group-handle.ts";
+import { treeMemory } from "./tree-memory.ts";
+
+/** The minimum time between two searches for stopped groups. */
+const SWEEP_MS = 100;
+
+/**
+ * Returns a handle whose `propose` enforces the size limits: `maxTreeBytes` for this tree, and `treeMemory` for all of
+ * them. The limits depend on the node, so the leader checks them before it proposes, and replicas never do.
+ */
+export function withSizeLimit(group: GroupHandle, tree: Tree, maxTreeBytes: number): GroupHandle {
+  return new SizeLimit(group, tree, maxTreeBytes);
+}
+
+class SizeLimit implements GroupHandle {
+  /** The most that this tree's proposed writes can add. */
+  proposedBytes = 0;
+  readonly #group: GroupHandle;
+  readonly #tree: Tree;
+  readonly #maxBytes: number;
+  #sweptMs = -Infinity;
+  readonly canReadNow: GroupHandle["canReadNow"];
+  readonly read: GroupHandle["read"];
+  readonly freshness: GroupHandle["freshness"];
+  readonly status?: NonNullable<GroupHandle["status"]>;
+
+  constructor(group: GroupHandle, tree: Tree, maxBytes: number) {
+    this.#group = group;
+    this.#tree = tree;
+    this.#maxBytes = maxBytes;
+    this.canReadNow = () => group.canReadNow();
+    this.read = (waiter, mayAskLeader) => group.read(waiter, mayAskLeader);
+    this.freshness = () => group.freshness();
+    if (group.status !== undefined) {
+      this.status = group.status.bind(group);
+    }
+  }
+
+  get stopped(): unknown {
+    return this.#group.stopped;
+  }
+
+  get options(): NonNullable<GroupHandle["options"]> {
+    return this.#group.options ?? {};
+  }
+
+  propose(
+    kind: number,
+    body: Buffer,
+    start: number,
+    end: number,
+    proposal: Proposal<KvResult>,
+  ): void {
+    const group = this.#group;
+    const isOversized = end - start > (group.options?.maxEntryBytes ?? Infinity);
+    const heapBytes = isOversized ? 0 : maxOverhead(this.#tree, kind, body, start, end);
+    if (heapBytes === 0) {
+      group.propose(kind, body, start, end, proposal);
+      return;
+    }
+    const bytes = heapBytes + end - start;
+    if (!this.#fitsNow(bytes, heapBytes) && leads(group)) {
+      if (performance.now() > this.#sweptMs + SWEEP_MS) {
+        this.#sweptMs = performance.now();
+        treeMemory.sweep();
+      }
+      if (this.#tree.bytes + bytes > this.#maxBytes || !treeMemory.fits(bytes, heapBytes)) {
+        proposal.succeed(Rejection.storeFull, 0);
+        return;
+      }
+      if (!this.#fitsNow(bytes, heapBytes)) {
+        // The write may fit once the others are applied or the history is freed, so the client retries it.
+        const pendingBytes = treeMemory.proposedBytes + treeMemory.retainedBytes;
+        proposal.fail(
+          new RaftError({
+            code: "DT_RAFT_PROPOSALS_FULL",
+            pending: treeMemory.proposedCount,
+            pendingBytes,
+          }),
+        );
+        return;
+      }
+    }
+    group.propose(kind, body, start, end, new GrowingProposal(this, bytes, proposal));
+  }
+
+  #fitsNow(bytes: number, heapBytes: number): boolean {
+    const { proposedBytes, retainedBytes } = treeMemory;
+    return (
+      this.#tree.bytes + this.proposedBytes + bytes <= this.#maxBytes &&
+      treeMemory.fits(proposedBytes + retainedBytes + bytes, proposedBytes + heapBytes)
+    );
+  }
+}
+
+/** Reserves the growth of a write until its outcome is known. */
+class GrowingProposal implements Proposal<KvResult> {
+  readonly #limit: SizeLimit;
+  readonly #bytes: number;
+  readonly #inner: Proposal<KvResult>;
+
+  constructor(limit: SizeLimit, bytes: number, inner: Proposal<KvResult>) {
+    this.#limit = limit;
+    this.#bytes = bytes;
+    this.#inner = inner;
+    this.#count(1);
+  }
+
+  succeed(result: KvResult, index: number): void {
+    this.#count(-1);
+    this.#inner.succeed(result, index);
+  }
+
+  fail(error: RaftError): void {
+    this.#count(-1);
+    this.#inner.fail(error);
+  }
+
+  #count(sign: 1 | -1): void {
+    this.#limit.proposedBytes += sign * this.#bytes;
+    treeMemory.proposedBytes += sign * this.#bytes;
+    treeMemory.proposedCount += sign;
+  }
+}
+
+/** Returns the most memory that a valid entry can add beyond its own size, or 0 if it stores nothing. */
+function maxOverhead(tree: Tree, kind: number, body: Buffer, start: number, end: number): number {
+  switch (kind) {
+    case EntryKind.put:
+      return pathBytes(tree, body, start + KEY_LENGTH_BYTES, keyFieldEnd(body, start, end));
+    case EntryKind.mkdir:
+      return DIRECTORY_BYTES + pathBytes(tree, body, start, end);
+    case EntryKind.cas: {
+      const fields = readCas(body, start, end);
+      return typeof fields === "number" ? 0 : pathBytes(tree, body, fields.keyStart, fields.keyEnd);
+    }
+    case EntryKind.batchPut:
+      return batchBytes(tree, body, start, end);
+    case EntryKind.txn: {
+      const txns = readTxns(body, start, end, tree.rules);
+      return typeof txns === "number" ? 0 : txns.reduce((sum, txn) => sum + txnBytes(tree, txn), 0);
+    }
+    case EntryKind.lease:
+      return body[start] === LeaseAction.grant ? LEASE_OBJECT_BYTES : 0;
+    default:
+      return 0;
+  }
+}
+
+/** Counts the directories that a key shares with the previous one only once. */
+function batchBytes(tree: Tree, body: Buffer, start: number, end: number): number {
+  const walk = new BatchPutWalk(body, start, end);
+  let bytes = 0;
+  for (let previous = 0, previousEnd = 0; walk.next();) {
+    const { keyStart, keyEnd } = walk;
+    let at = keyStart;
+    while (at < keyEnd && previous < previousEnd && body[at] === body[previous++]) {
+      at++;
+    }
+    bytes += pathBytes(tree, body, at, keyEnd);
+    previous = keyStart;
+    previousEnd = keyEnd;
+  }
+  return bytes;
+}
+
+function txnBytes(tree: Tree, { success, failure }: TxnFields): number {
+  let bytes = 0;
+  for (const operation of [...success, ...failure]) {
+    if (operation.kind === OperationKind.put || operation.kind === OperationKind.mkdir) {
+      bytes += DIRECTORY_BYTES * (tree.rules.hasDirectories ? operation.key.split("/").length : 1);
+    } else if (operation.kind === OperationKind.txn) {
+      bytes += txnBytes(tree, operation.txn);
+    }
+  }
+  return bytes;
+}
+
+/** The overhead of a value with the key body[start, end), if none of its parents exists. */
+function pathBytes({ rules }: Tree, body: Buffer, start: number, end: number): number {
+  let bytes = VALUE_BYTES;
+  if (rules.hasDirectories) {
+    for (let at = start; at < end; at++) {
+      bytes += body[at] === SLASH ? DIRECTORY_BYTES + at - start : 0;
+    }
+  }
+  return bytes;
+}

@@ -1,0 +1,247 @@
+import { MemoryLog, MemorySnapshotStore, RaftClient, RaftServer } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { memoryBudget } from "@dt/rpc";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { KvClient } from "../src/client/kv-client.ts";
+import { EntryKind, TXN_LEVEL, TXN_WORK_LEVEL } from "../src/command/numbers.ts";
+import { encodeTxns, type Txn } from "../src/command/txn/txn-request.ts";
+import { decodeTxns } from "../src/command/txn/txn-response.ts";
+import { addKvCommands } from "../src/server/kv-commands.ts";
+import type { KvServerOptions } from "../src/server/options.ts";
+import { treeMemory } from "../src/server/tree-memory.ts";
+import { KvStateMachine } from "../src/state-machine.ts";
+import { toByteKey } from "../src/store/byte-key.ts";
+import type { Tree } from "../src/store/tree.ts";
+import { payload } from "./payload.ts";
+import { take } from "./read-watch.ts";
+import { whenKnown } from "./when-known.ts";
+
+/** Deleting this many keys takes several turns. */
+const KEYS = 20_000;
+const BYTE = Buffer.from("v");
+
+/** Starts a node with one group. */
+async function start(options: KvServerOptions = {}) {
+  const [port = 0] = await freePorts(1);
+  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+  const server = new RaftServer({ clusterId: "limits", nodeId: 1, members });
+  const stateMachine = new KvStateMachine();
+  const snapshots = new MemorySnapshotStore();
+  const group = await server.addGroup({
+    groupId: 1,
+    stateMachine,
+    log: new MemoryLog(),
+    snapshots,
+    options: { tickMs: 1 },
+  });
+  addKvCommands(server.commands(1), group, stateMachine, options);
+  await server.listen();
+  const raft = new RaftClient({ endpoints: members, timeoutMs: 60_000 });
+  onTestFinished(async () => {
+    await raft.close();
+    await server.close();
+  });
+  const kv = new KvClient(raft, { groupId: 1 });
+  await whenKnown(() => kv.txn({}));
+  return { kv, raft, group, members, tree: stateMachine.tree };
+}
+
+/** Writes to the only replica directly, which is much faster than through its log. */
+function fill(tree: Tree, count: number, lease: bigint | null = null): void {
+  for (let i = 0; i < count; i++) {
+    tree.create(toByteKey(`big/${i}`), BYTE, 0, 1, Date.now(), lease);
+  }
+}
+
+/** Calls `onTurn` in every turn of the event loop until the promise settles. */
+async function during<T>(promise: Promise<T>, onTurn: () => void): Promise<T> {
+  let immediate = setImmediate(function turn() {
+    onTurn();
+    immediate = setImmediate(turn);
+  });
+  return promise.finally(() => clearImmediate(immediate));
+}
+
+describe("a large write", () => {
+  const remove = { op: "delete", prefix: "big/" } as const;
+  it.each<[string, (kv: KvClient) => Promise<unknown>]>([
+    ["recursive delete", (kv) => kv.delete("big", { recursive: true })],
+    ["range delete", (kv) => kv.txn({ success: [remove] })],
+    ["lease revocation", (kv) => kv.leases.revoke(5n)],
+  ])("takes several turns and one revision: %s", async (_name, write) => {
+    const { kv, tree } = await start();
+    fill(tree, KEYS, await kv.leases.grant(600_000, { id: 5n }));
+    const { revision } = tree;
+    const deleted = [0];
+    const seen = new Set<boolean>();
+    const written = Promise.all([write(kv), kv.put("after", "")]);
+    const [, after] = await during(written, () => {
+      if (tree.isPaused) {
+        deleted.push(tree.history.pendingCount);
+        seen.add(tree.find(toByteKey("big/0")) !== null);
+      }
+    });
+    expect(
+      Math.max(...[...deleted, KEYS].map((count, at) => count - (deleted[at - 1] ?? 0))),
+    ).toBeLessThan(KEYS / 2);
+    expect([...seen]).toEqual([true]);
+    expect(after).toBe(revision + 2);
+    expect(await kv.count({ prefix: "big/" })).toMatchObject({ count: 0 });
+  });
+
+  it("is rolled back in slices in a session, and delays a snapshot until it ends", async () => {
+    const { raft, group, tree } = await start();
+    const kv = new KvClient(raft, { groupId: 1, session: true });
+    await kv.put("value", "");
+    fill(tree, KEYS);
+    const { bytes, revision } = tree;
+    const { appliedIndex } = group.freshness();
+    let snapshot: Promise<{ readonly index: number }> | undefined;
+    const txn = kv.txn({ success: [remove, { op: "put", key: "value/below", value: "" }] });
+    await expect(
+      during(txn, () => {
+        snapshot ??= tree.isPaused ? group.takeSnapshot() : undefined;
+      }),
+    ).rejects.toMatchObject({ code: "DT_KV_PARENT_IS_VALUE" });
+    expect((await snapshot)?.index).toBe(appliedIndex + 1);
+    expect(await kv.count("big", { recursive: true })).toEqual({ revision, count: KEYS });
+    expect(tree.bytes).toBe(bytes);
+  });
+
+  it("does not end watches when it exceeds the history", async () => {
+    const { kv, tree } = await start();
+    await kv.keepHistory({ bytes: 100_000 });
+    fill(tree, KEYS);
+    await using deleted = await kv.watch("big", { recursive: true });
+    await using other = await kv.watch("other");
+    const revision = await kv.delete("big", { recursive: true });
+    await kv.put("other", "");
+    await kv.put("big", "");
+    expect(tree.history.floor).toBeGreaterThan(revision);
+    expect((await take(deleted, 2)).map(({ events }) => events.length)).toEqual([KEYS + 1, 1]);
+    expect(await take(other, 1)).toMatchObject([{ revision: revision + 1 }]);
+  });
+});
+
+it("the work limit rejects the rest of a batch from feature level 2 on", () => {
+  const compare = Array.from(
+    { length: 128 },
+    () => ({ prefix: "big/", is: "!=", value: Buffer.alloc(2560) }) as const,
+  );
+  const txns: Txn[] = [0, 1, 2].map((at) => ({
+    compare,
+    success: [{ op: "put", key: `done/${at}`, value: "" }],
+  }));
+  const body = payload(encodeTxns, [...txns, {}]);
+  const outcomesAt = (level: number): unknown[] => {
+    const machine = new KvStateMachine();
+    fill(machine.tree, 600);
+    const result = machine.apply(EntryKind.txn, body, 0, body.length, 1, level) as Buffer;
+    return decodeTxns(result, 0, result.length).map((each) => each.isOk || each.code);
+  };
+  expect(outcomesAt(TXN_LEVEL)).toEqual([true, true, true, true]);
+  expect(outcomesAt(TXN_WORK_LEVEL)).toEqual([
+    true,
+    true,
+    "DT_KV_TOO_MANY_OPERATIONS",
+    "DT_KV_TOO_MANY_OPERATIONS",
+  ]);
+});
+
+it("long reads let short ones pass, read one revision and release their memory", async () => {
+  const { kv, tree } = await start();
+  fill(tree, KEYS, await kv.leases.grant(600_000, { id: 5n }));
+  const { revision } = tree;
+  const { responses } = memoryBudget.used;
+  const order: string[] = [];
+  const long = Promise.all([
+    kv.count("big", { recursive: true }).finally(() => order.push("long")),
+    kv.list("big", { sortBy: "modRevision", descending: true, limit: 1 }),
+    kv.leases.list([5n]),
+    kv.list("big", { limit: 1 }).finally(() => order.push("short")),
+  ]);
+  const [count, sorted, [lease]] = await long;
+  expect(order).toEqual(["short", "long"]);
+  expect(count).toEqual({ revision, count: KEYS });
+  expect(sorted).toMatchObject({ hasMore: true, entries: [{ key: `big/${KEYS - 1}` }] });
+  expect(lease?.keys).toEqual(Array.from({ length: KEYS }, (_, i) => `big/${i}`).toSorted());
+  expect(memoryBudget.used.responses).toBe(responses);
+});
+
+describe("the size limit", () => {
+  const value = Buffer.alloc(100_000);
+  const full = { code: "DT_KV_STORE_FULL", mayHaveExecuted: false };
+
+  it("of a tree rejects every write that stores data, until keys are deleted", async () => {
+    const { kv } = await start({ maxTreeBytes: 250_000 });
+    await kv.put("a", value);
+    await kv.put("b", value);
+    for (const write of [
+      () => kv.put("c", value),
+      () => kv.cas("c", { revision: 0 }, value),
+      () => kv.batchPut([{ key: "c", value }]),
+      () => kv.txn({ failure: [{ op: "put", key: "c", value }] }),
+      () => kv.mkdir("d/".repeat(1000) + "d"),
+    ]) {
+      await expect(write()).rejects.toMatchObject(full);
+    }
+    expect(await kv.get("a")).not.toBeNull();
+    await kv.txn({ success: [{ op: "delete", key: "a" }] });
+    await kv.put("c", value);
+  });
+
+  it("of the process covers all trees and the writes in flight", async () => {
+    const [one, other] = [await start(), await start()];
+    const { limitBytes } = treeMemory;
+    onTestFinished(() => void (treeMemory.limitBytes = limitBytes));
+    treeMemory.sweep();
+    treeMemory.limitBytes = 550_000;
+    await Promise.allSettled(Array.from({ length: 20 }, (_, i) => one.kv.put(`k${i}`, value)));
+    expect(one.tree.nodeCount).toBe(5);
+    await expect(other.kv.put("k", value)).rejects.toMatchObject(full);
+    expect(treeMemory.proposedBytes).toBe(0);
+    expect(() => (treeMemory.limitBytes = -1)).toThrow("DT_KV_OPTIONS");
+  });
+});
+
+it("all histories share one limit, and the small ones stay whole", async () => {
+  const [busy, other, quiet] = [await start(), await start(), await start()];
+  const { limitBytes } = memoryBudget;
+  onTestFinished(() => void (memoryBudget.limitBytes = limitBytes));
+  memoryBudget.limitBytes = 8 << 20;
+  await quiet.kv.put("k", "");
+  for (let i = 0; i < 10; i++) {
+    await Promise.all([busy, other].map(({ kv }) => kv.put("k", Buffer.alloc(500_000))));
+  }
+  const bytes = [busy, other, quiet].reduce((sum, { tree }) => sum + tree.history.heldBytes, 0);
+  expect(bytes).toBeLessThanOrEqual(memoryBudget.historyLimitBytes);
+  expect(memoryBudget.used.history).toBe(bytes);
+  expect(quiet.tree.history.floor).toBe(1);
+});
+
+it("a watch backlog counts in the budget until it is sent", async () => {
+  const { kv, members } = await start();
+  await using raft = new RaftClient({ endpoints: members, rpc: { streamWindowBytes: 2048 } });
+  await using watch = await new KvClient(raft, { groupId: 1 }).watch("k");
+  let most = 0;
+  const sent = Promise.all([kv.put("k", Buffer.alloc(50_000)), take(watch, 1)]);
+  await during(sent, () => (most = Math.max(most, memoryBudget.used.watches)));
+  expect(most).toBeGreaterThan(40_000);
+  expect(memoryBudget.used.watches).toBe(0);
+});
+
+it("a watch's initial state is complete although keys are deleted while it is sent", async () => {
+  const { members, tree } = await start();
+  fill(tree, 5000);
+  await using raft = new RaftClient({ endpoints: members, rpc: { streamWindowBytes: 16_384 } });
+  const keys = Array.from({ length: 5000 }, (_, i) => `big/${i}`).toSorted();
+  const left = [...keys];
+  await using watch = await new KvClient(raft, { groupId: 1 }).watch("big/", {
+    prefix: true,
+    initial: true,
+  });
+  const [state] = await during(take(watch, 1), () => {
+    left.splice(0, 300).forEach((key) => tree.remove(toByteKey(key), false, Date.now()));
+  });
+  expect(state?.events.map(({ key }) => key)).toEqual(keys);
+});
