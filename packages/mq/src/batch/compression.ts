@@ -80,7 +80,8 @@ export class BatchCodecs {
 
 /** Undefined if this version of Node.js lacks the codec. */
 export function builtInDecompress(id: number): BatchCodec["decompress"] | undefined {
-  return BUILT_IN.find((each) => each.id === id)?.decompress ?? ONLY_READ.get(id);
+  const codec = BUILT_IN.find((each) => each.id === id);
+  return codec?.decompress.bind(codec) ?? ONLY_READ.get(id);
 }
 
 /**
