@@ -42,6 +42,8 @@ class ReconciledGroup {
   failure: Failure | null = null;
   /** The entry that the running replica was found to match. Passes skip the replica until this or the replica changes. */
   matched: SeenEntry | null = null;
+  /** This node has started a membership change, which may take effect even after an abort. Passes never skip such a replica. */
+  hasChangedMembers = false;
 
   constructor(groupId: number, record: GroupRecord | null) {
     this.groupId = groupId;
@@ -221,8 +223,7 @@ export class GroupReconciler {
           mustConfirm = true;
         } else {
           this.#follow(replica, step, revision);
-          const isIdle =
-            !replica.isBusy && replica.change === null && replica.changeProblem === null;
+          const isIdle = !replica.isBusy && !replica.hasChangedMembers;
           replica.matched = step.kind === "run" && step.problem === null && isIdle ? seen : null;
         }
       }
@@ -429,6 +430,7 @@ export class GroupReconciler {
     const change = async (): Promise<void> => {
       const abort = new AbortController();
       replica.change = { wanted: members, abort };
+      replica.hasChangedMembers = true;
       try {
         const known = group.configuration.members;
         const all = next.map((id) => this.#addressIn(known, id) ?? this.#memberOf(groupId, id));
