@@ -121,7 +121,7 @@ export class Pipeline {
     );
     const onRequestsDone = (): void => {
       // A request may end without a response.
-      out.limit?.update();
+      out.updateLimit();
       onIdle();
     };
     this.replies = new Replies(

@@ -141,6 +141,13 @@ export class SendBuffer {
     );
   }
 
+  /** Updates the shared limit, unless the end of the turn will. */
+  updateLimit(): void {
+    if (!this.#isTurnOpen) {
+      this.limit?.update();
+    }
+  }
+
   get isWaiting(): boolean {
     return this.#bytesInSocket > 0;
   }
