@@ -81,11 +81,14 @@ it(
   "the contents of strings neither count as structure nor hide it",
   () => {
     fc.assert(
-      fc.property(fc.string({ unit: fc.constantFrom(...'[]{},"\\ü') }), (text) => {
-        const quoted = JSON.stringify(text.repeat(2000));
-        expect(jsonExcess(Buffer.from(`[${quoted}]`))).toBeNull();
-        expect(jsonExcess(Buffer.from(`[${quoted},${"[".repeat(300)}`))).toMatch(/nested/u);
-      }),
+      fc.property(
+        fc.string({ unit: fc.constantFrom("[", "]", "{", "}", ",", '"', "\\", "ü") }),
+        (text) => {
+          const quoted = JSON.stringify(text.repeat(2000));
+          expect(jsonExcess(Buffer.from(`[${quoted}]`))).toBeNull();
+          expect(jsonExcess(Buffer.from(`[${quoted},${"[".repeat(300)}`))).toMatch(/nested/u);
+        },
+      ),
       RUNS,
     );
   },
