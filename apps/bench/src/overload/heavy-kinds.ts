@@ -1,4 +1,4 @@
-import { KvClient, type Txn } from "@dt/kv";
+import { KvClient, type BatchPutResult, type BatchResult, type Txn } from "@dt/kv";
 import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { CONFIG_GROUP_ID, GroupAdmin, TopicAdmin, type TopicEntry } from "@dt/server";
@@ -44,14 +44,17 @@ export const HEAVY_KINDS: Readonly<Record<string, Kind>> = {
     };
     return async () => {
       for (const size of [1, 16, scaled(512)]) {
-        await track(kv.batch(times(size, () => txn)).then(throwFirstError));
+        await track(kv.batch(times(size, () => txn)).then(firstRejection));
       }
     };
   },
 
   "kafka-elements"({ nodes, scaled, track }) {
-    const request = produceRequest("missing", Buffer.alloc(0), scaled(3_000_000));
-    return () => all(nodes, (node) => track(kafka(node.kafka, request)));
+    // The first request is just within the limit, so the server must process all of it.
+    const requests = [99_000, 3_000_000].map((partitions) =>
+      produceRequest("missing", Buffer.alloc(0), scaled(partitions)),
+    );
+    return () => all(nodes, (node) => all(requests, (each) => track(kafka(node.kafka, each))));
   },
 
   async "etcd-ranges"(context) {
@@ -194,7 +197,7 @@ async function putKeys({ kv, track }: KindContext, directory: string, keys: numb
       key: `${directory}/${first + index}`,
       value: "value",
     }));
-    await track(kv.batchPut(puts).then(throwFirstError), "setup");
+    await track(kv.batchPut(puts).then(firstRejection), "setup");
   }
 }
 
@@ -217,12 +220,9 @@ export function createTopic(raft: RaftClient, name: string): Promise<TopicEntry>
   return new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({ name });
 }
 
-/** A batch resolves with an error in the place of each item that failed. */
-function throwFirstError(results: readonly unknown[]): void {
-  const error = results.find((result) => result instanceof Error);
-  if (error !== undefined) {
-    throw error;
-  }
+/** The code of the first item that a batch rejected, or `ok`. */
+function firstRejection(results: readonly (BatchResult | BatchPutResult)[]): string {
+  return results.find((result) => !result.isOk)?.code ?? "ok";
 }
 
 function times<T>(length: number, create: (index: number) => T): T[] {
