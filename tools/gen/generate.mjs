@@ -19,6 +19,8 @@ const pluginOptions = [
   "importSuffix=.ts",
   "outputJsonMethods=false",
   "outputServices=generic-definitions",
+  // The exact types do not pass a user's type check without skipLibCheck.
+  "useExactTypes=false",
 ];
 
 /** Holds a hash of the inputs. Regenerating unchanged code would trigger a needless recompile. */

@@ -117,7 +117,13 @@ export type RaftFault =
   /** The options are invalid. `problems` lists each problem with its path. */
   | { readonly code: "DT_RAFT_OPTIONS"; readonly problems: readonly string[] }
   /** The client found no leader before the deadline. Nothing was executed. */
-  | { readonly code: "DT_RAFT_NO_LEADER"; readonly timeoutMs: number; readonly tried: number }
+  | {
+      readonly code: "DT_RAFT_NO_LEADER";
+      readonly timeoutMs: number;
+      readonly tried: number;
+      /** Why the client could not connect, if it has no connection to any node. */
+      readonly connectError?: Error | undefined;
+    }
   /** No node in the cluster hosts this group. Nothing was executed. */
   | { readonly code: "DT_RAFT_GROUP_NOT_FOUND"; readonly groupId: number }
   /** The caller's signal aborted the call. `taken` is true if the request had been sent. */
@@ -254,7 +260,11 @@ function describe(fault: RaftFault): string {
     case "DT_RAFT_OPTIONS":
       return fault.problems.join("; ");
     case "DT_RAFT_NO_LEADER":
-      return `no leader was found within ${fault.timeoutMs} ms${fault.tried === 0 ? "" : ` (attempts: ${fault.tried})`}`;
+      return (
+        `no leader was found within ${Math.round(fault.timeoutMs)} ms` +
+        (fault.tried === 0 ? "" : ` (attempts: ${fault.tried})`) +
+        (fault.connectError === undefined ? "" : `: ${fault.connectError.message}`)
+      );
     case "DT_RAFT_GROUP_NOT_FOUND":
       return `no node hosts group ${fault.groupId}`;
     case "DT_RAFT_CANCELLED":

@@ -240,7 +240,10 @@ export class Settings<T> {
 }
 
 function fallbackError(use: string, cause: unknown): KvError {
-  const why = cause instanceof Error ? cause.message : "the cluster does not respond";
+  const why =
+    cause instanceof Error
+      ? cause.message
+      : "no node responded in time; check the endpoints, the TLS options and the login";
   const problems = [`the settings cannot be loaded from the server, ${use}`, why];
   return new KvError({ code: "DT_KV_SETTINGS_LOCAL", problems }, { cause });
 }

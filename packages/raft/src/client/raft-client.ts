@@ -98,6 +98,7 @@ export class RaftClient {
     );
     this.#streams = new GroupStreams(this.#router);
     this.#sessions = new SessionCalls(this.#timeoutMs, {
+      routeOf: (groupId) => this.#router.routeOf(groupId),
       open: (groupId) =>
         this.call(OPEN_SESSION_COMMAND, groupId, encodeNothing, null, decodeSessionKey, {
           idempotent: true,

@@ -368,8 +368,7 @@ export class CallRouter implements CallOwner {
   }
 
   #expire(call: ClientCall): void {
-    const { timeoutMs, attempts: tried } = call;
-    this.#failWithoutResponse(call, { code: "DT_RAFT_NO_LEADER", timeoutMs, tried });
+    this.#failWithoutResponse(call, call.route.noLeader(call.timeoutMs, call.attempts));
   }
 
   #rejectGroup(waiter: LeaderWaiter): void {
@@ -396,7 +395,8 @@ export class CallRouter implements CallOwner {
 
   /** Rejects with `fault` if no attempt can have executed, and with DT_RAFT_OUTCOME_UNKNOWN otherwise. */
   #failWithoutResponse(call: ClientCall, fault: RaftFault): void {
-    const options = call.lastError === null ? {} : { cause: call.lastError };
+    const cause = call.lastError ?? call.route.connectError;
+    const options = cause === undefined ? {} : { cause };
     call.reject(new RaftError(call.isAmbiguous ? unknownOutcome(call) : fault, options));
   }
 

@@ -195,11 +195,19 @@ export class GroupRoute {
   /** Calls waiting for capacity on the leader's connection, in start order. */
   readonly backlog: CallQueue<ClientCall> = new CallQueue();
   isSearching = false;
+  /** Why the last search could not connect, or undefined if it reached a node. */
+  connectError: RpcError | undefined;
   /** Flushes the calls that the caller is still batching, or null if there are none. */
   gathered: (() => void) | null = null;
 
   constructor(groupId: number) {
     this.groupId = groupId;
+  }
+
+  /** The fault for a call or stream whose time ran out before it found a leader. */
+  noLeader(timeoutMs: number, tried: number): RaftFault {
+    const { connectError } = this;
+    return { code: "DT_RAFT_NO_LEADER", timeoutMs, tried, ...(connectError && { connectError }) };
   }
 
   /** Flushes the pending batch, so that a later call cannot overtake it. */

@@ -1,3 +1,4 @@
+import { RpcError } from "@dt/rpc";
 import { Role } from "../../core/output.ts";
 import { GroupQueries, type GroupQueriesEvents } from "./group-queries.ts";
 import type { GroupRoute, LeaderWaiter } from "../call/client-call.ts";
@@ -126,9 +127,12 @@ export class LeaderSearch {
       const members: Link[] = [];
       let left = links.length;
       let without = 0;
+      let connectError: RpcError | undefined;
       const end = (leader: Link | null): void => {
         clearTimeout(timer);
         this.#stops.delete(stop);
+        const isConnected = links.some(({ client }) => client.connection !== null);
+        route.connectError = isConnected ? undefined : (connectError ?? route.connectError);
         resolve({ leader, members, named, isNowhere: without === links.length });
       };
       const stop = (): void => end(null);
@@ -153,7 +157,12 @@ export class LeaderSearch {
       for (const link of links) {
         this.#ask(link, route.groupId).then(
           (response) => settle(link, response),
-          () => settle(link, null),
+          (error: unknown) => {
+            // A rejected login or certificate explains more than another node that is down.
+            const isVague = connectError === undefined || connectError.code === "DT_RPC_CONNECT";
+            connectError = isVague && error instanceof RpcError ? error : connectError;
+            settle(link, null);
+          },
         );
       }
     });

@@ -1,4 +1,5 @@
 import { forgetAbort, listenForAbort, type Decode, type Encode, type RpcError } from "@dt/rpc";
+import type { GroupRoute } from "../call/client-call.ts";
 import type { SessionCall, SessionKey } from "../../transport/handlers/session-commands.ts";
 import { RaftError } from "../../errors.ts";
 import { GroupSessions, type SessionSlot } from "./group-sessions.ts";
@@ -16,6 +17,7 @@ const NO_RESPONSE_CODES: ReadonlySet<RaftError["code"]> = new Set([
 
 /** The client operations that sessions need. */
 export interface SessionPort {
+  routeOf(groupId: number): GroupRoute;
   /** Opens a session. A retry may leave an unused session, which eventually expires. */
   open(groupId: number): Promise<SessionKey>;
   call<T>(
@@ -54,7 +56,14 @@ export class SessionCalls {
     const sessions = this.#sessionsOf(groupId);
     for (;;) {
       const { session, id } =
-        sessions.beginNow() ?? (await beginWithin(sessions, wholeMs, deadlineMs, options.signal));
+        sessions.beginNow() ??
+        (await beginWithin(
+          sessions,
+          this.#port.routeOf(groupId),
+          wholeMs,
+          deadlineMs,
+          options.signal,
+        ));
       const timeoutMs = Math.max(1, deadlineMs - performance.now());
       const toError = (error: RpcError): Error => asExpired(error, argument, options);
       try {
@@ -89,6 +98,7 @@ export class SessionCalls {
 /** Waits for a session. Calls share the request that opens it, but each has its own deadline. */
 async function beginWithin(
   sessions: GroupSessions,
+  route: GroupRoute,
   timeoutMs: number,
   deadlineMs: number,
   signal: AbortSignal | undefined,
@@ -115,7 +125,7 @@ async function beginWithin(
         throw new RaftError({ code: "DT_RAFT_CANCELLED", taken: false }, { cause: signal.reason });
       }
       if (slot === null) {
-        throw new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: 0 });
+        throw new RaftError(route.noLeader(timeoutMs, 0), { cause: route.connectError });
       }
       if (!(slot instanceof RaftError)) {
         return slot;

@@ -171,13 +171,13 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
   }
 
   onExpired(): void {
-    const timeoutMs = this.#limitMs;
-    this.onNoNode({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: this.#tried });
+    this.onNoNode(this.route.noLeader(this.#limitMs, this.#tried));
   }
 
   onNoNode(fault: RaftFault): void {
     this.#isSeeking = false;
-    this.#fail(new RaftError(fault, this.#lastError === null ? {} : { cause: this.#lastError }));
+    const cause = this.#lastError ?? this.route.connectError;
+    this.#fail(new RaftError(fault, cause === undefined ? {} : { cause }));
   }
 
   onMessage(message: unknown, byteCount: number): void {
