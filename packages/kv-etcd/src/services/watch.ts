@@ -45,6 +45,8 @@ const SMALL_BACKLOG_BYTES = 256 << 10;
 const MAX_PROGRESS_REQUESTS = 1000;
 /** The estimated time to send a response, in microseconds, without the time for its events. */
 const RESPONSE_COST = 20;
+/** The estimated time to end a watch, in microseconds. */
+const END_COST = 50;
 /** The estimated heap of a queued response, without its events. */
 const RESPONSE_BYTES = 500;
 /** Smaller events are counted for each watch that has them, which is cheaper than tracking them. */
@@ -107,7 +109,7 @@ export class WatchSession {
     this.#isClosed = true;
     this.#backlog.close();
     this.#store.host.access.onChange.delete(this.#review);
-    this.#watches.forEach(({ end }) => end.abort());
+    void endAll([...this.#watches.values()]);
     this.#watches.clear();
   }
 
@@ -241,6 +243,9 @@ export class WatchSession {
   ): Promise<number> {
     let isOwed = hasWaited;
     for await (const { kind, revision, events } of await this.#open(served, span, request)) {
+      if (this.#isClosed) {
+        break;
+      }
       const wanted = events.filter(({ key }) => isWithin(key, span));
       if (wanted.length > 0 || (kind === "bookmark" && request.progress_notify === true)) {
         const bytes = wanted.reduce((sum, event) => sum + sizeOfEvent(event), RESPONSE_BYTES);
@@ -386,6 +391,14 @@ function toEvent({ key, node, previous }: KvEvent, revision: number): Plain {
     kv: node === null ? { key: toBytes(key), mod_revision: revision } : toKeyValue(key, node),
     prev_kv: previous === null ? undefined : toKeyValue(key, previous),
   };
+}
+
+/** A stream may have many thousands of watches, so they end over several turns. */
+async function endAll(watches: readonly ServedWatch[]): Promise<void> {
+  for (const { end } of watches) {
+    await pace(END_COST);
+    end.abort();
+  }
 }
 
 function sizeOfEvent({ key, node, previous }: KvEvent): number {

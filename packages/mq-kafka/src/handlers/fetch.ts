@@ -14,7 +14,7 @@ import {
 import { pace, type Reservation } from "@dt/rpc";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import { groupOf, type Caller, type TopicPart } from "./handler.ts";
+import { eachPartition, groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { batchesOf } from "./produce.ts";
 
 interface WantedPartition {
@@ -76,8 +76,8 @@ export async function fetch(
   request: FetchRequest,
   { peer, turn, closed, memory }: Caller,
 ): Promise<object> {
-  const topics = toParts(host, peer, request.topics);
-  const parts = [...topics.values()].flatMap((partitions) => [...partitions.values()]);
+  const topics = await toParts(host, peer, request.topics);
+  const parts = topics.flatMap(({ partitions }) => partitions);
   const known = parts.filter(({ errorCode }) => errorCode === ErrorCode.none);
   const fetching: Fetching = { host, memory, bytes: 0, droppedBytes: 0 };
   const limit = Math.max(1, request.maxBytes);
@@ -108,31 +108,29 @@ export async function fetch(
       await pollNow(fetching, known, limit);
     }
   }
-  const responses = [...topics].map(([name, partitions]) => ({
-    name,
-    partitions: [...partitions.values()].map(toResponse),
-  }));
-  return { sessionId: 0, responses };
+  return { sessionId: 0, responses: await eachPartition(topics, (_, part) => toResponse(part)) };
 }
 
-/** Returns the partitions by topic and index. As in Kafka, a repeated partition is fetched and reported once. */
-function toParts(
+/** Returns the partitions by topic. A repeated partition is fetched and reported once. */
+async function toParts(
   host: KafkaHost,
   peer: KafkaPeer,
   wanted: FetchRequest["topics"],
-): ReadonlyMap<string, ReadonlyMap<number, Part>> {
-  const topics = new Map<string, Map<number, Part>>();
-  for (const { name, partitions } of wanted) {
-    const isAllowed = host.access.allows(peer, "read", name);
-    const parts = topics.get(name) ?? new Map<number, Part>();
-    topics.set(name, parts);
-    for (const { index, fetchOffset: offset } of partitions) {
+): Promise<readonly TopicPart<Part>[]> {
+  const seen = new Set<number>();
+  const topics = await eachPartition(
+    wanted,
+    (name, { index, fetchOffset: offset }): Part | null => {
       const groupId = groupOf(host, name, index);
+      if (groupId !== null && seen.has(groupId)) {
+        return null;
+      }
+      seen.add(groupId ?? -1);
       const isInRange = offset >= 0 && offset <= Number.MAX_SAFE_INTEGER;
       const found = isInRange ? ErrorCode.none : ErrorCode.offsetOutOfRange;
       const known = groupId === null ? ErrorCode.unknownTopicOrPartition : found;
-      const errorCode = isAllowed ? known : ErrorCode.topicDenied;
-      parts.set(index, {
+      const errorCode = host.access.allows(peer, "read", name) ? known : ErrorCode.topicDenied;
+      return {
         index,
         groupId: groupId ?? 0,
         offset,
@@ -140,10 +138,15 @@ function toParts(
         startOffset: -1,
         nextOffset: -1,
         records: [],
-      });
-    }
-  }
-  return topics;
+      };
+    },
+  );
+  return topics
+    .filter(({ partitions }) => partitions.length > 0)
+    .map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.filter((part) => part !== null),
+    }));
 }
 
 /**

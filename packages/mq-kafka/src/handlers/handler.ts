@@ -86,9 +86,10 @@ export async function eachPartition<P, R>(
   handle: (topic: string, partition: P) => Promise<R> | R,
   width?: number,
 ): Promise<{ name: string; partitions: R[] }[]> {
-  const all = topics.flatMap(({ name, partitions }) =>
-    partitions.map((partition) => ({ name, partition })),
-  );
+  const all: { readonly name: string; readonly partition: P }[] = [];
+  for (const { name, partitions } of topics) {
+    partitions.forEach((partition) => all.push({ name, partition }));
+  }
   const results = await mapPaced(all, ({ name, partition }) => handle(name, partition), width);
   let end = 0;
   return topics.map(({ name, partitions: { length } }) => {

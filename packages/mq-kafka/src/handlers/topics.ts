@@ -42,6 +42,7 @@ export async function metadata(
   const { topics, allowAutoTopicCreation = true } = request;
   const isAll = topics === null || (version === 0 && topics.length === 0);
   const names = [...new Set((isAll ? host.topics.all() : topics).map(({ name }) => name))];
+  await pace(names.length);
   const brokers = await host.brokers();
   let createdCount = 0;
   const found = await mapPaced(names, async (name) => {
