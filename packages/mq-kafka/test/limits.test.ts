@@ -67,7 +67,9 @@ afterAll(async () => {
   }
 });
 
-beforeEach(() => void onTestFinished(async () => void (await untilReleased())));
+beforeEach(() => {
+  onTestFinished(async () => void (await untilReleased()));
+});
 
 function open(): Frames {
   const frames = openFrames("127.0.0.1", port);

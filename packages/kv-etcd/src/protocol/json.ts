@@ -64,7 +64,10 @@ function readField(field: protobuf.Field, value: unknown): unknown {
     if (typeof value === (type === "bool" ? "boolean" : type)) {
       return value;
     }
-  } else if (typeof value !== "object" && /^-?\d{1,20}$/u.test(String(value))) {
+  } else if (
+    (typeof value === "string" || typeof value === "number") &&
+    /^-?\d{1,20}$/u.test(String(value))
+  ) {
     return WIDE.has(type) ? String(value) : Number(value);
   }
   const expected = type === "bytes" ? "base64" : type;
