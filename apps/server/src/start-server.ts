@@ -1,5 +1,6 @@
 import { ExitCode, startNode, type RunningNode } from "@dt/cluster";
 import { FreshAcl, startStep } from "@dt/cluster/internal";
+import { treeMemory } from "@dt/kv";
 import { addBroker, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
 import type { FileSystem } from "@dt/raft-log-file";
@@ -43,6 +44,7 @@ export async function startServer(
   deps: ServerDeps = {},
 ): Promise<RunningServer> {
   memoryBudget.limitBytes = given.memoryBudgetBytes ?? memoryBudget.limitBytes;
+  treeMemory.limitBytes = given.treeMemoryBytes ?? treeMemory.limitBytes;
   const security = await startStep(
     ExitCode.config,
     "cannot load keys and credentials",

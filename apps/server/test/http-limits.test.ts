@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { treeMemory } from "@dt/kv";
 import { memoryBudget } from "@dt/rpc";
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
 import { waitFor } from "./e2e/wait-for.ts";
@@ -45,7 +46,9 @@ function head(line: string, headers = ""): string {
 beforeAll(async () => {
   const { limitBytes } = memoryBudget;
   atEnd(() => void (memoryBudget.limitBytes = limitBytes));
-  const sections = { http: { api: true }, memory: { budgetBytes: BUDGET } };
+  const treeBytes = treeMemory.limitBytes;
+  atEnd(() => void (treeMemory.limitBytes = treeBytes));
+  const sections = { http: { api: true }, memory: { budgetBytes: BUDGET, treeBytes: 16 * MIB } };
   const [node] = await startNodes(1, 1, sections, scratch(atEnd), atEnd);
   port = node?.httpPort ?? 0;
   await waitFor("a leader", async () => (await ask(port, "/readyz")).status === 200 || null);
@@ -132,4 +135,15 @@ it("handles pipelined requests in order", async () => {
   socket.on("data", (chunk) => (text += String(chunk)));
   await once(socket, "close");
   expect(text.match(/<\d+>/gu)).toEqual(pairs.map((_, i) => `<${10 + i}>`));
+});
+
+it("rejects writes at memory.treeBytes until keys are deleted", async () => {
+  const put = (key: string): Promise<Asked> => ask(port, key, { method: "PUT", body: VALUE });
+  const statuses = new Set<number>();
+  for (let i = 0; i < 20; i++) {
+    statuses.add((await put(`/v1/kv/full/${i}`)).status);
+  }
+  expect([...statuses]).toEqual([200, 507]);
+  expect((await ask(port, "/v1/kv/full?recursive", { method: "DELETE" })).status).toBe(200);
+  expect((await put("/v1/kv/full/0")).status).toBe(200);
 });

@@ -98,6 +98,7 @@ function complete(
     stopTimeoutMs: stop.timeoutMs,
     compareEveryMs: compare.everySeconds * 1000,
     memoryBudgetBytes: raw.memory.budgetBytes,
+    treeMemoryBytes: raw.memory.treeBytes,
     ...options,
     security,
   });

@@ -176,7 +176,12 @@ export const SECTIONS = {
   compare: z
     .strictObject({ everySeconds: integer(0, MAX_COMPARE_SECONDS).default(600) })
     .prefault({}),
-  memory: z.strictObject({ budgetBytes: integer(MIN_MEMORY_BUDGET_BYTES).optional() }).prefault({}),
+  memory: z
+    .strictObject({
+      budgetBytes: integer(MIN_MEMORY_BUDGET_BYTES).optional(),
+      treeBytes: integer(1).optional(),
+    })
+    .prefault({}),
   limits: z.strictObject(numbers([...GROUP_LIMIT_KEYS, ...RPC_LIMIT_KEYS])).prefault({}),
   tls: TLS.optional(),
   auth: AUTH.optional(),

@@ -51,6 +51,8 @@ export interface ServerConfig {
   readonly compareEveryMs: number;
   /** The size of `memoryBudget`, which the whole process shares. If omitted, the budget keeps its size. */
   readonly memoryBudgetBytes?: number | undefined;
+  /** The size limit of all trees in the process. If omitted, `treeMemory` keeps its limit. */
+  readonly treeMemoryBytes?: number | undefined;
   readonly group: ResolvedGroupOptions;
   readonly storage: ResolvedFileLogOptions;
   readonly rpc: RpcLimits;

@@ -1,6 +1,7 @@
 import { getHeapStatistics } from "node:v8";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
 import { counter, gauge, histogram, type Family } from "./family.ts";
+import { treeMemory } from "@dt/kv";
 import { LatencyHistogram, memoryBudget } from "@dt/rpc";
 
 const INTERVAL_MS = 100;
@@ -59,6 +60,16 @@ export function processMetrics(
       "dt_memory_budget_exhausted_total",
       "Times that a client was delayed or rejected at the memory budget.",
       memoryBudget.exhaustedCount,
+    ),
+    gauge(
+      "dt_tree_memory_limit_bytes",
+      "Size limit of all trees on the node.",
+      treeMemory.limitBytes,
+    ),
+    gauge(
+      "dt_tree_memory_used_bytes",
+      "Approximate size of all trees on the node.",
+      treeMemory.usedBytes,
     ),
     counter(
       "process_cpu_seconds_total",

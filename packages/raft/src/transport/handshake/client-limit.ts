@@ -1,6 +1,6 @@
 import { memoryBudget, Status, type Refusal } from "@dt/rpc";
 
-/** An idle connection takes about half of this, which the memory budget does not count. */
+/** An idle connection takes about this much, which the memory budget does not count. */
 const BUDGET_BYTES_PER_CONNECTION = 32 << 10;
 const MIN_CONNECTIONS = 4096;
 
