@@ -11,8 +11,8 @@ const RESPONSES = {
   "kafka-elements": ["kafka 3"],
   "etcd-ranges": ["setup http 200", "http 200"],
   "invalid-json": ["http 400"],
-  "zstd-jobs": ["produce ok", "worker ok"],
-  "false-gzip": [expect.stringMatching(/^kafka \d/u) as string],
+  "zstd-jobs": ["kafka 0", "worker ok"],
+  "false-gzip": ["kafka 2"],
   "busy-trees": ["ok"],
   "recursive-delete": ["setup ok", "ok"],
   "stalled-uploads": [

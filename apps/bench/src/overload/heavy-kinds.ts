@@ -1,3 +1,4 @@
+import { zstdCompressSync } from "node:zlib";
 import { KvClient, type BatchPutResult, type BatchResult, type Txn } from "@dt/kv";
 import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
@@ -5,12 +6,13 @@ import { CONFIG_GROUP_ID, GroupAdmin, TopicAdmin, type TopicEntry } from "@dt/se
 import { HOST, type Ports } from "./capped-cluster.ts";
 import { GOOD_TOPIC } from "./good-client.ts";
 import {
+  compressedBatch,
   fetchRequest,
-  gzipBatch,
   http,
   kafka,
   produceRequest,
   TIMEOUT_MS,
+  zeroRecord,
 } from "./raw-requests.ts";
 import { withSlowLink, type Stall } from "./slow-link.ts";
 
@@ -74,19 +76,20 @@ export const HEAVY_KINDS: Readonly<Record<string, Kind>> = {
       all(nodes, (node) => all(bodies, (body) => track(http(node.http, "/v1/txn", body))));
   },
 
-  async "zstd-jobs"({ raft, scaled, track }) {
+  async "zstd-jobs"({ nodes, raft, scaled, track }) {
     await createTopic(raft, "jobs");
     const mq = new MqClient(raft);
-    const producer = mq.producer({ compression: "zstd", timeoutMs: TIMEOUT_MS });
-    const value = Buffer.alloc(scaled(60 * MB));
+    const producer = mq.producer({ timeoutMs: TIMEOUT_MS });
+    const batch = compressedBatch("zstd", zstdCompressSync(zeroRecord(scaled(60 * MB))));
+    const request = produceRequest("jobs", batch);
     // To find the last job of a round, the leader must unpack all the batches before it.
     let onJob = (): void => undefined;
     const onError = (error: unknown): void => void track(Promise.reject(error), "worker");
     const worker = mq.worker("tagged", "jobs", { tags: ["last"], onError });
     worker.run(() => onJob()).catch(onError);
     return async () => {
-      for (let sent = 0; sent < scaled(60); sent++) {
-        await track(producer.send("jobs", { value }), "produce");
+      for (let sent = 0; sent < scaled(60); sent += nodes.length) {
+        await all(nodes, (node) => track(kafka(node.kafka, request)));
       }
       const job = new Promise<void>((resolve, reject) => {
         onJob = resolve;
@@ -99,7 +102,7 @@ export const HEAVY_KINDS: Readonly<Record<string, Kind>> = {
 
   "false-gzip"({ nodes, track }) {
     // If the batch were stored, the good client's consumer would fail.
-    const request = produceRequest(GOOD_TOPIC, gzipBatch(Buffer.alloc(15, "x")));
+    const request = produceRequest(GOOD_TOPIC, compressedBatch("gzip", Buffer.alloc(15, "x")));
     return () => all(nodes, (node) => track(kafka(node.kafka, request)));
   },
 

@@ -6,6 +6,7 @@ import { HOST } from "./capped-cluster.ts";
 
 export const TIMEOUT_MS = 60_000;
 const PRODUCE = { key: 0, version: 3 };
+const CODECS = { gzip: 1, zstd: 4 };
 const FETCH = { key: 1, version: 4 };
 /** The error code of the first partition is within this many bytes of a response. */
 const HEAD_BYTES = 64;
@@ -78,11 +79,20 @@ export function fetchRequest(topic: string, maxBytes: number): KafkaRequest {
   return { frame, errorAt: 26 + topic.length };
 }
 
-/** A record batch with a valid checksum, which claims that `payload` is one gzip-compressed record. */
-export function gzipBatch(payload: Buffer): Buffer {
-  const [gzip, magic, none] = [1, 2, -1];
+/** A record without a key or headers, whose value is `valueBytes` zeros. */
+export function zeroRecord(valueBytes: number): Buffer {
+  // The attributes, the timestamp and offset deltas, and a key length of -1.
+  const head = [0, 0, 0, 1, ...varint(valueBytes)];
+  // The header count is one more zero.
+  const length = head.length + valueBytes + 1;
+  return Buffer.concat([Buffer.from([...varint(length), ...head]), Buffer.alloc(valueBytes + 1)]);
+}
+
+/** A record batch with a valid checksum, which claims that `payload` is one compressed record. */
+export function compressedBatch(codec: keyof typeof CODECS, payload: Buffer): Buffer {
+  const [magic, none] = [2, -1];
   const checked = Buffer.concat([
-    int(2, gzip),
+    int(2, CODECS[codec]),
     int(4, 0),
     int(8, Date.now(), Date.now(), none),
     int(2, none),
@@ -107,6 +117,16 @@ function int(size: number, ...values: number[]): Buffer {
     return bytes.subarray(8 - size);
   });
   return Buffer.concat(fields);
+}
+
+/** Encodes a non-negative zigzag varint. */
+function varint(value: number): number[] {
+  const bytes: number[] = [];
+  let rest = value * 2;
+  for (; rest >= 0x80; rest >>>= 7) {
+    bytes.push(0x80 | (rest & 0x7f));
+  }
+  return [...bytes, rest];
 }
 
 function string(text: string): Buffer {
