@@ -188,6 +188,8 @@ export class History {
     this.#begin = other.#begin;
     this.#expiredBelow = 0;
     this.compactedBelow = 0;
+    // The replaced tree may have been in the middle of a transaction.
+    this.hasRewritten = false;
     this.#firstOffset = other.#firstOffset;
     this.#endOffset = other.#endOffset;
     this.#retained = Infinity;
