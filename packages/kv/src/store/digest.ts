@@ -3,6 +3,7 @@ import { hasDefaultLimits } from "./history/history-limits.ts";
 import type { Lease } from "./leases.ts";
 import { DirectoryNode, type Node } from "./node.ts";
 import { hasLease, LEASE_BYTES } from "./record.ts";
+import { TreeWalk } from "./tree-walk.ts";
 import type { Tree } from "./tree.ts";
 
 const LENGTHS_BYTES = 9;
@@ -14,8 +15,8 @@ const LENGTHS_BYTES = 9;
 function digestTree(tree: Tree): string {
   const hash = createHash("sha256");
   const lengths = Buffer.alloc(LENGTHS_BYTES);
-  const left: Node[] = [tree.root];
-  for (let node = left.pop(); node !== undefined; node = left.pop()) {
+  const walk = new TreeWalk(tree, tree.root, null, true);
+  for (let node: Node | null = tree.root; node !== null; node = walk.next()) {
     lengths.writeUInt32BE(node.key.length, 0);
     lengths.writeUInt32BE(node.valueLength, 4);
     lengths[8] = node instanceof DirectoryNode ? 1 : 0;
@@ -23,9 +24,6 @@ function digestTree(tree: Tree): string {
     // Include the lease ID, which precedes the record.
     const start = hasLease(node.recordStart) ? node.recordStart - LEASE_BYTES : node.recordStart;
     hash.update(node.recordBuf.subarray(start, node.recordEnd));
-    if (node instanceof DirectoryNode) {
-      pushReversed(left, node);
-    }
   }
   const { leases } = tree;
   const { limits } = tree.history;
@@ -39,18 +37,6 @@ function digestTree(tree: Tree): string {
 
 function describeLease({ id, generation, ttlMs, remainingMs }: Lease): string {
   return `${id} ${generation} ${ttlMs} ${remainingMs}`;
-}
-
-/** Pushes in reverse, so that the first child is popped first. */
-function pushReversed(left: Node[], directory: DirectoryNode): void {
-  const children: Node[] = [];
-  const walk = directory.children.walk(null);
-  for (let child = walk.next(); child !== null; child = walk.next()) {
-    children.push(child);
-  }
-  for (let child = children.pop(); child !== undefined; child = children.pop()) {
-    left.push(child);
-  }
 }
 
 /** Returns the digest of a tree and its cluster metadata. Metadata that was never written is left out. */
