@@ -1,11 +1,16 @@
-import { MemoryLog, MemorySnapshotStore, RaftClient, RaftServer } from "@dt/raft";
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { MemoryLog, MemorySnapshotStore, RaftClient, RaftServer, type SessionKey } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { memoryBudget } from "@dt/rpc";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { isJob, TreeWriter } from "../src/apply/tree-writer.ts";
 import { KvClient } from "../src/client/kv-client.ts";
-import { EntryKind, TXN_LEVEL, TXN_WORK_LEVEL } from "../src/command/numbers.ts";
+import { EntryKind, KvCommand, TXN_LEVEL, TXN_WORK_LEVEL } from "../src/command/numbers.ts";
 import { encodeTxns, type Txn } from "../src/command/txn/txn-request.ts";
 import { decodeTxns } from "../src/command/txn/txn-response.ts";
+import { decodeRevision, encodePut } from "../src/command/write/put.ts";
+import type { KvGuard } from "../src/server/guard.ts";
 import { addKvCommands } from "../src/server/kv-commands.ts";
 import type { KvServerOptions } from "../src/server/options.ts";
 import { treeMemory } from "../src/server/tree-memory.ts";
@@ -19,6 +24,12 @@ import { whenKnown } from "./when-known.ts";
 /** Deleting this many keys takes several turns. */
 const KEYS = 20_000;
 const BYTE = Buffer.from("v");
+const OPEN_GUARD: KvGuard = {
+  isOn: true,
+  allows: () => true,
+  quotas: () => [],
+  onChange: new Set(),
+};
 
 /** Starts a node with one group. */
 async function start(options: KvServerOptions = {}) {
@@ -43,7 +54,7 @@ async function start(options: KvServerOptions = {}) {
   });
   const kv = new KvClient(raft, { groupId: 1 });
   await whenKnown(() => kv.txn({}));
-  return { kv, raft, group, members, tree: stateMachine.tree };
+  return { kv, raft, group, members, server, stateMachine, tree: stateMachine.tree };
 }
 
 /** Writes to the only replica directly, which is much faster than through its log. */
@@ -108,6 +119,45 @@ describe("a large write", () => {
     expect(tree.bytes).toBe(bytes);
   });
 
+  it("is not part of the digest until it ends", async () => {
+    const { kv, stateMachine, tree } = await start();
+    fill(tree, KEYS);
+    const before = stateMachine.digest();
+    let digest: string | undefined;
+    await during(kv.delete("big", { recursive: true }), () => {
+      digest ??= tree.isPaused ? stateMachine.digest() : undefined;
+    });
+    expect(digest).toBe(before);
+  });
+
+  it("does not affect later transactions if a snapshot replaces the tree before its rollback ends", async () => {
+    const leader = new KvStateMachine();
+    const follower = new KvStateMachine();
+    const { tree } = follower;
+    fill(tree, 10);
+    const body = payload(encodeTxns, [
+      { success: [remove, { op: "put", key: "big/0", value: "" }] },
+    ]);
+    const job = new TreeWriter(tree).apply(EntryKind.txn, body, 0, body.length, 1, TXN_LEVEL, 1);
+    assert(isJob(job));
+    while (!tree.history.hasRewritten) {
+      tree.slice.left = 0;
+      assert(job.next().done === false);
+    }
+    const source = leader.takeSnapshot(TXN_LEVEL);
+    const chunks: Buffer[] = [];
+    for (let chunk = source.next(4096); chunk !== null; chunk = source.next(4096)) {
+      chunks.push(Buffer.from(chunk));
+    }
+    await follower.restoreSnapshot(Readable.from(chunks), TXN_LEVEL);
+
+    const next = payload(encodeTxns, [{ success: [{ op: "put", key: "k", value: "" }] }]);
+    for (const machine of [leader, follower]) {
+      machine.apply(EntryKind.txn, next, 0, next.length, 2, TXN_LEVEL);
+    }
+    expect(follower.digest()).toBe(leader.digest());
+  });
+
   it("does not end watches when it exceeds the history", async () => {
     const { kv, tree } = await start();
     await kv.keepHistory({ bytes: 100_000 });
@@ -168,6 +218,21 @@ it("long reads let short ones pass, read one revision and release their memory",
   expect(memoryBudget.used.responses).toBe(responses);
 });
 
+it("revocations whose permissions are checked in slices stay in their own session calls", async () => {
+  const { raft, tree } = await start({ guard: OPEN_GUARD });
+  const kv = new KvClient(raft, { groupId: 1, session: true });
+  const ids = [5n, 6n];
+  for (const id of ids) {
+    await kv.leases.grant(600_000, { id });
+    for (let i = 0; i < 1500; i++) {
+      tree.create(toByteKey(`${id}/${i}`), BYTE, 0, 1, Date.now(), id);
+    }
+  }
+  const { revision } = tree;
+  const revisions = await Promise.all(ids.map((id) => kv.leases.revoke(id)));
+  expect(revisions.toSorted((a, b) => a - b)).toEqual([revision + 1, revision + 2]);
+});
+
 describe("the size limit", () => {
   const value = Buffer.alloc(100_000);
   const full = { code: "DT_KV_STORE_FULL", mayHaveExecuted: false };
@@ -188,6 +253,36 @@ describe("the size limit", () => {
     expect(await kv.get("a")).not.toBeNull();
     await kv.txn({ success: [{ op: "delete", key: "a" }] });
     await kv.put("c", value);
+  });
+
+  const quotas = [{ prefix: "", maxKeys: null, maxBytes: 150_000 }];
+  it.each([
+    ["DT_KV_STORE_FULL", { maxTreeBytes: 150_000 }],
+    ["DT_KV_QUOTA", { guard: { ...OPEN_GUARD, quotas: () => quotas } }],
+  ])("does not reject the retry of an applied session call with %s", async (code, options) => {
+    const { kv, raft, group, server } = await start(options);
+    const key = await new Promise<SessionKey>((succeed, fail) => {
+      group.openSession(0n, { succeed, fail });
+    });
+    // Runs a put as the call `sequence` of that session, as a client does after a lost response.
+    const command = 256;
+    const table = server.commands(1);
+    let sequence = 1;
+    table.on(command, (request, body, from, to) => {
+      const handle = (): void => request.handleBy(table.find(KvCommand.put)!, body, from, to);
+      group.inSession({ ...key, sequence, answered: 1 }, handle, {
+        fail: (error) => request.reject(error),
+      });
+    });
+    const put = (): Promise<number> =>
+      raft.call(command, 1, encodePut, { key: "k", value }, decodeRevision);
+    const revision = await put();
+    await kv.delete("k");
+    await kv.put("other", value);
+    expect(await put()).toBe(revision);
+    sequence++;
+    await expect(put()).rejects.toMatchObject({ remoteCode: code });
+    expect(await kv.get("k")).toBeNull();
   });
 
   it("of the process covers all trees and the writes in flight", async () => {

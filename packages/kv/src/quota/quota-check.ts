@@ -80,7 +80,7 @@ export function withQuota(
     if (quotas.length > 0 && leads(group) && manager.begin(quotas)) {
       sizes(manager, body, start, end);
       const { exceeded } = manager;
-      if (exceeded !== null) {
+      if (exceeded !== null && group.isRetry?.() !== true) {
         request.fail(Status.denied, rejectionCode(Rejection.quota), exceeded.describe());
         return;
       }

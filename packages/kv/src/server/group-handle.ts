@@ -30,6 +30,8 @@ export interface GroupHandle {
     end: number,
     proposal: Proposal<KvResult>,
   ): void;
+  /** Whether the request being handled is a session call that was already applied. @internal */
+  isRetry?(): boolean;
   /** Whether a linearizable read can be served from the state machine immediately. */
   canReadNow(): boolean;
   /**

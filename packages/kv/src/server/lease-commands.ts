@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { ByteWriter } from "@dt/codec";
 import { encodeBytes } from "@dt/codec/internal";
 import { failRequest, RaftError, type ReadWaiter } from "@dt/raft";
@@ -71,12 +72,16 @@ export function leaseHandler(
           break;
         }
         const own = Buffer.from(body.subarray(start, end));
+        // The slices run in a shared context, but the entry belongs to this request's session call, if any.
+        const finish = AsyncLocalStorage.bind((isAllowed: boolean) =>
+          propose(request, isAllowed, own),
+        );
         serveRead({
           request,
           tree,
           revision: 0,
           *run(_view, meter) {
-            propose(request, yield* allowsAll(nodes, allows, meter), own);
+            finish(yield* allowsAll(nodes, allows, meter));
           },
         });
         break;

@@ -73,7 +73,8 @@ class SizeLimit implements GroupHandle {
       return;
     }
     const bytes = heapBytes + end - start;
-    if (!this.#fitsNow(bytes, heapBytes) && leads(group)) {
+    // A retry stores nothing, and must return the result of its first attempt.
+    if (!this.#fitsNow(bytes, heapBytes) && leads(group) && group.isRetry?.() !== true) {
       if (performance.now() > this.#sweptMs + SWEEP_MS) {
         this.#sweptMs = performance.now();
         treeMemory.sweep();

@@ -200,6 +200,15 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
+   * Whether the current session call was already applied. Its entry then changes nothing and gets the first result, so
+   * the handler must not reject it for lack of room.
+   * @internal
+   */
+  isRetry(): boolean {
+    return this.#parts.proposals.isRetry();
+  }
+
+  /**
    * Whether reading the state machine right now is linearizable: this node is the leader, holds a valid lease,
    * and has applied all committed entries. The result is valid only until the caller yields.
    */

@@ -147,6 +147,12 @@ export class ProposalStage<R> {
     handleCall(new SessionCall(call, this, hasResponded), handler);
   }
 
+  /** Implements `RaftGroup.isRetry`. */
+  isRetry(): boolean {
+    const call = presentCall(this);
+    return call !== null && this.#parts.sessions?.hasResult(call.id) === true;
+  }
+
   /** Seals the pending writes into batches and proposes them to the core. */
   step(isLeading: boolean, nowMs: number, wallMs: number): void {
     if (!isLeading && !this.#wasLeading) {

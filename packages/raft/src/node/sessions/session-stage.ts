@@ -49,6 +49,11 @@ export class SessionStage<R> {
     return key.session <= appliedIndex && !this.#table.holds(key);
   }
 
+  /** Whether the call was applied and its result is still stored. */
+  hasResult(call: SessionCallId): boolean {
+    return this.#table.holds(call) && this.#table.resultOf(call) !== null;
+  }
+
   get clock(): SessionClock {
     return this.#table.clock;
   }
