@@ -1,6 +1,7 @@
 import { KvClient, KvStateMachine } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { memoryBudget } from "@dt/rpc";
 import { expect, onTestFinished, test } from "vitest";
 import {
   ClusterAdmin,
@@ -60,6 +61,38 @@ test("a node joins and replaces the first one, including in groups of a custom k
   expect(events).not.toContain("stopped on 2");
   await admin.groups.remove(own.groupId);
   await expect.poll(() => events, { timeout: TIMEOUT_MS }).toContain("stopped on 2");
+});
+
+test("a leader reaches its witness while the node's forwarded requests wait for memory", async () => {
+  const members = (await freePorts(3)).map((port, at) => ({ nodeId: at + 1, host, port }));
+  const nodes = await Promise.all(
+    members.map(({ nodeId }) => start({ clusterId: "test", nodeId, members, dataDir: scratch() })),
+  );
+  const client = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => client.close());
+  const admin = new ClusterAdmin(client, { timeoutMs: TIMEOUT_MS });
+  const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2], hasWitness: true });
+  const tree = new KvClient(client, { groupId, session: true });
+  await tree.put("a", "1");
+  const leaderId = nodes[0]?.raft.group(groupId)?.leader()?.nodeId;
+  const [leader, follower] = leaderId === 1 ? nodes : [nodes[1], nodes[0]];
+  await leader?.client.tree.put("small", "1");
+
+  const { exhaustedCount, limitBytes } = memoryBudget;
+  const takenBytes = Math.floor(limitBytes * (7 / 8));
+  memoryBudget.charge("rpc", takenBytes);
+  const forwarded = leader?.client.tree.put("large", Buffer.alloc(900_000), {
+    timeoutMs: TIMEOUT_MS,
+  });
+  try {
+    await expect.poll(() => memoryBudget.exhaustedCount).toBeGreaterThan(exhaustedCount);
+    await follower?.close();
+    await tree.put("a", "2");
+    expect(nodes.map(({ raft }) => raft.rpc.counters.closedAtBudget)).toEqual([0, 0, 0]);
+  } finally {
+    memoryBudget.release("rpc", takenBytes);
+  }
+  await forwarded;
 });
 
 test("a failed start names its cause and releases the data directory", async () => {

@@ -22,6 +22,7 @@ export class NodeClient {
   readonly #known: () => KnownMembers;
   readonly #credentials: () => NodeCredentials;
   #raft: RaftClient | null = null;
+  #witnessRaft: RaftClient | null = null;
   #tree: KvClient | null = null;
   /** Clients with old credentials, kept until their calls complete. */
   readonly #replaced = new Map<RaftClient, NodeJS.Timeout>();
@@ -46,12 +47,17 @@ export class NodeClient {
     return (this.#raft ??= this.#connect());
   }
 
+  /**
+   * Like `raft`, with connections of its own. Failovers depend on witness calls, which must not queue behind clients'
+   * requests that wait for the memory budget.
+   */
+  get witnessRaft(): RaftClient {
+    return (this.#witnessRaft ??= this.#connect());
+  }
+
   /** Must be called after the credentials change. */
   reload(): void {
-    const raft = this.#raft;
-    this.#raft = null;
-    this.#tree = null;
-    if (raft !== null) {
+    for (const raft of this.#takeClients()) {
       const close = (): void => {
         this.#replaced.delete(raft);
         void raft.close();
@@ -63,13 +69,19 @@ export class NodeClient {
   /** Fails the calls in flight and rejects new ones. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    const all = [...this.#replaced.keys(), ...(this.#raft === null ? [] : [this.#raft])];
+    const all = [...this.#replaced.keys(), ...this.#takeClients()];
     this.#replaced.forEach((timer) => clearTimeout(timer));
     this.#replaced.clear();
-    // Callers retry after DT_RAFT_CLIENT_CLOSED, so they must not get the closed client again.
-    this.#raft = null;
-    this.#tree = null;
     await Promise.all(all.map((raft) => raft.close()));
+  }
+
+  /** Callers retry after DT_RAFT_CLIENT_CLOSED, so they must not get a closed client again. */
+  #takeClients(): RaftClient[] {
+    const clients = [this.#raft, this.#witnessRaft].filter((raft) => raft !== null);
+    this.#raft = null;
+    this.#witnessRaft = null;
+    this.#tree = null;
+    return clients;
   }
 
   #open(): KvClient {

@@ -223,7 +223,11 @@ class NodeHost {
     const source = new LocalMetadata(group, stateMachine);
     addLocateCommand(raft.rpc.commands, (groupId) => source.locate(groupId));
     const groupsLogger = node.loggerFor("groups");
-    const shared = { guard, hasSpace, witnesses: new ClusterWitnessStore(() => client.raft) };
+    const shared = {
+      guard,
+      hasSpace,
+      witnesses: new ClusterWitnessStore(() => client.witnessRaft),
+    };
     const reconciler = new GroupReconciler({
       nodeId,
       source,
