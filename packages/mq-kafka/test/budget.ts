@@ -12,10 +12,10 @@ export function untilReleased(): Promise<true> {
   return waitFor("the release of all memory", () => heldBytes() === 0 || null);
 }
 
-/** Fills the budget for large reservations. Returns a function that frees it. */
-export function fillBudget(): () => void {
+/** Fills the budget for large reservations, except for `freeBytes`. Returns a function that frees it. */
+export function fillBudget(freeBytes: number = 0): () => void {
   const filler = new Reservation("decompression");
-  filler.resize(memoryBudget.limitBytes * (7 / 8));
+  filler.resize(memoryBudget.limitBytes * (7 / 8) - freeBytes);
   onTestFinished(() => filler.close());
   return () => filler.close();
 }

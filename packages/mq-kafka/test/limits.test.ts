@@ -1,7 +1,7 @@
 import { crc32c } from "@dt/codec";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
-import { memoryBudget } from "@dt/rpc";
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import { memoryBudget, Reservation } from "@dt/rpc";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Apis, type ApiName } from "../src/protocol/apis.ts";
 import { MAX_ELEMENTS, MessageReader } from "../src/protocol/message-reader.ts";
 import { MessageWriter } from "../src/protocol/message-writer.ts";
@@ -199,6 +199,16 @@ test("at the budget, large produces and fetches wait while small requests contin
   free();
   const [produced, fetched] = (await Promise.all(waiting)).map(firstOf);
   expect(produced?.errorCode).toBe(0);
+  expect(fetched?.records.length).toBeGreaterThanOrEqual(large.length);
+});
+
+test("a fetch that has waited for memory does not block its own read at the leader", async () => {
+  fillBudget(1.5 * large.length);
+  // Another request takes the memory while the first result is on its way.
+  const keep = vi.spyOn(Reservation.prototype, "tryKeep").mockReturnValueOnce(false);
+  onTestFinished(() => keep.mockRestore());
+  const fetched = firstOf(await ask("fetch", { ...fetching(1), maxBytes: large.length }));
+  expect(fetched?.errorCode).toBe(0);
   expect(fetched?.records.length).toBeGreaterThanOrEqual(large.length);
 });
 

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { crc32c } from "@dt/codec";
 import type { RaftGroup } from "@dt/raft";
@@ -24,6 +25,7 @@ import {
   type ReceivedMessage,
   type UnreadableError,
 } from "../src/index.ts";
+import { checkPacked } from "../src/server/produce/check-packed.ts";
 import { runPaced } from "../src/server/resources.ts";
 import { SLICE_BYTES, type Slices } from "../src/batch/slices.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
@@ -259,9 +261,10 @@ describe("the memory budget", () => {
     const { produce, fetch } = await start();
     await produce(plain({ value: Buffer.alloc(500_000) }));
     const { limitBytes, exhaustedCount } = memoryBudget;
-    const taken = limitBytes - (1 << 20);
+    const taken = Math.floor(limitBytes / 2) - (1 << 20);
+    const uses = ["rpc", "decompression"] as const;
     const batch = zeros(2 << 20);
-    memoryBudget.charge("watches", taken);
+    uses.forEach((use) => memoryBudget.charge(use, taken));
     const results = Promise.all([produce(batch), fetch(0)]);
     try {
       await vi.waitFor(
@@ -269,15 +272,40 @@ describe("the memory budget", () => {
         20_000,
       );
     } finally {
-      memoryBudget.release("watches", taken);
+      uses.forEach((use) => memoryBudget.release(use, taken));
     }
     const [offset, { parts }] = await results;
     expect(offset).toBe(1);
     expect(parts[0]?.bytes.length).toBeGreaterThan(500_000 + BATCH_HEADER_BYTES);
     await vi.waitFor(
-      () => expect(memoryBudget.used).toMatchObject({ responses: 0, decompression: 0 }),
+      () => expect(memoryBudget.used).toMatchObject({ rpc: 0, responses: 0, decompression: 0 }),
       20_000,
     );
+  });
+
+  it("stores compressed batches that fill the budget while they wait for their validation", async () => {
+    const { produce } = await start();
+    const batch = packedBatch(plain({ value: randomBytes(900_000) }), 1, gzipSync);
+    const { limitBytes } = memoryBudget;
+    onTestFinished(() => void (memoryBudget.limitBytes = limitBytes));
+    // Even one waiting batch leaves less than its decompression reserves.
+    memoryBudget.limitBytes = 8 << 20;
+    const offsets = Array.from({ length: 10 }, (_, at) => at);
+    expect(await Promise.all(offsets.map(() => produce(batch)))).toEqual(offsets);
+  });
+
+  it("delays a validation without failing it, because later batches would overtake the retry", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { limitBytes, exhaustedCount } = memoryBudget;
+    memoryBudget.charge("decompression", limitBytes);
+    const outcome = checkPacked(zeros(100)).catch((error: unknown) => error);
+    while (memoryBudget.exhaustedCount === exhaustedCount) {
+      await new Promise(setImmediate);
+    }
+    vi.advanceTimersByTime(60_000);
+    memoryBudget.release("decompression", limitBytes);
+    expect(await outcome).toBe(0);
   });
 
   it("counts a waiting fetch until it is canceled", async () => {

@@ -27,10 +27,10 @@ test("admits one oversized reservation while idle, except for history", () => {
   expect(budget.tryReserve("requests", 1)).toBe(false);
 });
 
-test("leaves RPC a share while other ports hold the whole budget", () => {
+test.each(["rpc", "decompression"] as const)("leaves %s a share of a full budget", (use) => {
   const budget = budgetWith(64);
-  expect(budget.tryReserve("rpc", 9 * MIB)).toBe(true);
-  expect(budget.tryReserve("rpc", 1)).toBe(false);
+  expect(budget.tryReserve(use, 9 * MIB)).toBe(true);
+  expect(budget.tryReserve(use, 1)).toBe(false);
 });
 
 test("serves large waiters in order, and lets small ones pass them", async () => {

@@ -9,8 +9,11 @@ export const SMALL_BYTES: number = 256 * 1024;
 const LARGE_SHARE = 7 / 8;
 /** History is kept for long, so it gets only a part of the budget. */
 const HISTORY_SHARE = 3 / 8;
-/** Other ports forward requests over RPC while they hold memory, so RPC can always use this part. */
-const RPC_SHARE = 1 / 8;
+/**
+ * Requests hold memory while they are forwarded over RPC or wait for decompression. Each of these two uses can therefore
+ * always have this part, or the requests would wait for their own memory.
+ */
+const GUARANTEED_SHARE = 1 / 8;
 const PRESSURE_CHECK_MS = 1000;
 
 /** A connection that a slow peer can make hold memory. */
@@ -135,7 +138,8 @@ export class MemoryBudget {
   /** With `hasQueue`, earlier reservations are waiting. */
   #fits(use: MemoryUse, bytes: number, hasQueue: boolean): boolean {
     const limitBytes = this.#limitBytes;
-    if (use === "rpc" && this.#used.rpc <= limitBytes * RPC_SHARE) {
+    const isGuaranteed = use === "rpc" || use === "decompression";
+    if (isGuaranteed && this.#used[use] <= limitBytes * GUARANTEED_SHARE) {
       return true;
     }
     const isLarge = bytes > SMALL_BYTES;

@@ -3,7 +3,7 @@ import { visitRecords } from "./unpack.ts";
 
 /**
  * Resolves with the timestamp of the message at `offset` in the first batch of a fetch response, compressed or not. For a
- * batch that cannot be read, resolves with its base timestamp. Rejects with DT_RAFT_NOT_READY at the memory budget.
+ * batch that cannot be read, resolves with its base timestamp.
  */
 export async function findMessageTime(batches: Buffer, offset: number): Promise<number> {
   const batch = batches.subarray(

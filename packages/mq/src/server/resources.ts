@@ -52,8 +52,8 @@ export function overBudget(): RaftError {
   return new RaftError({ code: "DT_RAFT_NOT_READY" }, { cause });
 }
 
-/** Reserves bytes of the memory budget, which the caller must release. Rejects with `overBudget()` after a short wait. */
-export async function reserve(use: "responses" | "decompression", bytes: number): Promise<void> {
+/** Reserves memory for reading the log, which the caller must release. Rejects with `overBudget()` after a short wait. */
+export async function reserve(use: "rpc" | "responses", bytes: number): Promise<void> {
   if (memoryBudget.tryReserve(use, bytes)) {
     return;
   }

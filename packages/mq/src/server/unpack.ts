@@ -8,7 +8,7 @@ import { snappySlices } from "../batch/read-snappy.ts";
 import type { RecordCursor } from "../batch/record-cursor.ts";
 import { walkRecords } from "../batch/walk-records.ts";
 import type { RejectionCode } from "../rejection.ts";
-import { pace, reserve, runPaced } from "./resources.ts";
+import { pace, runPaced } from "./resources.ts";
 
 /** A batch within these sizes is decompressed in one step on the event loop, which is cheaper than a thread. */
 const SMALL_PACKED_BYTES = 128 << 10;
@@ -27,8 +27,8 @@ export interface Unpacked {
 let lastLarge: Promise<unknown> = Promise.resolve();
 
 /**
- * Returns the records of a batch, or the reason why they cannot be decompressed, without blocking the event loop. Rejects
- * like `reserve`.
+ * Returns the records of a batch, or the reason why they cannot be decompressed, without blocking the event loop. Waits
+ * for the memory budget.
  */
 export async function unpack(batch: Buffer): Promise<Unpacked | RejectionCode> {
   const codec = codecOf(batch, 0);
@@ -55,7 +55,7 @@ export async function unpack(batch: Buffer): Promise<Unpacked | RejectionCode> {
 async function unpackSmall(decompress: () => Buffer): Promise<Unpacked | RejectionCode> {
   // Pacing admits only a few batches in a turn, so the rest of the output can be counted afterwards.
   await pace(SMALL_BYTES / 4);
-  await reserve("decompression", SMALL_PACKED_BYTES);
+  await reserve(SMALL_PACKED_BYTES);
   try {
     return hold(decompress());
   } catch (error) {
@@ -67,7 +67,7 @@ async function unpackSmall(decompress: () => Buffer): Promise<Unpacked | Rejecti
 
 async function unpackLarge(codec: number, packed: Buffer): Promise<Unpacked | RejectionCode> {
   for (const maxBytes of LIMITS) {
-    await reserve("decompression", maxBytes);
+    await reserve(maxBytes);
     try {
       return hold(await decompressLarge(codec, packed, maxBytes));
     } catch (error) {
@@ -97,6 +97,16 @@ async function decompressLarge(codec: number, packed: Buffer, maxBytes: number):
     length += chunk.copy(out, length);
   }
   return out.subarray(0, length);
+}
+
+/**
+ * The wait has no timeout, because the retry of a produced batch would be stored after later ones. It ends because
+ * decompression has a guaranteed share of the budget, and its users release that share without a client's help.
+ */
+async function reserve(bytes: number): Promise<void> {
+  if (!memoryBudget.tryReserve("decompression", bytes)) {
+    await new Promise<void>((resolve) => void memoryBudget.wait("decompression", bytes, resolve));
+  }
 }
 
 function hold(records: Buffer): Unpacked {

@@ -36,7 +36,10 @@ export class FetchCall implements CancelTarget {
   #waitingAt: readonly ServedPartition[] = [];
   /** The batches to release after responding. */
   #found: FoundBatches[] = [];
-  /** The bytes reserved in the memory budget, for the batches or for the wait. */
+  /**
+   * The bytes reserved for the batches. They count as "rpc", which has a guaranteed share of the budget, because the
+   * Kafka port holds "responses" while it fetches from its own node.
+   */
   #heldBytes = 0;
 
   constructor(
@@ -121,25 +124,26 @@ export class FetchCall implements CancelTarget {
     const { marks, bytes } = partition.state;
     const expected = Math.min(maxBytes, bytes - (marks.atOffset(offset)?.bytes ?? 0));
     if (this.#found.length === 0) {
-      await reserve("responses", expected);
-    } else if (
-      this.#heldBytes >= MAX_HELD_BYTES ||
-      !memoryBudget.tryReserve("responses", expected)
-    ) {
+      await reserve("rpc", expected);
+    } else if (this.#heldBytes >= MAX_HELD_BYTES || !memoryBudget.tryReserve("rpc", expected)) {
       return NONE;
     }
     this.#heldBytes += expected;
     const found = await partition.read(offset, maxBytes);
     this.#found.push(found);
-    memoryBudget.charge("responses", found.heldBytes);
-    memoryBudget.release("responses", expected);
+    memoryBudget.charge("rpc", found.heldBytes);
+    memoryBudget.release("rpc", expected);
     this.#heldBytes += found.heldBytes - expected;
     return found;
   }
 
-  #release(): void {
-    memoryBudget.release("responses", this.#heldBytes);
+  #unreserve(): void {
+    memoryBudget.release("rpc", this.#heldBytes);
     this.#heldBytes = 0;
+  }
+
+  #release(): void {
+    this.#unreserve();
     this.#found.splice(0).forEach((found) => found.release());
   }
 
@@ -153,6 +157,8 @@ export class FetchCall implements CancelTarget {
       this.#wait(parts, leftMs);
       return;
     }
+    // The connection counts the response, and would drop it if the batches still took its room.
+    this.#unreserve();
     try {
       this.#request.reply(encodeFetchReply, { nodeId: this.#partition.nodeId, parts });
     } finally {
@@ -171,23 +177,25 @@ export class FetchCall implements CancelTarget {
       this.run();
       return;
     }
-    const bytes = CALL_BYTES + parts.length * PART_BYTES;
-    if (!memoryBudget.tryReserve("responses", bytes)) {
+    if (!memoryBudget.tryReserve("responses", this.#waitingBytes)) {
       this.#fail(overBudget());
       return;
     }
-    this.#heldBytes = bytes;
     this.#waitingAt.forEach((partition) => partition.waiters.add(this.run));
     this.#timer = setTimeout(this.run, leftMs);
     const { connection, seq } = this.#request;
     connection.streams.listen(seq, this);
   }
 
+  get #waitingBytes(): number {
+    return CALL_BYTES + this.#wanted.parts.length * PART_BYTES;
+  }
+
   #stopWaiting(): void {
     if (this.#timer !== null) {
       clearTimeout(this.#timer);
       this.#timer = null;
-      this.#release();
+      memoryBudget.release("responses", this.#waitingBytes);
       const { connection, seq } = this.#request;
       connection.streams.unlisten(seq, this);
     }

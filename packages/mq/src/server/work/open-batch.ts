@@ -37,7 +37,6 @@ export class OpenBatch {
   /** Returns the batch's memory to the budget. */
   readonly release: () => void;
 
-  /** Rejects like `reserve`. */
   static async open(found: FoundBatch): Promise<OpenBatch> {
     const result = await unpack(found.bytes);
     const unpacked = typeof result === "string" ? UNREADABLE : result;
