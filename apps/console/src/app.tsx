@@ -43,7 +43,7 @@ function findPage(route: string): { readonly Page: PageEntry["Page"]; readonly r
   return { Page: found?.Page ?? Overview, rest: route.slice(found?.start.length ?? 0) };
 }
 
-type Admission = User | "asking" | "refused" | ApiError;
+type Admission = User | "asking" | "rejected" | ApiError;
 
 export function App() {
   const route = useRoute();
@@ -51,20 +51,20 @@ export function App() {
   const enter = (): void => {
     findUser().then(setAdmission, (error: unknown) => {
       const isRejected = error instanceof ApiError && error.status === 401;
-      setAdmission(isRejected ? "refused" : asApiError(error));
+      setAdmission(isRejected ? "rejected" : asApiError(error));
     });
   };
   useRetry(admission instanceof ApiError ? admission : null, enter);
   useEffect(() => {
     enter();
-    const logOff = (): void => setAdmission("refused");
+    const logOff = (): void => setAdmission("rejected");
     window.addEventListener(LOGGED_OUT, logOff);
     return () => window.removeEventListener(LOGGED_OUT, logOff);
   }, []);
   if (admission === "asking") {
     return null;
   }
-  if (admission === "refused") {
+  if (admission === "rejected") {
     return <LogIn onUser={setAdmission} />;
   }
   if (admission instanceof ApiError) {
@@ -91,7 +91,7 @@ export function App() {
             {user}{" "}
             <button
               type="button"
-              onClick={() => void logOut().finally(() => setAdmission("refused"))}
+              onClick={() => void logOut().finally(() => setAdmission("rejected"))}
             >
               Log out
             </button>

@@ -123,7 +123,7 @@ test.each<[string, () => unknown, RegExp]>([
     /^onConnection: 5 is not a function/,
   ],
   ["a table", () => new RpcServer().groups.register(1, {} as Any), /^table: an object \(Object\)/],
-  ["TLS anew", () => new RpcServer().reloadTls(null as Any), /^tls: null is not an object/],
+  ["reloadTls", () => new RpcServer().reloadTls(null as Any), /^tls: null is not an object/],
   ["a logger to log calls with", () => logging(null as Any), /^logger: null is not an object/],
   ["a receiver of spans", () => tracing({ onSpan: 5 as Any }), /^onSpan: 5 is not a function/],
   ["a prefix", () => new RpcMetrics({ prefix: 5 as Any }), /^prefix: 5 is not a string/],

@@ -36,7 +36,7 @@ export function registerConsumerGroupCommands(mq: Command, context: CliContext):
     .argument("<group>", "consumer group name; the group must have no members")
     .argument("<topic>", "topic name")
     .requiredOption(
-      "--to <place>",
+      "--to <position>",
       "earliest, latest, an offset, or a time such as 2030-01-31T12:00Z",
       parseFrom,
     )

@@ -45,7 +45,7 @@ export function registerMqCommands(program: Command, context: CliContext): void 
     .description("print the messages of a topic")
     .argument("<topic>", "topic name")
     .option(
-      "--from <place>",
+      "--from <position>",
       "earliest, latest, an offset, or a time such as 2030-01-31T12:00Z",
       parseFrom,
       "earliest",

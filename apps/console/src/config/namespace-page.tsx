@@ -72,7 +72,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
 function RolloutSummary({ namespace: { current, instances } }: { readonly namespace: Namespace }) {
   const count = instances.filter(({ problem }) => problem !== null).length;
   return (
-    <p class={`verdict ${count === 0 ? "plain" : "bad"}`} role="status">
+    <p class={`banner ${count === 0 ? "plain" : "bad"}`} role="status">
       {whoRunsWhat(current)}
       {count === 0
         ? null

@@ -39,7 +39,7 @@ export function Overview() {
   return (
     <>
       <h1>{cluster.clusterId}</h1>
-      <p class={`verdict ${level}`} role="status">
+      <p class={`banner ${level}`} role="status">
         {text}
       </p>
       <Notice error={error} />

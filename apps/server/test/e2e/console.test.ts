@@ -69,7 +69,7 @@ test("the overview shows the fault tolerance while nodes stop and restart", asyn
   const leader = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== leader);
   await open("/", others[0]);
-  const summary = page.locator(".verdict");
+  const summary = page.locator(".banner");
   await summary
     .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
     .waitFor();
@@ -94,7 +94,7 @@ test("without a majority, the overview names the unreachable nodes, and a blocke
   await alert.getByText("Start the nodes or end their drain, then try again.").waitFor();
   await second.kill("SIGKILL");
   await open("/", here);
-  const summary = page.locator(".verdict");
+  const summary = page.locator(".banner");
   const gone = `Nodes ${second.nodeId}, ${third.nodeId} are unreachable. Group 1 cannot accept writes: too few voters.`;
   await summary.getByText(gone).waitFor();
   await page.getByText("Requests and messages per second").waitFor();

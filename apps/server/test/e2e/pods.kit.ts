@@ -162,7 +162,7 @@ const votersOf = async (): Promise<string> => {
   const { nodes } = await admin.look();
   return String(nodes.filter(({ role }) => role === "voter").map(({ nodeId }) => nodeId));
 };
-await waitFor("the new node in the old one's place", async () =>
+await waitFor("the new node to replace the old one", async () =>
   (await votersOf()) === "1,3,4" ? true : null,
 );
 const value = await tree.get("a");

@@ -125,7 +125,7 @@ function findLateCalls(calls: readonly Call[]): string[] {
     const isWrite = call.found === null && call.held?.isBefore !== false;
     const least = isWrite ? seen + 1 : seen;
     if (call.revision < least) {
-      problems.push(`revision ${call.revision} was answered to a call made after ${seen} was seen`);
+      problems.push(`revision ${call.revision} was returned to a call made after ${seen} was seen`);
     }
   }
   return problems;

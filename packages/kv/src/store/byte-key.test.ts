@@ -30,7 +30,7 @@ const CASES: readonly (readonly [name: string, key: string | Buffer, outcome: Re
   ["two, three and four bytes per character", "ä/漢/🙂", 0],
   ["U+FFFD, which is a character like others", "\ufffd", 0],
   ["the longest key", "k".repeat(MAX_KEY_BYTES), 0],
-  ["the longest key behind a leading slash", `/${"k".repeat(MAX_KEY_BYTES)}`, 0],
+  ["the longest key after a leading slash", `/${"k".repeat(MAX_KEY_BYTES)}`, 0],
   ["one byte too many", "k".repeat(MAX_KEY_BYTES + 1), Rejection.keyTooLong],
   ["few characters, too many bytes", "漢".repeat(MAX_KEY_BYTES / 2), Rejection.keyTooLong],
   ["two leading slashes", "//a", Rejection.keyEmptySegment],

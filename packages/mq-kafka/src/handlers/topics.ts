@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { decodeFetchReply, encodeFetch, MqCommand, timeOfMessage, type SeekTarget } from "@dt/mq";
+import { decodeFetchReply, encodeFetch, findMessageTime, MqCommand, type SeekTarget } from "@dt/mq";
 import { pace } from "@dt/rpc";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
@@ -178,7 +178,7 @@ export async function listOffsets(
             ? { ...nothing, errorCode: ErrorCode.none }
             : {
                 ...nothing,
-                timestamp: timeOfMessage(batch, offset),
+                timestamp: await findMessageTime(batch, offset),
                 offset,
                 errorCode: ErrorCode.none,
               };

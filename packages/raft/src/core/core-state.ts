@@ -317,7 +317,7 @@ export class CoreState {
     invariant(new Set(voters).size === voters.length, "no voter is listed twice");
     invariant(appliedIndex <= this.log.lastIndex, "the state machine is not ahead of the log");
     invariant(this.log.lastTerm <= this.term, "no entry has a term above the current term");
-    const isAlone = this.isVoter && this.quorum === 1 && this.nextQuorum === 0;
+    const isSoleVoter = this.isVoter && this.quorum === 1 && this.nextQuorum === 0;
     const isFirst = isBeginning(this.config) && this.config.firstLeader === id;
     this.randomState = nextRandom(this.randomState);
     this.electionTimeoutMs = randomBetween(
@@ -325,7 +325,7 @@ export class CoreState {
       options.electionTimeoutMinMs,
       options.electionTimeoutMaxMs,
     );
-    this.electionDeadlineMs = this.nowMs + (isAlone || isFirst ? 0 : this.electionTimeoutMs);
+    this.electionDeadlineMs = this.nowMs + (isSoleVoter || isFirst ? 0 : this.electionTimeoutMs);
   }
 
   #copyScalars(from: CoreState): void {

@@ -5,7 +5,7 @@
  * - 0: the first release, which has no feature levels
  * - 1: sessions age by the differences between entry timestamps. `@dt/kv` adds cluster metadata in
  *   entries and snapshots, history, transactions, leases, and values above 1 MiB.
- * - 2: the entries that `@dt/kv` and `@dt/mq` list beside their use of this level.
+ * - 2: `@dt/kv` limits the keys that one request of transactions scans.
  */
 export const KNOWN_LEVEL = 2;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */

@@ -8,7 +8,7 @@ import {
   type CommandTable,
   type ServerTls,
   type PeerInfo,
-  type Refusal,
+  type Rejection,
 } from "@dt/rpc";
 import { rejectExcessClient } from "./handshake/client-limit.ts";
 import type { NodeId } from "../core/message.ts";
@@ -255,7 +255,7 @@ export class RaftServer {
   }
 
   /** An explicit `maxConnections` replaces the limit that the memory budget implies. */
-  #rejectClient(peer: PeerInfo): Refusal | null {
+  #rejectClient(peer: PeerInfo): Rejection | null {
     return peer.role === MEMBER_ROLE || this.#config.rpcServer?.maxConnections !== undefined
       ? null
       : rejectExcessClient(this.rpc.connections.size);

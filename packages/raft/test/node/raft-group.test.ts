@@ -276,7 +276,7 @@ describe("raft group", () => {
     const rejected = cluster.propose(leader.group, "refused");
     assert.equal(rejected.text, "DT_RAFT_NO_SPACE");
     assert.equal(rejected.error?.mayHaveExecuted, false);
-    assert.ok(leader.group.canReadNow(), "reads go on");
+    assert.ok(leader.group.canReadNow(), "reads continue");
     log.error = null;
     await cluster.runUntil("the disk is tried again", () => leader.machine.items.length === 2);
     const after = cluster.propose(leader.group, "after");

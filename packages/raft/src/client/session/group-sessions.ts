@@ -38,7 +38,7 @@ class ClientSession {
   }
 }
 
-/** A call's place in a session. The caller must release it with `session.end`. */
+/** A call's position in a session. The caller must release it with `session.end`. */
 export interface SessionSlot {
   readonly session: ClientSession;
   readonly id: SessionCallId;

@@ -54,8 +54,8 @@ function prepare(s: CoreState, request: Prepare): number | AdminRejection {
     const problem = `witnesses require feature level ${WITNESS_LEVEL}, but the group is at level ${s.levels.level}`;
     return { reason: "invalid", problems: [problem] };
   }
-  const isAlone = s.peers.some((peer) => peer.witness?.isFollowing === true);
-  if (isAlone && !next.voters.includes(s.id)) {
+  const isDegraded = s.peers.some((peer) => peer.witness?.isFollowing === true);
+  if (isDegraded && !next.voters.includes(s.id)) {
     const problem = `node ${s.id} has the only copy of the newest entries; wait for another replica to catch up`;
     return { reason: "invalid", problems: [problem] };
   }

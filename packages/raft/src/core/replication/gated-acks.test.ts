@@ -12,7 +12,7 @@ test("acks leave with the write they wait for, merged into one", () => {
   expect(acks.release(9)).toMatchObject({ index: 9, sentAtMs: 120, readToken: 4 });
 });
 
-test("repeats that wait for the same write take no more room", () => {
+test("duplicate acks that wait for the same write use no more memory", () => {
   const acks = new GatedAcks();
   for (let i = 0; i < 1000; i++) {
     acks.hold(2, 1 + (i % 2), 5 + (i % 3), i, i);

@@ -68,10 +68,10 @@ export function isUndecided(
     return false;
   }
   const halves = [active.voters, active.nextVoters].filter((half) => half.length > 0);
-  const isAlone = halves.some((half) => half.length === 1 && half[0] === nodeId);
+  const isSoleVoter = halves.some((half) => half.length === 1 && half[0] === nodeId);
   const others = halves.flat().filter((id) => id !== nodeId);
   const areAbsent = [...results.values()].every((result) => result === FetchResult.absent);
-  return !isAlone && areAbsent && others.every((id) => results.has(id));
+  return !isSoleVoter && areAbsent && others.every((id) => results.has(id));
 }
 
 /** Returns the other voters for the entry at `index`, or null if they are unknown. */

@@ -57,7 +57,7 @@ export async function recoverState(parts: RecoverParts, opened: LogState): Promi
   }
   if (opened.firstIndex > 1) {
     const { firstIndex } = opened;
-    if (isAlone(parts, opened, metas) || target === null || catalog === null) {
+    if (isSoleVoter(parts, opened, metas) || target === null || catalog === null) {
       throw new RaftError({ code: "DT_RAFT_SNAPSHOT_MISSING", groupId, firstIndex });
     }
     parts.logger.error(
@@ -72,7 +72,7 @@ export async function recoverState(parts: RecoverParts, opened: LogState): Promi
  * Whether no other node could send a snapshot: this node is the only voter in the latest committed
  * configuration and in all later ones. The metadata of corrupt snapshots counts too.
  */
-function isAlone(
+function isSoleVoter(
   { nodeId, start }: RecoverParts,
   { configs, hardState, prevIndex }: LogState,
   metas: readonly SnapshotMeta[],

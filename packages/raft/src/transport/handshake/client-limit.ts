@@ -1,11 +1,11 @@
-import { memoryBudget, Status, type Refusal } from "@dt/rpc";
+import { memoryBudget, Status, type Rejection } from "@dt/rpc";
 
 /** An idle connection takes about this much, which the memory budget does not count. */
 const BUDGET_BYTES_PER_CONNECTION = 32 << 10;
 const MIN_CONNECTIONS = 4096;
 
 /** Rejects a client if the node has as many connections as its memory allows. */
-export function rejectExcessClient(connections: number): Refusal | null {
+export function rejectExcessClient(connections: number): Rejection | null {
   const affordable = Math.floor(memoryBudget.limitBytes / BUDGET_BYTES_PER_CONNECTION);
   const limit = Math.max(MIN_CONNECTIONS, affordable);
   const message = `the node has reached its limit of ${limit} connections`;

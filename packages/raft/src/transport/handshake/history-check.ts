@@ -1,4 +1,4 @@
-import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
+import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
 import type { NodeId } from "../../core/message.ts";
 import { comparesHistories } from "./peer-features.ts";
 import type { StoreRegistry } from "./store-registry.ts";
@@ -31,7 +31,7 @@ export function historyCapabilities(stores: StoreRegistry | undefined): string[]
 export function rejectHistory(
   { nodeId, isFounding = false, stores }: OwnHistory,
   peer: PeerInfo,
-): Refusal | null {
+): Rejection | null {
   const announced = peer.capabilities.find((each) => each.startsWith(PREFIX));
   const theirs = announced?.slice(PREFIX.length) ?? "";
   const own = stores?.ownHistory ?? null;

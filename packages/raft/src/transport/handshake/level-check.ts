@@ -1,4 +1,4 @@
-import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
+import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
 import { softwareVersion } from "../../node/software-version.ts";
 import { MEMBER_ROLE } from "./membership-check.ts";
 import { levelOf } from "./peer-features.ts";
@@ -10,7 +10,7 @@ export interface NeededLevel {
 }
 
 /** Rejects a member that does not support the feature level of its groups, because it would diverge. */
-export function rejectLevel(peer: PeerInfo, { groupId, level }: NeededLevel): Refusal | null {
+export function rejectLevel(peer: PeerInfo, { groupId, level }: NeededLevel): Rejection | null {
   const known = levelOf(peer.capabilities);
   if (peer.role !== MEMBER_ROLE || known >= level) {
     return null;

@@ -1,4 +1,4 @@
-import { Status, type AuthIdentity, type PeerInfo, type Refusal } from "@dt/rpc";
+import { Status, type AuthIdentity, type PeerInfo, type Rejection } from "@dt/rpc";
 import { addressText } from "../../core/membership/address-text.ts";
 import type { NodeId } from "../../core/message.ts";
 import { checker } from "../../errors.ts";
@@ -57,7 +57,7 @@ export function memberProblems(nodeId: NodeId, members: readonly Member[]): stri
  * Checks an incoming connection. A client is accepted unless it names another cluster. A member must belong to
  * this cluster and must not be this process. Each group checks its own membership against its log.
  */
-export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Refusal | null {
+export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Rejection | null {
   if (peer.clusterId !== "" && peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
@@ -86,7 +86,7 @@ export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Refusal | null {
 }
 
 /** Checks an outgoing connection. The peer must be the member expected at that address. */
-export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo): Refusal | null {
+export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo): Rejection | null {
   if (peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
@@ -103,11 +103,11 @@ export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo)
 }
 
 /** Checks the identity of a member's data directory. */
-function rejectData(own: OwnIdentity, peer: PeerInfo): Refusal | null {
+function rejectData(own: OwnIdentity, peer: PeerInfo): Rejection | null {
   const { stores } = own;
   return rejectHistory(own, peer) ?? rejectStore(stores, peer) ?? rejectStart(stores, peer);
 }
 
-function deny(code: string, message: string): Refusal {
+function deny(code: string, message: string): Rejection {
   return { status: Status.denied, code, message };
 }

@@ -1,4 +1,4 @@
-import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
+import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
 import type { StoreRegistry, StoreStart } from "./store-registry.ts";
 
 /** The prefixes of the capabilities that carry a member's start count and its most recent start ids. */
@@ -17,7 +17,7 @@ export function startCapabilities(stores: StoreRegistry | undefined): string[] {
  * Rejects a member that runs on an old copy of its data directory, which has lost votes and acknowledged entries. A
  * data directory counts its starts and gives each an id, so an old copy lacks the last start seen here.
  */
-export function rejectStart(stores: StoreRegistry | undefined, peer: PeerInfo): Refusal | null {
+export function rejectStart(stores: StoreRegistry | undefined, peer: PeerInfo): Rejection | null {
   const start = announcedStart(peer);
   if (stores?.knownStart === undefined || start === null) {
     return null;

@@ -1,4 +1,4 @@
-import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
+import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
 import { historyCapabilities } from "./history-check.ts";
 import { startCapabilities } from "./start-check.ts";
 import type { StoreRegistry } from "./store-registry.ts";
@@ -17,7 +17,7 @@ export function storeCapabilities(stores: StoreRegistry | undefined): string[] {
 /**
  * Rejects a member whose data directory was replaced or is a copy of this node's. Accepts one that announces no store.
  */
-export function rejectStore(stores: StoreRegistry | undefined, peer: PeerInfo): Refusal | null {
+export function rejectStore(stores: StoreRegistry | undefined, peer: PeerInfo): Rejection | null {
   const announced = peer.capabilities.find((each) => each.startsWith(PREFIX));
   const store = announced?.slice(PREFIX.length) ?? "";
   if (stores === undefined || !STORE.test(store)) {

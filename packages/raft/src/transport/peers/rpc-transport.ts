@@ -7,7 +7,7 @@ import {
   type Counters,
   type IncomingRequest,
   type PeerInfo,
-  type Refusal,
+  type Rejection,
   type RpcServer,
   type Handler,
 } from "@dt/rpc";
@@ -210,7 +210,7 @@ export class RpcTransport implements RaftTransport {
   }
 
   /** Returns a rejection if a connecting member does not support the required feature level, or null. */
-  rejectLevel(peer: PeerInfo): Refusal | null {
+  rejectLevel(peer: PeerInfo): Rejection | null {
     return rejectLevel(peer, this.#links.neededLevel(peer.nodeId));
   }
 

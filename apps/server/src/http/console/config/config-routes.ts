@@ -7,7 +7,7 @@ import {
   Releases,
   resolveRelease,
   diffValues,
-  type GrayRule,
+  type CanaryRule,
   type ReleaseState,
   type Release,
 } from "@dt/kv";
@@ -189,6 +189,6 @@ export class ConfigRoutes {
 }
 
 /** A canary release has at most one rule. */
-function withCanary(rules: readonly GrayRule[], next: GrayRule): GrayRule[] {
+function withCanary(rules: readonly CanaryRule[], next: CanaryRule): CanaryRule[] {
   return [next, ...rules.filter(({ release }) => release !== next.release)];
 }
