@@ -78,7 +78,7 @@ describe("dt cluster", () => {
     const again = await dt("cluster", "add", `4=${formatAddress(joining)}`);
     expect(again.code).toBe(CliExit.failed);
     expect(again.stderr).toContain("DT_RAFT_MEMBERS_INVALID");
-    expect(again.stderr).toContain("node 4: was removed from the group");
+    expect(again.stderr).toContain("node 4: was a member before and was removed");
     const unknown = await dt("cluster", "remove", "9");
     expect(unknown.code).toBe(CliExit.failed);
     expect(unknown.stderr).toContain("node 9: not a member");

@@ -175,7 +175,7 @@ describe("a client of a group", () => {
     onTestFinished(() => client.close());
     const nowhere = new KvClient(client, { groupId: GROUP_ID });
     await expect(nowhere.put("app/port", "1", { timeoutMs: 20 })).rejects.toThrow(
-      /^DT_RAFT_NO_LEADER: .* within 20 ms .*\(key "app\/port"\)$/,
+      /^DT_RAFT_NO_LEADER: .* within 20 ms\b.*\(key "app\/port"\)$/,
     );
     const signal = AbortSignal.timeout(20);
     await expect(nowhere.get("app/port", { signal })).rejects.toMatchObject({

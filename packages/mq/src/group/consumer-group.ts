@@ -1,8 +1,15 @@
 import { assign, subscriptionsOf, type PartitionName } from "./assign.ts";
 import type { ClassicGeneration } from "./classic-group.ts";
-import type { Shares } from "./group-request.ts";
 
 const FORGET_AFTER_MS = 7 * 24 * 3_600_000;
+
+/** A member's assignment. */
+export interface Shares {
+  readonly version: number;
+  readonly held: readonly PartitionName[];
+  /** Partitions to release with the next heartbeat. */
+  readonly revoked: readonly PartitionName[];
+}
 
 export interface GroupMember {
   /** A random id chosen by the client. */

@@ -20,13 +20,7 @@ export interface HeartbeatRequest {
   readonly waitMs: number;
 }
 
-/** A member's assignment. */
-export interface Shares {
-  readonly version: number;
-  readonly held: readonly PartitionName[];
-  /** Partitions to release with the next heartbeat. */
-  readonly revoked: readonly PartitionName[];
-}
+export type { Shares } from "./consumer-group.ts";
 
 export interface CommitRequest {
   readonly group: string;
