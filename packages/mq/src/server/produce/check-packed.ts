@@ -1,15 +1,22 @@
 import { crc32c } from "@dt/codec";
+import { builtInDecompress } from "../../batch/compression.ts";
 import { readDueMs } from "../../batch/job-headers.ts";
-import { BatchField, maxTimestamp, readInt64, writeInt64 } from "../../batch/layout.ts";
+import { BatchField, codecOf, maxTimestamp, readInt64, writeInt64 } from "../../batch/layout.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import type { RejectionCode } from "../../rejection.ts";
 import { visitRecords } from "../unpack.ts";
+
+const ZSTD_ID = 4;
 
 /**
  * Validates the records of a compressed batch that has passed `checkBatch`. Resolves with a rejection code, or with the latest
  * due time of its delayed jobs, 0 for none. Corrects the batch's max timestamp in place, because seeking by time relies on it.
  */
 export async function checkPacked(batch: Buffer): Promise<RejectionCode | number> {
+  if (codecOf(batch, 0) === ZSTD_ID && builtInDecompress(ZSTD_ID) === undefined) {
+    // Node.js before 22.15 has no zstd. The producers and consumers of such a broker may still have it.
+    return 0;
+  }
   let maxDelta = -Infinity;
   let dueMs = 0;
   const rejection = await visitRecords(batch, (cursor) => {
