@@ -84,7 +84,7 @@ describe("dt cluster", () => {
     expect(unknown.stderr).toContain("node 9: not a member");
     const nobody = await dt("cluster", "change");
     expect(nobody.code).toBe(CliExit.failed);
-    expect(nobody.stderr).toContain("voters: must not be empty");
+    expect(nobody.stderr).toContain("voters: empty list");
     const target = await dt("cluster", "transfer", "9");
     expect(target.stderr).toContain("DT_RAFT_TRANSFER_TARGET");
     expect((await dt("cluster", "add", "four")).code).toBe(CliExit.usage);
