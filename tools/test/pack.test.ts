@@ -96,9 +96,9 @@ function project(
         own === null
           ? realpathSync(join(sourceOf(name), "node_modules", dependency))
           : unpacked(own);
-      const place = join(nodeModules, dependency);
-      mkdirSync(dirname(place), { recursive: true });
-      symlinkIfMissing(target, place);
+      const destination = join(nodeModules, dependency);
+      mkdirSync(dirname(destination), { recursive: true });
+      symlinkIfMissing(target, destination);
     }
   }
   return directory;

@@ -108,11 +108,14 @@ describe("a node that accepts connections and never responds", () => {
       const { port } = silent.address() as AddressInfo;
       const address = `127.0.0.1:${port}`;
       const directory = scratchDirectory();
-      const places = { ADDRESS: address, RECORDING, DOCUMENT, DIRECTORY: directory };
+      const substitutions = { ADDRESS: address, RECORDING, DOCUMENT, DIRECTORY: directory };
       const argv = line
         .split(" ")
         .map((word) =>
-          Object.entries(places).reduce((text, [name, place]) => text.replace(name, place), word),
+          Object.entries(substitutions).reduce(
+            (text, [name, place]) => text.replace(name, place),
+            word,
+          ),
         );
       const env = { DT_ENDPOINTS: address };
       for (let i = 1; ; i++) {

@@ -36,7 +36,7 @@ async function messagesOf(cluster: Cluster, topic: string): Promise<[number, str
   });
 }
 
-async function placeOf(cluster: Cluster, group: string): Promise<object[]> {
+async function positionsOf(cluster: Cluster, group: string): Promise<object[]> {
   const text = await done(cluster, "mq", "group", "describe", group, "-o", "json");
   return (JSON.parse(text) as { partitions: object[] }).partitions;
 }
@@ -79,7 +79,7 @@ it("restores messages into a new cluster, where offsets and consumer groups cont
   const left = Array.from({ length: 15 }, (_, at) => [15 + at, `orders ${15 + at}`]);
   expect(await messagesOf(cluster, "orders")).toEqual(left);
   expect(await messagesOf(cluster, "bills")).toEqual([]);
-  expect(await placeOf(cluster, "billing")).toMatchObject([
+  expect(await positionsOf(cluster, "billing")).toMatchObject([
     { topic: "bills", offset: 5, nextOffset: 7 },
     { topic: "orders", offset: 22, nextOffset: 30, lag: 8 },
   ]);

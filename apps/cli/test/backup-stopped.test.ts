@@ -255,13 +255,13 @@ describe("data omitted from a backup", () => {
   it("is listed by verify and restore", async () => {
     expect(await json("backup", "verify", "live.backup")).toMatchObject(expected);
     expect((await dt("backup", "verify", "live.backup")).stdout).toMatch(lines);
-    const place = ["--data", "listed", "--cluster", "c", "--node", "1", "--members", "1=a:1"];
-    expect(await json("backup", "restore", "live.backup", ...place)).toMatchObject({
+    const identity = ["--data", "listed", "--cluster", "c", "--node", "1", "--members", "1=a:1"];
+    expect(await json("backup", "restore", "live.backup", ...identity)).toMatchObject({
       ...expected,
       underReplicated: Array.from({ length: 4 }, () => ({ replicas: 1, wantedReplicas: 3 })),
     });
     rmSync(join(directory, "listed"), { recursive: true });
-    expect((await dt("backup", "restore", "live.backup", ...place)).stdout).toMatch(lines);
+    expect((await dt("backup", "restore", "live.backup", ...identity)).stdout).toMatch(lines);
   });
 
   it("is listed by dt snapshot, and verify does not call its file good", async () => {

@@ -112,8 +112,15 @@ describe("dt backup", () => {
     await dt(old, "backup", "save", "alone.backup");
     const cluster = await prepare("alone", "alone");
     const [first, ...others] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
-    const place = ["--data", first.dataDir, "--cluster", "alone", "--members", membersOf(cluster)];
-    await dt(null, "backup", "restore", "alone.backup", "--node", "1", ...place);
+    const identity = [
+      "--data",
+      first.dataDir,
+      "--cluster",
+      "alone",
+      "--members",
+      membersOf(cluster),
+    ];
+    await dt(null, "backup", "restore", "alone.backup", "--node", "1", ...identity);
     await first.start();
     await Promise.all(others.map((node) => node.start()));
     await untilLogged(first, "DT_RAFT_WRONG_HISTORY");
@@ -140,9 +147,9 @@ describe("dt backup", () => {
   });
 
   it("restores a backup from the first release", async () => {
-    const place = ["--data", "released", "--cluster", "now", "--node", "1"];
+    const identity = ["--data", "released", "--cluster", "now", "--node", "1"];
     const alike = ["--members", "1=127.0.0.1:7001"];
-    const done = await dt(null, "backup", "restore", RELEASED, ...place, ...alike);
+    const done = await dt(null, "backup", "restore", RELEASED, ...identity, ...alike);
     expect(done).toMatchObject({ code: 0, stderr: "" });
     const listed = await dt(null, "snapshot", "verify", "released");
     expect(listed.stdout).toMatch(/ good$/mu);
@@ -171,8 +178,8 @@ describe("dt backup", () => {
     const members = "1=127.0.0.1:7001,2=127.0.0.1:7002";
     const restored = async (file: string, node: string, ...more: string[]) => {
       const alike = ["--cluster", "mixed", "--members", members, "-o", "json"];
-      const place = ["--data", `mixed-${node}`, "--node", node];
-      return dt(null, "backup", "restore", file, ...place, ...alike, ...more);
+      const identity = ["--data", `mixed-${node}`, "--node", node];
+      return dt(null, "backup", "restore", file, ...identity, ...alike, ...more);
     };
     const early = await restored("one.backup", "2");
     expect(early.code).toBe(CliExit.usage);

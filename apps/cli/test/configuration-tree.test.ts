@@ -112,8 +112,8 @@ it("stays consistent through import, concurrent writes, watches, restore and rol
   const restored = await prepareCluster({ directory: join(directory, "second"), nodeCount: 1 });
   onTestFinished(() => restored.close());
   const [node] = restored.nodes;
-  const place = `--data ${node!.dataDir} --node 1 --members 1=${formatAddress(node!)}`;
-  await run(null, `backup restore tree.backup ${place} --cluster ${restored.clusterId}`);
+  const identity = `--data ${node!.dataDir} --node 1 --members 1=${formatAddress(node!)}`;
+  await run(null, `backup restore tree.backup ${identity} --cluster ${restored.clusterId}`);
   await restored.start();
   await restored.waitUntilServing();
   expect(await readState(connect(restored))).toEqual(changed);

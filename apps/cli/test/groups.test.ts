@@ -157,9 +157,9 @@ it("restores the groups of a backup on different nodes", async () => {
   });
   onTestFinished(() => fresh.close());
   const [node] = fresh.nodes as [ClusterNode];
-  const place = ["--data", node.dataDir, "--node", "1", "--cluster", fresh.clusterId];
+  const identity = ["--data", node.dataDir, "--node", "1", "--cluster", fresh.clusterId];
   const members = ["--members", `1=${formatAddress(node)}`];
-  const restored = await at(fresh, "backup", "restore", "groups.backup", ...place, ...members);
+  const restored = await at(fresh, "backup", "restore", "groups.backup", ...identity, ...members);
   expect(restored).toMatchObject({ code: 0, stderr: "" });
   expect(restored.stdout).toContain("\nwith groups 2, 5\n");
   await fresh.start();

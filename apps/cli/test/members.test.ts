@@ -30,13 +30,13 @@ async function members(): Promise<MemberView> {
 describe("dt cluster", () => {
   it("adds, replaces and removes members and transfers leadership, on real processes", async () => {
     await dt("kv", "put", "before", "changes");
-    const place = `${joining.nodeId}=${formatAddress(joining)}`;
+    const member = `${joining.nodeId}=${formatAddress(joining)}`;
     expect((await members()).members.map(({ role }) => role)).toEqual(["voter", "voter", "voter"]);
 
-    const observing = await dt("cluster", "add", place, "--observer");
+    const observing = await dt("cluster", "add", member, "--observer");
     expect(observing).toMatchObject({ code: CliExit.ok });
     expect(observing.stdout).toMatch(/4 +\S+ +observer/u);
-    expect((await dt("cluster", "add", place)).stdout).toMatch(/4 +\S+ +voter/u);
+    expect((await dt("cluster", "add", member)).stdout).toMatch(/4 +\S+ +voter/u);
 
     const moved = await dt("cluster", "transfer", "4");
     expect(moved).toMatchObject({ code: CliExit.ok });
@@ -52,8 +52,8 @@ describe("dt cluster", () => {
 
   it("reports the state of an added node that is down, and how to continue", async () => {
     const [port = 0] = await freePorts(1);
-    const place = `7=127.0.0.1:${port}`;
-    const halfway = await dt("cluster", "add", place, "--timeout", "5000");
+    const member = `7=127.0.0.1:${port}`;
+    const halfway = await dt("cluster", "add", member, "--timeout", "5000");
     expect(halfway.code).toBe(CliExit.failed);
     expect(halfway.stderr).toContain("DT_RAFT_MEMBERS_BEHIND");
     expect(halfway.stderr).toContain("node 7 has not caught up and remains a non-voting observer");

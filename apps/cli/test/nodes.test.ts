@@ -83,8 +83,8 @@ it("rebalances periodically while balance --every runs", async () => {
 
 it("replaces a node in every group, and warns before it removes one", async () => {
   const joining = await cluster.startJoining();
-  const place = `4=${formatAddress(joining)}`;
-  const replaced = await dt("replace", "2", place);
+  const member = `4=${formatAddress(joining)}`;
+  const replaced = await dt("replace", "2", member);
   expect(replaced).toMatchObject({ code: CliExit.ok });
   expect(replaced.stderr).toContain("group 7 moves to nodes 1, 3, 4\n");
   expect((await json<NodeRow[]>("nodes")).map(({ nodeId, groups }) => [nodeId, groups])).toEqual([
@@ -93,7 +93,7 @@ it("replaces a node in every group, and warns before it removes one", async () =
     [4, 3],
   ]);
   // The command is idempotent.
-  expect(await dt("replace", "2", place)).toMatchObject({ code: CliExit.ok, stderr: "" });
+  expect(await dt("replace", "2", member)).toMatchObject({ code: CliExit.ok, stderr: "" });
   const unknown = await dt("replace", "9", "8=127.0.0.1:1");
   expect(unknown.stderr).toContain("node 9: not a member");
   const late = await dt("replace", "3", "8=127.0.0.1:1", "--timeout", "5000");

@@ -39,7 +39,7 @@ async function scratch(nodeCount: number) {
     await cluster.close();
     rmSync(directory, { recursive: true, force: true });
   });
-  const places = cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`);
+  const memberAddresses = cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`);
   const env = { DT_ENDPOINTS: cluster.endpoints };
   const dt = (...argv: string[]) => run([...argv, "--timeout", `${PATIENCE_MS}`], { env });
   const metadata = new GroupDirectory(raft, { timeoutMs: PATIENCE_MS });
@@ -96,8 +96,8 @@ async function scratch(nodeCount: number) {
         "recover",
         cluster.node(nodeId).dataDir,
         ...flags,
-        ...keep.flatMap((id) => ["--keep", places[id - 1] ?? ""]),
-        ...places.flatMap((place) => ["--start", place]),
+        ...keep.flatMap((id) => ["--keep", memberAddresses[id - 1] ?? ""]),
+        ...memberAddresses.flatMap((member) => ["--start", member]),
       ]),
     /** Waits until every group has a leader, and its voters match the cluster metadata. */
     settled: () =>

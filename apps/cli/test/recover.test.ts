@@ -39,11 +39,11 @@ test("M14 recovers from a survivor after a permanent majority loss, with a confi
   const { directory, cluster, dt } = await scratch();
   await dt("kv", "put", "kept", "its value");
   const survivor = (await cluster.leader()) ?? cluster.nodes[0]!;
-  const places = cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`);
-  const place = `${survivor.nodeId}=${formatAddress(survivor)}`;
+  const memberAddresses = cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`);
+  const member = `${survivor.nodeId}=${formatAddress(survivor)}`;
   const data = `cluster/node-${survivor.nodeId}`;
-  const start = places.flatMap((each) => ["--start", each]);
-  const recover = ["log", "recover", data, "--keep", place, ...start];
+  const start = memberAddresses.flatMap((each) => ["--start", each]);
+  const recover = ["log", "recover", data, "--keep", member, ...start];
 
   const running = await dt(...recover);
   expect(running).toMatchObject({ code: CliExit.failed });
@@ -101,13 +101,13 @@ test("M14 a two-replica group elects no leader based on a witness record from be
   for (const node of cluster.nodes) {
     await node.kill();
   }
-  const place = `${survivor.nodeId}=${formatAddress(survivor)}`;
+  const member = `${survivor.nodeId}=${formatAddress(survivor)}`;
   const start = cluster.nodes.flatMap((node) => [
     "--start",
     `${node.nodeId}=${formatAddress(node)}`,
   ]);
   const data = `cluster/node-${survivor.nodeId}`;
-  const recover = ["log", "recover", data, "--group", "1", "--keep", place, ...start];
+  const recover = ["log", "recover", data, "--group", "1", "--keep", member, ...start];
   const [, sentence = ""] = /--confirm "(.+)"/u.exec((await dt(...recover)).stdout) ?? [];
   const done = await dt(...recover, "--confirm", sentence);
   expect(done.stdout).toContain("dt cluster renew-witnesses");
@@ -257,9 +257,9 @@ test.each([
     });
     const snapshots = data.snapshots(1);
     await snapshots.open();
-    const place = { index: 2, term: 2, chain: 7, timestampMs: 1 };
+    const position = { index: 2, term: 2, chain: 7, timestampMs: 1 };
     const ofTheStart = { membership: Buffer.alloc(0), membershipIndex: 0 };
-    const writer = await snapshots.create({ id: "a", ...place, ...ofTheStart });
+    const writer = await snapshots.create({ id: "a", ...position, ...ofTheStart });
     await writer.write(Buffer.from("state"));
     await writer.finish();
     await data.close();

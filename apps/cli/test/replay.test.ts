@@ -152,10 +152,10 @@ describe("dt rpc replay", () => {
   it.each([
     ["a record", (size: number) => size / 2],
     ["the length of a record", () => 24],
-  ])("fails on a recording with corruption in %s", async (_name, placeOf) => {
+  ])("fails on a recording with corruption in %s", async (_name, positionsOf) => {
     const endpoint = await serve(upper);
     const bytes = readFileSync(join(directory, FILE));
-    const at = Math.floor(placeOf(bytes.length));
+    const at = Math.floor(positionsOf(bytes.length));
     bytes[at] = (bytes[at] ?? 0) ^ 0x01;
     writeFileSync(join(directory, "damaged.dtr"), bytes);
     const args = ["rpc", "replay", "damaged.dtr", "--endpoint", endpoint];

@@ -37,8 +37,8 @@ export async function restore(
 ): Promise<void> {
   const [first, ...others] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
   const alike = ["--cluster", name, "--members", membersOf(cluster)];
-  const place = ["--data", first.dataDir, "--node", "1"];
-  const { code, stdout, stderr } = await dt(["backup", "restore", file, ...place, ...alike], {
+  const identity = ["--data", first.dataDir, "--node", "1"];
+  const { code, stdout, stderr } = await dt(["backup", "restore", file, ...identity, ...alike], {
     cwd,
   });
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });

@@ -23,8 +23,8 @@ beforeAll(async () => {
   node = await startSecured("etcd", true, atEnd);
   await clientOf("root").put("/app/color").value("blue");
   const directory = new KvClient(node.connect("root"), { groupId: 1, tree: "directory" });
-  const place = await directory.get("etcd/store");
-  groupId = place?.kind === "value" ? JSON.parse(place.value.toString()).group : 0;
+  const placement = await directory.get("etcd/store");
+  groupId = placement?.kind === "value" ? JSON.parse(placement.value.toString()).group : 0;
   await node.acl.grant("dev", "write", "app", groupId);
   await node.acl.grant("dev", "read", "public", groupId);
   await node.acl.assign("scram:alice", ["dev"]);

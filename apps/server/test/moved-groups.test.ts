@@ -11,7 +11,7 @@ import { scratch, startNodes } from "./monitored-nodes.ts";
 
 type Restart = (nodeId: number) => Promise<void>;
 
-const PLACES = [
+const PLACEMENTS = [
   [3, 4, 5],
   [1, 2, 4],
   [2, 5, 3],
@@ -47,7 +47,7 @@ test("a group is moved again before the previous move completes", async () => {
   const { admin, raft } = await start();
   const move = async (): Promise<void> => {
     const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
-    for (const members of PLACES) {
+    for (const members of PLACEMENTS) {
       await admin.groups.change(groupId, { members });
     }
     await new KvClient(raft, { groupId }).put("a", "1");
@@ -57,7 +57,7 @@ test("a group is moved again before the previous move completes", async () => {
     (clusterStatus) => clusterStatus.groups.every(isPlaced),
     SETTLED_MS,
   );
-  const wanted = sorted(PLACES.at(-1) ?? []);
+  const wanted = sorted(PLACEMENTS.at(-1) ?? []);
   const moved = groups.slice(1).map(({ voters }) => sorted(voters));
   expect(moved).toEqual(moved.map(() => wanted));
 });

@@ -26,11 +26,11 @@ async function start(): Promise<ClusterWitnessStore> {
 
 test("a rejected record does not block other records in the same batch", async () => {
   const store = await start();
-  const place = { groupId: 7, incarnation: 1, witness: 9 };
+  const witnessId = { groupId: 7, incarnation: 1, witness: 9 };
   // Retry until the group supports these writes. Earlier attempts fail with a specific code.
-  await whenSupported(TIMEOUT_MS, () => store.create(place));
-  const wrong = store.swap({ ...place, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
-  const read = store.read(place);
+  await whenSupported(TIMEOUT_MS, () => store.create(witnessId));
+  const wrong = store.swap({ ...witnessId, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
+  const read = store.read(witnessId);
   await expect(wrong).rejects.toThrow("a new witness record must not contain a vote");
   expect(await read).toMatchObject({ record: NEW_WITNESS });
 });

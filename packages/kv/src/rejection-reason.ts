@@ -1,6 +1,6 @@
 import { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./command/write/batch-put.ts";
 import {
-  MAX_TXN_ANSWER_BYTES,
+  MAX_TXN_RESPONSE_BYTES,
   MAX_TXN_ENTRIES,
   MAX_TXN_OPERATIONS,
 } from "./command/txn/txn-numbers.ts";
@@ -32,7 +32,7 @@ const REASONS: Readonly<Record<Rejection, string>> = {
   [Rejection.keyUnknown]: "the key does not exist, so its value or lease cannot be kept",
   [Rejection.keyWrittenTwice]: "the transaction writes a key more than once",
   [Rejection.tooManyOperations]: `the transaction exceeds ${MAX_TXN_OPERATIONS} operations or comparisons, or the request scans too many keys`,
-  [Rejection.answerTooLarge]: `the response would exceed ${MAX_TXN_ANSWER_BYTES} bytes, or ${MAX_TXN_ENTRIES} keys in one range`,
+  [Rejection.answerTooLarge]: `the response would exceed ${MAX_TXN_RESPONSE_BYTES} bytes, or ${MAX_TXN_ENTRIES} keys in one range`,
   [Rejection.leaseUnknown]: "the lease does not exist; it may have expired",
   [Rejection.leaseExists]: "a lease with this ID already exists",
   [Rejection.leaseTtl]: `the lease TTL must be between ${MIN_TTL_MS} and ${MAX_TTL_MS} ms`,

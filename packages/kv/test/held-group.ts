@@ -90,7 +90,7 @@ export class HeldGroup implements GroupHandle {
       return;
     }
     this.#writes.push({ bizType, payload: Buffer.from(payload.subarray(start, end)), proposal });
-    this.#tell();
+    this.#notify();
   }
 
   canReadNow(): boolean {
@@ -103,10 +103,10 @@ export class HeldGroup implements GroupHandle {
       return;
     }
     this.#reads.push(waiter);
-    this.#tell();
+    this.#notify();
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const resolve of this.#arrived.splice(0)) {
       resolve();
     }

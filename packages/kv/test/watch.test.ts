@@ -244,7 +244,7 @@ describe("a watch of the latest state", () => {
 });
 
 it("is not needed on a replica, where onChange reports changes in a directory", async () => {
-  const told = cluster.stateMachines.map(({ tree }) => {
+  const notified = cluster.stateMachines.map(({ tree }) => {
     const { promise, resolve } = Promise.withResolvers<number>();
     const stop = onChange(tree, "near", () => {
       stop();
@@ -254,7 +254,7 @@ it("is not needed on a replica, where onChange reports changes in a directory", 
   });
   await kv.put("nearly", "x");
   const revision = await kv.put("near/a", "1");
-  for (const seen of await Promise.all(told)) {
+  for (const seen of await Promise.all(notified)) {
     expect(seen).toBeGreaterThanOrEqual(revision);
   }
 });

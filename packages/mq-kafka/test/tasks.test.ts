@@ -259,8 +259,8 @@ test("platformatic administers topics and gets errors for unsupported features",
     }),
   ];
   for (const asked of quotas) {
-    const told = await asked.then(String, (error: unknown) => inspect(error, { depth: 9 }));
-    expect(told).toContain("UNSUPPORTED_VERSION");
+    const notified = await asked.then(String, (error: unknown) => inspect(error, { depth: 9 }));
+    expect(notified).toContain("UNSUPPORTED_VERSION");
   }
   await consumer.close(true);
   // A member that has left does not block the deletion.

@@ -57,8 +57,8 @@ function fetch(
   return client.call(MqCommand.fetch, groupId, encodeFetch, wanted, decodeFetchReply, { signal });
 }
 
-function find(place: SeekTarget): Promise<number> {
-  return cluster.client.call(MqCommand.find, GROUP_ID, encodeFind, place, decodeOffset);
+function find(location: SeekTarget): Promise<number> {
+  return cluster.client.call(MqCommand.find, GROUP_ID, encodeFind, location, decodeOffset);
 }
 
 function trim(offset: number): Promise<number> {
@@ -133,18 +133,18 @@ describe("a partition", () => {
 
   it("drops cancelled fetches, so that they do not exhaust a connection", async () => {
     cluster = await startMqCluster(1, [GROUP_ID]);
-    const place = [{ groupId: GROUP_ID, offset: 0 }];
+    const location = [{ groupId: GROUP_ID, offset: 0 }];
     for (let round = 0; round < 2; round++) {
       const gone = new AbortController();
-      const calls = Array.from({ length: 20_000 }, () => fetch(place, 60_000, 1, gone.signal));
+      const calls = Array.from({ length: 20_000 }, () => fetch(location, 60_000, 1, gone.signal));
       const waiting = Promise.allSettled(calls);
       // Once this fetch completes, the earlier ones are waiting on the server.
-      await fetch(place, 1);
+      await fetch(location, 1);
       gone.abort();
       const reasons = (await waiting).map((each) => each.status);
       expect(new Set(reasons)).toEqual(new Set(["rejected"]));
     }
-    expect((await fetch(place)).parts).toMatchObject([{ outcome: PartOutcome.ok }]);
+    expect((await fetch(location)).parts).toMatchObject([{ outcome: PartOutcome.ok }]);
   });
 
   it("stores a producer's batches once and in order, across leader changes", async () => {

@@ -13,9 +13,9 @@ import {
 const SESSION_MS = 3000;
 const STEP_MS = 100;
 /** The time that a reconnected member needs to learn which partitions it has lost. */
-const TOLD_MS = 2000;
+const NOTIFIED_MS = 2000;
 /** A new leader grants a failed member a full session timeout. The others are notified after that. */
-const SHARED_MS = 2 * SESSION_MS + TOLD_MS;
+const SHARED_MS = 2 * SESSION_MS + NOTIFIED_MS;
 
 interface Member {
   readonly consumer: GroupConsumer;
@@ -96,8 +96,15 @@ class Simulation {
     const partition = this.random.int(0, PARTITIONS - 1);
     const offset = this.cluster.send(partition);
     const value = valueOf(partition, offset);
-    const place = { partition: String(partition), offset };
-    this.history.add({ event: "send", producer: "p", key: null, value, outcome: "ok", ...place });
+    const location = { partition: String(partition), offset };
+    this.history.add({
+      event: "send",
+      producer: "p",
+      key: null,
+      value,
+      outcome: "ok",
+      ...location,
+    });
   }
 
   heal(): void {
@@ -111,7 +118,7 @@ class Simulation {
   /** The readers of each partition, among the connected members. */
   readers(): Map<number, string[]> {
     const nowMs = performance.now();
-    const sound = this.members.filter(({ isCut, cutMs }) => !isCut && nowMs - cutMs > TOLD_MS);
+    const sound = this.members.filter(({ isCut, cutMs }) => !isCut && nowMs - cutMs > NOTIFIED_MS);
     const all = sound.flatMap(({ consumer }) =>
       consumer.positions().map(({ partition }) => [partition, consumer.memberId] as const),
     );
@@ -156,7 +163,7 @@ it.each(Array.from({ length: Number(process.env["DT_SEEDS"] ?? 10) }, (_, at) =>
     expect(simulation.handovers).toBeGreaterThan(0);
     simulation.join();
     await simulation.pass(SHARED_MS);
-    await vi.advanceTimersByTimeAsync(TOLD_MS);
+    await vi.advanceTimersByTimeAsync(NOTIFIED_MS);
     expect(simulation.history.check()).toMatch(/^\d+ events, 0 problems$/mu);
     simulation.members.forEach(({ channel }) => channel.cut());
   },

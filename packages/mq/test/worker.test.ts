@@ -474,14 +474,14 @@ describe("a work queue", () => {
     await start();
     await using producer = mq.producer();
     const ids = ["a", "b", "c", "d", "e", "f"];
-    const places = new Set<number>();
+    const positions = new Set<number>();
     for (const id of ids) {
       const message = asJob({ value: id }, { id });
       const { partition } = await producer.send("orders", message);
-      places.add(partition);
+      positions.add(partition);
       expect(await producer.send("orders", message)).toMatchObject({ partition });
     }
-    expect(places.size).toBe(2);
+    expect(positions.size).toBe(2);
     const seen: string[] = [];
     const worker = work();
     const running = worker.run((message) => void seen.push(message.text()));

@@ -28,10 +28,10 @@ class Journal implements StateMachine<number> {
   #count = 0;
   #index = 0;
   #bytes = 0;
-  #marks: { readonly index: number; readonly bytes: number }[] = [];
+  #positions: { readonly index: number; readonly bytes: number }[] = [];
 
   firstRetainedIndex(): number {
-    return this.#marks[0]?.index ?? 1;
+    return this.#positions[0]?.index ?? 1;
   }
 
   applyBatch(entries: EntryCursor, results: number[]): void {
@@ -40,10 +40,10 @@ class Journal implements StateMachine<number> {
       this.#index = entries.index;
       results.push(++this.#count);
     }
-    if (this.#bytes - (this.#marks.at(-1)?.bytes ?? 0) > 64 * MIB) {
-      this.#marks.push({ index: this.#index, bytes: this.#bytes });
-      while (this.#bytes - (this.#marks[1]?.bytes ?? Infinity) > 1024 * MIB) {
-        this.#marks.shift();
+    if (this.#bytes - (this.#positions.at(-1)?.bytes ?? 0) > 64 * MIB) {
+      this.#positions.push({ index: this.#index, bytes: this.#bytes });
+      while (this.#bytes - (this.#positions[1]?.bytes ?? Infinity) > 1024 * MIB) {
+        this.#positions.shift();
       }
     }
   }
@@ -105,9 +105,9 @@ async function serve(path: string, nodeId: number, ports: readonly number[]): Pr
 }
 
 async function costOf(child: ChildProcess): Promise<Cost> {
-  const answer = once(child, "message");
+  const response = once(child, "message");
   child.send("cost");
-  const [cost] = (await answer) as [Cost];
+  const [cost] = (await response) as [Cost];
   return cost;
 }
 

@@ -182,7 +182,7 @@ function reportingLateUse(disk: FaultyDisk, onLate: (path: string) => void): Fil
         onLate(path);
       }
     };
-    const told: StoredFile = {
+    const notified: StoredFile = {
       read: (...call) => (check(), file.read(...call)),
       write: (...call) => (check(), file.write(...call)),
       writev: (...call) => (check(), file.writev(...call)),
@@ -194,7 +194,7 @@ function reportingLateUse(disk: FaultyDisk, onLate: (path: string) => void): Fil
         return file.close();
       },
     };
-    return told;
+    return notified;
   };
   return {
     open,

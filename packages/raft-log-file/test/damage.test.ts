@@ -241,15 +241,15 @@ describe("conditions that are not corruption", () => {
 
   test("recovery reports its progress", async () => {
     const { disk } = await someLog();
-    const told: RecoveryProgress[] = [];
+    const notified: RecoveryProgress[] = [];
     const { log, state } = await openOn(disk, {
       segmentBytes: 16 << 10,
-      onRecovery: (progress) => told.push(progress),
+      onRecovery: (progress) => notified.push(progress),
     });
     const { length } = segments(disk);
-    expect(told.map((each) => each.doneSegments)).toEqual(segments(disk).map((_, i) => i + 1));
-    expect(told.at(-1)).toMatchObject({ segments: length, nextIndex: state.lastIndex + 1 });
-    expect(told.at(-1)?.scannedSegments).toBe(log.recovery?.scannedSegments);
+    expect(notified.map((each) => each.doneSegments)).toEqual(segments(disk).map((_, i) => i + 1));
+    expect(notified.at(-1)).toMatchObject({ segments: length, nextIndex: state.lastIndex + 1 });
+    expect(notified.at(-1)?.scannedSegments).toBe(log.recovery?.scannedSegments);
     await log.close();
   });
 

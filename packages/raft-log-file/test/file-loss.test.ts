@@ -62,8 +62,8 @@ async function crashedDirectory(): Promise<FaultyDisk> {
   // An earlier recovery found that the last entry of this group is lost.
   await logs.get(GROUP.marked)?.close();
   makerOf(GROUP.marked).filled(1, 1, 100);
-  const place = { file: "/data/journal-0", offset: 0, index: 0, isEndLost: true };
-  await markDamage(disk, `/data/${GROUP.marked}`, place);
+  const location = { file: "/data/journal-0", offset: 0, index: 0, isEndLost: true };
+  await markDamage(disk, `/data/${GROUP.marked}`, location);
 
   const items = [nextItem(GROUP.bundledFile, 100), nextItem(GROUP.bundledFile, 100)];
   disk.plant(`/data/${GROUP.bundledFile}/bundled`, bundledFileOf(items));

@@ -39,9 +39,9 @@ async function writeToJournal(members: readonly Member[], b: Member): Promise<Pl
     await until(() => members.every((each) => statusOf(each, 2).appliedIndex >= committed));
     const later = await write(members, 3, 1);
     await until(() => members.every((each) => statusOf(each, 3).appliedIndex >= later));
-    const place = lastSynced(b.disk, 2);
-    if (place?.extent.lastIndex === committed) {
-      return place; // Otherwise these entries started a segment and were synced there.
+    const location = lastSynced(b.disk, 2);
+    if (location?.extent.lastIndex === committed) {
+      return location; // Otherwise these entries started a segment and were synced there.
     }
   }
 }

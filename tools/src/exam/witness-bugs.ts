@@ -9,10 +9,10 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
         "witness.isFollowing = true; updateWitnessProgress(s); advanceCommit(s);",
     ),
   ]),
-  bug("lost answer", "a lost response from the witness store counts as success", [
+  bug("lost response", "a lost response from the witness store counts as success", [
     witnessing(
-      "if (answer.state === null) {",
-      "if (answer.state === null) {\n        onSwapped(s, peer, witness);",
+      "if (response.state === null) {",
+      "if (response.state === null) {\n        onSwapped(s, peer, witness);",
     ),
   ]),
   bug("vote for less", "a witness votes for a log that ends before the record", [

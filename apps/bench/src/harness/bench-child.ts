@@ -59,7 +59,7 @@ export class BenchChild {
   }
 
   /** Sends a message that has no response. */
-  tell(order: string): void {
+  sendOrder(order: string): void {
     this.#process.send(order);
   }
 

@@ -122,9 +122,11 @@ describe("what a21dfb20 added", () => {
     const file = stored("services.backup");
     expect(await dt(["backup", "verify", file])).toMatchObject({ code: 0 });
     const cluster = await prepareNode();
-    const place = ["--data", cluster.node(1).dataDir, "--node", "1"];
+    const identity = ["--data", cluster.node(1).dataDir, "--node", "1"];
     const members = ["--cluster", cluster.clusterId, "--members", membersOf(cluster)];
-    expect(await dt(["backup", "restore", file, ...place, ...members])).toMatchObject({ code: 0 });
+    expect(await dt(["backup", "restore", file, ...identity, ...members])).toMatchObject({
+      code: 0,
+    });
     await cluster.start();
     await cluster.waitUntilServing();
     // A restore gives keys new revisions, and keeps no history.

@@ -81,7 +81,7 @@ function optionsFor(element: HTMLElement, unit: string, lines: readonly Line[]):
         label,
         stroke,
         width: 1.5,
-        points: { show: false, filter: alone },
+        points: { show: false, filter: isolatedPoints },
         value: (plot: uPlot, pointed: number | null, line: number, at: number | null) => {
           const value = at === null ? plot.data[line]?.at(-1) : pointed;
           return value === null || value === undefined ? "–" : `${format(value)} ${unit}`.trimEnd();
@@ -92,7 +92,7 @@ function optionsFor(element: HTMLElement, unit: string, lines: readonly Line[]):
 }
 
 /** Selects isolated points, which no line segment would show. */
-function alone({ data }: uPlot, line: number): number[] {
+function isolatedPoints({ data }: uPlot, line: number): number[] {
   const values = data[line] ?? [];
   const isThere = (at: number): boolean => typeof values[at] === "number";
   return [...values.keys()].filter((at) => isThere(at) && !isThere(at - 1) && !isThere(at + 1));

@@ -177,11 +177,15 @@ describe("a node whose id is auto", () => {
 `;
 
   it("is identified by its advertised address, and may listen on another one", () => {
-    const place = { host: "dt-1.dt", port: 7001 };
-    expect(parseConfig(AUTO, FILE)).toMatchObject({ nodeId: 0, advertise: place, listen: place });
+    const nodeAddress = { host: "dt-1.dt", port: 7001 };
+    expect(parseConfig(AUTO, FILE)).toMatchObject({
+      nodeId: 0,
+      advertise: nodeAddress,
+      listen: nodeAddress,
+    });
     const elsewhere = `${AUTO}listen: { host: 0.0.0.0, port: 7001 }\n`;
     expect(parseConfig(elsewhere, FILE)).toMatchObject({
-      advertise: place,
+      advertise: nodeAddress,
       listen: { host: "0.0.0.0", port: 7001 },
     });
   });

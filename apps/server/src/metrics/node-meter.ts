@@ -22,7 +22,7 @@ export class NodeMeter implements GroupMeter, Interceptor {
   /** Failed groups, by code. */
   readonly groupFailures = new Map<string, number>();
   /** Error responses, by code. */
-  readonly refusals = new Map<string, number>();
+  readonly rejections = new Map<string, number>();
 
   committed(_groupId: number, durationMs: number): void {
     this.commits.record(durationMs / 1000);
@@ -48,8 +48,8 @@ export class NodeMeter implements GroupMeter, Interceptor {
 
   onAnswer(_request: IncomingRequest, _status: Status, code: string | null): void {
     if (code !== null) {
-      const isKnown = this.refusals.size < MAX_CODES || this.refusals.has(code);
-      increment(this.refusals, isKnown ? code : "other");
+      const isKnown = this.rejections.size < MAX_CODES || this.rejections.has(code);
+      increment(this.rejections, isKnown ? code : "other");
     }
   }
 }

@@ -16,7 +16,7 @@ type Ports = Pick<RaftServer, "rpc" | "transport">;
 async function rpcMetrics(
   { rpc: { connections, counters }, transport: { dialed } }: Ports,
   calls: RpcMetrics,
-  { refusals }: NodeMeter,
+  { rejections }: NodeMeter,
 ): Promise<Family[]> {
   const own = calls.metrics().filter(({ name }) => !name.startsWith("dt_rpc_call"));
   const received = counters.bytesIn + dialed.bytesIn;
@@ -26,7 +26,7 @@ async function rpcMetrics(
     counter(
       "dt_rpc_refusals_total",
       "Requests that received an error response, by code.",
-      Array.from(refusals, ([code, value]) => ({ labels: { code }, value })),
+      Array.from(rejections, ([code, value]) => ({ labels: { code }, value })),
     ),
     gauge("dt_rpc_connections", "Open connections from clients and members.", connections.size),
     counter(

@@ -65,9 +65,9 @@ test.skipIf(CHROMIUM === null)(
     const inBase64 = [PASSWORD, TYPED_WRONG].map((password) =>
       Buffer.from(`alice:${password}`).toString("base64"),
     );
-    const told = [server.stdout, server.stderr, ...addresses].join("\n");
-    expect(told).toContain(`:${httpPort}/console/session`);
+    const notified = [server.stdout, server.stderr, ...addresses].join("\n");
+    expect(notified).toContain(`:${httpPort}/console/session`);
     const secrets = [PASSWORD, TYPED_WRONG, ...inBase64, ...sessions, ...tokens];
-    expect(secrets.filter((each) => told.includes(each))).toEqual([]);
+    expect(secrets.filter((each) => notified.includes(each))).toEqual([]);
   },
 );

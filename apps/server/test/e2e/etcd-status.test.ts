@@ -26,8 +26,8 @@ test("a node without a replica of the store reports its leader, and reports when
   const raft = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => raft.close());
   const directory = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
-  const place = await directory.get("etcd/store");
-  const { group } = JSON.parse(String(place?.kind === "value" ? place.value : "")) as {
+  const placement = await directory.get("etcd/store");
+  const { group } = JSON.parse(String(placement?.kind === "value" ? placement.value : "")) as {
     readonly group: number;
   };
   const { leaderId, term, configuration } = await new RaftAdmin(raft, group).status();

@@ -232,14 +232,14 @@ test("a node tells clients the location of a group that it does not host", async
   const one = new RpcClient({ address: { host, port } });
   onTestFinished(() => one.close());
   await one.connect();
-  const placesOf = async (id: number): Promise<number> => {
+  const replicaCountOf = async (id: number): Promise<number> => {
     const request = Buffer.alloc(4);
     request.writeUInt32BE(id);
     return String(await one.request(LOCATE_COMMAND, request)).split("127.0.0.1").length - 1;
   };
-  await expect.poll(() => placesOf(groupId), { timeout: TIMEOUT_MS }).toBe(2);
-  expect(await placesOf(CONFIG_GROUP_ID)).toBe(3);
-  expect(await placesOf(77)).toBe(0);
+  await expect.poll(() => replicaCountOf(groupId), { timeout: TIMEOUT_MS }).toBe(2);
+  expect(await replicaCountOf(CONFIG_GROUP_ID)).toBe(3);
+  expect(await replicaCountOf(77)).toBe(0);
   const raft = new RaftClient({ endpoints: [{ host, port }], timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   expect(await new KvClient(raft, { groupId }).put("a", "1")).toBe(1);

@@ -15,12 +15,12 @@ export function watchWithLeader(
       "content-type": "application/grpc",
       hasleader: "true",
     });
-    const tell = ({ "grpc-message": message }: IncomingHttpHeaders): void => {
+    const notify = ({ "grpc-message": message }: IncomingHttpHeaders): void => {
       if (message !== undefined) {
         resolve(String(message));
       }
     };
-    stream.on("response", tell).on("trailers", tell);
+    stream.on("response", notify).on("trailers", notify);
     stream.on("data", onResponse).on("error", () => {});
     stream.write(Buffer.from("00000000080a060a0161120100", "hex"));
   });

@@ -26,7 +26,7 @@ test("groups with a witness cause no writes to the config group while nothing fa
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: limitMs });
   onTestFinished(() => raft.close());
   const admin = new ClusterAdmin(raft, { timeoutMs: limitMs });
-  const places = [
+  const placements = [
     [1, 2],
     [2, 3],
     [1, 3],
@@ -34,7 +34,7 @@ test("groups with a witness cause no writes to the config group while nothing fa
   const added = await admin.groups.addAll(
     Array.from({ length: PAIRS }, (_, i) => ({
       kind: "tree",
-      members: places[i % places.length] ?? [],
+      members: placements[i % placements.length] ?? [],
       hasWitness: true,
     })),
   );

@@ -172,8 +172,8 @@ export class QueueLoad {
       // Seek back to reread some messages. No partition moves forward.
       const offset = Math.max(0, Math.min(...member.positions().map((each) => each.offset)) - STEP);
       for (const { partition } of member.positions()) {
-        const place = { partition: String(partition), offset };
-        this.#history.add({ event: "move", consumer: name, group: GROUP, ...place });
+        const location = { partition: String(partition), offset };
+        this.#history.add({ event: "move", consumer: name, group: GROUP, ...location });
       }
       await member.seek({ offset });
       this.#members.shift();

@@ -224,8 +224,8 @@ test.each([
   expect(degraded?.outlook.advice).toContain(`start node ${lost.nodeId}, or replace it`);
 
   const fresh = await cluster.startJoining();
-  const place = { nodeId: fresh.nodeId, host: fresh.host, port: fresh.port };
-  await admin.replaceNode(lost.nodeId, place);
+  const nodeAddress = { nodeId: fresh.nodeId, host: fresh.host, port: fresh.port };
+  await admin.replaceNode(lost.nodeId, nodeAddress);
   const { voters } = await untilPair(given, groupId);
   expect(new Set(voters)).toEqual(new Set([kept, fresh.nodeId]));
 

@@ -15,8 +15,8 @@ import {
   type CanIReply,
   type CanIRequest,
   type RightsBook,
-  type RightsChange,
-  type RightsChanged,
+  type AclChangeRequest,
+  type AclChanged,
   type RightsQuota,
   type RoleChange,
   type UserChange,
@@ -96,7 +96,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
         })),
       };
     },
-    change: (change: RightsChange, { connection }: ServiceContext): Promise<RightsChanged> => {
+    change: (change: AclChangeRequest, { connection }: ServiceContext): Promise<AclChanged> => {
       const changed = last.then(() => applyChange(parts, connection.peer.identity, change));
       last = changed.catch(() => {}); // The caller receives the error.
       return changed;
@@ -140,8 +140,8 @@ function checkPermission(
 async function applyChange(
   parts: AclParts,
   identity: AuthIdentity,
-  change: RightsChange,
-): Promise<RightsChanged> {
+  change: AclChangeRequest,
+): Promise<AclChanged> {
   // This makes every acknowledged change visible, even right after an election.
   await whenReadable(parts.group);
   const write = plan(parts, identity, change);
@@ -156,7 +156,7 @@ async function applyChange(
 function plan(
   { acl, security }: AclParts,
   identity: AuthIdentity,
-  { turn, role, user, quota }: RightsChange,
+  { turn, role, user, quota }: AclChangeRequest,
 ): Write | null {
   if (role?.isRemoved === true) {
     requireAdmin(security, identity);

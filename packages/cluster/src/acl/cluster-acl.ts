@@ -7,8 +7,8 @@ import {
   RightsDefinition,
   type CanIReply,
   type RightsBook,
-  type RightsChange,
-  type RightsChanged,
+  type AclChangeRequest,
+  type AclChanged,
   type RoleChange,
 } from "../gen/rights.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -121,10 +121,10 @@ export class ClusterAcl {
     return this.#change({ role: { isRemoved: false, ...role } });
   }
 
-  async #change(change: Partial<RightsChange>): Promise<number> {
+  async #change(change: Partial<AclChangeRequest>): Promise<number> {
     const none = { turn: undefined, role: undefined, user: undefined, quota: undefined };
-    const request: RightsChange = { ...none, ...change };
-    return (await this.#call<RightsChanged>("change", request, false)).revision;
+    const request: AclChangeRequest = { ...none, ...change };
+    return (await this.#call<AclChanged>("change", request, false)).revision;
   }
 
   #call<T>(name: Method, request: object, idempotent: boolean): Promise<T> {

@@ -206,14 +206,14 @@ function rowOf(
   const members = entry?.members ?? voters;
   // If no member responds, only the cluster metadata names them.
   const isSilent = !members.some((id) => reachable.has(id));
-  const outlook = healthOf({ ...facts, voters: isSilent ? members : voters });
+  const health = healthOf({ ...facts, voters: isSilent ? members : voters });
   const replicas = countReplicas(members, voters, nodes);
   const wanted = wantedReplicas.get(groupId) ?? replicas;
-  const isShort = replicas < wanted && outlook.spare >= 0;
+  const isShort = replicas < wanted && health.spare >= 0;
   const wantsWitness =
     entry?.wantsWitness === true && !hasWitness && members.length === REPLICAS_WITH_WITNESS;
   const advice =
-    outlook.advice ||
+    health.advice ||
     (isShort ? describeUnderReplication(replicas, wanted) : "") ||
     (wantsWitness
       ? "the group has two replicas and no witness yet, so it needs both. dt cluster balance adds the witness"
@@ -231,7 +231,7 @@ function rowOf(
     lacksRecord,
     leaderId,
     nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),
-    outlook: { ...outlook, advice: entry?.state === "wanted" ? advice : "" },
+    outlook: { ...health, advice: entry?.state === "wanted" ? advice : "" },
     problems: found
       .filter(({ reason }) => reason !== "")
       .map(({ nodeId, code, reason }) => ({ nodeId, code, reason })),

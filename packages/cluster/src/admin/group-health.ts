@@ -71,9 +71,12 @@ export function spareOf(
   up: number,
 ): number {
   const majority = Math.floor((voters.length + (hasWitness ? 1 : 0)) / 2) + 1;
-  const alone = up - majority;
+  const withoutWitness = up - majority;
   // At least one replica with the data must remain.
-  return Math.min(up - 1, hasWitness && alone < recordSpare ? alone + 1 : alone);
+  return Math.min(
+    up - 1,
+    hasWitness && withoutWitness < recordSpare ? withoutWitness + 1 : withoutWitness,
+  );
 }
 
 /** The `recordSpare` of a group whose witness record is lost. */

@@ -42,7 +42,7 @@ export function groupEntriesIn(directory: KvStateMachine["directory"]): Map<numb
  * replicas are added again later.
  */
 export function recoveredEntry(entry: GroupEntry, members: readonly number[]): GroupEntry {
-  const { founders: _founders, witness, ...rest } = entry;
+  const { founders: _initialMembers, witness, ...rest } = entry;
   const { replicas = entry.members.length } = entry;
   const keepsWitness = witness === undefined || members.length === REPLICAS_WITH_WITNESS;
   const third = keepsWitness ? { witness } : { retiredWitness: witness };

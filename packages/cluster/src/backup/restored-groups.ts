@@ -39,7 +39,7 @@ export function placeRestored(
   const placed = new Map<number, GroupEntry>();
   const wanted = wantedReplicasIn(directory);
   for (const [groupId, entry] of groupsIn(directory)) {
-    const { founders: _founders, wantsWitness: _wantsWitness, witness, ...kept } = entry;
+    const { founders: _initialMembers, wantsWitness: _wantsWitness, witness, ...kept } = entry;
     const count = wanted.get(groupId) ?? entry.members.length;
     // Witness records belong to the old cluster, so a third replica replaces the witness.
     const replicas = witness !== undefined && count === REPLICAS_WITH_WITNESS ? count + 1 : count;

@@ -395,11 +395,11 @@ export class GroupAdmin {
    * Deletes the records of earlier witnesses once the group has removed them. Until then the leader may need
    * their votes. Afterwards, a replica that has missed the change could use one to win an election.
    */
-  async #leaveWitnesses(place: WitnessPlace, endMs: number): Promise<void> {
-    await this.#witnesses(place.groupId, place.witness, endMs);
-    const { entries } = await this.#tree.list(witnessesOf(place));
+  async #leaveWitnesses(witnessId: WitnessPlace, endMs: number): Promise<void> {
+    await this.#witnesses(witnessId.groupId, witnessId.witness, endMs);
+    const { entries } = await this.#tree.list(witnessesOf(witnessId));
     for (const { key } of entries) {
-      if (Number(key.slice(key.lastIndexOf("/") + 1)) > place.witness) {
+      if (Number(key.slice(key.lastIndexOf("/") + 1)) > witnessId.witness) {
         await this.#tree.delete(key);
       }
     }

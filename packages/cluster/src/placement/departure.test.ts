@@ -5,8 +5,16 @@ import { nextDeparture } from "./departure.ts";
 import { placeEvenly } from "./placement.ts";
 
 function node(nodeId: number, more: Partial<NodeRow> = {}): NodeRow {
-  const place = { nodeId, host: "10.0.0.1", port: 7000 + nodeId };
-  return { ...place, role: "voter", reason: "", isDrained: false, groups: 0, leads: 0, ...more };
+  const nodeAddress = { nodeId, host: "10.0.0.1", port: 7000 + nodeId };
+  return {
+    ...nodeAddress,
+    role: "voter",
+    reason: "",
+    isDrained: false,
+    groups: 0,
+    leads: 0,
+    ...more,
+  };
 }
 
 function group(groupId: number, members: readonly number[], voters = members): GroupRow {

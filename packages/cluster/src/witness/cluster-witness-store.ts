@@ -9,7 +9,7 @@ import {
   type WitnessSwap,
 } from "@dt/raft";
 import {
-  WitnessAnswers,
+  WitnessResponses,
   WitnessQuestions,
   type WitnessOutcome,
   type WitnessQuestion,
@@ -39,17 +39,21 @@ export class ClusterWitnessStore implements WitnessStore {
     this.#client = client;
   }
 
-  async read(place: WitnessPlace): Promise<WitnessState | null> {
-    return stateOf(await this.#ask({ ...place, swap: undefined }));
+  async read(witnessId: WitnessPlace): Promise<WitnessState | null> {
+    return stateOf(await this.#ask({ ...witnessId, swap: undefined }));
   }
 
-  async swap(place: WitnessPlace, version: number, record: WitnessRecord): Promise<WitnessSwap> {
-    const outcome = await this.#ask({ ...place, swap: { version, record: toWord(record) } });
+  async swap(
+    witnessId: WitnessPlace,
+    version: number,
+    record: WitnessRecord,
+  ): Promise<WitnessSwap> {
+    const outcome = await this.#ask({ ...witnessId, swap: { version, record: toWord(record) } });
     return { isSwapped: outcome.isSwapped, state: stateOf(outcome) };
   }
 
-  async create(place: WitnessPlace): Promise<void> {
-    await this.swap(place, 0, NEW_WITNESS);
+  async create(witnessId: WitnessPlace): Promise<void> {
+    await this.swap(witnessId, 0, NEW_WITNESS);
   }
 
   #ask(question: WitnessQuestion): Promise<WitnessOutcome> {
@@ -80,7 +84,7 @@ export class ClusterWitnessStore implements WitnessStore {
       (writer: ByteWriter, message: WitnessQuestions) =>
         encodeMessage(writer, WitnessQuestions, message),
       { questions },
-      (body, start, end) => decodeMessage(WitnessAnswers, body, start, end),
+      (body, start, end) => decodeMessage(WitnessResponses, body, start, end),
     );
     return outcomes;
   }

@@ -13,7 +13,7 @@ import type { RaftGroup, WitnessPlace } from "@dt/raft";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import {
   WitnessesDefinition,
-  type WitnessAnswers,
+  type WitnessResponses,
   type WitnessOutcome,
   type WitnessQuestions,
 } from "../gen/witness.ts";
@@ -42,8 +42,8 @@ export function addWitnessService(
   group: ConfigGroup,
   stateMachine: KvStateMachine,
 ): void {
-  const stateOf = (place: WitnessPlace): WitnessOutcome => {
-    const key = witnessKey(place);
+  const stateOf = (witnessId: WitnessPlace): WitnessOutcome => {
+    const key = witnessKey(witnessId);
     const found = [...valuesIn(stateMachine.directory, dirname(key))].find(
       (value) => value.key === key,
     );
@@ -52,15 +52,15 @@ export function addWitnessService(
       ? NOTHING
       : { ...NOTHING, version: found.modRevision, record: toWord(decodeRecord(value)) };
   };
-  const ask = async ({ questions }: WitnessQuestions): Promise<WitnessAnswers> => {
+  const ask = async ({ questions }: WitnessQuestions): Promise<WitnessResponses> => {
     await whenReadable(group);
-    const outcomes = questions.map(async ({ swap, ...place }): Promise<WitnessOutcome> => {
+    const outcomes = questions.map(async ({ swap, ...witnessId }): Promise<WitnessOutcome> => {
       try {
         if (swap === undefined) {
-          return stateOf(place);
+          return stateOf(witnessId);
         }
-        const isSwapped = await exchange(group, witnessKey(place), swap.version, swap.record);
-        return { ...stateOf(place), isSwapped };
+        const isSwapped = await exchange(group, witnessKey(witnessId), swap.version, swap.record);
+        return { ...stateOf(witnessId), isSwapped };
       } catch (error) {
         if (error instanceof ServiceError) {
           // The cluster does not support witness records yet, so the whole request fails.

@@ -4,7 +4,7 @@ import { encodeRangePage } from "../command/read/range.ts";
 import type { OperationFields, TxnFields } from "../command/txn/txn-fields.ts";
 import {
   DeleteFlag,
-  MAX_TXN_ANSWER_BYTES,
+  MAX_TXN_RESPONSE_BYTES,
   MAX_TXN_ENTRIES,
   OperationKind,
   PutFlag,
@@ -127,7 +127,7 @@ export class TxnRunner implements Meter {
       if (this.#tree.history.hasRewritten) {
         return Rejection.keyWrittenTwice;
       }
-      if (writer.pos > MAX_TXN_ANSWER_BYTES) {
+      if (writer.pos > MAX_TXN_RESPONSE_BYTES) {
         return Rejection.answerTooLarge;
       }
     }
@@ -162,7 +162,7 @@ export class TxnRunner implements Meter {
           tree,
           query,
           MAX_TXN_ENTRIES,
-          MAX_TXN_ANSWER_BYTES - writer.pos,
+          MAX_TXN_RESPONSE_BYTES - writer.pos,
           this,
         );
         encodeRangePage(writer, page, query.isKeysOnly);
@@ -249,7 +249,7 @@ export class TxnRunner implements Meter {
     if (wantsPrevious) {
       for (const node of nodes) {
         writeEntry(writer, node, false);
-        if (writer.pos > MAX_TXN_ANSWER_BYTES) {
+        if (writer.pos > MAX_TXN_RESPONSE_BYTES) {
           return Rejection.answerTooLarge;
         }
       }

@@ -124,7 +124,7 @@ export function withOwn(
     return kind;
   }
   const onAnswer =
-    onHeader === undefined ? undefined : (answerer: Answerer) => onHeader(headerOf(answerer));
+    onHeader === undefined ? undefined : (responder: Answerer) => onHeader(headerOf(responder));
   return { ...kind, timeoutMs, signal, onAnswer };
 }
 

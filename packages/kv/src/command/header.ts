@@ -21,7 +21,7 @@ const NOTE_BYTES = 16;
  * Adds `u64 revision · u64 term` to a group's responses when the caller requests it. The other
  * header fields come from the connection.
  */
-export function noteAnswers(
+export function addResponseHeaders(
   table: CommandTable,
   group: GroupHandle,
   stateMachine: KvStateMachine,

@@ -37,7 +37,7 @@ export class InstanceRecord {
     signal.addEventListener("abort", () => this.#remove(), { once: true });
   }
 
-  tell(running: Running): void {
+  report(running: Running): void {
     const { release, problem } = this.#running ?? {};
     if (release !== running.release || problem !== running.problem) {
       this.#running = running;

@@ -11,7 +11,7 @@ import {
   encodeLeasedGetReply,
   GET_FLAGS_BYTES,
 } from "../command/read/get.ts";
-import { noteAnswers } from "../command/header.ts";
+import { addResponseHeaders } from "../command/header.ts";
 import { readKeep } from "../command/keep.ts";
 import { readList } from "../command/read/list.ts";
 import { checkMkdir } from "../command/write/mkdir.ts";
@@ -92,7 +92,7 @@ export function addKvCommands(
 ): void {
   checkGroup(group, stateMachine);
   addTreeCommands(table, group, stateMachine.tree, USERS, options);
-  noteAnswers(table, group, stateMachine);
+  addResponseHeaders(table, group, stateMachine);
   const compact = writeHandler(group, EntryKind.compact, checkCompact);
   const { rules } = stateMachine.tree;
   const keep = writeHandler(group, EntryKind.keep, (body, start, end) => {
@@ -116,7 +116,7 @@ export function addDirectoryCommands(
 ): void {
   checkGroup(group, stateMachine);
   addTreeCommands(table, group, stateMachine.directory, DIRECTORY, options);
-  noteAnswers(table, group, stateMachine);
+  addResponseHeaders(table, group, stateMachine);
 }
 
 /** The command numbers and entry kinds of one tree. */

@@ -223,7 +223,9 @@ export class Settings<T> {
   }
 
   #reportStatus(problem: string | null): void {
-    this.#records.forEach((record, i) => record.tell({ release: this.#releases[i] ?? 0, problem }));
+    this.#records.forEach((record, i) =>
+      record.report({ release: this.#releases[i] ?? 0, problem }),
+    );
   }
 
   readonly #onUnavailable = (error: unknown): void => {

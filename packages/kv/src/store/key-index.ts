@@ -169,14 +169,14 @@ class HashTable {
   add(hash: number, node: Node): void {
     this.#makeRoom(1);
     this.#count++;
-    this.#place(hash, node);
+    this.#store(hash, node);
   }
 
   addAll(hashes: readonly number[], nodes: readonly Node[]): void {
     this.#makeRoom(nodes.length);
     this.#count += nodes.length;
     for (let i = 0; i < nodes.length; i++) {
-      this.#place(hashes[i] as number, nodes[i] as Node);
+      this.#store(hashes[i] as number, nodes[i] as Node);
     }
   }
 
@@ -204,7 +204,7 @@ class HashTable {
     this.#count--;
   }
 
-  #place(hash: number, node: Node): void {
+  #store(hash: number, node: Node): void {
     const hashes = this.#hashes;
     const mask = hashes.length - 1;
     let slot = hash & mask;
@@ -234,7 +234,7 @@ class HashTable {
     for (let slot = 0; slot < hashes.length; slot++) {
       const hash = hashes[slot] as number;
       if (hash !== FREE) {
-        this.#place(hash, slots[slot] as Node);
+        this.#store(hash, slots[slot] as Node);
       }
     }
   }

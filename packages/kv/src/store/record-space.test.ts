@@ -5,9 +5,9 @@ import { ValueNode } from "./node.ts";
 import { classBytes, classOf, NO_RECORD, RecordSpace } from "./record-space.ts";
 import { readLease, RECORD_HEAD_BYTES } from "./record.ts";
 
-const MAX_PLACE_BYTES = 4096;
+const MAX_SLOT_BYTES = 4096;
 /** The largest value whose record fits in a slab. */
-const MAX_PLACED_VALUE: number = MAX_PLACE_BYTES - RECORD_HEAD_BYTES;
+const MAX_SLOT_VALUE: number = MAX_SLOT_BYTES - RECORD_HEAD_BYTES;
 
 function newNode(): ValueNode {
   return new ValueNode(toByteKey("k"));
@@ -38,7 +38,7 @@ interface Kept {
 
 describe("a size class", () => {
   it("fits its records and wastes at most an eighth or 15 bytes", () => {
-    for (let length = 1; length <= MAX_PLACE_BYTES; length++) {
+    for (let length = 1; length <= MAX_SLOT_BYTES; length++) {
       const bytes = classBytes(classOf(length));
       expect(bytes).toBeGreaterThanOrEqual(length);
       expect(bytes - length).toBeLessThanOrEqual(Math.max(15, length / 8));
@@ -46,15 +46,15 @@ describe("a size class", () => {
   });
 
   it("covers all sizes up to its own and none beyond", () => {
-    for (let length = 1; length < MAX_PLACE_BYTES; length++) {
+    for (let length = 1; length < MAX_SLOT_BYTES; length++) {
       const isLast = classBytes(classOf(length)) === length;
       expect(classOf(length + 1) === classOf(length)).toBe(!isLast);
     }
-    expect(classOf(MAX_PLACE_BYTES + 1)).toBe(-1);
+    expect(classOf(MAX_SLOT_BYTES + 1)).toBe(-1);
   });
 });
 
-const SIZES = [0, 1, 16, 48, 49, 255, MAX_PLACED_VALUE, MAX_PLACED_VALUE + 1, 100_000];
+const SIZES = [0, 1, 16, 48, 49, 255, MAX_SLOT_VALUE, MAX_SLOT_VALUE + 1, 100_000];
 
 describe.each(SIZES)("the record of a value of %i bytes", (size) => {
   it("copies its range and has initial metadata", () => {

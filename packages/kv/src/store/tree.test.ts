@@ -129,13 +129,13 @@ describe("removing", () => {
   it("frees the records of all deleted nodes", () => {
     create("a/b");
     create("a/c");
-    const places = ["a", "a/b", "a/c"].map((key) => find(key)?.recordStart);
+    const positions = ["a", "a/b", "a/c"].map((key) => find(key)?.recordStart);
     tree.remove(toByteKey("a/b"), false, 1000);
     tree.remove(toByteKey("a"), true, 1000);
     create("d/b");
     create("d/c");
     const taken = ["d", "d/b", "d/c"].map((key) => find(key)?.recordStart);
-    expect(new Set(taken)).toEqual(new Set(places));
+    expect(new Set(taken)).toEqual(new Set(positions));
   });
 
   it("never deletes the root", () => {

@@ -26,11 +26,11 @@ const entryArbitrary: fc.Arbitrary<Entry> = fc.oneof(
 
 function damage(entry: Entry, at: number, byte: number, isCut: boolean): Entry {
   const changed = Buffer.from(entry.payload);
-  const place = changed.length === 0 ? 0 : at % changed.length;
+  const location = changed.length === 0 ? 0 : at % changed.length;
   if (isCut) {
-    return { kind: entry.kind, payload: changed.subarray(0, place) };
+    return { kind: entry.kind, payload: changed.subarray(0, location) };
   }
-  changed[place] = byte;
+  changed[location] = byte;
   return { kind: entry.kind, payload: changed };
 }
 

@@ -73,15 +73,15 @@ function operate(
     case "put": {
       const key = plain(operation.key);
       const old = model.nodes.get(key) ?? null;
-      const told = operation.previous === true ? { previous: nodeOf(old) } : {};
+      const notified = operation.previous === true ? { previous: nodeOf(old) } : {};
       if (operation.ifAbsent === true && old !== null && old.value !== null) {
-        return { op: "put", isStored: false, ...told };
+        return { op: "put", isStored: false, ...notified };
       }
-      const isRefused = key === "" || old?.value === null;
-      checked(isRefused ? Rejection.isDirectory : checkLease(model, operation.lease));
+      const isRejected = key === "" || old?.value === null;
+      checked(isRejected ? Rejection.isDirectory : checkLease(model, operation.lease));
       checked(model.put(key, String(operation.value), nowMs));
       lend(model, key, operation.lease);
-      return { op: "put", isStored: true, ...told };
+      return { op: "put", isStored: true, ...notified };
     }
     case "mkdir": {
       checked(checkLease(model, operation.lease));

@@ -183,7 +183,7 @@ describe("batch validation", () => {
   });
 
   it("detects every flipped bit", () => {
-    for (let bit = PLACE_BITS; bit < GOLDEN.length * 8; bit++) {
+    for (let bit = POSITION_BITS; bit < GOLDEN.length * 8; bit++) {
       const batch = Buffer.from(GOLDEN);
       batch[bit >> 3] = (batch[bit >> 3] as number) ^ (1 << (bit & 7));
       expect(checkBatch(batch, 0, batch.length)).not.toBeNull();
@@ -205,4 +205,4 @@ describe("batch validation", () => {
   });
 });
 
-const PLACE_BITS = 16 * 8;
+const POSITION_BITS = 16 * 8;

@@ -88,11 +88,11 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
     this.onChange?.();
   }
 
-  #apply(change: GroupChange, stampMs: number): GroupOutcome {
+  #apply(change: GroupChange, timestampMs: number): GroupOutcome {
     const known = this.groups.get(change.group);
     if (change.kind === "forget") {
       const { usedMs, unusedMs = 0 } = change;
-      const isOld = known !== undefined && stampMs - known.usedMs >= unusedMs;
+      const isOld = known !== undefined && timestampMs - known.usedMs >= unusedMs;
       if (isOld && !known.hasMembers && known.usedMs <= usedMs) {
         this.groups.delete(change.group);
       }
@@ -105,7 +105,7 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
     ) {
       const group = known ?? new ConsumerGroup();
       this.groups.set(change.group, group);
-      group.usedMs = stampMs;
+      group.usedMs = timestampMs;
       if (change.kind !== "commit" && isOfOthers(group, change)) {
         return PROTOCOL;
       }
@@ -126,7 +126,7 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
     if (known === undefined) {
       return UNKNOWN;
     }
-    known.usedMs = stampMs;
+    known.usedMs = timestampMs;
     if (change.kind === "topics") {
       known.share(new Map(change.topics));
       return DONE;

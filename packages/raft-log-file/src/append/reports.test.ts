@@ -16,7 +16,7 @@ afterEach(() => void vi.unstubAllGlobals());
 test("all logs report in one microtask, and a callback that throws does not block the others", () => {
   const tasks: (() => void)[] = [];
   vi.stubGlobal("queueMicrotask", (task: () => void) => tasks.push(task));
-  const told: string[] = [];
+  const notified: string[] = [];
   for (const names of [["a1", "throws", "a3"], ["b1"], ["c1", "c2"]]) {
     const reports = new Reports();
     for (const name of names) {
@@ -24,14 +24,14 @@ test("all logs report in one microtask, and a callback that throws does not bloc
         if (name === "throws") {
           throw new Error("the callback failed");
         }
-        told.push(name);
+        notified.push(name);
       };
       reports.push(queuedWrite(WRITE, done, null));
     }
     reports.runSoon();
   }
-  expect([tasks.length, told]).toEqual([1, []]);
+  expect([tasks.length, notified]).toEqual([1, []]);
   expect(tasks[0]).toThrow("the callback failed");
   tasks[1]?.();
-  expect([tasks.length, told]).toEqual([2, ["a1", "a3", "b1", "c1", "c2"]]);
+  expect([tasks.length, notified]).toEqual([2, ["a1", "a3", "b1", "c1", "c2"]]);
 });

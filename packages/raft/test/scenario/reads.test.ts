@@ -8,8 +8,8 @@ test("Q1 a new leader serves reads only after committing in its own term", () =>
   const cluster = ledByFirst({ host: WITHOUT_LEASE });
   const { network } = cluster;
   // The others store the last write and do not learn that it is committed.
-  const tellsCommit = messages([MessageKind.heartbeat], 1);
-  network.hold(tellsCommit);
+  const reportsCommit = messages([MessageKind.heartbeat], 1);
+  network.hold(reportsCommit);
   const write = cluster.write(1);
   cluster.runUntil(() => write.outcome === "ok", 100, "the write");
   cluster.script(() => cluster.node(1).stop());

@@ -17,7 +17,7 @@ export class HookRules {
   /** Returns the hooks for one process. `appliedIndex` reads its state machine. */
   hooksOf(nodeId: number, appliedIndex: () => number): GroupHooks {
     let leadsIn: number | null = null;
-    let toldIndex = 0;
+    let reportedIndex = 0;
     const check = (isKept: boolean, broken: () => string): void =>
       ensure(isKept, "hooks", () => `node ${nodeId} ${broken()}`);
     return {
@@ -40,12 +40,15 @@ export class HookRules {
         });
       },
       onApplied: (index) => {
-        check(index > toldIndex, () => `got onApplied(${index}) after onApplied(${toldIndex})`);
+        check(
+          index > reportedIndex,
+          () => `got onApplied(${index}) after onApplied(${reportedIndex})`,
+        );
         check(
           index >= appliedIndex(),
           () => `has applied ${appliedIndex()}, but got onApplied(${index})`,
         );
-        toldIndex = index;
+        reportedIndex = index;
       },
     };
   }

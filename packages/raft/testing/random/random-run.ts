@@ -105,7 +105,7 @@ function converge(cluster: SimCluster): void {
 function retryUntilOk(cluster: SimCluster, ask: (leader: NodeId) => ClientCall): void {
   let call: ClientCall | null = null;
   let askedAtMs = -Infinity;
-  const isAnswered = (): boolean => {
+  const hasResponse = (): boolean => {
     const { leader } = cluster;
     const isOver = call === null || call.outcome === "refused" || call.outcome === "unknown";
     if (isOver && leader !== null && cluster.nowMs > askedAtMs) {
@@ -114,7 +114,7 @@ function retryUntilOk(cluster: SimCluster, ask: (leader: NodeId) => ClientCall):
     }
     return call?.outcome === "ok";
   };
-  cluster.runUntil(isAnswered, 20 * cluster.electionMs, "I13: a response after all faults");
+  cluster.runUntil(hasResponse, 20 * cluster.electionMs, "I13: a response after all faults");
 }
 
 function isExercised(cluster: SimCluster, { profile, adminCalls }: Nemesis): boolean {

@@ -259,8 +259,8 @@ export class SimCluster {
     const disk = new SimDisk(queue, random.fork(), content, { ...FAST_DISK, ...options.disk });
     const host = { ...PROMPT_HOST, ...options.host };
     const send = (message: Message): void => this.#send(message);
-    const sendBeat = (from: NodeId, to: NodeId, beat: NodeHeartbeat): void =>
-      this.#sendBeat(from, to, beat);
+    const sendBeat = (from: NodeId, to: NodeId, heartbeat: NodeHeartbeat): void =>
+      this.#sendHeartbeat(from, to, heartbeat);
     const onStart = (node: SimNode): void => this.#dialAll(node);
     // A separate generator, so that the store registry does not affect other draws.
     const stores = new SimStoreRegistry(
@@ -297,10 +297,12 @@ export class SimCluster {
     }
   }
 
-  #sendBeat(from: NodeId, to: NodeId, beat: NodeHeartbeat): void {
+  #sendHeartbeat(from: NodeId, to: NodeId, heartbeat: NodeHeartbeat): void {
     const isLost = this.network.isCut(from, to);
     if (!isLost && this.handshakes.isOpen(this.node(from), this.node(to))) {
-      this.network.carry(from, to, () => this.#guard(() => this.node(to).hearBeat(from, beat)));
+      this.network.carry(from, to, () =>
+        this.#guard(() => this.node(to).hearBeat(from, heartbeat)),
+      );
     }
   }
 

@@ -234,8 +234,8 @@ export class SimNode {
     }
   }
 
-  hearBeat(from: NodeId, beat: NodeHeartbeat): void {
-    this.#process?.hearBeat(from, beat);
+  hearBeat(from: NodeId, heartbeat: NodeHeartbeat): void {
+    this.#process?.hearBeat(from, heartbeat);
   }
 
   /** Steps the core immediately without taking its output, see `take`. */

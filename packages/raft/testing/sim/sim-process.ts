@@ -53,7 +53,7 @@ export interface ProcessPartsOf<Node> {
   readonly history: ClientHistory;
   readonly watch: StepWatchOf<Node>;
   readonly send: (message: Message) => void;
-  readonly sendBeat: (from: NodeId, to: NodeId, beat: NodeHeartbeat) => void;
+  readonly sendBeat: (from: NodeId, to: NodeId, heartbeat: NodeHeartbeat) => void;
 }
 
 /** An item in the inbox of a simulated process. */
@@ -99,10 +99,11 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     this.handler = new CallHandler(this, node, parts.history, random);
     this.applier = new ApplyLoop(this, node, queue, random);
     const clock = new ProcessClock(queue, node.clock);
-    const sendBeat = (to: NodeId, beat: NodeHeartbeat): void => parts.sendBeat(id, to, beat);
+    const sendHeartbeat = (to: NodeId, heartbeat: NodeHeartbeat): void =>
+      parts.sendBeat(id, to, heartbeat);
     this.#clock = clock;
     this.#quiescentGroups = node.host.sleeps
-      ? new QuiescentGroups({ run: seed, clock, send: sendBeat, isAble: () => true })
+      ? new QuiescentGroups({ run: seed, clock, send: sendHeartbeat, isAble: () => true })
       : null;
     this.#quiescence = new GroupQuiescence(
       { groupId: 1, incarnation: 1 },
@@ -141,8 +142,8 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     // Ticks are the only timed work here.
   }
 
-  hearBeat(from: NodeId, beat: NodeHeartbeat): void {
-    this.#clock.run(() => this.#quiescentGroups?.receive(from, beat));
+  hearBeat(from: NodeId, heartbeat: NodeHeartbeat): void {
+    this.#clock.run(() => this.#quiescentGroups?.receive(from, heartbeat));
   }
 
   /** The number of calls without a response, including those still in the inbox. */

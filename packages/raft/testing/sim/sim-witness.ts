@@ -76,16 +76,16 @@ export class SimWitness {
   }
 
   /** Every call gets a response, if necessary with an unknown outcome. */
-  call(from: NodeId, call: WitnessCall, onResponse: (answer: WitnessResponse) => void): void {
+  call(from: NodeId, call: WitnessCall, onResponse: (response: WitnessResponse) => void): void {
     const { witness, number } = call;
-    let isAnswered = false;
-    const answer = (state: WitnessState | null, isSwapped: boolean): void => {
-      if (!isAnswered) {
-        isAnswered = true;
+    let hasResponse = false;
+    const response = (state: WitnessState | null, isSwapped: boolean): void => {
+      if (!hasResponse) {
+        hasResponse = true;
         onResponse({ witness, number, state, isSwapped });
       }
     };
-    this.#queue.after(this.#timeoutMs, () => answer(null, false));
+    this.#queue.after(this.#timeoutMs, () => response(null, false));
     if (this.#isLost(from)) {
       return;
     }
@@ -98,7 +98,7 @@ export class SimWitness {
       const state = this.states.get(witness) ?? null;
       if (!this.#isLost(from)) {
         const backMs = this.#random.between(0, this.faults.delayMaxMs);
-        this.#queue.after(backMs, () => answer(state, isSwapped));
+        this.#queue.after(backMs, () => response(state, isSwapped));
       }
     });
   }

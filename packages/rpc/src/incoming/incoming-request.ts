@@ -39,7 +39,7 @@ export class IncomingRequest implements api.IncomingRequest {
   startedMs = 0;
   readonly #replies: Replies;
   readonly #group: Group | null;
-  #isAnswered = false;
+  #hasResponded = false;
 
   constructor(
     connection: Connection,
@@ -78,7 +78,7 @@ export class IncomingRequest implements api.IncomingRequest {
   }
 
   get isAnswered(): boolean {
-    return this.#isAnswered;
+    return this.#hasResponded;
   }
 
   reply<A>(encode: Encode<A>, argument: A): void {
@@ -117,7 +117,7 @@ export class IncomingRequest implements api.IncomingRequest {
     if (!(error instanceof ServiceError)) {
       this.report(error);
     }
-    if (this.#isAnswered) {
+    if (this.#hasResponded) {
       return;
     }
     if (!(error instanceof ServiceError)) {
@@ -164,10 +164,10 @@ export class IncomingRequest implements api.IncomingRequest {
   }
 
   #markResponded(): void {
-    if (this.#isAnswered) {
+    if (this.#hasResponded) {
       throw new Error(`a request for command ${this.command} already has a response`);
     }
-    this.#isAnswered = true;
+    this.#hasResponded = true;
     if (!this.isOneWay) {
       this.#replies.release(this.frameBytes);
       if (this.#group !== null) {

@@ -32,9 +32,9 @@ export async function install(name: string, directory: string): Promise<string[]
     expect([dependency, version]).toEqual([dependency, expect.stringMatching(/^\^?\d/)]);
     if (!dependency.startsWith("@dt/")) {
       const source = join(packages, name, "node_modules", dependency);
-      const place = join(modules, dependency);
-      mkdirSync(dirname(place), { recursive: true });
-      symlinkSync(realpathSync(source), place);
+      const destination = join(modules, dependency);
+      mkdirSync(dirname(destination), { recursive: true });
+      symlinkSync(realpathSync(source), destination);
     }
   }
   return Object.keys(dependencies);

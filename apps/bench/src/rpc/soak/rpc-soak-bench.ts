@@ -129,7 +129,7 @@ async function follow(
       if (nextMs === point * everyMs) {
         break;
       }
-      (cuts++ % 2 === 0 ? server : client).tell("cut");
+      (cuts++ % 2 === 0 ? server : client).sendOrder("cut");
     }
     const near = await client.ask<SoakClientSample>("sample");
     const far = await server.ask<SoakServerSample>("sample");

@@ -88,7 +88,7 @@ export function readList(buf: Buffer, start: number, end: number): ListFields | 
 }
 
 /** The response to a list request. */
-export interface ListAnswer {
+export interface ListResponseFields {
   /** Revision of the tree that was read. */
   readonly revision: number;
   readonly page: Page;
@@ -100,7 +100,7 @@ export interface ListAnswer {
  * `u64 revision · u8 flags (1 more) · u32 count`, then per node `u8 kind · u16 keyLength · key` and, unless keys
  * only, `u32 length · record`. With FLAG_LEASES, 16 may be added to the kind, and `u64 lease` follows.
  */
-export function encodeListReply(writer: ByteWriter, response: ListAnswer): void {
+export function encodeListReply(writer: ByteWriter, response: ListResponseFields): void {
   const { page, isKeysOnly, hasLeases } = response;
   writer.u64(response.revision);
   writer.u8(page.hasMore ? FLAG_MORE : 0);

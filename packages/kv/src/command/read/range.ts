@@ -124,7 +124,7 @@ export function readReadRequest(
   }));
 }
 
-export interface ReadAnswer {
+export interface ReadResponseFields {
   /** The revision that was read. */
   readonly revision: number;
   readonly page: RangePage;
@@ -132,7 +132,7 @@ export interface ReadAnswer {
 }
 
 /** `u64 revision`, then the page (see `encodeRangePage`). */
-export function encodeReadReply(writer: ByteWriter, response: ReadAnswer): void {
+export function encodeReadReply(writer: ByteWriter, response: ReadResponseFields): void {
   writer.u64(response.revision);
   encodeRangePage(writer, response.page, response.isKeysOnly);
 }

@@ -20,7 +20,7 @@ export const MAX_TXN_OPERATIONS = 128;
 /** Maximum transactions per batch. */
 export const MAX_TXNS = 1024;
 /** Maximum size of the response to one request. */
-export const MAX_TXN_ANSWER_BYTES: number = 4 << 20;
+export const MAX_TXN_RESPONSE_BYTES: number = 4 << 20;
 /**
  * Maximum work of one request, in the units of store/work.ts: this much, plus `TXN_WORK_PER_NODE` for each node of the
  * tree. Scanning a large tree a few times is allowed, but scanning a range thousands of times is not.

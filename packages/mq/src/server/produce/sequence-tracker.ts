@@ -118,7 +118,7 @@ export class SequenceTracker {
     }
     const pending = active?.batches.find(isSame);
     if (pending !== undefined) {
-      this.#repeat(pending, waiter);
+      this.#retry(pending, waiter);
       return null;
     }
     const last = active?.batches.at(-1) ?? stored?.batches.at(-1);
@@ -153,7 +153,7 @@ export class SequenceTracker {
     return batch;
   }
 
-  #repeat(pending: PendingBatch, waiter: BatchWaiter): void {
+  #retry(pending: PendingBatch, waiter: BatchWaiter): void {
     if (pending.isOrphan) {
       waiter.fail(new RaftError({ code: "DT_RAFT_NOT_READY" }));
     } else {

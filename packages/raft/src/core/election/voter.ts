@@ -22,16 +22,16 @@ export function onVoteRequest(s: CoreState, request: VoteRequest): void {
     replyToVote(s, MessageKind.preVoteReply, request.from, term, isGranted);
     return;
   }
-  const isRepeat = request.term === s.term && request.from === s.vote;
+  const isRetry = request.term === s.term && request.from === s.vote;
   const isRival = !(request.isSuccessor && isVoterIn(s.configs.active, request.from));
-  if (request.term < s.term || (!isRepeat && isRival && isLeaderAlive(s))) {
+  if (request.term < s.term || (!isRetry && isRival && isLeaderAlive(s))) {
     replyToVote(s, MessageKind.voteReply, request.from, s.term, false);
     return;
   }
   if (request.term > s.term) {
     becomeFollower(s, request.term, 0);
   }
-  const canVote = isRepeat || (s.vote === 0 && s.leaderId === 0);
+  const canVote = isRetry || (s.vote === 0 && s.leaderId === 0);
   if (!canVote || !isUpToDate(s, request)) {
     replyToVote(s, MessageKind.voteReply, request.from, s.term, false);
     return;

@@ -36,9 +36,9 @@ export class LogView {
   headIndex = 0;
 
   /** `lastStampMs` is the timestamp of the last entry; 0 = unknown. */
-  constructor(runs: TermRuns, lastChain: number, lastStampMs = 0) {
+  constructor(runs: TermRuns, lastChain: number, lastTimestampMs = 0) {
     this.lastChain = lastChain;
-    this.#droppedTimestampMs = lastStampMs;
+    this.#droppedTimestampMs = lastTimestampMs;
     this.runs = runs;
     this.tailFirstIndex = runs.lastIndex + 1;
   }
@@ -192,8 +192,8 @@ export class LogView {
   }
 
   /** Removes all entries and continues after `base`, whose timestamp is `stampMs`. */
-  reset(base: LogBase, stampMs = 0): void {
-    this.#droppedTimestampMs = stampMs;
+  reset(base: LogBase, timestampMs = 0): void {
+    this.#droppedTimestampMs = timestampMs;
     this.runs.reset(base.index, base.term);
     this.lastChain = base.chain;
     this.tail = [];

@@ -125,26 +125,26 @@ export function beginWitnessing(s: CoreState): void {
 /**
  * Only the response to the newest call counts. After an unknown outcome, the record is read again before the next swap.
  */
-export function onWitnessResponse(s: CoreState, answer: WitnessResponse): void {
-  const peer = s.peer(answer.witness);
+export function onWitnessResponse(s: CoreState, response: WitnessResponse): void {
+  const peer = s.peer(response.witness);
   const witness = peer?.witness ?? null;
   if (peer === null || witness === null) {
     return;
   }
-  if (!witness.isCalling || answer.number !== witness.callNumber) {
+  if (!witness.isCalling || response.number !== witness.callNumber) {
     return;
   }
   witness.isCalling = false;
-  witness.seen = answer.state;
-  if (answer.state === null) {
+  witness.seen = response.state;
+  if (response.state === null) {
     return;
   }
   if (s.role === Role.follower && witness.aim === WitnessAim.release) {
     // The next tick continues, see `finishReleases`.
-    witness.aim = answer.isSwapped ? WitnessAim.nothing : WitnessAim.release;
+    witness.aim = response.isSwapped ? WitnessAim.nothing : WitnessAim.release;
     return;
   }
-  if (answer.isSwapped) {
+  if (response.isSwapped) {
     onSwapped(s, peer, witness);
   } else {
     proceed(s, peer, witness);

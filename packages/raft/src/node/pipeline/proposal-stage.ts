@@ -174,8 +174,8 @@ export class ProposalStage<R> {
     if (this.#queue.pendingCount === 0 || !isLeading || isHeld) {
       return;
     }
-    const stampMs = core.stampMs(nowMs, wallMs);
-    const batches = this.#queue.seal(core.lastIndex + 1, core.term, stampMs, core.lastChain);
+    const timestampMs = core.stampMs(nowMs, wallMs);
+    const batches = this.#queue.seal(core.lastIndex + 1, core.term, timestampMs, core.lastChain);
     for (const batch of batches) {
       core.step({ kind: InputKind.propose, batch }, nowMs, wallMs);
     }

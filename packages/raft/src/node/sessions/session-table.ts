@@ -218,13 +218,13 @@ export class SessionTable {
     this.#sessions.delete(session.id);
   }
 
-  #forgetBelow(session: Session, answered: number): void {
-    if (answered <= session.answered) {
+  #forgetBelow(session: Session, responded: number): void {
+    if (responded <= session.answered) {
       return;
     }
-    session.answered = answered;
+    session.answered = responded;
     for (const [sequence, result] of session.results) {
-      if (sequence < answered) {
+      if (sequence < responded) {
         session.results.delete(sequence);
         this.#count(session.share, -this.#sizeOf(result));
       }

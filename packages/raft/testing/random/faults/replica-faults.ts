@@ -119,14 +119,14 @@ function expendable({ cluster, adminCalls }: FaultContext, leader: SimNode): Sim
   const replicas = cluster.nodes.filter(({ id }) => voters.includes(id));
   const other = replicas.find((node) => node !== leader) ?? null;
   const isPair = replicas.length === 2 && replicas.includes(leader);
-  const isAlone = witnesses.length === 1 && witnesses.every((id) => followers.includes(id));
+  const isDegraded = witnesses.length === 1 && witnesses.every((id) => followers.includes(id));
   const isSettled = !isJoint(configuration) && index <= commitIndex;
-  const isAnswered = adminCalls.at(-1)?.answer !== null;
+  const hasResponse = adminCalls.at(-1)?.answer !== null;
   return other !== null &&
     isPair &&
-    isAlone &&
+    isDegraded &&
     isSettled &&
-    isAnswered &&
+    hasResponse &&
     !leader.isPaused &&
     !cluster.nodes.some(({ isWiped }) => isWiped) &&
     leader.stores.isDurable(other.id, other.stores)
