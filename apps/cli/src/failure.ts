@@ -65,7 +65,7 @@ function describeCall(
   const advice =
     exitCode === CliExit.outcomeUnknown
       ? UNKNOWN_ADVICE
-      : (ADVICE[code] ?? (isRejection ? undefined : ADVICE_OF_CALLS));
+      : (adviceOn(error) ?? (isRejection ? undefined : ADVICE_OF_CALLS));
   return { exitCode, text: join(message, cluster, known ?? advice) };
 }
 
@@ -81,6 +81,9 @@ export function isCallError(error: unknown): error is KvError | MqError | RaftEr
 
 /** Returns the hint for a call's error, or null if it depends on the command. */
 export function adviceOn(error: unknown): string | null {
+  if (error instanceof RpcError && error.fault.code === "DT_RPC_CONNECT" && error.fault.mayNeedTls === true) {
+    return "if the node uses TLS, pass the CA certificate with --tls-ca or DT_TLS_CA";
+  }
   return ADVICE[nameCall(error).code] ?? null;
 }
 
@@ -92,10 +95,8 @@ export function nameCall(error: unknown): { readonly code: string; readonly mess
   ) {
     const { remoteCode, remoteMessage } = error.fault;
     const code = remoteCode ?? error.code;
-    return {
-      code,
-      message: remoteMessage.startsWith(code) ? remoteMessage : `${code}: ${remoteMessage}`,
-    };
+    const message = remoteMessage.startsWith(code) ? remoteMessage : `${code}: ${remoteMessage}`;
+    return { code, message: error.method === null ? message : `${message} (${error.method})` };
   }
   if (error instanceof RaftError && error.cause instanceof RpcError) {
     return { code: error.code, message: `${error.message} (${nameCall(error.cause).message})` };

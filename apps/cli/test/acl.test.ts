@@ -48,7 +48,12 @@ async function run(user: string, line: string): Promise<string> {
 
 it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(await run("root", "auth grant dev write /app/db")).toBe("done\n");
-  expect(await run("root", "auth user scram:alice --add dev,ops")).toBe("done\n");
+  const added = await dt("auth user scram:alice --add dev,ops".split(" "), {
+    cwd: directory,
+    env: { DT_ENDPOINTS: cluster.endpoints, DT_USER: "root", DT_PASSWORD_FILE: "root.password" },
+  });
+  expect(added).toMatchObject({ code: 0, stdout: "done\n" });
+  expect(added.stderr).toMatch(/^dt: warning: role ops does not exist[^\n]*\n$/u);
   expect(await run("root", "auth user scram:alice --remove ops")).toBe("done\n");
   expect(await run("root", "auth enable")).toBe("done\n");
   expect(await run("root", "auth enable")).toBe("no change\n");

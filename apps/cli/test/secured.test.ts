@@ -123,7 +123,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
   it("allows backups only for administrators", async () => {
     const rejected = await dt(["backup", "save", "tree.backup"]);
     expect(rejected).toMatchObject({ code: CliExit.failed, stdout: "" });
-    expect(rejected.stderr).toContain("DT_RPC_DENIED");
+    expect(rejected.stderr).toMatch(/DT_RPC_DENIED: .*Backup\/Save\)/u);
     expect(existsSync(file("tree.backup"))).toBe(false);
     expect(await dt(["backup", "save", "tree.backup"], "root")).toMatchObject({ code: 0 });
     expect(await dt(["backup", "verify", "tree.backup"])).toMatchObject({ code: 0, stderr: "" });
@@ -173,6 +173,17 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     });
     expect(status.code).toBe(CliExit.unavailable);
     expect(stderr).toContain(status.stderr.split("\n").at(-2));
+  });
+
+  it.each([
+    ["no TLS", {}],
+    ["another authority", { DT_TLS_CA: "other.crt" }],
+  ])("suggests --tls-ca for %s in a command that waits for its timeout", async (_name, env) => {
+    const { stderr } = await run(["mq", "queue", "list", "jobs", "--timeout", "1000"], {
+      cwd: directory,
+      env: { ...env, DT_ENDPOINTS: cluster.endpoints },
+    });
+    expect(stderr).toContain("--tls-ca");
   });
 
   it("accepts a password file with a trailing space, also with a single endpoint", async () => {

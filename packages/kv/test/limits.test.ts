@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { MemoryLog, MemorySnapshotStore, RaftClient, RaftServer, type SessionKey } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget, RpcError } from "@dt/rpc";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { isJob, TreeWriter } from "../src/apply/tree-writer.ts";
 import { KvClient } from "../src/client/kv-client.ts";
@@ -32,7 +32,7 @@ const OPEN_GUARD: KvGuard = {
 };
 
 /** Starts a node with one group. */
-async function start(options: KvServerOptions = {}) {
+async function start(options: KvServerOptions = {}, log = new MemoryLog()) {
   const [port = 0] = await freePorts(1);
   const members = [{ nodeId: 1, host: "127.0.0.1", port }];
   const server = new RaftServer({ clusterId: "limits", nodeId: 1, members });
@@ -41,7 +41,7 @@ async function start(options: KvServerOptions = {}) {
   const group = await server.addGroup({
     groupId: 1,
     stateMachine,
-    log: new MemoryLog(),
+    log,
     snapshots,
     options: { tickMs: 1 },
   });
@@ -284,6 +284,48 @@ describe("the size limit", () => {
     await expect(put()).rejects.toMatchObject({ remoteCode: code });
     expect(await kv.get("k")).toBeNull();
   });
+
+  it.each(["DT_KV_STORE_FULL", "DT_KV_QUOTA", "DT_KV_DENIED"])(
+    "reports an unknown outcome if a retry gets %s while the first attempt is in the log",
+    async (remoteCode) => {
+      const { limitBytes } = treeMemory;
+      onTestFinished(() => void (treeMemory.limitBytes = limitBytes));
+      const noKeys = [{ prefix: "", maxKeys: 0, maxBytes: null }];
+      let flushed = Promise.resolve();
+      const flush = Promise.withResolvers<void>();
+      let rejection = "";
+      const guard: KvGuard = {
+        ...OPEN_GUARD,
+        quotas: () => (rejection === "DT_KV_QUOTA" ? noKeys : []),
+        allows({ connection }, _permission, key) {
+          if (key === "k" && rejection === "") {
+            flushed = flush.promise;
+            setImmediate(() => {
+              rejection = remoteCode;
+              treeMemory.limitBytes = remoteCode === "DT_KV_STORE_FULL" ? 1 : limitBytes;
+              connection.destroy(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
+            });
+          }
+          return rejection !== "DT_KV_DENIED";
+        },
+      };
+      const log = new MemoryLog({ defer: (task) => void flushed.then(task) });
+      const { raft, kv } = await start({ guard }, log);
+      const once = new KvClient(raft, { groupId: 1, session: true });
+      const error: unknown = await once.put("k", "v").catch((reason: unknown) => reason);
+      flush.resolve();
+      expect(error).toMatchObject({
+        code: "DT_RAFT_OUTCOME_UNKNOWN",
+        mayHaveExecuted: true,
+        message: expect.stringContaining(`the last attempt of kv.put failed with ${remoteCode}`),
+      });
+      const rejected = { code: remoteCode, mayHaveExecuted: false };
+      await expect(once.put("other", "v")).rejects.toMatchObject(rejected);
+      rejection = "none";
+      await kv.delete("other");
+      expect(await kv.get("k")).not.toBeNull();
+    },
+  );
 
   it("of the process covers all trees and the writes in flight", async () => {
     const [one, other] = [await start(), await start()];

@@ -76,6 +76,27 @@ async function follow(namespace: string, instance: Partial<Instance> = {}): Prom
 }
 
 describe("settings", () => {
+  const validate = () => ({ issues: [{ message: "is required", path: ["port"] }] });
+  const schema: SettingsSchema<Web> = { "~standard": { version: 1, vendor: "test", validate } };
+
+  it("that are incomplete name the namespaces without a release", async () => {
+    await publish(new Releases(kv, "published"), portIs(1));
+    const namespace = ["published", "unpublished"];
+    const options = { schema, namespace, releases: true, onProblem: () => undefined };
+    await expect(openSettings(kv, { ...options, timeoutMs: 60_000 })).rejects.toThrow(
+      'DT_KV_SETTINGS_INVALID: namespace "unpublished" has no published release for this instance; port: is required',
+    );
+  });
+
+  it("without a cluster or a valid fallback give both reasons", async () => {
+    const [port = 0] = await freePorts(1);
+    await using away = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
+    const lonely = new KvClient(away, { groupId: GROUP_ID });
+    await expect(openSettings(lonely, { schema, namespace: "web", timeoutMs: 1 })).rejects.toThrow(
+      /^DT_KV_SETTINGS_LOCAL: cannot load the settings from the cluster \(no node responded .*\); cannot use the defaults either, because of these problems: port: is required$/u,
+    );
+  });
+
   it("follow publications and rollbacks, not drafts", async () => {
     const releases = new Releases(kv, "back");
     const settings = await follow("back");

@@ -1,6 +1,7 @@
 import { OptionChecker } from "@dt/codec/internal";
 import { addressText } from "./core/membership/address-text.ts";
 import type { NodeId } from "./core/message.ts";
+import { nameOfCommand } from "./transport/wire/command-names.ts";
 
 /** The id and address of the leader, to which the client should send its request. */
 export interface LeaderHint {
@@ -128,8 +129,13 @@ export type RaftFault =
   | { readonly code: "DT_RAFT_GROUP_NOT_FOUND"; readonly groupId: number }
   /** The caller's signal aborted the call. `taken` is true if the request had been sent. */
   | { readonly code: "DT_RAFT_CANCELLED"; readonly taken: boolean }
-  /** The connection closed or the deadline expired while the request was in flight. */
-  | { readonly code: "DT_RAFT_OUTCOME_UNKNOWN"; readonly command: number }
+  /** The response was lost, or it does not show whether the request was executed. */
+  | {
+      readonly code: "DT_RAFT_OUTCOME_UNKNOWN";
+      readonly command: number;
+      /** The code of the response that ended the call, such as DT_RPC_HANDLER_FAILED. Absent without a response. */
+      readonly remoteCode?: string;
+    }
   /** The client is closed. */
   | { readonly code: "DT_RAFT_CLIENT_CLOSED" }
   /** The leader has not yet committed the entries that the request depends on. This is temporary. */
@@ -270,7 +276,7 @@ function describe(fault: RaftFault): string {
     case "DT_RAFT_CANCELLED":
       return `aborted by the caller's signal; the request was ${fault.taken ? "" : "not "}sent`;
     case "DT_RAFT_OUTCOME_UNKNOWN":
-      return `no response to command ${fault.command} was received; it may have been executed`;
+      return `${describeUnknown(fault.command, fault.remoteCode)}; it may have been executed`;
     case "DT_RAFT_CLIENT_CLOSED":
       return "the client is closed";
     case "DT_RAFT_NOT_READY":
@@ -296,6 +302,16 @@ function describe(fault: RaftFault): string {
     case "DT_RAFT_CANNOT_CAMPAIGN":
       return "this node cannot campaign: it is not a voter, has not applied a membership change, or is bound by a leader's lease";
   }
+}
+
+function describeUnknown(command: number, remoteCode: string | undefined): string {
+  const name = nameOfCommand(command) ?? `command ${command}`;
+  if (remoteCode === undefined) {
+    return `no response to ${name} was received`;
+  }
+  return remoteCode === "DT_RPC_HANDLER_FAILED"
+    ? `the handler of ${name} threw an error (${remoteCode}; see the node's log)`
+    : `the last attempt of ${name} failed with ${remoteCode}`;
 }
 
 /** Throws DT_RAFT_OPTIONS. */

@@ -33,7 +33,13 @@ export type RpcFault =
     }
   | { readonly code: "DT_RPC_ENCODE" }
   | { readonly code: "DT_RPC_BAD_REPLY" }
-  | { readonly code: "DT_RPC_CONNECT"; readonly address: string; readonly errno: string }
+  | {
+      readonly code: "DT_RPC_CONNECT";
+      readonly address: string;
+      readonly errno: string;
+      /** The server closed a plaintext connection during the handshake, as a TLS server does. */
+      readonly mayNeedTls?: boolean;
+    }
   | {
       readonly code: "DT_RPC_CONNECT_TIMEOUT";
       readonly address: string;
@@ -75,6 +81,8 @@ export type RpcFault =
     }
   | { readonly code: "DT_RPC_OPTIONS"; readonly problems: readonly string[] };
 
+type RpcErrorOptions = ErrorOptions & { readonly method?: string };
+
 /**
  * The error type of this package, thrown or passed to a call's completion. Match on `code`, and for
  * DT_RPC_REMOTE on `status` and `remoteCode`.
@@ -91,9 +99,13 @@ export class RpcError extends Error {
   readonly remoteCode: string | null;
   /** The typed detail of the peer's response. It is a copy and may be kept. */
   readonly detail: Buffer | null;
+  /** The typed method that was called, if the message names it. */
+  readonly method: string | null;
 
-  constructor(fault: RpcFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
+  constructor(fault: RpcFault, options?: RpcErrorOptions) {
+    const method = options?.method ?? null;
+    super(`${fault.code}: ${describe(fault)}${method === null ? "" : ` (${method})`}`, options);
+    this.method = method;
     this.code = fault.code;
     this.fault = fault;
     this.status =
@@ -109,7 +121,7 @@ export class RpcError extends Error {
  * Creates an error without a stack trace, for errors raised by a frame or a timer. No caller is on
  * the stack then, and capturing it is most of an error's cost.
  */
-export function withoutStack(fault: RpcFault, options?: ErrorOptions): RpcError {
+export function withoutStack(fault: RpcFault, options?: RpcErrorOptions): RpcError {
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = 0;
   try {
@@ -117,6 +129,21 @@ export function withoutStack(fault: RpcFault, options?: ErrorOptions): RpcError 
   } finally {
     Error.stackTraceLimit = limit;
   }
+}
+
+/**
+ * Names the called method in an error that has no stack trace to identify the call. Returns a copy, because calls can
+ * share an error. An application's own rejection is returned unchanged.
+ */
+export function withMethod(error: RpcError, method: string | null): RpcError {
+  const { code, fault, cause, remoteCode } = error;
+  const isAnonymous =
+    code === "DT_RPC_TIMEOUT" ||
+    code === "DT_RPC_CONNECTION_LOST" ||
+    (code === "DT_RPC_REMOTE" && remoteCode?.startsWith("DT_RPC_") === true);
+  return method !== null && isAnonymous
+    ? withoutStack(fault, cause === undefined ? { method } : { method, cause })
+    : error;
 }
 
 /** The fault for a call that has no connection. */
@@ -163,6 +190,20 @@ function remoteMayHaveExecuted(status: Status, remoteCode: string | null): boole
   );
 }
 
+const MAY_NEED_TLS = "; the server closed the connection during the handshake, and may require TLS";
+const NO_TLS = "; the peer probably does not use TLS";
+const UNTRUSTED = "; the peer's certificate is not signed by a trusted CA";
+
+/** The likely cause of common TLS error codes. */
+const TLS_CAUSES: ReadonlyMap<string, string> = new Map([
+  ["ERR_SSL_WRONG_VERSION_NUMBER", NO_TLS],
+  ["ERR_SSL_PACKET_LENGTH_TOO_LONG", NO_TLS],
+  ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", UNTRUSTED],
+  ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", UNTRUSTED],
+  ["SELF_SIGNED_CERT_IN_CHAIN", UNTRUSTED],
+  ["DEPTH_ZERO_SELF_SIGNED_CERT", UNTRUSTED],
+]);
+
 function describe(fault: RpcFault): string {
   switch (fault.code) {
     case "DT_RPC_REMOTE":
@@ -196,7 +237,7 @@ function describe(fault: RpcFault): string {
     case "DT_RPC_BAD_REPLY":
       return "the response could not be decoded";
     case "DT_RPC_CONNECT":
-      return `cannot connect to ${fault.address}: ${fault.errno}`;
+      return `cannot connect to ${fault.address}: ${fault.errno}${fault.mayNeedTls === true ? MAY_NEED_TLS : ""}`;
     case "DT_RPC_CONNECT_TIMEOUT":
       return `no connection to ${fault.address} within ${fault.timeoutMs} ms`;
     case "DT_RPC_LISTEN":
@@ -228,7 +269,7 @@ function describe(fault: RpcFault): string {
     case "DT_RPC_UNAUTHENTICATED":
       return `cannot authenticate ${fault.address}: ${fault.reason}`;
     case "DT_RPC_TLS":
-      return `TLS connection to ${fault.address} failed: ${fault.reason}`;
+      return `TLS connection to ${fault.address} failed: ${fault.reason}${TLS_CAUSES.get(fault.reason) ?? ""}`;
     case "DT_RPC_OPTIONS":
     case "DT_RPC_SERVICE":
       return fault.problems.join("; ");

@@ -3,6 +3,7 @@ import {
   RpcError,
   RpcPool,
   RpcServer,
+  ServiceError,
   Status,
   createClient,
   type Address,
@@ -82,6 +83,38 @@ describe("a pool", () => {
       await chat.rooms({ prefix: "" });
     }
     expect(asked).toEqual([2, 2]);
+  });
+
+  test.each(["rooms", "import"] as const)("counts the failures of typed calls: %s", async (key) => {
+    const { addresses, servers } = await startServers(2);
+    let isReady = false;
+    const check = (): void => {
+      if (!isReady) {
+        throw new ServiceError(Status.notReady, "NOT_READY", "starting");
+      }
+    };
+    servers[0]?.addService(ChatDefinition, {
+      ...plain,
+      rooms: (request, context) => (check(), plain.rooms(request, context)),
+      import: (lines, context) => (check(), plain.import(lines, context)),
+    });
+    servers[1]?.addService(ChatDefinition, plain);
+    const pool = await startPool({ addresses, unhealthyAfter: 2, unhealthyMs: 600_000 });
+    const chat = createClient(ChatDefinition, pool);
+    const outcomes = async (count: number): Promise<string> => {
+      let text = "";
+      while (text.length < count) {
+        const call = key === "rooms" ? chat.rooms({ prefix: "" }) : chat.import([]);
+        text += await call.then(() => "+", () => "-");
+      }
+      return text;
+    };
+    expect(await outcomes(2)).toBe("-+");
+    // A success resets the count.
+    isReady = true;
+    expect(await outcomes(2)).toBe("++");
+    isReady = false;
+    expect(await outcomes(7)).toBe("-+-++++");
   });
 
   test("connects if one server is reachable, and connects to the others later", async () => {

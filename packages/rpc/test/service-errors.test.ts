@@ -1,11 +1,12 @@
 import { CodecError } from "@dt/codec";
 import { describe, expect, test } from "vitest";
-import { RpcError, ServiceError, Status, errorDetail, type RpcFault } from "../src/index.ts";
+import { RpcError, ServiceError, Status, createClient, errorDetail, type RpcFault } from "../src/index.ts";
 import { RoomFull, type Line } from "../examples/src/gen/chat.ts";
-import { line, linesOf, startChat, type Chat } from "./support/chat.ts";
+import { ChatDefinition, line, linesOf, startChat, type Chat } from "./support/chat.ts";
 import { collect, failureOfLoop } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { FAIL, HOLD, writeText } from "./support/bodies.ts";
+import { startPair } from "./support/pair.ts";
 
 describe("an error of a method", () => {
   const full = { room: "r", members: 7 };
@@ -211,4 +212,14 @@ describe("ServiceError.from", () => {
     const own = new ServiceError(Status.denied, "NO", "no");
     expect(ServiceError.from(own)).toBe(own);
   });
+});
+
+test("an error of the RPC layer names the typed method", async () => {
+  const { client } = await startPair();
+  const chat = createClient(ChatDefinition, client);
+  const unary = await failureOf(chat.rooms({ prefix: "" }));
+  expect(unary).toMatchObject({ remoteCode: "DT_RPC_UNKNOWN_COMMAND", method: "examples.chat.Chat/Rooms" });
+  expect(unary.stack).toContain("(examples.chat.Chat/Rooms)");
+  const stream = await failureOf(chat.history({ room: "r" }).next());
+  expect(stream.message).toContain("(examples.chat.Chat/History)");
 });

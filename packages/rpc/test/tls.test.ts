@@ -222,6 +222,7 @@ describe("TLS mismatches", () => {
     const error = await failureOf(client.connect());
     await client.close();
     expect(["DT_RPC_PROTOCOL", "DT_RPC_CONNECT"]).toContain(error.code);
+    expect(error.message).toContain("may require TLS");
     await until(() => server.counters.handshakesFailed === 1, "the count at the server");
   });
 
@@ -229,8 +230,15 @@ describe("TLS mismatches", () => {
     const { server, address } = await startServer();
     const facts: string[] = [];
     server.onRefused(({ message }) => facts.push(message));
-    expect(["DT_RPC_TLS", "DT_RPC_CONNECT"]).toContain((await rejectionOf(address, CA)).code);
+    const error = await rejectionOf(address, CA);
+    expect(error.code).toBe("DT_RPC_TLS");
+    expect(error.message).toContain("the peer probably does not use TLS");
     expect(facts.join()).toContain("the peer uses TLS");
+  });
+
+  test("an untrusted certificate is named as the cause", async () => {
+    const { address } = await startServer({ tls: server1 });
+    expect((await rejectionOf(address, {})).message).toContain("not signed by a trusted CA");
   });
 
   test.each(["TLSv1", "TLSv1.1"] as const)("%s is rejected", async (maxVersion) => {

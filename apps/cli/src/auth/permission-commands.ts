@@ -124,8 +124,16 @@ async function userCommand(
   const { add, remove, output } = options;
   if (user === undefined || add.length + remove.length === 0) {
     await show(context, options, (permissions) => printUsers(context, output, permissions, user));
-  } else {
-    await change(context, options, (acl) => acl.assign(user, add, remove));
+    return;
+  }
+  // A role may be assigned before its first grant, so an unknown role is not an error.
+  const roles = add.length === 0 ? [] : (await readRules(context, options)).roles;
+  await change(context, options, (acl) => acl.assign(user, add, remove));
+  for (const role of add.filter((added) => !roles.some(({ name }) => name === added))) {
+    await print(
+      context.terminal.stderr,
+      `dt: warning: role ${role} does not exist, so it grants nothing; create it with dt auth grant, or list the roles with dt auth role\n`,
+    );
   }
 }
 

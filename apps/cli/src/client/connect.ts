@@ -91,13 +91,16 @@ export async function withClient<T>(
   });
   const time = new TimeLimit(options.timeout);
   const probe = new ConnectionProbe(client, endpoints.addresses, rpc);
+  const rejection = probe.rejection(options.timeout);
+  const explain = async (): Promise<string | null> => {
+    const found = await within(rejection, EXPLAIN_MS, null);
+    return found === null ? null : (found.advice ?? adviceOn(found.error));
+  };
   try {
-    const rejection = probe.rejection(options.timeout);
     const work = use(client, endpoints, time);
     if (!failsOnRejection) {
       const result = await work;
-      const found = await within(rejection, EXPLAIN_MS, null);
-      context.advice = found === null ? null : (found.advice ?? adviceOn(found.error));
+      context.advice = await explain();
       return result;
     }
     const rejected = rejection.then(async (found): Promise<T> => {
@@ -115,6 +118,7 @@ export async function withClient<T>(
       const view = await probe.view(viewMs);
       const isLeaderless = error.code === "DT_RAFT_NO_LEADER" && view.nodes.some(isReachable);
       context.advice ??= isLeaderless ? ADVICE_WITHOUT_LEADER : null;
+      context.advice ??= view.nodes.some(isReachable) ? null : await explain();
       throw new CallFailure(error, view, endpoints.from, isRead);
     }
     throw error;

@@ -1,5 +1,6 @@
 import { decodeMessage, encodeMessage, type ByteWriter, type MessageCodec } from "@dt/codec";
 import type { RaftClient } from "@dt/raft";
+import { nameCommands } from "@dt/raft/internal";
 import type { RpcError } from "@dt/rpc";
 import { ACL_COMMANDS } from "../commands.ts";
 import { ServerError } from "../errors.ts";
@@ -13,6 +14,8 @@ import {
 } from "../gen/rights.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import type { Permission } from "./acl-entry.ts";
+
+nameCommands("acl", ACL_COMMANDS);
 
 /** The scope of a permission: the group id of a tree, or `topics`. */
 export type Space = number | "topics";

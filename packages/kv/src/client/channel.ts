@@ -21,6 +21,8 @@ export interface ChannelCallOptions {
   readonly onAnswer?: ((responder: Answerer) => void) | undefined;
   /** Converts a coded rejection to the error that the call rejects with. Also receives the call's argument. */
   readonly toError?: ((error: RpcError, argument?: unknown) => Error) | undefined;
+  /** Identifies the rejections that do not show whether an earlier attempt of the call was applied. */
+  readonly isEarlyRejection?: ((error: RpcError) => boolean) | undefined;
   /** Describes the call in the channel's error messages. */
   readonly describe?: ((argument: unknown) => string) | undefined;
 }

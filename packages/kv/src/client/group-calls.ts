@@ -1,6 +1,7 @@
 // Hot path: per call.
-import type { Decode, Encode } from "@dt/rpc";
-import { directoryCommand } from "../command/numbers.ts";
+import { nameCommands } from "@dt/raft/internal";
+import { Status, type Decode, type Encode, type RpcError } from "@dt/rpc";
+import { directoryCommand, KvCommand } from "../command/numbers.ts";
 import type { KvError } from "../errors.ts";
 import { ResponseDecoder } from "./response-decoder.ts";
 import type { ChannelCallOptions, KvChannel } from "./channel.ts";
@@ -13,6 +14,8 @@ import {
 } from "./client-options.ts";
 import { describeArgument } from "./describe-argument.ts";
 
+nameCommands("kv", KvCommand);
+
 /** The default channel options for each kind of call. */
 export interface CallKinds {
   readonly write: ChannelCallOptions;
@@ -20,12 +23,17 @@ export interface CallKinds {
   readonly readAnywhere: ChannelCallOptions;
 }
 
+/** The leader checks permissions, quotas, size limits and its support for a command before it proposes a write. */
+function isEarlyRejection({ status }: RpcError): boolean {
+  return status === Status.denied || status === Status.notSupported;
+}
+
 function callKinds({ timeoutMs, session = false }: KvClientOptions): CallKinds {
   const timeout = timeoutMs === undefined ? {} : { timeoutMs };
   const shared = { ...timeout, toError: toKvError, describe: describeArgument };
   const read = { ...shared, idempotent: true };
   return {
-    write: { ...shared, idempotent: false, session },
+    write: { ...shared, idempotent: false, session, isEarlyRejection },
     read,
     readAnywhere: { ...read, anyMember: true },
   };

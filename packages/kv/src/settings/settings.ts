@@ -154,7 +154,7 @@ export class Settings<T> {
         this.#reportStatus(null);
         await this.#file?.write({ revision, savedMs: Date.now(), layers, releases });
       } catch (error) {
-        const problem = asProblem(error);
+        const problem = this.#withUnpublished(asProblem(error), releases);
         this.#report(problem);
         if (problem.code === "DT_KV_SETTINGS_INVALID") {
           this.#reportStatus(problem.message);
@@ -163,6 +163,17 @@ export class Settings<T> {
     }
     this.#isLoading = false;
     this.#seen.resolve();
+  }
+
+  /** A namespace without a release has no values, which the schema reports only as missing settings. */
+  #withUnpublished(problem: KvError, releases: readonly number[]): KvError {
+    const { fault } = problem;
+    const empty = this.#namespaces.filter((_, i) => releases[i] === 0);
+    if (this.#options.releases !== true || fault.code !== "DT_KV_SETTINGS_INVALID" || empty.length === 0) {
+      return problem;
+    }
+    const notes = empty.map((name) => `namespace "${name}" has no published release for this instance`);
+    return new KvError({ ...fault, problems: [...notes, ...fault.problems] }, { cause: problem });
   }
 
   #check(layers: readonly StoredValues[]): Promise<T> {
@@ -176,22 +187,25 @@ export class Settings<T> {
     if (kept === null && cause?.code === "DT_KV_SETTINGS_INVALID") {
       throw cause;
     }
+    const from =
+      kept === null
+        ? "the defaults"
+        : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
     const value = await this.#check(kept?.layers ?? []).catch((error: unknown) => {
-      throw fallbackError(`and there is no valid fallback: ${String(error)}`, cause);
+      throw fallbackError(
+        `cannot use ${from} either, because of these problems: ${reasonOf(error)}`,
+        cause,
+      );
     });
     if (this.#source === "server") {
       // The server has responded in the meantime.
       return;
     }
-    const from =
-      kept === null
-        ? "the defaults"
-        : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
     this.#take(value, kept === null ? "defaults" : "file", kept?.releases ?? []);
     if (cause?.code === "DT_KV_SETTINGS_INVALID") {
       this.#reportStatus(cause.message);
     }
-    this.#report(fallbackError(`so ${from} are in use`, cause));
+    this.#report(fallbackError(`using ${from}`, cause));
   }
 
   async #readFile(): Promise<KeptSettings | null> {
@@ -229,7 +243,7 @@ export class Settings<T> {
   }
 
   readonly #onUnavailable = (error: unknown): void => {
-    this.#report(fallbackError("so the current settings stay in use", error));
+    this.#report(fallbackError("keeping the current settings", error));
   };
 
   #report(problem: KvError): void {
@@ -241,13 +255,19 @@ export class Settings<T> {
   }
 }
 
-function fallbackError(use: string, cause: unknown): KvError {
+function fallbackError(use: string, given: unknown): KvError {
+  // An earlier fallback error has the original failure as its cause.
+  const cause = given instanceof KvError && given.code === "DT_KV_SETTINGS_LOCAL" ? given.cause : given;
   const why =
     cause instanceof Error
       ? cause.message
       : "no node responded in time; check the endpoints, the TLS options and the login";
-  const problems = [`the settings cannot be loaded from the server, ${use}`, why];
+  const problems = [`cannot load the settings from the cluster (${why})`, use];
   return new KvError({ code: "DT_KV_SETTINGS_LOCAL", problems }, { cause });
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof KvError && "problems" in error.fault ? error.fault.problems.join(", ") : String(error);
 }
 
 /** Wraps an exception from the validator as a KvError. */

@@ -109,7 +109,10 @@ export class RaftAdmin {
     return (await this.#call({ ...NOTHING, abort }, options?.timeoutMs)).index;
   }
 
-  /** Transfers leadership to a voter, or to the most up-to-date one if `to` is 0. Resolves with the new leader's id. */
+  /**
+   * Transfers leadership to a voter, or to the most up-to-date one if `to` is 0. Resolves with the new leader's id, also
+   * if `to` already leads.
+   */
   async transferLeadership(to: NodeId = 0, options?: AdminCallOptions): Promise<NodeId> {
     // Without a target, a retry would take leadership away from the new leader.
     const request = { ...NOTHING, transfer: { to } };

@@ -93,17 +93,22 @@ export class Dial {
       },
       onFailed: (error) => {
         clearTimeout(this.#timer);
-        this.#fail(this.#withoutConnection(error));
+        this.#fail(this.#withoutConnection(error, socket));
       },
     }).listen();
   }
 
   /** Reports a socket that closed during the handshake as a failure to connect. */
-  #withoutConnection(error: RpcError): RpcError {
+  #withoutConnection(error: RpcError, socket: Socket): RpcError {
     const { fault } = error;
     const address = describeAddress(this.#deps.options.address);
+    const closed = {
+      code: "DT_RPC_CONNECT",
+      address,
+      ...(this.#deps.secureContext === null && socket.bytesRead === 0 && { mayNeedTls: true }),
+    } as const;
     if (fault.code === "DT_RPC_CONNECTION_LOST") {
-      return new RpcError({ code: "DT_RPC_CONNECT", address, errno: "EOF" }, { cause: error });
+      return new RpcError({ ...closed, errno: "EOF" }, { cause: error });
     }
     if (fault.code !== "DT_RPC_SOCKET") {
       return error;
@@ -111,7 +116,7 @@ export class Dial {
     // With TLS 1.3, a server rejects a certificate after the client has completed its handshake.
     return fault.errno.startsWith("ERR_SSL_")
       ? tlsError(address, error.cause)
-      : connectError(address, error.cause);
+      : new RpcError({ ...closed, errno: fault.errno }, { cause: error.cause });
   }
 
   /** A local abort or timeout takes precedence over the socket error that it causes. */

@@ -1,4 +1,5 @@
 import { Status } from "../wire/status.ts";
+import { POOLED, type CallHealth } from "../service/channel.ts";
 import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
 import type { Address } from "../handshake/peer.ts";
@@ -11,7 +12,7 @@ export interface HealthOptions {
 }
 
 /** One server of a pool, and its health as observed by calls. */
-export class PoolEndpoint {
+export class PoolEndpoint implements CallHealth {
   readonly address: Address;
   readonly client: RpcClient;
   readonly #options: HealthOptions;
@@ -23,6 +24,7 @@ export class PoolEndpoint {
     this.address = address;
     this.client = client;
     this.#options = options;
+    client.onConnect((connection) => void POOLED.set(connection, this));
   }
 
   get isConnected(): boolean {

@@ -19,6 +19,15 @@ export function connectionOf(channel: Channel): Connection {
   return connection;
 }
 
+/** Receives the outcome of a call, so that a pool can avoid a server that is not serving. */
+export interface CallHealth {
+  onReply(): void;
+  onFail(error: RpcError): void;
+}
+
+/** The endpoint of each connection that belongs to a pool. */
+export const POOLED: WeakMap<Connection, CallHealth> = new WeakMap();
+
 /** The abort signals of one call: its own and its parent's, if present. */
 export class CallSignals {
   readonly #signals: readonly AbortSignal[];

@@ -1,6 +1,6 @@
 import { encodeNothing, ignore, messageOf } from "@dt/codec/internal";
-import { withoutStack, type RpcError } from "../errors.ts";
-import { CallSignals, connectionOf, type Channel } from "./channel.ts";
+import { withMethod, withoutStack, type RpcError } from "../errors.ts";
+import { CallSignals, connectionOf, POOLED, type CallHealth, type Channel } from "./channel.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
@@ -20,6 +20,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   readonly responses: MessageQueue<unknown>;
   readonly #method: CalledMethod;
   readonly #connection: Connection;
+  readonly #health: CallHealth | undefined;
   readonly #signals: CallSignals;
   #stream: Stream | null = null;
   #pump: MessagePump | null = null;
@@ -31,6 +32,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   constructor(method: CalledMethod, channel: Channel, options: MethodCallOptions) {
     this.#method = method;
     this.#connection = connectionOf(channel);
+    this.#health = POOLED.get(this.#connection);
     this.responses = new MessageQueue(
       (byteCount) => this.#stream?.consumed(1, byteCount),
       () => this.#leave(null),
@@ -115,13 +117,19 @@ export class StreamCall implements StreamConsumer, CallCompletion {
 
   onReply(body: Buffer, start: number, end: number): void {
     const { responseStream, responseType } = this.#method;
+    this.#health?.onReply();
     const response = responseStream ? null : decodeTyped(responseType, body, start, end);
     this.#end();
     this.responses.end();
     this.#resolve(response);
   }
 
-  onFail(error: RpcError): void {
+  onFail(given: RpcError): void {
+    const error = withMethod(given, this.#method.name);
+    // A stream can reach its deadline on a healthy server.
+    if (error.code !== "DT_RPC_TIMEOUT") {
+      this.#health?.onFail(error);
+    }
     this.#end();
     if (this.#hasLeft) {
       this.responses.cut();

@@ -1,9 +1,9 @@
-import { CallSignals, connectionOf, type Channel } from "./channel.ts";
+import { CallSignals, connectionOf, POOLED, type Channel } from "./channel.ts";
 import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
-import type { RpcError } from "../errors.ts";
+import { withMethod, type RpcError } from "../errors.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 
 /** The description of a method for callers, with its types erased. */
@@ -35,6 +35,7 @@ export function callUnary(
   }
   return new Promise((resolve, reject) => {
     const connection = connectionOf(channel);
+    const health = POOLED.get(connection);
     let call = 0;
     const hasSignals = options.signal !== undefined || options.parent !== undefined;
     const signals = hasSignals
@@ -44,13 +45,15 @@ export function callUnary(
     const completion: CallCompletion = {
       commandName: method.name,
       onReply(body, start, end) {
+        health?.onReply();
         const response = decodeTyped(method.responseType, body, start, end);
         signals?.forget();
         resolve(response);
       },
       onFail(error: RpcError) {
         signals?.forget();
-        reject(error);
+        health?.onFail(error);
+        reject(withMethod(error, method.name));
       },
     };
     signals?.listen();

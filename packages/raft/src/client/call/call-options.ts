@@ -35,6 +35,12 @@ export interface CallOptions {
    * parameter is the call's argument. Default: the `RpcError` itself.
    */
   readonly toError?: ((error: RpcError, argument: unknown) => Error) | undefined;
+  /**
+   * Identifies the rejections that a handler sends without proposing the write, for a reason that can change between
+   * attempts, such as a quota. They say nothing about an earlier attempt, so if one may have executed, the call fails
+   * with DT_RAFT_OUTCOME_UNKNOWN instead.
+   */
+  readonly isEarlyRejection?: ((error: RpcError) => boolean) | undefined;
   /** Called with the responding node just before the call resolves. If it throws, the call rejects with that error. */
   readonly onResponse?: ((responder: Responder) => void) | undefined;
   /** The earlier name of `onResponse`. Ignored if both are set. */

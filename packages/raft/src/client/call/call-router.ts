@@ -401,8 +401,8 @@ export class CallRouter implements CallOwner {
   }
 
   #giveUp(call: ClientCall, error: RpcError): void {
-    if (error.mayHaveExecuted || (call.isAmbiguous && isUnseen(error))) {
-      call.reject(new RaftError(unknownOutcome(call), { cause: error }));
+    if (error.mayHaveExecuted || (call.isAmbiguous && isInconclusive(call, error))) {
+      call.reject(new RaftError(unknownOutcome(call, error), { cause: error }));
       return;
     }
     call.rejectWithCode(error);
@@ -413,6 +413,11 @@ function notSent({ timeoutMs }: ClientCall): RpcError {
   return new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false });
 }
 
-function unknownOutcome({ command }: ClientCall): RaftFault {
-  return { code: "DT_RAFT_OUTCOME_UNKNOWN", command };
+function isInconclusive({ options }: ClientCall, error: RpcError): boolean {
+  return isUnseen(error) || options?.isEarlyRejection?.(error) === true;
+}
+
+function unknownOutcome({ calledCommand: command }: ClientCall, error?: RpcError): RaftFault {
+  const remoteCode = error?.remoteCode ?? null;
+  return { code: "DT_RAFT_OUTCOME_UNKNOWN", command, ...(remoteCode !== null && { remoteCode }) };
 }

@@ -1,6 +1,10 @@
 // Hot path: per call. No closures except the promise executor.
 import { rejectAtCaller } from "@dt/codec/internal";
 import { RpcError, type CallCompletion, type Decode, type Encode } from "@dt/rpc";
+import { withMethod } from "@dt/rpc/internal";
+import type { SessionCall } from "../../transport/handlers/session-commands.ts";
+import { nameOfCommand } from "../../transport/wire/command-names.ts";
+import { SESSION_CALL_COMMAND } from "../../transport/wire/commands.ts";
 import type { CallAbort } from "./call-abort.ts";
 import type { Responder, CallOptions } from "./call-options.ts";
 import type { Link } from "../discovery/link.ts";
@@ -85,6 +89,12 @@ export class ClientCall implements CallCompletion {
     this.#resolve = resolve;
   }
 
+  /** The caller's command, also if it is wrapped in a session call. */
+  get calledCommand(): number {
+    const inner = this.command === SESSION_CALL_COMMAND ? this.argument : null;
+    return (inner as SessionCall<unknown> | null)?.command ?? this.command;
+  }
+
   /** Milliseconds to wait for a node before trying another. */
   get patientMs(): number {
     const partMs = Math.min(this.timeoutMs / ATTEMPT_PART, MAX_ATTEMPT_MS);
@@ -147,7 +157,7 @@ export class ClientCall implements CallCompletion {
   rejectWithCode(error: RpcError): void {
     const own = this.options?.toError?.(error, this.argument) ?? error;
     if (own === error) {
-      this.reject(asGroupRejection(error));
+      this.reject(asGroupRejection(withMethod(error, nameOfCommand(this.calledCommand))));
     } else {
       this.#rejectWith(own);
     }

@@ -8,6 +8,7 @@ import {
   Status,
   type Responses,
 } from "@dt/rpc";
+import { withMethod } from "@dt/rpc/internal";
 import { RaftError, type RaftFault } from "../../errors.ts";
 import { HANGING, type NodeSeeker, type GroupRoute } from "../call/client-call.ts";
 import { asGroupRejection } from "../call/group-rejection.ts";
@@ -261,7 +262,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
 
   #reject(error: RpcError): void {
     const own = this.#options.toError?.(error) ?? error;
-    this.#fail(own === error ? asGroupRejection(error) : own);
+    this.#fail(own === error ? asGroupRejection(withMethod(error, this.#method.name)) : own);
   }
 
   #fail(error: unknown): void {

@@ -55,6 +55,11 @@ export class GroupAdmin {
   /** Transfers leadership to `to`, or to the most up-to-date voter if it is 0. Resolves with the new leader's id. */
   async transfer(to: NodeId): Promise<NodeId> {
     const { core, nowMs, options } = this.#deps;
+    if (core.role === Role.leader && core.leaderId === to && core.transferTo === 0) {
+      // Rejects if the group has stopped.
+      await this.#adminRequests.until(() => DONE);
+      return to;
+    }
     await this.#adminRequests.ask((token) => ({ kind: InputKind.transfer, token, to }));
     const { term } = core;
     const deadlineMs = nowMs() + 2 * options.electionTimeoutMaxMs;
