@@ -81,7 +81,11 @@ export function isCallError(error: unknown): error is KvError | MqError | RaftEr
 
 /** Returns the hint for a call's error, or null if it depends on the command. */
 export function adviceOn(error: unknown): string | null {
-  if (error instanceof RpcError && error.fault.code === "DT_RPC_CONNECT" && error.fault.mayNeedTls === true) {
+  if (
+    error instanceof RpcError &&
+    error.fault.code === "DT_RPC_CONNECT" &&
+    error.fault.mayNeedTls === true
+  ) {
     return "if the node uses TLS, pass the CA certificate with --tls-ca or DT_TLS_CA";
   }
   return ADVICE[nameCall(error).code] ?? null;

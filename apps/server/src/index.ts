@@ -13,8 +13,6 @@ export { prepareCluster, startCluster } from "./local-cluster/start-cluster.ts";
 export type { ClusterOptions, NodeSettings } from "./local-cluster/start-cluster.ts";
 export { Cluster } from "./local-cluster/local-cluster.ts";
 export { ClusterNode } from "./local-cluster/cluster-node.ts";
-/** @internal */
-export { findFreePort } from "./local-cluster/free-port.ts";
 export { readClusterFile } from "./local-cluster/cluster-file.ts";
 export type { ClusterDescription } from "./local-cluster/cluster-file.ts";
 

@@ -1,4 +1,5 @@
-import { memoryBudget, Reservation } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { onTestFinished, vi } from "vitest";
 import { waitFor } from "./wait-for.ts";
 

@@ -1,6 +1,7 @@
 import { crc32c } from "@dt/codec";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
-import { memoryBudget, Reservation } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Apis, type ApiName } from "../src/protocol/apis.ts";
 import { MAX_ELEMENTS, MessageReader } from "../src/protocol/message-reader.ts";

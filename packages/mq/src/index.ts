@@ -77,8 +77,6 @@ export type { Fetched } from "./command/fetch.ts";
 export { encodeFind } from "./command/find.ts";
 /** @internal */
 export { timeOfMessage } from "./batch/time-of-message.ts";
-/** @internal */
-export { findMessageTime } from "./server/find-message-time.ts";
 export { partitionOf } from "./client/producer/partitioner.ts";
 /** @internal */
 export { partitionName, readPartitionName } from "./group/assign.ts";

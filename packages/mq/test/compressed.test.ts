@@ -18,13 +18,8 @@ import { encodeFind } from "../src/command/find.ts";
 import { EntryKind, MqCommand } from "../src/command/numbers.ts";
 import { decodeOffset } from "../src/command/offset.ts";
 import { decodeGiven, encodeTake } from "../src/command/work.ts";
-import {
-  asJob,
-  findMessageTime,
-  MqClient,
-  type ReceivedMessage,
-  type UnreadableError,
-} from "../src/index.ts";
+import { asJob, MqClient, type ReceivedMessage, type UnreadableError } from "../src/index.ts";
+import { findMessageTime } from "../src/internal.ts";
 import { checkPacked } from "../src/server/produce/check-packed.ts";
 import { runPaced } from "../src/server/resources.ts";
 import { SLICE_BYTES, type Slices } from "../src/batch/slices.ts";

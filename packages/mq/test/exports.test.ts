@@ -24,7 +24,6 @@ it("exports these names and no others", () => {
     "encodeFind",
     "encodeJson",
     "encodeOffset",
-    "findMessageTime",
     "partitionName",
     "partitionOf",
     "readFetch",

@@ -179,5 +179,3 @@ export type { Rejection as Refusal } from "./handshake/peer.ts";
 export type { ResponseCode as AnswerCode } from "./wire/response-code.ts";
 export type { ReplayedResponse as ReplayedAnswer } from "./recording/replay.ts";
 export { memoryBudget, type MemoryBudget, type MemoryUse } from "./memory-budget.ts";
-export { pace } from "./pace.ts";
-export { Reservation } from "./reservation.ts";

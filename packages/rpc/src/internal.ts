@@ -1,2 +1,4 @@
 // For the other packages of this repository. These names can change in any release.
 export { withMethod } from "./errors.ts";
+export { pace } from "./pace.ts";
+export { Reservation } from "./reservation.ts";

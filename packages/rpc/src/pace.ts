@@ -43,7 +43,6 @@ const heavy = new Lane();
 /**
  * Limits the work that all protocol ports of the process do in one event loop turn. `cost` is the estimated time of the
  * caller's next step in microseconds. Returns null if the step may run now, or else a promise for its turn.
- * @internal
  */
 export function pace(cost: number): Promise<void> | null {
   return (cost < HEAVY_COST ? light : heavy).enter(cost);

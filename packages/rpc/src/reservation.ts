@@ -10,7 +10,7 @@ const MIN_SHARE = 1 / 8;
 
 let waiterCount = 0;
 
-/** The part of the memory budget that one request, response or stream of a protocol port holds. @internal */
+/** The part of the memory budget that one request, response or stream of a protocol port holds. */
 export class Reservation {
   readonly #use: MemoryUse;
   #bytes = 0;

@@ -105,7 +105,10 @@ describe("a pool", () => {
       let text = "";
       while (text.length < count) {
         const call = key === "rooms" ? chat.rooms({ prefix: "" }) : chat.import([]);
-        text += await call.then(() => "+", () => "-");
+        text += await call.then(
+          () => "+",
+          () => "-",
+        );
       }
       return text;
     };

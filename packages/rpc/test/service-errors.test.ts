@@ -1,6 +1,13 @@
 import { CodecError } from "@dt/codec";
 import { describe, expect, test } from "vitest";
-import { RpcError, ServiceError, Status, createClient, errorDetail, type RpcFault } from "../src/index.ts";
+import {
+  RpcError,
+  ServiceError,
+  Status,
+  createClient,
+  errorDetail,
+  type RpcFault,
+} from "../src/index.ts";
 import { RoomFull, type Line } from "../examples/src/gen/chat.ts";
 import { ChatDefinition, line, linesOf, startChat, type Chat } from "./support/chat.ts";
 import { collect, failureOfLoop } from "./support/collect.ts";
@@ -218,7 +225,10 @@ test("an error of the RPC layer names the typed method", async () => {
   const { client } = await startPair();
   const chat = createClient(ChatDefinition, client);
   const unary = await failureOf(chat.rooms({ prefix: "" }));
-  expect(unary).toMatchObject({ remoteCode: "DT_RPC_UNKNOWN_COMMAND", method: "examples.chat.Chat/Rooms" });
+  expect(unary).toMatchObject({
+    remoteCode: "DT_RPC_UNKNOWN_COMMAND",
+    method: "examples.chat.Chat/Rooms",
+  });
   expect(unary.stack).toContain("(examples.chat.Chat/Rooms)");
   const stream = await failureOf(chat.history({ room: "r" }).next());
   expect(stream.message).toContain("(examples.chat.Chat/History)");

@@ -1,7 +1,8 @@
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
-import { describeExit, findFreePort, prepareCluster, type Cluster } from "@dt/server";
+import { describeExit, prepareCluster, type Cluster } from "@dt/server";
+import { findFreePort } from "@dt/server/internal";
 import { peakMiB } from "../harness/process-usage.ts";
 import { codeOf } from "./outcomes.ts";
 

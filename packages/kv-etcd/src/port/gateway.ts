@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { pace } from "@dt/rpc";
+import { pace } from "@dt/rpc/internal";
 import type protobuf from "protobufjs";
 import { EtcdError, GrpcStatus, rejected, toEtcdError } from "../protocol/etcd-error.ts";
 import { readJson } from "../protocol/json.ts";

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
-import { pace } from "@dt/rpc";
+import { pace } from "@dt/rpc/internal";
 import type protobuf from "protobufjs";
 import { EtcdError, GrpcStatus, NO_LEADER, toEtcdError } from "../protocol/etcd-error.ts";
 import { decodeMessage, MAX_VALUES, type Plain } from "../protocol/messages.ts";

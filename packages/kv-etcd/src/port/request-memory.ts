@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { Reservation } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { budgetExhausted } from "../protocol/etcd-error.ts";
 
 /** An announced length counts only once this much has arrived, so that a header cannot claim much of the budget. */

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
-import type { Reservation } from "@dt/rpc";
+import type { Reservation } from "@dt/rpc/internal";
 import type { EtcdCaller, EtcdPermission } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";

@@ -1,5 +1,5 @@
 import type { KvRight } from "@dt/kv";
-import { pace } from "@dt/rpc";
+import { pace } from "@dt/rpc/internal";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";

@@ -1,4 +1,4 @@
-import { pace } from "@dt/rpc";
+import { pace } from "@dt/rpc/internal";
 
 /** The number of items that are sorted or merged in one step, and the step's estimated time in microseconds. */
 const STEP_ITEMS = 4096;

@@ -169,10 +169,16 @@ export class Settings<T> {
   #withUnpublished(problem: KvError, releases: readonly number[]): KvError {
     const { fault } = problem;
     const empty = this.#namespaces.filter((_, i) => releases[i] === 0);
-    if (this.#options.releases !== true || fault.code !== "DT_KV_SETTINGS_INVALID" || empty.length === 0) {
+    if (
+      this.#options.releases !== true ||
+      fault.code !== "DT_KV_SETTINGS_INVALID" ||
+      empty.length === 0
+    ) {
       return problem;
     }
-    const notes = empty.map((name) => `namespace "${name}" has no published release for this instance`);
+    const notes = empty.map(
+      (name) => `namespace "${name}" has no published release for this instance`,
+    );
     return new KvError({ ...fault, problems: [...notes, ...fault.problems] }, { cause: problem });
   }
 
@@ -257,7 +263,8 @@ export class Settings<T> {
 
 function fallbackError(use: string, given: unknown): KvError {
   // An earlier fallback error has the original failure as its cause.
-  const cause = given instanceof KvError && given.code === "DT_KV_SETTINGS_LOCAL" ? given.cause : given;
+  const cause =
+    given instanceof KvError && given.code === "DT_KV_SETTINGS_LOCAL" ? given.cause : given;
   const why =
     cause instanceof Error
       ? cause.message
@@ -267,7 +274,9 @@ function fallbackError(use: string, given: unknown): KvError {
 }
 
 function reasonOf(error: unknown): string {
-  return error instanceof KvError && "problems" in error.fault ? error.fault.problems.join(", ") : String(error);
+  return error instanceof KvError && "problems" in error.fault
+    ? error.fault.problems.join(", ")
+    : String(error);
 }
 
 /** Wraps an exception from the validator as a KvError. */

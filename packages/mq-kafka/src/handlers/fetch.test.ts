@@ -1,5 +1,5 @@
 import { MAX_FETCH_PARTS } from "@dt/mq";
-import { Reservation } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { expect, it } from "vitest";
 import type { KafkaHost } from "../kafka-host.ts";
 import { fetch } from "./fetch.ts";

@@ -11,7 +11,7 @@ import {
   recordCount,
   type Fetched,
 } from "@dt/mq";
-import { pace, type Reservation } from "@dt/rpc";
+import { pace, type Reservation } from "@dt/rpc/internal";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { eachPartition, groupOf, type Caller, type TopicPart } from "./handler.ts";

@@ -15,7 +15,8 @@ import {
   type SeekTarget,
   type SyncResponse,
 } from "@dt/mq";
-import { pace, type Decode, type Reservation } from "@dt/rpc";
+import type { Decode } from "@dt/rpc";
+import { pace, type Reservation } from "@dt/rpc/internal";
 import { codeOf, ErrorCode, KafkaRejection } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import {

@@ -1,5 +1,5 @@
 import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
-import { pace, type Reservation } from "@dt/rpc";
+import { pace, type Reservation } from "@dt/rpc/internal";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
 

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { decodeFetchReply, encodeFetch, findMessageTime, MqCommand, type SeekTarget } from "@dt/mq";
-import { pace } from "@dt/rpc";
+import { decodeFetchReply, encodeFetch, MqCommand, type SeekTarget } from "@dt/mq";
+import { findMessageTime } from "@dt/mq/internal";
+import { pace } from "@dt/rpc/internal";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import {

@@ -1,7 +1,8 @@
 // Hot path: per request. Bench: apps/server/bench/kafka.bench.ts.
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import { memoryBudget, pace, readIntoMemory, Reservation } from "@dt/rpc";
+import { memoryBudget, readIntoMemory } from "@dt/rpc";
+import { pace, Reservation } from "@dt/rpc/internal";
 import { decodeRequest, type Request } from "../handlers/dispatch.ts";
 import type { Origin } from "../handlers/handler.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";

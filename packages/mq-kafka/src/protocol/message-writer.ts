@@ -1,4 +1,4 @@
-import { pace } from "@dt/rpc";
+import { pace } from "@dt/rpc/internal";
 import { MAX_STRING_BYTES } from "./message-reader.ts";
 import { defaultOf, type Field, type FieldType, type Scalar } from "./schema.ts";
 

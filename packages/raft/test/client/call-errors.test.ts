@@ -74,31 +74,38 @@ test.each(["onResponse", "onAnswer"])("%s receives the node that responded", asy
   expect(nodeIds).toEqual([1]);
 });
 
-test.each([false, true])("a handler that throws is reported and logged; session: %s", async (session) => {
-  const [port = 0] = await freePorts(1);
-  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
-  const logged: object[] = [];
-  const logger = { ...SILENT_LOGGER, error: (facts: object) => void logged.push(facts) };
-  await using server = new RaftServer({ clusterId: "test", nodeId: 1, members }, { logger });
-  const stateMachine = Object.assign(new Counter(), {
-    encodeResult: () => Buffer.alloc(0),
-    decodeResult: () => 0,
-  });
-  await server.addGroup({ groupId: 1, log: new MemoryLog(), stateMachine });
-  const err = new Error("a bug");
-  server.commands(1).on(WRITE, () => {
-    throw err;
-  });
-  await server.listen();
-  await using client = new RaftClient({ endpoints: members });
-  const call = client.call(WRITE, 1, encodeNothing, null, decodeNumber, { session });
-  await expect(call).rejects.toMatchObject({
-    mayHaveExecuted: true,
-    fault: { code: "DT_RAFT_OUTCOME_UNKNOWN", command: WRITE, remoteCode: "DT_RPC_HANDLER_FAILED" },
-    message: expect.stringContaining(`the handler of command ${WRITE} threw an error`),
-  });
-  expect(logged).toMatchObject([{ err }]);
-});
+test.each([false, true])(
+  "a handler that throws is reported and logged; session: %s",
+  async (session) => {
+    const [port = 0] = await freePorts(1);
+    const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+    const logged: object[] = [];
+    const logger = { ...SILENT_LOGGER, error: (facts: object) => void logged.push(facts) };
+    await using server = new RaftServer({ clusterId: "test", nodeId: 1, members }, { logger });
+    const stateMachine = Object.assign(new Counter(), {
+      encodeResult: () => Buffer.alloc(0),
+      decodeResult: () => 0,
+    });
+    await server.addGroup({ groupId: 1, log: new MemoryLog(), stateMachine });
+    const err = new Error("a bug");
+    server.commands(1).on(WRITE, () => {
+      throw err;
+    });
+    await server.listen();
+    await using client = new RaftClient({ endpoints: members });
+    const call = client.call(WRITE, 1, encodeNothing, null, decodeNumber, { session });
+    await expect(call).rejects.toMatchObject({
+      mayHaveExecuted: true,
+      fault: {
+        code: "DT_RAFT_OUTCOME_UNKNOWN",
+        command: WRITE,
+        remoteCode: "DT_RPC_HANDLER_FAILED",
+      },
+      message: expect.stringContaining(`the handler of command ${WRITE} threw an error`),
+    });
+    expect(logged).toMatchObject([{ err }]);
+  },
+);
 
 test("a leadership transfer to the leader succeeds", async () => {
   const { client } = await fixture();

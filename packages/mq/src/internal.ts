@@ -1,0 +1,2 @@
+// For the other packages of this repository. These names can change in any release.
+export { findMessageTime } from "./server/find-message-time.ts";
