@@ -1,8 +1,9 @@
 import * as zlib from "node:zlib";
 import { MqError } from "../errors.ts";
 import { MAX_UNPACKED_BYTES } from "./layout.ts";
-import { readLz4 } from "./read-lz4.ts";
+import { LZ4_ID, readLz4, verifyLz4 } from "./read-lz4.ts";
 import { readSnappy } from "./read-snappy.ts";
+import { runSlices } from "./slices.ts";
 
 /** A compression codec for record batches. */
 export interface BatchCodec {
@@ -37,7 +38,7 @@ const BUILT_IN: readonly BatchCodec[] =
 /** Codecs that Kafka clients write. They are supported for decompression only. */
 const ONLY_READ: ReadonlyMap<number, BatchCodec["decompress"]> = new Map([
   [2, readSnappy],
-  [3, readLz4],
+  [LZ4_ID, readLz4],
 ]);
 
 /** The codecs available to a client: those built into Node.js and those the application provides. */
@@ -100,6 +101,9 @@ function verified(codec: BatchCodec): BatchCodec {
       if (isStandard === null) {
         try {
           builtInDecompress(id)?.(packed, records.length);
+          if (id === LZ4_ID && !runSlices(verifyLz4(packed, records))) {
+            throw new RangeError("the LZ4 frame has an invalid header or checksum");
+          }
           isStandard = true;
         } catch (error) {
           isStandard = false;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { readLz4 } from "./read-lz4.ts";
+import { readLz4, verifyLz4 } from "./read-lz4.ts";
 import { readSnappy } from "./read-snappy.ts";
+import { runSlices } from "./slices.ts";
 
 const TEXT =
   "abcabcabcabcabc and a long text that says abcabc, then zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz, again a long text that says nothing new";
@@ -55,4 +56,28 @@ test("decompresses the Snappy block framing of Java clients", () => {
   const blocks = Buffer.concat([head, withLength(SNAPPY), withLength(SNAPPY)]);
   expect(readSnappy(blocks, MAX_BYTES).toString()).toBe(TEXT + TEXT);
   expect(() => readSnappy(blocks, TEXT.length + 1)).toThrow(RangeError);
+});
+
+test("verifies every byte of an LZ4 frame with checksums", () => {
+  // Written by `lz4 -BX --content-size`.
+  const frame = Buffer.from(
+    "BCJNGHxAiwAAAAAAAAAfSAAAADhhYmMDAPIMIGFuZCBhIGxvbmcgdGV4dCB0aGF0IHNheXMgJwCPLCB0aGVuIHoBABd/LCBhZ2FpblYABLBub3RoaW5nIG5ld5nCaBcAAAAADSSLsw==",
+    "base64",
+  );
+  const isValid = (bytes: Buffer): boolean => {
+    let content: Buffer;
+    try {
+      content = readLz4(bytes, MAX_BYTES);
+    } catch {
+      return false;
+    }
+    return runSlices(verifyLz4(bytes, content));
+  };
+  expect([frame, LZ4].map(isValid)).toEqual([true, true]);
+  expect(isValid(Buffer.concat([frame, Buffer.of(0)]))).toBe(false);
+  for (let at = 0; at < frame.length; at++) {
+    const corrupt = Buffer.from(frame);
+    corrupt[at] = (corrupt[at] ?? 0) ^ 1;
+    expect([corrupt, frame.subarray(0, at)].map(isValid), `byte ${at}`).toEqual([false, false]);
+  }
 });

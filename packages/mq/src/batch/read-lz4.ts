@@ -1,9 +1,18 @@
 import { copyBack, copyPlain, OutputLimitError } from "./copy-back.ts";
 import { runSlices, SLICE_BYTES, type Slices } from "./slices.ts";
+import { xxhash32 } from "./xxhash32.ts";
 
+export const LZ4_ID = 3;
 const MAGIC = 0x184d2204;
 /** Flags in the byte after the magic number. */
 const Flag = { dictionary: 1, checksum: 4, size: 8, blockChecksum: 16 } as const;
+/** The version and the reserved bit of the flags, and their only valid value. */
+const FIXED_FLAGS = 0xc2;
+const VERSION_1 = 0x40;
+/** The valid values of the byte after the flags. */
+const BLOCK_SIZES: readonly number[] = [0x40, 0x50, 0x60, 0x70];
+/** Verifying a block takes about as long as this many more bytes. */
+const BLOCK_COST = 256;
 const STORED = 0x8000_0000;
 const MIN_MATCH = 4;
 /** A 4-bit length with this value continues in the following bytes. */
@@ -77,4 +86,44 @@ export function* lz4Slices(bytes: Buffer, maxBytes: number): Slices<Buffer> {
     }
     at = end + checksumBytes;
   }
+}
+
+/**
+ * Verifies the header, the checksums and the end of a frame that decompresses to `content`, as Kafka's clients do.
+ * `readLz4` does not verify them, so that batches stored by earlier versions stay readable.
+ */
+export function* verifyLz4(bytes: Buffer, content: Buffer): Slices<boolean> {
+  const flags = bytes.readUInt8(4);
+  const hasSize = (flags & Flag.size) !== 0;
+  let at = hasSize ? 14 : 6;
+  // A content size of 0 means that it is unknown.
+  const size = hasSize ? Number(bytes.readBigUInt64LE(6)) : 0;
+  if (
+    (flags & FIXED_FLAGS) !== VERSION_1 ||
+    !BLOCK_SIZES.includes(bytes.readUInt8(5)) ||
+    (size !== 0 && size !== content.length) ||
+    (((yield* xxhash32(bytes.subarray(4, at))) >>> 8) & 0xff) !== bytes.readUInt8(at++)
+  ) {
+    return false;
+  }
+  let cost = 0;
+  for (let head = bytes.readUInt32LE(at); head !== 0; head = bytes.readUInt32LE(at)) {
+    const start = at + 4;
+    at = start + (head & ~STORED);
+    cost += at - start + BLOCK_COST;
+    if ((flags & Flag.blockChecksum) !== 0) {
+      if ((yield* xxhash32(bytes.subarray(start, at))) !== bytes.readUInt32LE(at)) {
+        return false;
+      }
+      at += 4;
+    }
+    if (cost >= SLICE_BYTES) {
+      cost = 0;
+      yield;
+    }
+  }
+  at += 4;
+  return (flags & Flag.checksum) === 0
+    ? at === bytes.length
+    : at + 4 === bytes.length && (yield* xxhash32(content)) === bytes.readUInt32LE(at);
 }

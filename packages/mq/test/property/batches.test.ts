@@ -197,6 +197,14 @@ describe("a record batch", TIMEOUT, () => {
     );
   });
 
+  it("with a wrong LZ4 checksum is rejected, but stays readable if it was stored earlier", async () => {
+    const plain = batchOf([{ key: null, value: Buffer.from("a"), headers: {}, timestampMs: 1 }]);
+    // Byte 6 is the header checksum.
+    const batch = packedBatch(plain, 3, (all) => packLz4(all).fill(0, 6, 7));
+    expect(await validate(batch, 3)).toBe("DT_MQ_BATCH_MALFORMED");
+    expect(new MessageReader(SOURCE, batch, 0, new BatchCodecs()).next()).toHaveLength(1);
+  });
+
   it("with any header is either rejected with a code or has its stated record count", () => {
     fc.assert(
       fc.property(

@@ -1,10 +1,23 @@
 import { crc32c } from "@dt/codec";
 import { builtInDecompress } from "../../batch/compression.ts";
 import { readDueMs } from "../../batch/job-headers.ts";
-import { BatchField, codecOf, maxTimestamp, readInt64, writeInt64 } from "../../batch/layout.ts";
+import {
+  BATCH_HEADER_BYTES,
+  BatchField,
+  codecOf,
+  maxTimestamp,
+  readInt64,
+  recordCount,
+  writeInt64,
+} from "../../batch/layout.ts";
+import { LZ4_ID, verifyLz4 } from "../../batch/read-lz4.ts";
+import type { RecordCursor } from "../../batch/record-cursor.ts";
+import type { Slices } from "../../batch/slices.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
+import { walkRecords } from "../../batch/walk-records.ts";
 import type { RejectionCode } from "../../rejection.ts";
-import { visitRecords } from "../unpack.ts";
+import { runPaced } from "../resources.ts";
+import { unpack } from "../unpack.ts";
 
 const ZSTD_ID = 4;
 
@@ -17,12 +30,18 @@ export async function checkPacked(batch: Buffer): Promise<RejectionCode | number
     // Node.js before 22.15 has no zstd. The producers and consumers of such a broker may still have it.
     return 0;
   }
+  const unpacked = await unpack(batch);
+  if (typeof unpacked === "string") {
+    return unpacked;
+  }
+  const { records, release } = unpacked;
   let maxDelta = -Infinity;
   let dueMs = 0;
-  const rejection = await visitRecords(batch, (cursor) => {
+  const slices = checkRecords(batch, records, (cursor) => {
     maxDelta = Math.max(maxDelta, cursor.timestampDelta);
     dueMs = Math.max(dueMs, readDueMs(cursor));
   });
+  const rejection = await runPaced(slices, records.length).finally(release);
   const latestMs = readInt64(batch, BatchField.baseTimestamp) + maxDelta;
   if (rejection !== null || latestMs < 0) {
     return rejection ?? "DT_MQ_BATCH_MALFORMED";
@@ -35,4 +54,16 @@ export async function checkPacked(batch: Buffer): Promise<RejectionCode | number
     batch.writeUInt32BE(crc32c(batch, BatchField.attributes, batch.length), BatchField.crc);
   }
   return dueMs > Date.now() ? dueMs : 0;
+}
+
+function* checkRecords(
+  batch: Buffer,
+  records: Buffer,
+  visit: (cursor: RecordCursor) => void,
+): Slices<RejectionCode | null> {
+  const packed = batch.subarray(BATCH_HEADER_BYTES);
+  if (codecOf(batch, 0) === LZ4_ID && !(yield* verifyLz4(packed, records))) {
+    return "DT_MQ_BATCH_MALFORMED";
+  }
+  return yield* walkRecords(records, recordCount(batch, 0), visit);
 }
