@@ -407,7 +407,7 @@ async function offsetsOf(
   { peer, memory }: Caller,
 ): Promise<object> {
   try {
-    const found = await describe(host, groupId, memory);
+    const found = await describe(host, groupId, memory, namesOf(host, topics));
     // A recreated topic has a different raft group, where the old offset is meaningless.
     const positions = new Map(
       found?.positions.filter(([partition, position]) => {
@@ -440,11 +440,30 @@ async function offsetsOf(
   }
 }
 
-/** Returns null for an unknown group. Pass `memory` if the description is kept for the response. */
+/** Returns the names of the existing partitions, or undefined if the request is for all or too many. */
+function namesOf(host: KafkaHost, topics: WantedOffsets["topics"]): string[] | undefined {
+  if (
+    topics === null ||
+    topics.reduce((sum, { indexes }) => sum + indexes.length, 0) > COMMIT_POSITIONS
+  ) {
+    return undefined;
+  }
+  return topics.flatMap(({ name, indexes }) =>
+    indexes
+      .filter((index) => groupOf(host, name, index) !== null)
+      .map((index) => partitionName(name, index)),
+  );
+}
+
+/**
+ * Returns null for an unknown group. Pass `memory` if the description is kept for the response, and `partitions` if only
+ * their offsets are needed.
+ */
 async function describe(
   host: KafkaHost,
   group: string,
   memory?: Reservation,
+  partitions?: readonly string[],
 ): Promise<GroupDescription | null> {
   if (!isGroupId(group)) {
     return null;
@@ -454,7 +473,7 @@ async function describe(
     host,
     group,
     MqCommand.describeGroup,
-    { group },
+    { group, partitions },
     undefined,
     decode,
   );

@@ -91,6 +91,14 @@ function sizeOf({ protocols }: ClassicMember): number {
 export class ClassicGroup {
   readonly #host: ClassicHost;
   readonly #members = new Map<string, Present>();
+  /** The member id of each instance id. */
+  readonly #instances = new Map<string, string>();
+  /** The number of members that support each protocol. */
+  readonly #supporters = new Map<string, number>();
+  /** The members that have not joined the current rebalance yet. */
+  #absent = new Set<string>();
+  /** The size of all members. */
+  #bytes = 0;
   #phase: "stable" | "joining" | "sharing" = "stable";
   #generation: number;
   #protocolType: string;
@@ -107,13 +115,7 @@ export class ClassicGroup {
     this.#leaderId = stored?.leaderId ?? "";
     for (const { assignment, ...member } of stored?.members ?? []) {
       const lastSeenMs = host.nowMs();
-      this.#members.set(member.memberId, {
-        member,
-        lastSeenMs,
-        assignment,
-        join: null,
-        sync: null,
-      });
+      this.#set({ member, lastSeenMs, assignment, join: null, sync: null });
     }
   }
 
@@ -150,24 +152,21 @@ export class ClassicGroup {
       respond({ ...this.#rejection(ClassicError.inconsistentProtocol), memberId });
       return;
     }
-    let bytes = sizeOf(member);
-    for (const { member: other } of this.#members.values()) {
-      const isSame =
-        other.memberId === memberId || (instanceId !== "" && other.instanceId === instanceId);
-      bytes += isSame ? 0 : sizeOf(other);
+    const holder = this.#members.get(this.#instances.get(instanceId) ?? memberId);
+    let bytes = this.#bytes + sizeOf(member);
+    for (const replaced of new Set([before, holder])) {
+      bytes -= replaced === undefined ? 0 : sizeOf(replaced.member);
     }
     if (bytes > MAX_GROUP_BYTES) {
       respond({ ...this.#rejection(ClassicError.groupTooLarge), memberId });
       return;
     }
-    const replacedId =
-      (instanceId === "" ? undefined : this.#replace(instanceId, memberId)) ??
-      before?.member.replacedId;
+    const replacedId = this.#replace(instanceId, memberId) ?? before?.member.replacedId;
     before?.join?.({ ...this.#rejection(ClassicError.rebalancing), memberId });
     this.#protocolType = protocolType;
     const wasEmpty = this.isEmpty;
     const lastSeenMs = this.#host.nowMs();
-    this.#members.set(memberId, {
+    this.#set({
       member: replacedId === undefined ? member : { ...member, replacedId },
       lastSeenMs,
       assignment: "",
@@ -175,7 +174,8 @@ export class ClassicGroup {
       sync: null,
     });
     this.#rebalance(wasEmpty ? GATHER_MS : null);
-    this.tick();
+    this.#absent.delete(memberId);
+    this.#completeIfDue();
   }
 
   sync(
@@ -219,11 +219,7 @@ export class ClassicGroup {
    * once that is in the log, so that the group can then be deleted.
    */
   leave(memberId: string, instanceId: string, respond: (error: ClassicError) => void): void {
-    const id =
-      memberId === ""
-        ? [...this.#members.values()].find(({ member }) => member.instanceId === instanceId)?.member
-            .memberId
-        : memberId;
+    const id = memberId === "" ? this.#instances.get(instanceId) : memberId;
     if (id === undefined || !this.#members.has(id)) {
       respond(ClassicError.unknownMember);
       return;
@@ -240,12 +236,16 @@ export class ClassicGroup {
         this.#remove(id);
       }
     }
+    this.#completeIfDue();
+  }
+
+  #completeIfDue(): void {
     if (this.#phase !== "joining") {
       return;
     }
-    const isComplete = [...this.#members.values()].every(({ join }) => join !== null);
+    const isComplete = this.#absent.size === 0;
     const isGathering = this.#generation === 0 || this.#leaderId === "";
-    if ((isComplete && !isGathering) || nowMs >= this.#joinUntilMs) {
+    if ((isComplete && !isGathering) || this.#host.nowMs() >= this.#joinUntilMs) {
       this.#complete();
     }
   }
@@ -284,22 +284,58 @@ export class ClassicGroup {
 
   /** Whether the member supports a protocol that all other members support. */
   #isShared({ memberId, protocols }: ClassicMember): boolean {
-    const others = [...this.#members.values()].filter(({ member }) => member.memberId !== memberId);
-    return protocols.some(([name]) =>
-      others.every(({ member }) => member.protocols.some(([each]) => each === name)),
+    const before = this.#members.get(memberId)?.member;
+    const own = new Set(before?.protocols.map(([name]) => name));
+    const otherCount = this.#members.size - Number(before !== undefined);
+    return protocols.some(
+      ([name]) => (this.#supporters.get(name) ?? 0) - Number(own.has(name)) === otherCount,
     );
   }
 
   /** A returning static member replaces its previous incarnation. Returns the replaced member id. */
   #replace(instanceId: string, memberId: string): string | undefined {
-    for (const [id, { member }] of this.#members) {
-      if (member.instanceId === instanceId && id !== memberId) {
-        this.#rejectWaiting(id, ClassicError.fencedInstance);
-        this.#members.delete(id);
-        return id;
+    const id = this.#instances.get(instanceId);
+    if (id === undefined || id === memberId) {
+      return undefined;
+    }
+    this.#rejectWaiting(id, ClassicError.fencedInstance);
+    this.#delete(id);
+    return id;
+  }
+
+  /** Adds or updates a member. */
+  #set(present: Present): void {
+    const { member } = present;
+    this.#count(this.#members.get(member.memberId)?.member, -1);
+    this.#count(member, 1);
+    this.#members.set(member.memberId, present);
+  }
+
+  #delete(id: string): void {
+    this.#count(this.#members.get(id)?.member, -1);
+    this.#members.delete(id);
+    this.#absent.delete(id);
+  }
+
+  /** Adds a member to the totals or subtracts it, so that a join does not visit the other members. */
+  #count(member: ClassicMember | undefined, step: 1 | -1): void {
+    if (member === undefined) {
+      return;
+    }
+    this.#bytes += step * sizeOf(member);
+    for (const name of new Set(member.protocols.map(([each]) => each))) {
+      const count = (this.#supporters.get(name) ?? 0) + step;
+      if (count === 0) {
+        this.#supporters.delete(name);
+      } else {
+        this.#supporters.set(name, count);
       }
     }
-    return undefined;
+    if (step < 0) {
+      this.#instances.delete(member.instanceId);
+    } else if (member.instanceId !== "") {
+      this.#instances.set(member.instanceId, member.memberId);
+    }
   }
 
   #rejectWaiting(id: string, error: ClassicError): void {
@@ -315,7 +351,7 @@ export class ClassicGroup {
 
   #remove(id: string, then: () => void = () => {}): void {
     this.#rejectWaiting(id, ClassicError.unknownMember);
-    this.#members.delete(id);
+    this.#delete(id);
     if (this.isEmpty) {
       this.#leaderId = "";
       this.#generation++;
@@ -337,6 +373,7 @@ export class ClassicGroup {
     }
     if (this.#phase !== "joining") {
       this.#phase = "joining";
+      this.#absent = new Set(this.#members.keys());
       const timeouts = Array.from(
         this.#members.values(),
         ({ member }) => member.rebalanceTimeoutMs,
@@ -348,7 +385,7 @@ export class ClassicGroup {
   #complete(): void {
     for (const [id, { join }] of this.#members) {
       if (join === null) {
-        this.#members.delete(id);
+        this.#delete(id);
       }
     }
     const [first] = this.#members.keys();

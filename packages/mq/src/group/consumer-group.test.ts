@@ -92,3 +92,23 @@ it("never lets two members read one partition, and leaves no partition unassigne
   }
   expect(moved).toBeGreaterThan(0);
 });
+
+it("reports a member's shares as current only while they are unchanged", () => {
+  let keptCount = 0;
+  for (let seed = 1; seed <= 20; seed++) {
+    const members = new Members(seed);
+    const { group } = members;
+    for (let step = 0; step < STEPS; step++) {
+      const { version } = group;
+      const before = [...group.members.keys()].map((id) => [id, group.sharesOf(id)] as const);
+      members.step();
+      const restored = new ConsumerGroup(group.toStored());
+      for (const [id, shares] of before.filter(([each]) => group.isCurrent(each, version))) {
+        expect(restored.sharesOf(id), `seed ${seed}, step ${step}`).toEqual(shares);
+        keptCount += Number(group.version > version);
+      }
+    }
+  }
+  // A change must not wake the members that it does not affect.
+  expect(keptCount).toBeGreaterThan(1000);
+});

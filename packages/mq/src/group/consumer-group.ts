@@ -1,5 +1,6 @@
-import { assign, subscriptionsOf, type PartitionName } from "./assign.ts";
+import { Assignment, namesIn, type PartitionName } from "./assign.ts";
 import type { ClassicGeneration } from "./classic-group.ts";
+import { matcherOf } from "./topic-names.ts";
 
 const FORGET_AFTER_MS = 7 * 24 * 3_600_000;
 
@@ -40,10 +41,13 @@ export interface GroupPosition {
   readonly groupId?: number;
 }
 
-/** The partitions that a member holds and those it must release. */
-interface MemberShares {
-  readonly held: PartitionName[];
-  readonly revoked: PartitionName[];
+/** The partitions that one member owns. */
+interface Ownership {
+  readonly partitions: Set<PartitionName>;
+  /** The group's version when the member's shares last changed, or a later one. */
+  changedAt: number;
+  /** Computed on demand. Null after a change. */
+  shares: Pick<Shares, "held" | "revoked"> | null;
 }
 
 /** A consumer group as stored in snapshots. */
@@ -80,8 +84,11 @@ export class ConsumerGroup {
   forgetAfterMs: number;
   /** The state of a group that uses client-side assignment. */
   classic: ClassicGeneration | null;
-  /** Computed on demand. Null after a change. */
-  #shares: Map<string, MemberShares> | null = null;
+  /** `#owners` by member. */
+  readonly #ownerships = new Map<string, Ownership>();
+  /** Updates `#target` in place. Null until the first change of members or topics. */
+  #assignment: Assignment | null = null;
+  /** Computed on demand. Null after a change of subscriptions. */
   #wantedNames: ReadonlySet<string> | null = null;
 
   constructor(stored: StoredGroup | null = null) {
@@ -94,6 +101,8 @@ export class ConsumerGroup {
     this.usedMs = stored?.usedMs ?? 0;
     this.forgetAfterMs = stored?.forgetAfterMs ?? FORGET_AFTER_MS;
     this.classic = stored?.classic ?? null;
+    this.members.forEach((_, id) => this.#markChanged(id));
+    this.#owners.forEach((id, name) => this.#markChanged(id).partitions.add(name));
   }
 
   get hasMembers(): boolean {
@@ -106,11 +115,7 @@ export class ConsumerGroup {
 
   /** The topic names and patterns that the members subscribe to. */
   get wantedNames(): ReadonlySet<string> {
-    if (this.#wantedNames === null) {
-      const lists = Array.from(this.members.values(), ({ topics }) => topics);
-      const distinct = new Map(subscriptionsOf(lists).map((each, at) => [each, lists[at] ?? []]));
-      this.#wantedNames = new Set([...distinct.values()].flat());
-    }
+    this.#wantedNames ??= namesIn(Array.from(this.members.values(), ({ topics }) => topics));
     return this.#wantedNames;
   }
 
@@ -126,15 +131,24 @@ export class ConsumerGroup {
   }
 
   sharesOf(memberId: string): Pick<Shares, "held" | "revoked"> {
-    if (this.#shares === null) {
-      this.#shares = new Map();
-      for (const [name, id] of this.#owners) {
-        const shares = this.#shares.get(id) ?? { held: [], revoked: [] };
-        this.#shares.set(id, shares);
-        (this.#target.get(name) === id ? shares.held : shares.revoked).push(name);
-      }
+    const ownership = this.#ownerships.get(memberId);
+    if (ownership === undefined) {
+      return { held: [], revoked: [] };
     }
-    return this.#shares.get(memberId) ?? { held: [], revoked: [] };
+    if (ownership.shares === null) {
+      const shares = { held: [] as PartitionName[], revoked: [] as PartitionName[] };
+      for (const name of ownership.partitions) {
+        (this.#target.get(name) === memberId ? shares.held : shares.revoked).push(name);
+      }
+      ownership.shares = shares;
+    }
+    return ownership.shares;
+  }
+
+  /** Whether the shares that a member received at `version` are still current. False for a non-member. */
+  isCurrent(memberId: string, version: number): boolean {
+    const changedAt = this.#ownerships.get(memberId)?.changedAt ?? Infinity;
+    return version >= changedAt && version <= this.version;
   }
 
   /** A returning static member replaces its previous incarnation and takes over its partitions immediately. */
@@ -145,22 +159,31 @@ export class ConsumerGroup {
         ? undefined
         : [...this.members.values()].find((each) => each.instanceId === instanceId);
     const isOther = before !== undefined && before.memberId !== memberId;
+    const isNew = !isOther && !this.members.has(memberId);
+    this.version++;
+    const { partitions } = this.#markChanged(memberId);
     if (isOther) {
-      this.members.delete(before.memberId);
-      for (const part of [this.#owners, this.#target]) {
-        part.forEach((id, name) => id === before.memberId && part.set(name, memberId));
+      for (const name of this.#removeMember(before.memberId)) {
+        this.#owners.set(name, memberId);
+        partitions.add(name);
       }
+      this.#target.forEach(
+        (id, name) => id === before.memberId && this.#target.set(name, memberId),
+      );
     }
     const replacedId = isOther ? before.memberId : before?.replacedId;
     this.members.set(memberId, replacedId === undefined ? member : { ...member, replacedId });
     this.forgetAfterMs = member.forgetAfterMs ?? FORGET_AFTER_MS;
-    this.share(topics);
+    const moved =
+      isNew && this.#hasTopics(topics) ? this.#assignment?.add(memberId, member.topics) : null;
+    this.#move(moved ?? this.#reassign(topics));
   }
 
   leave(memberId: string): void {
-    this.members.delete(memberId);
-    this.#owners.forEach((id, name) => id === memberId && this.#owners.delete(name));
-    this.share(this.#topics);
+    this.version++;
+    const freed = this.#removeMember(memberId);
+    this.#move(this.#assignment?.remove(memberId) ?? this.#reassign(this.#topics));
+    freed.forEach((name) => this.#grant(name));
   }
 
   /** Records that a member has stopped reading these partitions. */
@@ -168,21 +191,16 @@ export class ConsumerGroup {
     for (const name of names) {
       if (this.#owners.get(name) === memberId && this.#target.get(name) !== memberId) {
         this.#owners.delete(name);
+        this.#grant(name);
+        this.#markChanged(memberId).partitions.delete(name);
       }
     }
-    this.#grant();
   }
 
-  /** Recomputes the target assignment after members or topics have changed. */
+  /** Recomputes the target assignment after the topics have changed. */
   share(topics: ReadonlyMap<string, number>): void {
-    const wanted = new Map([...this.members].map(([id, member]) => [id, member.topics]));
-    const subscriptions = [...new Set(subscriptionsOf(wanted.values()))];
-    const isWanted = (topic: string): boolean => subscriptions.some((wants) => wants(topic));
-    this.#wantedNames = null;
-    this.#topics = new Map([...topics].filter(([topic]) => isWanted(topic)));
-    this.#target = assign(this.#topics, wanted, this.#target);
     this.version++;
-    this.#grant();
+    this.#move(this.#reassign(topics));
   }
 
   toStored(): StoredGroup {
@@ -199,14 +217,66 @@ export class ConsumerGroup {
     };
   }
 
-  /** Gives each unowned partition to its target member. */
-  #grant(): void {
-    this.#shares = null;
-    for (const [name, id] of this.#target) {
-      if (!this.#owners.has(name)) {
-        this.#owners.set(name, id);
-        this.version++;
+  /** Returns the partitions that the member owned. */
+  #removeMember(memberId: string): PartitionName[] {
+    const freed = [...(this.#ownerships.get(memberId)?.partitions ?? [])];
+    freed.forEach((name) => this.#owners.delete(name));
+    this.#ownerships.delete(memberId);
+    this.members.delete(memberId);
+    return freed;
+  }
+
+  /** The order counts too, because the assignment depends on it. */
+  #hasTopics(topics: ReadonlyMap<string, number>): boolean {
+    const known = [...this.#topics];
+    return (
+      topics.size === known.length &&
+      [...topics].every(([name, count], at) => known[at]?.[0] === name && known[at][1] === count)
+    );
+  }
+
+  /** Computes the whole target assignment. Returns the partitions whose target has changed. */
+  #reassign(topics: ReadonlyMap<string, number>): PartitionName[] {
+    const wanted = new Map([...this.members].map(([id, member]) => [id, member.topics]));
+    const before = this.#target;
+    this.#wantedNames = null;
+    const isWanted = matcherOf([...this.wantedNames]);
+    this.#topics = new Map([...topics].filter(([topic]) => isWanted(topic)));
+    this.#assignment = new Assignment(this.#topics, wanted, before);
+    const { target } = this.#assignment;
+    this.#target = target;
+    return [
+      ...[...target.keys()].filter((name) => target.get(name) !== before.get(name)),
+      ...[...before.keys()].filter((name) => !target.has(name)),
+    ];
+  }
+
+  /** Applies new targets. A partition that has an owner is revoked, or its revocation is canceled. */
+  #move(names: readonly PartitionName[]): void {
+    for (const name of names) {
+      const owner = this.#owners.get(name);
+      if (owner === undefined) {
+        this.#grant(name);
+      } else {
+        this.#markChanged(owner);
       }
     }
+  }
+
+  /** Gives a partition to its target member, unless it has an owner. */
+  #grant(name: PartitionName): void {
+    const id = this.#target.get(name);
+    if (id !== undefined && !this.#owners.has(name)) {
+      this.#owners.set(name, id);
+      this.version++;
+      this.#markChanged(id).partitions.add(name);
+    }
+  }
+
+  #markChanged(memberId: string): Ownership {
+    const partitions = this.#ownerships.get(memberId)?.partitions ?? new Set();
+    const ownership = { partitions, changedAt: this.version, shares: null };
+    this.#ownerships.set(memberId, ownership);
+    return ownership;
   }
 }

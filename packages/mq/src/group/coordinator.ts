@@ -56,7 +56,7 @@ const TICK_MS = 100;
 const RELEASE_MS = 60_000;
 /** The retry interval for expiring a group that only this node's clock considers old. */
 const FORGET_AGAIN_MS = 60_000;
-/** Each of these entries recomputes a group's assignment, so only a few are in flight and applied in one turn. */
+/** Each of these entries may recompute a group's assignment, so only a few are in flight and applied in one turn. */
 const REBALANCING: ReadonlySet<GroupChange["kind"]> = new Set(["join", "leave", "topics"]);
 const MAX_REBALANCES = 4;
 
@@ -173,14 +173,19 @@ export class Coordinator {
         fail: (error) => failRequest(request, error),
       }),
     );
-    on("describeGroup", (request, { group }: DescribeRequest) =>
+    on("describeGroup", (request, { group, partitions }: DescribeRequest) =>
       this.#group.read({
         ready: () => {
           if (group === "") {
             const all = this.#describe(group).filter((each) => this.#isOpen(request, each));
             request.reply(encodeJson, all);
           } else if (this.#allows(request, this.#topicsOf(group))) {
-            request.reply(encodeJson, this.#describe(group));
+            request.reply(
+              encodeJson,
+              partitions === undefined
+                ? this.#describe(group)
+                : this.#describePositions(group, partitions),
+            );
           }
         },
         fail: (error) => failRequest(request, error),
@@ -319,12 +324,12 @@ export class Coordinator {
   #respond({ request, heartbeat, endMs }: Waiting, nowMs: number): boolean {
     const { group, memberId, version } = heartbeat;
     const known = this.#find(group);
+    if (nowMs < endMs && known?.isCurrent(memberId, version) === true) {
+      return false;
+    }
     if (known?.members.has(memberId) !== true) {
       rejectRequest(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
       return true;
-    }
-    if (known.version === version && nowMs < endMs) {
-      return false;
     }
     this.#touch(group, memberId);
     request.reply(encodeJson, this.#sharesOf(group, memberId));
@@ -432,12 +437,32 @@ export class Coordinator {
               const { held, revoked } = known.sharesOf(member.memberId);
               return { ...member, partitions: [...held, ...revoked] };
             }),
-            positions: [...known.positions].filter(
-              ([partition, { groupId }]) =>
-                groupId === undefined || groupId === (this.#groupOf(partition) ?? groupId),
-            ),
+            positions: this.#positionsOf(known, known.positions.keys()),
             classic: this.#describeClassic(name),
           };
+    });
+  }
+
+  #describePositions(
+    group: string,
+    partitions: readonly PartitionName[],
+  ): readonly GroupDescription[] {
+    const known = this.#find(group);
+    return known === null
+      ? []
+      : [{ group, members: [], positions: this.#positionsOf(known, partitions), classic: null }];
+  }
+
+  /** Omits the offsets that were committed before a topic was recreated. */
+  #positionsOf(
+    known: ConsumerGroup,
+    names: Iterable<PartitionName>,
+  ): GroupDescription["positions"] {
+    return [...new Set(names)].flatMap((name) => {
+      const position = known.positions.get(name);
+      const groupId = position?.groupId;
+      const isValid = groupId === undefined || groupId === (this.#groupOf(name) ?? groupId);
+      return position !== undefined && isValid ? [[name, position] as const] : [];
     });
   }
 

@@ -2,7 +2,7 @@ import { isCount, isRecord } from "@dt/codec/internal";
 import { readJson } from "./group-request.ts";
 
 const MAX_NAME = 249;
-const MAX_POSITIONS = 10_000;
+export const MAX_POSITIONS = 10_000;
 const MAX_TOPICS = 1000;
 /** Twice the JSON values of the largest commit. Parsing takes time for each value, however short it is. */
 const MAX_VALUES = 200_000;
@@ -22,7 +22,8 @@ const CHECKS: Readonly<Record<string, (message: Fields) => boolean>> = {
   leave: ({ group, memberId }) => isName(group) && isName(memberId),
   commit: ({ group, memberId, positions }) =>
     isName(group) && isText(memberId) && isList(positions, MAX_POSITIONS, isPosition),
-  describeGroup: ({ group }) => isText(group),
+  describeGroup: ({ group, partitions = [] }) =>
+    isText(group) && isList(partitions, MAX_POSITIONS, isPartition),
   deleteGroup: ({ group }) => isName(group),
   classic: (message) => {
     const { ask, group, member, memberId, instanceId, generation, assignments } = message;

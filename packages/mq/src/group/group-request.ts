@@ -12,7 +12,7 @@ import type { GroupMember, GroupPosition } from "./consumer-group.ts";
 export interface HeartbeatRequest {
   readonly group: string;
   readonly memberId: string;
-  /** The assignment version that the member has. The coordinator responds as soon as it changes. */
+  /** The assignment version that the member has. The coordinator responds as soon as the member's shares change. */
   readonly version: number;
   /** The partitions that the member has released. */
   readonly released: readonly PartitionName[];
@@ -36,6 +36,8 @@ export interface CommitReply {
 export interface DescribeRequest {
   /** Empty to describe all groups. */
   readonly group: string;
+  /** Limits the description of one group to the offsets of these partitions. Earlier versions ignore it. */
+  readonly partitions?: readonly PartitionName[] | undefined;
 }
 
 export interface DeleteRequest {

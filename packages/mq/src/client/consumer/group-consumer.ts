@@ -10,6 +10,7 @@ import { decodeOffset } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
 import { partitionName, readPartitionName, type PartitionName } from "../../group/assign.ts";
 import type { GroupPosition } from "../../group/consumer-group.ts";
+import { MAX_POSITIONS } from "../../group/group-check.ts";
 import {
   decodeJson,
   encodeJson,
@@ -567,7 +568,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   /** Resolves when the start positions are committed, with the partitions that this member still owns. */
   async #openParts(names: readonly PartitionName[]): Promise<AssignedPartition[]> {
-    const committed = await this.#committed();
+    const own = await this.#committed(names.length <= MAX_POSITIONS ? names : undefined);
+    const committed = this.#start.canResolve(names, own) ? own : await this.#committed();
     const opened = await Promise.all(names.map((name) => this.#openPart(name, committed)));
     const parts = opened.filter((part) => part !== null);
     const rejected = await this.#commit(parts);
@@ -635,10 +637,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     }
   }
 
-  async #committed(): Promise<ReadonlyMap<PartitionName, GroupPosition>> {
+  /** Returns the offsets of at least `partitions`, or of all partitions. */
+  async #committed(
+    partitions?: readonly PartitionName[],
+  ): Promise<ReadonlyMap<PartitionName, GroupPosition>> {
     const { group } = this;
     const decode = decodeJson<readonly GroupDescription[]>;
-    const [found] = await this.#call(MqCommand.describeGroup, { group }, decode);
+    const [found] = await this.#call(MqCommand.describeGroup, { group, partitions }, decode);
     return new Map(found?.positions);
   }
 
