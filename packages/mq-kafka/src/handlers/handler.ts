@@ -2,6 +2,7 @@ import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
 import { pace, type Reservation } from "@dt/rpc/internal";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
+import type { PartitionWriter } from "./partition-writer.ts";
 
 /** The source of a request. */
 export interface Origin {
@@ -13,6 +14,8 @@ export interface Origin {
   readonly closed: AbortSignal;
   /** Holds the memory of the response until it is sent. */
   readonly memory: Reservation;
+  /** The connection's writers that have batches in progress, by raft group. */
+  readonly writers: Map<number, PartitionWriter>;
 }
 
 /** The sender of a request. */

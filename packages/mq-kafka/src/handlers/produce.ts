@@ -1,10 +1,8 @@
 // Hot path: per batch. Bench: apps/bench mq.
-import { decodeOffset, MqCommand } from "@dt/mq";
-import { RaftError } from "@dt/raft";
-import type { ByteWriter } from "@dt/rpc";
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import { groupOf, mapPaced, type Caller, type TopicPart } from "./handler.ts";
+import { PartitionWriter } from "./partition-writer.ts";
 
 interface ProduceRequest {
   readonly transactionalId?: string | null;
@@ -43,7 +41,7 @@ const WIDTH = 1024;
 export async function produce(
   host: KafkaHost,
   request: ProduceRequest,
-  { peer }: Caller,
+  { peer, writers }: Caller,
 ): Promise<object | null> {
   const { topics, transactionalId } = request;
   const timeoutMs = Math.max(1, request.timeoutMs);
@@ -70,21 +68,25 @@ export async function produce(
     });
     return { name, partitions: results };
   });
-  await mapPaced(writes, (write) => store(host, write, timeoutMs), WIDTH);
+  await mapPaced(writes, (write) => store(host, writers, write, timeoutMs), WIDTH);
   return request.acks === 0 ? null : { responses };
 }
 
 /** Stores one batch and updates the result of its partition, which reports the first failure. */
 async function store(
   host: KafkaHost,
+  writers: Caller["writers"],
   { groupId, batch, result, isFirst }: Write,
   timeoutMs: number,
 ): Promise<void> {
   if (result.errorCode !== ErrorCode.none) {
     return;
   }
+  const writer =
+    writers.get(groupId) ?? new PartitionWriter(host, groupId, () => writers.delete(groupId));
+  writers.set(groupId, writer);
   try {
-    const offset = await storeBatch(host, groupId, batch, timeoutMs);
+    const offset = await writer.write(batch, timeoutMs);
     if (isFirst && result.errorCode === ErrorCode.none) {
       result.baseOffset = offset;
       result.logStartOffset = host.partitions.startOffset(groupId) ?? -1;
@@ -94,33 +96,6 @@ async function store(
       Object.assign(result, resultOf(result.index, codeOf(error)));
     }
   }
-}
-
-/** Stores the batch locally if this node is the leader, and forwards it otherwise. */
-async function storeBatch(
-  host: KafkaHost,
-  groupId: number,
-  batch: Buffer,
-  timeoutMs: number,
-): Promise<number> {
-  try {
-    const stored = host.partitions.produce(groupId, batch, timeoutMs);
-    if (stored !== null) {
-      return await stored;
-    }
-  } catch (error) {
-    // Leadership has moved, or the node is temporarily overloaded.
-    if (!(error instanceof RaftError) || error.mayHaveExecuted) {
-      throw error;
-    }
-  }
-  return host.channel.call(MqCommand.produce, groupId, encodeBatch, batch, decodeOffset, {
-    timeoutMs,
-  });
-}
-
-function encodeBatch(writer: ByteWriter, batch: Buffer): void {
-  writer.bytes(batch);
 }
 
 /** Splits records into batches. Clients usually send one per partition, but may send several. */

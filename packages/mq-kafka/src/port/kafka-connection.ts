@@ -38,6 +38,7 @@ export class KafkaConnection {
   readonly #onError: (error: Error) => void;
   readonly #login: KafkaLogin;
   readonly #closed = new AbortController();
+  readonly #writers: Origin["writers"] = new Map();
   readonly #received = new ReceivedBytes();
   /** Covers the partial request, the queued ones and those in progress. */
   readonly #requestMemory = new Reservation("requests");
@@ -171,6 +172,7 @@ export class KafkaConnection {
       turn: before,
       closed: this.#closed.signal,
       memory,
+      writers: this.#writers,
     });
     // A failure is handled below, in request order.
     response.catch(() => {});
