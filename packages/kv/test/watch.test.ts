@@ -450,3 +450,19 @@ it("is rejected at maxWatches until another watch ends", async () => {
   first.close();
   await client.watch("c");
 });
+
+it("notifies thousands of watches of one write over several turns, each in order", async () => {
+  const watches = await Promise.all(Array.from({ length: 2500 }, () => kv.watch("crowded")));
+  onTestFinished(() => watches.forEach((watch) => watch.close()));
+  let count = 0;
+  const firsts = watches.map((watch) => watch.next().finally(() => count++));
+  const countInTurn = Promise.race(firsts).then(
+    () => new Promise<number>((resolve) => void process.nextTick(() => resolve(count))),
+  );
+  const revisions = await Promise.all([kv.put("crowded", "1"), kv.put("crowded", "2")]);
+  expect(await countInTurn).toBeLessThan(watches.length);
+  for (const [at, watch] of watches.entries()) {
+    const changes = [await firsts[at], await watch.next()];
+    expect(changes.map((change) => change?.value?.revision)).toEqual(revisions);
+  }
+});

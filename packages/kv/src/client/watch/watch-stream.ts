@@ -1,4 +1,5 @@
 // Hot path: `onEvent`, per event. Bench: bench/watch.bench.ts. No closures.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { asError } from "@dt/codec/internal";
 import type { Responses } from "@dt/rpc";
 import {
@@ -16,6 +17,9 @@ import { watchFailure } from "./watch-failure.ts";
 
 /** Delay before retrying a watch that the server does not support yet. */
 const RETRY_MS = 100;
+/** The most watches that one message notifies in one turn of the event loop. */
+const TURN_WATCHES = 1000;
+const NO_WATCHES: readonly OpenWatch[] = [];
 
 /** Opens the stream and reopens it after each failure. `request` supplies the messages for each attempt. */
 export type OpenStream = (request: () => AsyncIterable<readonly WatchOp[]>) => Responses<Buffer>;
@@ -35,6 +39,8 @@ export class WatchStream implements WatchSink {
   #parts: Buffer[] = [];
   /** All joined watches have received their changes up to this revision. */
   #bookmark = 0;
+  /** The bookmark of the current message, or 0. */
+  #dueBookmark = 0;
 
   constructor(open: OpenStream) {
     this.#open = open;
@@ -106,11 +112,7 @@ export class WatchStream implements WatchSink {
 
   onBookmark(revision: number): void {
     this.#bookmark = Math.max(this.#bookmark, revision);
-    for (const watch of this.#watches.values()) {
-      if (watch.hasJoined && watch.plan.wantsBookmarks) {
-        this.#mark(watch, revision);
-      }
-    }
+    this.#dueBookmark = revision;
   }
 
   onEnded(id: number, rejection: number, oldestRevision: number): void {
@@ -152,7 +154,10 @@ export class WatchStream implements WatchSink {
     let error: unknown = null;
     try {
       for await (const message of responses) {
-        this.#take(message);
+        const notifying = this.#take(message);
+        if (notifying !== null) {
+          await notifying;
+        }
       }
     } catch (cause) {
       error = cause;
@@ -163,11 +168,12 @@ export class WatchStream implements WatchSink {
     }
   }
 
-  #take(message: Buffer): void {
+  /** Returns a promise if the readers are notified over several turns. The next message must wait for it. */
+  #take(message: Buffer): Promise<void> | null {
     const flags = message[0] ?? 0;
     this.#parts.push(message);
     if ((flags & MESSAGE_TORN) !== 0) {
-      return;
+      return null;
     }
     const parts = this.#parts;
     this.#parts = [];
@@ -178,19 +184,51 @@ export class WatchStream implements WatchSink {
     } catch (cause) {
       throw new KvError({ code: "DT_KV_BAD_REPLY" }, { cause });
     }
-    if ((flags & MESSAGE_OPEN) === 0) {
-      this.#flush();
-    }
+    const bookmark = this.#dueBookmark;
+    this.#dueBookmark = 0;
+    const isComplete = (flags & MESSAGE_OPEN) === 0;
+    const touched = isComplete ? this.#touched : NO_WATCHES;
+    this.#touched = isComplete ? [] : this.#touched;
+    return this.#notify(
+      touched,
+      bookmark === 0 ? NO_WATCHES : [...this.#watches.values()],
+      bookmark,
+    );
   }
 
-  #flush(): void {
-    const touched = this.#touched;
-    this.#touched = [];
-    for (const watch of touched) {
-      if (!watch.isPaused && !watch.flush()) {
-        this.#pause(watch);
+  /** Delivers the pending changes of `touched`, and then the bookmark to those of `marked` that want it. */
+  #notify(
+    touched: readonly OpenWatch[],
+    marked: readonly OpenWatch[],
+    bookmark: number,
+    start: number = 0,
+  ): Promise<void> | null {
+    const count = touched.length + marked.length;
+    const end = Math.min(count, start + TURN_WATCHES);
+    for (let at = start; at < end; at++) {
+      if (at < touched.length) {
+        const watch = touched[at] as OpenWatch;
+        if (!watch.isPaused && !watch.flush()) {
+          this.#pause(watch);
+        }
+      } else {
+        const watch = marked[at - touched.length] as OpenWatch;
+        if (watch.hasJoined && watch.plan.wantsBookmarks && this.#watches.get(watch.id) === watch) {
+          this.#mark(watch, bookmark);
+        }
       }
     }
+    return end < count ? this.#notifyLater(touched, marked, bookmark, end) : null;
+  }
+
+  async #notifyLater(
+    touched: readonly OpenWatch[],
+    marked: readonly OpenWatch[],
+    bookmark: number,
+    start: number,
+  ): Promise<void> {
+    await nextTurn();
+    await this.#notify(touched, marked, bookmark, start);
   }
 
   #mark(watch: OpenWatch, revision: number): void {
