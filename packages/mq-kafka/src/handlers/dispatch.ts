@@ -23,9 +23,10 @@ import { alterQuotas, describeQuotas } from "./quotas.ts";
 import { createTopics, deleteTopics, initProducerId, listOffsets, metadata } from "./topics.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { Apis, findApi, type Api, type ApiName } from "../protocol/apis.ts";
-import { MessageReader } from "../protocol/message-reader.ts";
+import { MAX_ELEMENTS, MessageReader } from "../protocol/message-reader.ts";
 import { MessageWriter } from "../protocol/message-writer.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
+import type { Field } from "../protocol/schema.ts";
 
 const HANDLERS: Readonly<Record<ApiName, Handler>> = {
   produce,
@@ -88,8 +89,31 @@ export interface Request {
   handle(host: KafkaHost, origin: Origin): Promise<readonly Buffer[] | null>;
 }
 
+/** A request whose header is decoded. */
+interface OpenRequest {
+  readonly reader: MessageReader;
+  readonly fields: readonly Field[];
+  complete(body: Record<string, unknown>): Request;
+}
+
 /** Decodes a request without its length prefix. Throws a ProtocolError, which may be a TooManyElements. */
 export function decodeRequest(frame: Buffer, login: KafkaLogin, maxElements: number): Request {
+  const open = decodeHeader(frame, login, maxElements);
+  return "reader" in open ? open.complete(open.reader.message(open.fields)) : open;
+}
+
+/** `decodeRequest` with the highest limit, over several turns of the event loop. */
+export async function decodeLargeRequest(frame: Buffer, login: KafkaLogin): Promise<Request> {
+  const open = decodeHeader(frame, login, MAX_ELEMENTS);
+  return "reader" in open ? open.complete(await open.reader.messagePaced(open.fields)) : open;
+}
+
+/** Returns a `Request` if the body need not be decoded. */
+function decodeHeader(
+  frame: Buffer,
+  login: KafkaLogin,
+  maxElements: number,
+): OpenRequest | Request {
   if (login.isRaw) {
     return { elementCount: 0, textBytes: 0, handle: () => login.rawStep(frame) };
   }
@@ -130,21 +154,23 @@ export function decodeRequest(frame: Buffer, login: KafkaLogin, maxElements: num
   if (isFlexible) {
     reader.skipTags();
   }
-  const request = reader.message(api.request);
-  if (name === "produce") {
-    reader.count(countBatches(request as never, maxElements));
-  }
-  const clientId = frame.toString("utf8", HEADER_BYTES, clientIdEnd);
-  return {
-    elementCount: reader.elementCount,
-    textBytes: reader.textBytes,
-    mayWait: WAITING.has(name),
-    handle: async (host, origin) => {
-      const caller: Caller = { ...origin, peer: peer ?? ANONYMOUS, clientId, version };
-      const response = await HANDLERS[name](host, request as never, caller);
-      return response === null ? null : encode(api, version, correlation, response);
-    },
+  const complete = (request: Record<string, unknown>): Request => {
+    if (name === "produce") {
+      reader.count(countBatches(request as never, maxElements));
+    }
+    const clientId = frame.toString("utf8", HEADER_BYTES, clientIdEnd);
+    return {
+      elementCount: reader.elementCount,
+      textBytes: reader.textBytes,
+      mayWait: WAITING.has(name),
+      handle: async (host, origin) => {
+        const caller: Caller = { ...origin, peer: peer ?? ANONYMOUS, clientId, version };
+        const response = await HANDLERS[name](host, request as never, caller);
+        return response === null ? null : encode(api, version, correlation, response);
+      },
+    };
   };
+  return { reader, fields: api.request, complete };
 }
 
 async function encode(

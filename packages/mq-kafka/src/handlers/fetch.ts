@@ -14,7 +14,7 @@ import {
 import { pace, type Reservation } from "@dt/rpc/internal";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import { eachPartition, groupOf, type Caller, type TopicPart } from "./handler.ts";
+import { eachPartition, forEachPaced, groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { batchesOf } from "./produce.ts";
 
 interface WantedPartition {
@@ -77,7 +77,8 @@ export async function fetch(
   { peer, turn, closed, memory }: Caller,
 ): Promise<object> {
   const topics = await toParts(host, peer, request.topics);
-  const parts = topics.flatMap(({ partitions }) => partitions);
+  const parts: Part[] = [];
+  topics.forEach(({ partitions }) => partitions.forEach((part) => parts.push(part)));
   const known = parts.filter(({ errorCode }) => errorCode === ErrorCode.none);
   const fetching: Fetching = { host, memory, bytes: 0, droppedBytes: 0 };
   const limit = Math.max(1, request.maxBytes);
@@ -141,12 +142,13 @@ async function toParts(
       };
     },
   );
-  return topics
-    .filter(({ partitions }) => partitions.length > 0)
-    .map(({ name, partitions }) => ({
-      name,
-      partitions: partitions.filter((part) => part !== null),
-    }));
+  const distinct: TopicPart<Part>[] = [];
+  await forEachPaced(topics, ({ name, partitions }) => {
+    if (partitions.length > 0) {
+      distinct.push({ name, partitions: partitions.filter((part) => part !== null) });
+    }
+  });
+  return distinct;
 }
 
 /**

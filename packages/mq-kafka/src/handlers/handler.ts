@@ -83,20 +83,46 @@ export async function mapPaced<T, R>(
   return results;
 }
 
+/** The number of cheap steps between two calls of `pace`, and the estimated time of each in microseconds. */
+const SLICE_STEPS = 2000;
+const STEP_COST = 2;
+
+/** Calls `visit` for the items in order, over as many turns as needed. It is cheaper than `mapPaced`. */
+export async function forEachPaced<T>(items: Iterable<T>, visit: (item: T) => void): Promise<void> {
+  let count = 0;
+  for (const item of items) {
+    if (++count % SLICE_STEPS === 0) {
+      await pace(SLICE_STEPS * STEP_COST);
+    }
+    visit(item);
+  }
+}
+
 /** Handles each partition independently, as `mapPaced` does. */
 export async function eachPartition<P, R>(
   topics: readonly TopicPart<P>[],
-  handle: (topic: string, partition: P) => Promise<R> | R,
+  handle: (topic: string, partition: P, at: number) => Promise<R> | R,
   width?: number,
 ): Promise<{ name: string; partitions: R[] }[]> {
-  const all: { readonly name: string; readonly partition: P }[] = [];
-  for (const { name, partitions } of topics) {
-    partitions.forEach((partition) => all.push({ name, partition }));
+  const all: { readonly name: string; readonly partition: P; readonly at: number }[] = [];
+  const collect = ({ name, partitions }: TopicPart<P>): void =>
+    partitions.forEach((partition, at) => all.push({ name, partition, at }));
+  // The calls of a small request start in this turn, before those of the next request.
+  if (topics.length < SLICE_STEPS) {
+    topics.forEach(collect);
+  } else {
+    await forEachPaced(topics, collect);
   }
-  const results = await mapPaced(all, ({ name, partition }) => handle(name, partition), width);
+  const results = await mapPaced(
+    all,
+    ({ name, partition, at }) => handle(name, partition, at),
+    width,
+  );
+  const handled: { name: string; partitions: R[] }[] = [];
   let end = 0;
-  return topics.map(({ name, partitions: { length } }) => {
+  await forEachPaced(topics, ({ name, partitions: { length } }) => {
     end += length;
-    return { name, partitions: results.slice(end - length, end) };
+    handled.push({ name, partitions: results.slice(end - length, end) });
   });
+  return handled;
 }

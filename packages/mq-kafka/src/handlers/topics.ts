@@ -7,6 +7,7 @@ import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import {
   eachPartition,
   findOffset,
+  forEachPaced,
   groupOf,
   mapPaced,
   type Caller,
@@ -42,8 +43,9 @@ export async function metadata(
 ): Promise<object> {
   const { topics, allowAutoTopicCreation = true } = request;
   const isAll = topics === null || (version === 0 && topics.length === 0);
-  const names = [...new Set((isAll ? host.topics.all() : topics).map(({ name }) => name))];
-  await pace(names.length);
+  const distinct = new Set<string>();
+  await forEachPaced(isAll ? host.topics.all() : topics, ({ name }) => distinct.add(name));
+  const names = [...distinct];
   const brokers = await host.brokers();
   let createdCount = 0;
   const found = await mapPaced(names, async (name) => {
@@ -56,27 +58,34 @@ export async function metadata(
         : (errorCode ?? ErrorCode.leaderNotAvailable),
     };
   });
-  const partitionsOf = (name: string): readonly number[] => host.topics.find(name)?.groupIds ?? [];
-  const count = names.reduce((sum, name) => sum + 1 + partitionsOf(name).length, 0);
+  const listed: TopicPart<number>[] = [];
+  const groupIds: number[] = [];
+  await forEachPaced(names, (name) => {
+    const partitions = host.topics.find(name)?.groupIds ?? [];
+    listed.push({ name, partitions });
+    partitions.forEach((groupId) => groupIds.push(groupId));
+  });
+  const count = names.length + groupIds.length;
   if (!memory.tryGrow(count * PARTITION_BYTES) && !(await memory.grow(count * PARTITION_BYTES))) {
     throw new ProtocolError(BUDGET_EXHAUSTED);
   }
   await pace(count);
   // If nodes report different leaders, a client fetches from both and receives duplicates.
-  await host.findLeaders(names.flatMap(partitionsOf));
+  await host.findLeaders(groupIds);
   await pace(count);
-  const described = await mapPaced(found, ({ name, errorCode }) => {
-    const partitions = partitionsOf(name);
-    return {
-      name,
-      errorCode,
-      authorizedOperations:
-        request.includeTopicAuthorizedOperations === true
-          ? topicOperations(host, peer, name)
-          : NOT_ASKED,
-      partitions: partitions.map((groupId, index) => partitionOf(host, brokers, groupId, index)),
-    };
-  });
+  const placed = await eachPartition(listed, (_, groupId, index) =>
+    partitionOf(host, brokers, groupId, index),
+  );
+  let at = 0;
+  const described = await mapPaced(found, ({ name, errorCode }) => ({
+    name,
+    errorCode,
+    authorizedOperations:
+      request.includeTopicAuthorizedOperations === true
+        ? topicOperations(host, peer, name)
+        : NOT_ASKED,
+    partitions: placed[at++]?.partitions,
+  }));
   return {
     brokers: brokers.map((broker) => ({ ...broker, rack: null })),
     clusterId: host.clusterId,

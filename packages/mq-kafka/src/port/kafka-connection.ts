@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { memoryBudget, readIntoMemory } from "@dt/rpc";
 import { pace, Reservation } from "@dt/rpc/internal";
-import { decodeRequest, type Request } from "../handlers/dispatch.ts";
+import { decodeLargeRequest, decodeRequest, type Request } from "../handlers/dispatch.ts";
 import type { Origin } from "../handlers/handler.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { KafkaLogin } from "../handlers/kafka-login.ts";
@@ -248,8 +248,7 @@ export class KafkaConnection {
       if (!memory.tryGrow(mostBytes) && !(await memory.grow(mostBytes))) {
         throw new ProtocolError(BUDGET_EXHAUSTED);
       }
-      await pace(mostElements);
-      const request = decodeRequest(frame, this.#login, MAX_ELEMENTS);
+      const request = await decodeLargeRequest(frame, this.#login);
       memory.resize(ELEMENT_BYTES * request.elementCount + request.textBytes);
       await pace(ELEMENT_COST * request.elementCount);
       memory.awaitClient(request.mayWait === true ? this.#onStall : null);

@@ -1,3 +1,4 @@
+import { pace } from "@dt/rpc/internal";
 import { ProtocolError } from "./protocol-error.ts";
 import { defaultOf, type Field, type FieldType, type Scalar } from "./schema.ts";
 
@@ -7,6 +8,9 @@ export const MAX_ELEMENTS = 100_000;
 export const MAX_STRING_BYTES = 0x7fff;
 /** The limit for all strings of one request. */
 const MAX_TEXT_BYTES = 8 << 20;
+/** The array elements that `messagePaced` decodes in one slice, and the estimated time for them in microseconds. */
+const SLICE_ELEMENTS = 4000;
+const SLICE_COST = 5000;
 
 /** The request has more elements than the reader allows. */
 export class TooManyElements extends ProtocolError {
@@ -26,6 +30,8 @@ export class MessageReader {
   readonly #maxElements: number;
   #elementCount = 0;
   #textBytes = 0;
+  /** The elements that the current slice has decoded. */
+  #sliceCount = 0;
 
   constructor(
     buf: Buffer,
@@ -74,6 +80,47 @@ export class MessageReader {
     return message;
   }
 
+  /** `message` over as many turns of the event loop as needed. */
+  async messagePaced(fields: readonly Field[]): Promise<Record<string, unknown>> {
+    const slices = this.#messageSlices(fields);
+    for (;;) {
+      await pace(SLICE_COST);
+      const step = slices.next();
+      if (step.done === true) {
+        return step.value;
+      }
+    }
+  }
+
+  *#messageSlices(fields: readonly Field[]): Generator<void, Record<string, unknown>> {
+    const message: Record<string, unknown> = {};
+    for (const { name, type, isNullable, first, last } of fields) {
+      if (this.#version >= first && this.#version <= last) {
+        const value = type.kind === "array" ? yield* this.#arraySlices(type.of) : this.#value(type);
+        message[name] = value ?? (isNullable ? null : defaultOf(type));
+      }
+    }
+    if (this.#isFlexible) {
+      this.skipTags();
+    }
+    return message;
+  }
+
+  *#arraySlices(of: Scalar | readonly Field[]): Generator<void, unknown[] | null> {
+    const count = this.#arrayLength();
+    const items: unknown[] = [];
+    while (items.length < count) {
+      items.push(
+        typeof of === "string" ? (this.#scalar(of) ?? "") : yield* this.#messageSlices(of),
+      );
+      if (++this.#sliceCount === SLICE_ELEMENTS) {
+        this.#sliceCount = 0;
+        yield;
+      }
+    }
+    return count < 0 ? null : items;
+  }
+
   skipTags(): void {
     const count = this.#uvarint();
     this.count(count);
@@ -87,20 +134,25 @@ export class MessageReader {
     if (type.kind === "scalar") {
       return this.#scalar(type.scalar);
     }
+    const count = this.#arrayLength();
+    const { of } = type;
+    return count < 0
+      ? null
+      : Array.from({ length: count }, () =>
+          typeof of === "string" ? (this.#scalar(of) ?? "") : this.message(of),
+        );
+  }
+
+  /** Negative for null. */
+  #arrayLength(): number {
     const count = this.#isFlexible ? this.#uvarint() - 1 : this.#buf.readInt32BE(this.#take(4));
-    if (count < 0) {
-      return null;
-    }
     if (count > this.#end - this.#pos) {
       throw new ProtocolError(
         `an array of ${count} elements is too long; ${this.#end - this.#pos} bytes remain`,
       );
     }
-    this.count(count);
-    const { of } = type;
-    return Array.from({ length: count }, () =>
-      typeof of === "string" ? (this.#scalar(of) ?? "") : this.message(of),
-    );
+    this.count(Math.max(0, count));
+    return count;
   }
 
   #scalar(scalar: Scalar): unknown {

@@ -48,6 +48,8 @@ describe.each(Object.values(Apis) as Api[])(
           const bytes = await bytesOf(fields, version, version >= flexible);
           const reader = new MessageReader(bytes, 0, bytes.length, version, version >= flexible);
           expect(reader.message(fields)).toEqual(sample(fields, version));
+          const paced = new MessageReader(bytes, 0, bytes.length, version, version >= flexible);
+          expect(await paced.messagePaced(fields)).toEqual(sample(fields, version));
         }
       }
     });
@@ -61,6 +63,17 @@ describe.each(Object.values(Apis) as Api[])(
     });
   },
 );
+
+test("decodes a long array over several turns of the event loop", async () => {
+  const bytes = Buffer.alloc(4 + 90_000);
+  bytes.writeInt32BE(90_000);
+  let hasYielded = false;
+  setImmediate(() => (hasYielded = true));
+  const reader = new MessageReader(bytes, 0, bytes.length, 0, false);
+  const { values } = await reader.messagePaced(parseFields("values: [int8]"));
+  expect(values).toHaveLength(90_000);
+  expect(hasYielded).toBe(true);
+});
 
 test("rejects an impossible array length before allocating", () => {
   const bytes = Buffer.from([0x7f, 0xff, 0xff, 0xff, 0, 0]);
