@@ -424,16 +424,16 @@ async function offsetsOf(
     return {
       groupId,
       errorCode: ErrorCode.none,
-      topics: await mapPaced(wanted, ({ name, indexes }) => {
-        const isAllowed = mayRead(host, peer, [name]);
-        const errorCode = isAllowed ? ErrorCode.none : ErrorCode.topicDenied;
-        const partitions = indexes.map((index) => {
+      topics: await eachPartition(
+        wanted.map(({ name, indexes }) => ({ name, partitions: indexes })),
+        (name, index) => {
+          const isAllowed = mayRead(host, peer, [name]);
+          const errorCode = isAllowed ? ErrorCode.none : ErrorCode.topicDenied;
           const position = isAllowed ? positions.get(partitionName(name, index)) : undefined;
           const { offset = -1, sentAs = offset, leaderEpoch = -1, metadata = "" } = position ?? {};
           return { index, offset: sentAs, leaderEpoch, metadata, errorCode };
-        });
-        return { name, partitions };
-      }),
+        },
+      ),
     };
   } catch (error) {
     return { groupId, topics: [], errorCode: codeOfGroup(error) };
