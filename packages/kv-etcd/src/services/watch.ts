@@ -45,9 +45,9 @@ const SMALL_BACKLOG_BYTES = 256 << 10;
 /** Further progress requests replace the last pending one. */
 const MAX_PROGRESS_REQUESTS = 1000;
 /** The estimated time to send a response, in microseconds, without the time for its events. */
-const RESPONSE_COST = 20;
-/** The estimated time to end a watch, in microseconds. */
-const END_COST = 50;
+const RESPONSE_COST = 40;
+/** The estimated time to start or end a watch, in microseconds. */
+const WATCH_COST = 100;
 /** The estimated heap of a queued response, without its events. */
 const RESPONSE_BYTES = 500;
 /** Smaller events are counted for each watch that has them, which is cheaper than tracking them. */
@@ -93,8 +93,10 @@ export class WatchSession {
   /** Handles a request. Resolves when the responses so far have been written. */
   async take(request: WatchRequest): Promise<void> {
     if (request.create_request !== undefined) {
+      await pace(WATCH_COST);
       await this.#create(request.create_request);
     } else if (request.cancel_request !== undefined) {
+      await pace(WATCH_COST);
       this.#cancel(Number(request.cancel_request.watch_id ?? 0));
     } else if (request.progress_request !== undefined) {
       await this.#promiseProgress();
@@ -397,7 +399,7 @@ function toEvent({ key, node, previous }: KvEvent, revision: number): Plain {
 /** A stream may have many thousands of watches, so they end over several turns. */
 async function endAll(watches: readonly ServedWatch[]): Promise<void> {
   for (const { end } of watches) {
-    await pace(END_COST);
+    await pace(WATCH_COST);
     end.abort();
   }
 }
