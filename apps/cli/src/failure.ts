@@ -103,7 +103,13 @@ export function nameCall(error: unknown): { readonly code: string; readonly mess
     return { code, message: error.method === null ? message : `${message} (${error.method})` };
   }
   if (error instanceof RaftError && error.cause instanceof RpcError) {
-    return { code: error.code, message: `${error.message} (${nameCall(error.cause).message})` };
+    const { code, message, cause } = error;
+    return {
+      code,
+      message: message.includes(cause.message)
+        ? message
+        : `${message} (${nameCall(cause).message})`,
+    };
   }
   if (isCallError(error)) {
     return { code: error.code, message: error.message };

@@ -184,6 +184,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
       env: { ...env, DT_ENDPOINTS: cluster.endpoints },
     });
     expect(stderr).toContain("--tls-ca");
+    expect(stderr.match(/may require TLS|not signed by a trusted CA/gu)).toHaveLength(1);
   });
 
   it("accepts a password file with a trailing space, also with a single endpoint", async () => {
