@@ -107,7 +107,7 @@ spec:
                   - dt cluster drain --yes --timeout 20000 --endpoints "$POD_NAME.dt:7001" || true
           resources:
             requests: { cpu: 500m, memory: 1Gi }
-            # The memory budget for clients is a quarter of this limit.
+            # The memory budget for clients is an eighth of this limit.
             limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false

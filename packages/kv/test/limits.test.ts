@@ -185,7 +185,7 @@ it("the work limit rejects the rest of a batch from feature level 2 on", () => {
   const body = payload(encodeTxns, [...txns, {}]);
   const outcomesAt = (level: number): unknown[] => {
     const machine = new KvStateMachine();
-    fill(machine.tree, 600);
+    fill(machine.tree, 300);
     const result = machine.apply(EntryKind.txn, body, 0, body.length, 1, level) as Buffer;
     return decodeTxns(result, 0, result.length).map((each) => each.isOk || each.code);
   };

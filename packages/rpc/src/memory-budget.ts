@@ -48,7 +48,7 @@ export class MemoryBudget {
     this.#limitBytes = limitBytes;
   }
 
-  /** The size of the budget. By default a quarter of the container's or machine's memory, and at most half the heap. */
+  /** The size of the budget. By default an eighth of the container's or machine's memory, and at most half the heap. */
   get limitBytes(): number {
     return this.#limitBytes;
   }
@@ -205,7 +205,7 @@ function availableMemoryBytes(): number {
 }
 
 function defaultLimitBytes(): number {
-  return Math.floor(Math.min(availableMemoryBytes() / 4, getHeapStatistics().heap_size_limit / 2));
+  return Math.floor(Math.min(availableMemoryBytes() / 8, getHeapStatistics().heap_size_limit / 2));
 }
 
 /** The budget of this process. All its servers and ports share it, because they share one heap. */

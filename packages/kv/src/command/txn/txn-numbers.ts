@@ -25,7 +25,7 @@ export const MAX_TXN_RESPONSE_BYTES: number = 4 << 20;
  * Maximum work of one request, in the units of store/work.ts: this much, plus `TXN_WORK_PER_NODE` for each node of the
  * tree. Scanning a large tree a few times is allowed, but scanning a range thousands of times is not.
  */
-export const MAX_TXN_WORK = 2_000_000;
-export const TXN_WORK_PER_NODE = 8;
+export const MAX_TXN_WORK = 1_000_000;
+export const TXN_WORK_PER_NODE = 4;
 /** Maximum entries that one list operation returns. */
 export const MAX_TXN_ENTRIES = 10_000;
