@@ -1,4 +1,5 @@
 import type { ByteWriter } from "@dt/codec";
+import { nameCommands } from "@dt/raft/internal";
 import { BatchCodecs } from "../batch/compression.ts";
 import { decodeSummary, type PartitionSummary } from "../command/describe.ts";
 import { MqCommand } from "../command/numbers.ts";
@@ -16,6 +17,8 @@ import { resolveProducerOptions, type ProducerOptions } from "./producer/produce
 import { TopicCache } from "./topic-cache.ts";
 import { Worker } from "./worker/worker.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
+
+nameCommands("mq", MqCommand);
 
 /** Creates producers, consumers and workers. They share the connections of one channel and must be closed before it. */
 export class MqClient {
