@@ -87,7 +87,7 @@ export { onChange } from "./watch/watch-hub.ts";
 /** @internal */
 export { watchersOf } from "./watch/watch-hub.ts";
 /** @internal */
-export { valuesIn } from "./store/query/values-in.ts";
+export { changedValuesIn, valuesIn } from "./store/query/values-in.ts";
 /** @internal */
 export type { LocalValue } from "./store/query/values-in.ts";
 export { treeMemory } from "./server/tree-memory.ts";

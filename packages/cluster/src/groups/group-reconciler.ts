@@ -40,8 +40,6 @@ class ReconciledGroup {
   /** Why the voters do not match the cluster metadata yet. */
   changeProblem: Error | null = null;
   failure: Failure | null = null;
-  /** The entry that the running replica was found to match. Passes skip the replica until this or the replica changes. */
-  matched: SeenEntry | null = null;
   /** This node has started a membership change, which may take effect even after an abort. Passes never skip such a replica. */
   hasChangedMembers = false;
 
@@ -107,13 +105,15 @@ const RETRY_MS = 1000;
 const NO_WITNESS = 0;
 
 /**
- * Runs the groups that the cluster metadata assigns to this node. After every possible change it compares all replicas
+ * Runs the groups that the cluster metadata assigns to this node. After every possible change it compares the affected replicas
  * with the metadata. Groups are reconciled independently, so one that hangs or fails delays no other. While the metadata
  * is unavailable, the node runs the groups that it ran before.
  */
 export class GroupReconciler {
   readonly #parts: ReconcilerParts;
   readonly #groups = new Map<number, ReconciledGroup>();
+  /** The groups that passes visit. A running replica that matches its entry is left out until one of them changes. */
+  readonly #unmatched = new Set<number>();
   readonly #work = new Set<Promise<void>>();
   #isConfirming = false;
   /** The metadata was confirmed as current since the node started. Until then, a missing entry may still exist. */
@@ -130,13 +130,14 @@ export class GroupReconciler {
   async start(): Promise<void> {
     for (const [groupId, record] of await this.#parts.records.read()) {
       this.#groups.set(groupId, new ReconciledGroup(groupId, record));
+      this.#unmatched.add(groupId);
     }
     this.#pass(false);
   }
 
   /** Schedules a reconciliation of all replicas. Must be called whenever the cluster's nodes may have changed. */
   schedule(): void {
-    this.#groups.forEach((replica) => (replica.matched = null));
+    this.#groups.forEach(({ groupId }) => this.#unmatched.add(groupId));
     this.scheduleChanged();
   }
 
@@ -149,7 +150,7 @@ export class GroupReconciler {
   }
 
   #scheduleOne(replica: ReconciledGroup): void {
-    replica.matched = null;
+    this.#unmatched.add(replica.groupId);
     this.scheduleChanged();
   }
 
@@ -204,16 +205,22 @@ export class GroupReconciler {
       return;
     }
     const entries = this.#parts.source.entries();
-    for (const [groupId, seen] of entries) {
+    for (const groupId of this.#parts.source.takeChanged()) {
       const isNew = !this.#groups.has(groupId);
+      const seen = entries.get(groupId) ?? null;
       if (isNew && nextStep(groupId, this.#parts.nodeId, null, seen).kind !== "none") {
         this.#groups.set(groupId, new ReconciledGroup(groupId, null));
       }
+      this.#unmatched.add(groupId);
     }
     let mustConfirm = false;
-    for (const replica of this.#groups.values()) {
-      const seen = entries.get(replica.groupId) ?? null;
-      if (!replica.isBusy && (seen === null || seen !== replica.matched)) {
+    for (const groupId of this.#unmatched) {
+      const replica = this.#groups.get(groupId);
+      const seen = entries.get(groupId) ?? null;
+      if (replica === undefined || replica.isBusy) {
+        // The end of a step schedules its replica again.
+        this.#unmatched.delete(groupId);
+      } else {
         const step = this.#stepOf(replica, seen);
         const revision = seen?.revision ?? replica.record?.revision ?? 0;
         this.#note(replica, step);
@@ -224,7 +231,9 @@ export class GroupReconciler {
         } else {
           this.#follow(replica, step, revision);
           const isIdle = !replica.isBusy && !replica.hasChangedMembers;
-          replica.matched = step.kind === "run" && step.problem === null && isIdle ? seen : null;
+          if (step.kind === "run" && step.problem === null && isIdle && seen !== null) {
+            this.#unmatched.delete(groupId);
+          }
         }
       }
     }

@@ -68,6 +68,12 @@ interface StoredValue {
   readonly revision: number;
 }
 
+/** The decoded entries of the last `list`, with their stored bytes. */
+type DecodedEntries = Map<number, { value: Buffer; entry: ListedGroup["entry"] }>;
+
+/** Shared per client, because callers often create an admin for a single operation. */
+const decodedEntries = new WeakMap<RaftClient, DecodedEntries>();
+
 export const ADMIN_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
 /** The timeout for the report of one node. */
@@ -83,13 +89,14 @@ export class GroupAdmin {
   readonly #raft: RaftClient;
   readonly #tree: KvClient;
   readonly #timeoutMs: number;
-  /** The decoded entries of the last `list`, with their stored bytes. */
-  readonly #decoded = new Map<number, { value: Buffer; entry: ListedGroup["entry"] }>();
+  readonly #decoded: DecodedEntries;
 
   constructor(raft: RaftClient, { timeoutMs = ADMIN_TIMEOUT_MS }: AdminOptions = {}) {
     this.#raft = raft;
     this.#tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory", timeoutMs });
     this.#timeoutMs = timeoutMs;
+    this.#decoded = decodedEntries.get(raft) ?? new Map();
+    decodedEntries.set(raft, this.#decoded);
   }
 
   /**

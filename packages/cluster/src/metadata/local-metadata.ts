@@ -1,4 +1,4 @@
-import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { changedValuesIn, valuesIn, type KvStateMachine } from "@dt/kv";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
@@ -11,8 +11,10 @@ import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
 export interface MetadataSource {
   /** The revision of the last write. Read frequently. */
   readonly revision: number;
-  /** All groups, by id. */
+  /** All groups, by id. Later calls may change the map. */
   entries(): ReadonlyMap<number, SeenEntry>;
+  /** Returns the ids of the groups whose entries were added, changed or deleted since the last call. */
+  takeChanged(): Iterable<number>;
   /**
    * Calls `ready` once `entries` includes every write acknowledged before the call. That holds until `ready` returns.
    */
@@ -25,7 +27,8 @@ export interface MetadataSource {
 export class LocalMetadata implements MetadataSource {
   readonly #group: Pick<RaftGroup, "read" | "configuration">;
   readonly #stateMachine: KvStateMachine;
-  #entries: ReadonlyMap<number, SeenEntry> = new Map();
+  readonly #entries = new Map<number, SeenEntry>();
+  #changed = new Set<number>();
   #seenRevision = -1;
   /** Null after `#entries` has changed. */
   #wanted: ReadonlyMap<number, number> | null = null;
@@ -42,11 +45,18 @@ export class LocalMetadata implements MetadataSource {
 
   entries(): ReadonlyMap<number, SeenEntry> {
     if (this.revision !== this.#seenRevision) {
-      this.#entries = this.#read();
+      this.#read();
       this.#wanted = null;
       this.#seenRevision = this.revision;
     }
     return this.#entries;
+  }
+
+  takeChanged(): Iterable<number> {
+    this.entries();
+    const changed = this.#changed;
+    this.#changed = new Set();
+    return changed;
   }
 
   confirm(ready: () => void, fail: (error: RaftError) => void): void {
@@ -95,20 +105,28 @@ export class LocalMetadata implements MetadataSource {
   }
 
   /** Decodes only what has changed. */
-  #read(): Map<number, SeenEntry> {
-    const entries = new Map<number, SeenEntry>();
-    for (const value of valuesIn(this.#stateMachine.directory, GROUPS)) {
+  #read(): void {
+    const { directory } = this.#stateMachine;
+    const changed = changedValuesIn(directory, GROUPS, this.#seenRevision);
+    const missing = new Set(changed === null ? this.#entries.keys() : []);
+    for (const value of changed ?? valuesIn(directory, GROUPS)) {
       const groupId = groupIdOf(value.key);
-      if (groupId !== null) {
-        const known = this.#entries.get(groupId);
-        const { modRevision: revision } = value;
-        const isKnown = known !== undefined && known.revision === revision;
-        entries.set(
-          groupId,
-          isKnown ? known : { entry: decodeGroupEntry(groupId, value.copyValue()), revision },
-        );
+      if (groupId === null) {
+        continue;
+      }
+      missing.delete(groupId);
+      const { modRevision: revision } = value;
+      if (this.#entries.get(groupId)?.revision !== revision) {
+        this.#entries.set(groupId, {
+          entry: decodeGroupEntry(groupId, value.copyValue()),
+          revision,
+        });
+        this.#changed.add(groupId);
       }
     }
-    return entries;
+    for (const groupId of missing) {
+      this.#entries.delete(groupId);
+      this.#changed.add(groupId);
+    }
   }
 }

@@ -1,6 +1,6 @@
 import { dirname } from "node:path/posix";
 import { TOPICS } from "@dt/cluster/internal";
-import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { changedValuesIn, valuesIn, type KvStateMachine } from "@dt/kv";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
 import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "../server/partition-options.ts";
@@ -18,8 +18,11 @@ interface KnownTopic {
 export class LocalTopics implements TopicSource {
   readonly #stateMachine: KvStateMachine;
   readonly #maxEntryBytes: number;
-  #topics: ReadonlyMap<string, KnownTopic> = new Map();
+  readonly #topics = new Map<string, KnownTopic>();
+  /** Null after a change. */
+  #sorted: readonly TopicInfo[] | null = null;
   readonly #byGroup = new Map<number, KnownTopic>();
+  #coordinators: { revision: number; groupIds: readonly number[] } = { revision: -1, groupIds: [] };
   #seenRevision = -1;
   #revision = 0;
 
@@ -41,13 +44,21 @@ export class LocalTopics implements TopicSource {
 
   all(): readonly TopicInfo[] {
     this.#refresh();
-    return Array.from(this.#topics.values(), ({ info }) => info);
+    this.#sorted ??= Array.from(this.#topics.values(), ({ info }) => info).toSorted((a, b) =>
+      a.name < b.name ? -1 : 1,
+    );
+    return this.#sorted;
   }
 
   coordinators(): readonly number[] {
-    const values = [...valuesIn(this.#stateMachine.directory, dirname(COORDINATORS))];
-    const found = values.find(({ key }) => key === COORDINATORS);
-    return found === undefined ? [] : decodeCoordinators(found.copyValue());
+    const { directory } = this.#stateMachine;
+    if (this.#coordinators.revision !== directory.revision) {
+      const values = [...valuesIn(directory, dirname(COORDINATORS))];
+      const found = values.find(({ key }) => key === COORDINATORS);
+      const groupIds = found === undefined ? [] : decodeCoordinators(found.copyValue());
+      this.#coordinators = { revision: directory.revision, groupIds };
+    }
+    return this.#coordinators.groupIds;
   }
 
   /** Returns the topic of a partition's raft group, or an empty string if it is not known yet. */
@@ -68,34 +79,35 @@ export class LocalTopics implements TopicSource {
     if (directory.revision === this.#seenRevision) {
       return;
     }
+    const changed = changedValuesIn(directory, TOPICS, this.#seenRevision);
     this.#seenRevision = directory.revision;
-    const topics = new Map<string, KnownTopic>();
-    for (const value of valuesIn(directory, TOPICS)) {
+    const missing = new Set(changed === null ? this.#topics.keys() : []);
+    for (const value of changed ?? valuesIn(directory, TOPICS)) {
       const name = value.key.slice(TOPICS.length + 1);
-      const before = this.#topics.get(name);
-      const known =
-        before?.revision === value.modRevision
-          ? before
-          : toKnown(name, value.modRevision, value.copyValue(), this.#maxEntryBytes);
-      if (known !== null) {
-        topics.set(name, known);
+      missing.delete(name);
+      if (this.#topics.get(name)?.revision !== value.modRevision) {
+        this.#set(name, toKnown(name, value.modRevision, value.copyValue(), this.#maxEntryBytes));
       }
     }
-    for (const [name, before] of this.#topics) {
-      if (topics.get(name) !== before) {
-        this.#revision++;
-        before.info.groupIds.forEach(
-          (id) => this.#byGroup.get(id) === before && this.#byGroup.delete(id),
-        );
-      }
+    missing.forEach((name) => this.#set(name, null));
+  }
+
+  #set(name: string, known: KnownTopic | null): void {
+    const before = this.#topics.get(name) ?? null;
+    if (before === known) {
+      return;
     }
-    for (const [name, known] of topics) {
-      if (this.#topics.get(name) !== known) {
-        this.#revision++;
-        known.info.groupIds.forEach((id) => this.#byGroup.set(id, known));
-      }
+    this.#revision++;
+    this.#sorted = null;
+    before?.info.groupIds.forEach(
+      (id) => this.#byGroup.get(id) === before && this.#byGroup.delete(id),
+    );
+    if (known === null) {
+      this.#topics.delete(name);
+    } else {
+      this.#topics.set(name, known);
+      known.info.groupIds.forEach((id) => this.#byGroup.set(id, known));
     }
-    this.#topics = topics;
   }
 }
 

@@ -3,6 +3,7 @@ import { keyText, toByteKey } from "../byte-key.ts";
 import { DEFAULT_LIMITS } from "./history-limits.ts";
 import type { ChangeCursor, History } from "./history.ts";
 import { ValueNode } from "../node.ts";
+import { changedValuesIn } from "../query/values-in.ts";
 import { RECORD_HEAD_BYTES } from "../record.ts";
 import { Tree } from "../tree.ts";
 
@@ -154,4 +155,21 @@ describe("a history", () => {
     expect(tree.history.floor).toBe(3);
     expect(tree.history.bytes).toBe(0);
   });
+});
+
+it("finds the values of a directory that changed after a revision, or reports that it cannot", () => {
+  const tree = treeWithHistory();
+  const changedAfter = (revision: number): string[] | undefined =>
+    changedValuesIn(tree, "d", revision)?.map((each) => `${each.key}=${String(each.copyValue())}`);
+  const write = (key: string, value: string): number => {
+    put(tree, key, value);
+    tree.history.commit(NOW);
+    return tree.revision;
+  };
+  const first = write("d/a", "1");
+  ["d/b", "dd/c", "d/b"].forEach((key, at) => write(key, String(at)));
+  expect(changedAfter(first)).toEqual(["d/b=2"]);
+  expect(changedAfter(tree.revision)).toEqual([]);
+  tree.history.forgetBelow(tree.revision);
+  expect(changedAfter(first)).toBeUndefined();
 });

@@ -22,9 +22,41 @@ export function* valuesIn(tree: Tree, directory: string): Generator<LocalValue> 
   const walk = tree.walk(node, null);
   for (let child = walk.next(); child !== null; child = walk.next()) {
     if (child instanceof ValueNode && child.isInTree) {
-      const value = child;
-      const { modRevision } = value;
-      yield { key: keyText(value.key), modRevision, copyValue: () => value.copyValue() };
+      yield toLocalValue(child);
     }
   }
+}
+
+/**
+ * Like `valuesIn`, but returns only the values written after `revision`, at a cost that depends on the writes since then.
+ * Returns null if the history does not reach back that far, or if a key in the directory was deleted.
+ */
+export function changedValuesIn(
+  tree: Tree,
+  directory: string,
+  revision: number,
+): LocalValue[] | null {
+  const { history } = tree;
+  const isKnown = tree.keepsHistory && revision >= 0 && revision <= tree.revision;
+  const cursor = isKnown ? history.from(revision + 1) : null;
+  if (cursor === null) {
+    return null;
+  }
+  const prefix = directory === "" ? "" : `${toByteKey(directory)}/`;
+  const changed = new Set<ValueNode>();
+  while (history.next(cursor)) {
+    if (cursor.key.startsWith(prefix) && !cursor.key.includes("/", prefix.length)) {
+      const node = tree.find(cursor.key);
+      if (cursor.isDelete || !(node instanceof ValueNode) || !node.isInTree) {
+        return null;
+      }
+      changed.add(node);
+    }
+  }
+  return cursor.isLost ? null : Array.from(changed, toLocalValue);
+}
+
+function toLocalValue(node: ValueNode): LocalValue {
+  const { key, modRevision } = node;
+  return { key: keyText(key), modRevision, copyValue: () => node.copyValue() };
 }
