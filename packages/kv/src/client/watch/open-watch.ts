@@ -111,7 +111,13 @@ export class OpenWatch {
     if (last?.revision === revision) {
       last.events.push(event);
     } else if (revision > this.#revision) {
-      this.#pending.push({ kind: "events", revision, events: [event] });
+      const change = { kind: "events" as const, revision, events: [event] };
+      if (last === undefined) {
+        // Unlike `push`, this leaves no spare capacity.
+        this.#pending = [change];
+      } else {
+        this.#pending.push(change);
+      }
     }
     return last === undefined;
   }
