@@ -101,12 +101,14 @@ export interface GroupReport {
 }
 
 const RETRY_MS = 1000;
+/** Concurrent steps tend to complete in the same turn of the event loop, so their number is limited. */
+const MAX_STEPS = 128;
 /** Passed as the witness of a membership change, this removes the current witness. */
 const NO_WITNESS = 0;
 
 /**
  * Runs the groups that the cluster metadata assigns to this node. After every possible change it compares the affected replicas
- * with the metadata. Groups are reconciled independently, so one that hangs or fails delays no other. While the metadata
+ * with the metadata. Groups are reconciled independently, so one that hangs or fails blocks no other. While the metadata
  * is unavailable, the node runs the groups that it ran before.
  */
 export class GroupReconciler {
@@ -114,6 +116,8 @@ export class GroupReconciler {
   readonly #groups = new Map<number, ReconciledGroup>();
   /** The groups that passes visit. A running replica that matches its entry is left out until one of them changes. */
   readonly #unmatched = new Set<number>();
+  /** The replicas whose steps count toward `MAX_STEPS`. The retry timer clears it, so that steps that hang block no others. */
+  readonly #stepping = new Set<ReconciledGroup>();
   readonly #work = new Set<Promise<void>>();
   #isConfirming = false;
   /** The metadata was confirmed as current since the node started. Until then, a missing entry may still exist. */
@@ -132,7 +136,8 @@ export class GroupReconciler {
       this.#groups.set(groupId, new ReconciledGroup(groupId, record));
       this.#unmatched.add(groupId);
     }
-    this.#pass(false);
+    // The node does not serve yet, and `settled` must cover all these groups.
+    this.#pass(false, Infinity);
   }
 
   /** Schedules a reconciliation of all replicas. Must be called whenever the cluster's nodes may have changed. */
@@ -200,7 +205,7 @@ export class GroupReconciler {
   }
 
   /** `isNewest` means that the metadata is confirmed as current. Only then may a new replica start here. */
-  #pass(isNewest: boolean): void {
+  #pass(isNewest: boolean, maxSteps: number = MAX_STEPS): void {
     if (this.#isClosed) {
       return;
     }
@@ -215,6 +220,10 @@ export class GroupReconciler {
     }
     let mustConfirm = false;
     for (const groupId of this.#unmatched) {
+      if (this.#stepping.size >= maxSteps) {
+        this.#later();
+        break;
+      }
       const replica = this.#groups.get(groupId);
       const seen = entries.get(groupId) ?? null;
       if (replica === undefined || replica.isBusy) {
@@ -317,6 +326,7 @@ export class GroupReconciler {
   /** Runs one step for a group. Never rejects. */
   #begin(replica: ReconciledGroup, revision: number, work: () => Promise<void>): void {
     replica.isBusy = true;
+    this.#stepping.add(replica);
     const run = async (): Promise<void> => {
       try {
         await work();
@@ -326,6 +336,7 @@ export class GroupReconciler {
         this.#failed(replica, revision, error);
       }
       this.#work.delete(running);
+      this.#stepping.delete(replica);
       replica.isBusy = false;
       this.#scheduleOne(replica);
     };
@@ -520,6 +531,7 @@ export class GroupReconciler {
     if (this.#timer === null && !this.#isClosed) {
       this.#timer = setTimeout(() => {
         this.#timer = null;
+        this.#stepping.clear();
         this.schedule();
       }, this.#parts.retryMs ?? RETRY_MS);
       this.#timer.unref();
