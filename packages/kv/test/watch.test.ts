@@ -457,7 +457,7 @@ it("notifies thousands of watches of one write over several turns, each in order
   let count = 0;
   const firsts = watches.map((watch) => watch.next().finally(() => count++));
   const countInTurn = Promise.race(firsts).then(
-    () => new Promise<number>((resolve) => void process.nextTick(() => resolve(count))),
+    () => new Promise<number>((resolve) => process.nextTick(() => resolve(count))),
   );
   const revisions = await Promise.all([kv.put("crowded", "1"), kv.put("crowded", "2")]);
   expect(await countInTurn).toBeLessThan(watches.length);
