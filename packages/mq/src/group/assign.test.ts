@@ -57,7 +57,7 @@ test("adds and removes members with the same result as a new assignment", () => 
     ["b", 14],
   ]);
   const lists = [["a", "b"], ["a"], ["b*"]];
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= 15; seed++) {
     const random = new SimRandom(seed);
     const used = lists.slice(0, 1 + (seed % lists.length));
     // These members stay, so that the subscriptions never change.

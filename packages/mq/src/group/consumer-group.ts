@@ -78,6 +78,8 @@ export class ConsumerGroup {
   readonly positions: Map<PartitionName, GroupPosition>;
   /** Incremented whenever the owners or the target assignment change. */
   version: number;
+  /** Incremented when a partition gets its first offset, or one for another raft group. Not replicated. */
+  positionsVersion = 0;
   /** The log timestamp of the group's last use. */
   usedMs: number;
   /** The group expires after it has been unused for this long. Set by the member that joined last. */
@@ -184,6 +186,14 @@ export class ConsumerGroup {
     const freed = this.#removeMember(memberId);
     this.#move(this.#assignment?.remove(memberId) ?? this.#reassign(this.#topics));
     freed.forEach((name) => this.#grant(name));
+  }
+
+  commit(name: PartitionName, position: GroupPosition): void {
+    const before = this.positions.get(name);
+    if (before === undefined || before.groupId !== position.groupId) {
+      this.positionsVersion++;
+    }
+    this.positions.set(name, position);
   }
 
   /** Records that a member has stopped reading these partitions. */

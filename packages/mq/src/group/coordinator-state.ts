@@ -120,7 +120,7 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
       if (group.hasMembers) {
         return IN_USE;
       }
-      change.positions.forEach(([name, position]) => group.positions.set(name, position));
+      change.positions.forEach(([name, position]) => group.commit(name, position));
       return DONE;
     }
     if (known === undefined) {
@@ -149,7 +149,7 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
         const refused: string[] = [];
         for (const [name, position] of change.positions) {
           if (known.ownerOf(name) === memberId) {
-            known.positions.set(name, position);
+            known.commit(name, position);
           } else {
             refused.push(name);
           }
@@ -184,6 +184,6 @@ function commitClassic(
   if (classic.generation !== generation) {
     return OLD;
   }
-  positions.forEach(([name, position]) => group.positions.set(name, position));
+  positions.forEach(([name, position]) => group.commit(name, position));
   return DONE;
 }

@@ -45,6 +45,8 @@ export interface CoordinatorGroup {
   leader(): LeaderHint | null;
 }
 
+type Positions = GroupDescription["positions"];
+
 interface Waiting {
   readonly request: IncomingRequest;
   readonly heartbeat: HeartbeatRequest;
@@ -79,6 +81,7 @@ export class Coordinator {
   #waiting: Waiting[] = [];
   /** The version of each group and the revision of the topics at which its partition counts were last found correct. */
   readonly #counted = new WeakMap<ConsumerGroup, string>();
+  readonly #samples = new WeakMap<ConsumerGroup, { key: string; positions: Positions }>();
   /** The groups whose new partition counts are proposed but not applied yet. */
   readonly #recounting = new Set<string>();
   /** The proposals that wait for `MAX_REBALANCES`, in order. */
@@ -271,9 +274,29 @@ export class Coordinator {
 
   /** Returns no topics while the ACL is disabled. */
   #topicsOf(group: string): readonly string[] {
-    return this.#guard?.isOn === true
-      ? this.#describe(group).flatMap((each) => topicsOfGroup(each, this.#topics))
-      : [];
+    const known = this.#guard?.isOn === true ? this.#find(group) : null;
+    if (known === null) {
+      return [];
+    }
+    const members = [{ topics: [...known.wantedNames] }];
+    const classic = this.#describeClassic(group);
+    return topicsOfGroup({ members, positions: this.#samplesOf(known), classic }, this.#topics);
+  }
+
+  /** Returns one valid offset of each topic. Cached, because every join needs them. */
+  #samplesOf(known: ConsumerGroup): Positions {
+    const { revision } = this.#topics;
+    const key = `${known.positionsVersion}/${revision}`;
+    const cached = this.#samples.get(known);
+    if (revision !== undefined && cached?.key === key) {
+      return cached.positions;
+    }
+    const all = this.#positionsOf(known, known.positions.keys());
+    const positions = [
+      ...new Map(all.map((each) => [readPartitionName(each[0]).topic, each])).values(),
+    ];
+    this.#samples.set(known, { key, positions });
+    return positions;
   }
 
   #commit(request: IncomingRequest, message: GroupChange & { kind: "commit" }): void {
@@ -454,10 +477,7 @@ export class Coordinator {
   }
 
   /** Omits the offsets that were committed before a topic was recreated. */
-  #positionsOf(
-    known: ConsumerGroup,
-    names: Iterable<PartitionName>,
-  ): GroupDescription["positions"] {
+  #positionsOf(known: ConsumerGroup, names: Iterable<PartitionName>): Positions {
     return [...new Set(names)].flatMap((name) => {
       const position = known.positions.get(name);
       const groupId = position?.groupId;

@@ -25,7 +25,13 @@ export const CONSUMER = "consumer";
  * has committed offsets.
  */
 export function topicsOfGroup(
-  { members, positions, classic }: GroupDescription,
+  {
+    members,
+    positions,
+    classic,
+  }: Pick<GroupDescription, "positions" | "classic"> & {
+    readonly members: readonly { readonly topics: readonly string[] }[];
+  },
   topics: TopicSource,
 ): readonly string[] {
   const read = positions.map(([name]) => readPartitionName(name).topic);
