@@ -141,6 +141,7 @@ export function makeGroupParts<R>(
     stateMachine,
     logger,
     nowMs,
+    loopDelayMs: () => deps.ticker?.delayMs ?? 0,
   });
   const applies = new ApplyStage<R>(
     core,

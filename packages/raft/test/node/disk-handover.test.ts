@@ -4,6 +4,7 @@ import type { Write } from "../../src/core/output.ts";
 import { MemoryLog } from "../../src/log/memory-log.ts";
 import { NO_SPACE_CODE } from "../../src/log/raft-log.ts";
 import type { GroupOptions } from "../../src/node/group-options.ts";
+import { Ticker } from "../../src/node/scheduler/ticker.ts";
 import { GroupCluster, Outcome } from "./group-cluster.ts";
 
 /** A disk that may be full, slow, or hang. */
@@ -27,8 +28,17 @@ class BadDisk extends MemoryLog {
   }
 }
 
-async function fixture(options: GroupOptions = {}) {
+/** With `lateMs`, ticks are late, as on a busy event loop. */
+async function fixture(options: GroupOptions = {}, lateMs = 0) {
   const cluster = new GroupCluster(3, options);
+  const { clock } = cluster;
+  cluster.ticker = new Ticker({
+    nowMs: () => clock.nowMs(),
+    wallMs: () => clock.wallMs(),
+    setTimer: (atMs, fire) => clock.setTimer(atMs + lateMs, fire),
+    clearTimer: (timer) => clock.clearTimer(timer),
+    defer: (task) => clock.defer(task),
+  });
   const disks = cluster.nodes.map((node) => {
     const disk = new BadDisk(cluster.clock);
     node.log = disk;
@@ -173,6 +183,17 @@ describe("a leader whose disk is slow", () => {
     expect(disks.indexOf(other) + 1).not.toBe(leaderOf(cluster)?.id);
     expect(leaderOf(cluster)?.id).not.toBe(leader.id);
     await writeFor(cluster, 60_000);
+    expect(termOf(cluster)).toBe(term + 1);
+  });
+
+  test("stays leader if a busy event loop explains the latency", async () => {
+    const { cluster, disk } = await fixture({}, 150);
+    const term = termOf(cluster);
+    disk.syncMs = 400;
+    await writeFor(cluster, 30_000);
+    expect(termOf(cluster)).toBe(term);
+    disk.syncMs = 2000;
+    await writeFor(cluster, 30_000);
     expect(termOf(cluster)).toBe(term + 1);
   });
 

@@ -11,6 +11,7 @@ import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import { type Logger, SILENT_LOGGER } from "../../src/node/logger.ts";
 import { NodeMemory } from "../../src/node/node-memory.ts";
 import { RaftGroup } from "../../src/node/raft-group.ts";
+import type { Ticker } from "../../src/node/scheduler/ticker.ts";
 import type { NodeHeartbeat } from "../../src/node/quiesce/node-heartbeat.ts";
 import { QuiescentGroups } from "../../src/node/quiesce/quiescent-groups.ts";
 import type {
@@ -175,6 +176,8 @@ export class GroupCluster {
   /** Sends to these nodes are rejected, as if their queue were full. */
   readonly rejectsTo = new Set<NodeId>();
   readonly refused: Message[] = [];
+  /** A ticker for all groups. By default, each has its own. */
+  ticker: Ticker | undefined;
   /** State machines keep results for sessions. */
   makesResults = true;
   makeMachine = (): ListMachine => (this.makesResults ? new ListMachine() : new ForgetfulMachine());
@@ -360,6 +363,7 @@ export class GroupCluster {
       {
         dispatcher: node.dispatcher,
         clock: this.clock,
+        ...(this.ticker && { ticker: this.ticker }),
         transport: this.#transportOf(node.id),
         logger: this.logger,
         drawSecret: () => (BigInt(this.#secrets.bits()) << 32n) | BigInt(this.#secrets.bits()),

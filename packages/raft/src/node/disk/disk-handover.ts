@@ -33,6 +33,8 @@ export interface DiskHandoverParts {
   readonly stateMachine: Pick<StateMachine, "lacksSpace">;
   readonly logger: Logger;
   readonly nowMs: () => number;
+  /** How long a callback typically waits for the event loop. */
+  readonly loopDelayMs: () => number;
 }
 
 /** How to handle new writes. */
@@ -149,7 +151,9 @@ export class DiskHandover {
       this.#slowSinceMs = -1;
     }
     const ownMs = this.#parts.writes.writeMs();
-    const isSlow = ownMs >= SLOW_WRITE_MS && this.#peers.faster(ownMs / SLOW_FACTOR, nowMs) !== 0;
+    // A write takes several turns of the event loop, so a busy loop makes a fast disk look slow.
+    const leastMs = Math.max(SLOW_WRITE_MS, SLOW_FACTOR * this.#parts.loopDelayMs());
+    const isSlow = ownMs >= leastMs && this.#peers.faster(ownMs / SLOW_FACTOR, nowMs) !== 0;
     if (!isSlow) {
       this.#slowSinceMs = -1;
     } else if (this.#slowSinceMs < 0) {

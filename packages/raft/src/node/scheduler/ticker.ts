@@ -9,6 +9,9 @@ export interface Ticking {
   onTick(nowMs: number, wallMs: number): number;
 }
 
+/** The period over which the delay of the event loop is averaged. */
+const DELAY_WINDOW_MS = 2000;
+
 /** Ticks a node's groups from shared timers, because a timer per group would cost more than most ticks. */
 export class Ticker {
   readonly #clock: Clock;
@@ -16,6 +19,15 @@ export class Ticker {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+  }
+
+  /** How late the recent ticks were on average, because the event loop was busy. */
+  get delayMs(): number {
+    let delayMs = 0;
+    for (const round of this.#rounds.values()) {
+      delayMs = Math.max(delayMs, round.delayMs);
+    }
+    return delayMs;
   }
 
   /** Schedules the group for the next tick, even if it is already registered and skipping ticks. */
@@ -45,6 +57,8 @@ class Round {
   /** Receives the groups whose interval has changed. */
   readonly #move: (group: Ticking) => void;
   #timer: TimerHandle | null = null;
+  #dueMs = 0;
+  #delayMs = 0;
   /** The timer has fired. */
   #isTurnDue = false;
   /** Defers the tick so that sockets are read first. Otherwise a sender whose message has arrived could time out. */
@@ -57,6 +71,9 @@ class Round {
     this.#isTurnDue = false;
     const nowMs = this.#clock.nowMs();
     const wallMs = this.#clock.wallMs();
+    const lateMs = nowMs - this.#dueMs;
+    const weight = Math.min(1, (this.#tickMs + lateMs) / DELAY_WINDOW_MS);
+    this.#delayMs += (lateMs - this.#delayMs) * weight;
     this.#groups.forEach((untilMs, group) => {
       if (untilMs <= nowMs) {
         this.#tick(group, nowMs, wallMs);
@@ -69,6 +86,10 @@ class Round {
     this.#clock = clock;
     this.#tickMs = tickMs;
     this.#move = move;
+  }
+
+  get delayMs(): number {
+    return this.#groups.size > 0 ? this.#delayMs : 0;
   }
 
   add(group: Ticking): void {
@@ -98,7 +119,8 @@ class Round {
 
   #arm(): void {
     if (this.#timer === null && !this.#isTurnDue && this.#groups.size > 0) {
-      this.#timer = this.#clock.setTimer(this.#clock.nowMs() + this.#tickMs, this.#onTimer);
+      this.#dueMs = this.#clock.nowMs() + this.#tickMs;
+      this.#timer = this.#clock.setTimer(this.#dueMs, this.#onTimer);
     }
   }
 }
