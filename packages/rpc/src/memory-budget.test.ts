@@ -20,6 +20,25 @@ test("keeps the last eighth for small reservations", () => {
   expect([reserved, budget.used.responses, budget.exhaustedCount]).toEqual([32, 8 * MIB, 2]);
 });
 
+test("lets watches pass large waiters, and use half of the last eighth", () => {
+  const budget = budgetWith(56);
+  budget.wait("requests", 20 * MIB, () => {});
+  let reserved = 0;
+  while (budget.tryReserve("watches", MIB)) {
+    reserved++;
+  }
+  expect(reserved).toBe(4);
+  expect(budget.tryReserve("requests", 100)).toBe(true);
+});
+
+test("keeps the last eighth available while a large batch is decompressed", () => {
+  const budget = budgetWith(56);
+  expect(budget.tryReserve("decompression", 32 * MIB)).toBe(true);
+  expect(budget.tryReserve("requests", 100)).toBe(true);
+  expect(budget.tryReserve("watches", MIB)).toBe(true);
+  expect(budget.tryReserve("requests", MIB)).toBe(false);
+});
+
 test("admits one oversized reservation while idle, except for history", () => {
   const budget = budgetWith(0);
   expect(budget.tryReserve("history", 100 * MIB)).toBe(false);

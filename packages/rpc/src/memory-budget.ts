@@ -7,6 +7,8 @@ export type MemoryUse = "rpc" | "requests" | "responses" | "decompression" | "hi
 /** Reservations up to this size may use the last part of the budget, so large requests cannot starve ordinary ones. */
 export const SMALL_BYTES: number = 256 * 1024;
 const LARGE_SHARE = 7 / 8;
+/** Watches advance in slices, so they do not queue with large reservations. They leave half of the last part. */
+const WATCH_SHARE = 15 / 16;
 /** History is kept for long, so it gets only a part of the budget. */
 const HISTORY_SHARE = 3 / 8;
 /**
@@ -142,12 +144,19 @@ export class MemoryBudget {
     if (isGuaranteed && this.#used[use] <= limitBytes * GUARANTEED_SHARE) {
       return true;
     }
-    const isLarge = bytes > SMALL_BYTES;
-    if (isLarge && hasQueue) {
-      return false;
-    }
-    if (this.#usedBytes + bytes <= (isLarge ? limitBytes * LARGE_SHARE : limitBytes)) {
-      return true;
+    if (isLarge(use, bytes)) {
+      if (hasQueue) {
+        return false;
+      }
+      if (this.#usedBytes + bytes <= limitBytes * LARGE_SHARE) {
+        return true;
+      }
+    } else {
+      // One batch may exceed the guaranteed share by far. That must not use up the part for small reservations.
+      const usedBytes = this.#usedBytes - this.#used.decompression;
+      if (usedBytes + bytes <= limitBytes * (use === "watches" ? WATCH_SHARE : 1)) {
+        return true;
+      }
     }
     // A request that is larger than a small budget runs when little else does, instead of never.
     const isIdle = this.#usedBytes - this.#used.history <= limitBytes * (1 - LARGE_SHARE);
@@ -193,10 +202,14 @@ export class MemoryBudget {
         this.charge(waiter.use, waiter.bytes);
         waiter.onReserved();
       } else {
-        isLargeWaiting ||= waiter.bytes > SMALL_BYTES;
+        isLargeWaiting ||= isLarge(waiter.use, waiter.bytes);
       }
     }
   }
+}
+
+function isLarge(use: MemoryUse, bytes: number): boolean {
+  return bytes > SMALL_BYTES && use !== "watches";
 }
 
 /** The memory that this process may use: the limit of its container, or else the machine's memory. */
