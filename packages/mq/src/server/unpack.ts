@@ -1,7 +1,7 @@
+import { promisify } from "node:util";
 import * as zlib from "node:zlib";
 import { memoryBudget } from "@dt/rpc";
 import { builtInDecompress } from "../batch/compression.ts";
-import { OutputLimitError } from "../batch/copy-back.ts";
 import { BATCH_HEADER_BYTES, codecOf, MAX_UNPACKED_BYTES, recordCount } from "../batch/layout.ts";
 import { lz4Slices } from "../batch/read-lz4.ts";
 import { snappySlices } from "../batch/read-snappy.ts";
@@ -15,7 +15,6 @@ const SMALL_PACKED_BYTES = 128 << 10;
 const SMALL_BYTES = 1 << 20;
 /** The size of the output is unknown in advance, so a larger batch is tried with each of these limits. */
 const LIMITS = [8 << 20, MAX_UNPACKED_BYTES];
-const CHUNK_BYTES = 512 << 10;
 
 /** The uncompressed records of a batch. They count against the memory budget until `release` is called, once. */
 export interface Unpacked {
@@ -85,18 +84,11 @@ async function decompressLarge(codec: number, packed: Buffer, maxBytes: number):
   if (codec === 2 || codec === 3) {
     return runPaced((codec === 2 ? snappySlices : lz4Slices)(packed, maxBytes), maxBytes);
   }
-  const options = { chunkSize: CHUNK_BYTES };
-  const stream = codec === 1 ? zlib.createGunzip(options) : zlib.createZstdDecompress(options);
-  // Pages that are never written take no memory.
-  const out = Buffer.allocUnsafeSlow(maxBytes);
-  let length = 0;
-  for await (const chunk of stream.end(packed) as AsyncIterable<Buffer>) {
-    if (length + chunk.length > maxBytes) {
-      throw new OutputLimitError(maxBytes);
-    }
-    length += chunk.copy(out, length);
-  }
-  return out.subarray(0, length);
+  // With one chunk, the thread writes the result and nothing is copied. Pages that are never written take no memory.
+  const options = { chunkSize: maxBytes + 1, maxOutputLength: maxBytes };
+  return codec === 1
+    ? promisify(zlib.gunzip)(packed, options)
+    : promisify<Buffer, zlib.ZstdOptions, Buffer>(zlib.zstdDecompress)(packed, options);
 }
 
 /**
