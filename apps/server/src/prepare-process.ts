@@ -1,4 +1,4 @@
-import { missingNodeFlags } from "./process/node-flags.ts";
+import { missingNodeFlags, serverEnvironment } from "./process/node-flags.ts";
 
 export { serverNodeFlags } from "./process/node-flags.ts";
 
@@ -9,6 +9,9 @@ export { serverNodeFlags } from "./process/node-flags.ts";
 export function prepareServerProcess(): void {
   // The files that SIGHUP reloads have not been read yet. `ReloadSignal` handles it later.
   process.on("SIGHUP", () => undefined);
+  for (const [name, value] of Object.entries(serverEnvironment())) {
+    process.env[name] ??= value;
+  }
   continueWith(missingNodeFlags());
 }
 

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { describeExit, prepareCluster, type Cluster } from "@dt/server";
-import { findFreePort } from "@dt/server/internal";
+import { findFreePort, serverEnvironment } from "@dt/server/internal";
 import { peakMiB } from "../harness/process-usage.ts";
 import { codeOf } from "./outcomes.ts";
 
@@ -38,6 +38,8 @@ export class CappedCluster {
     const { memoryMib, directory, nodeFlags } = options;
     const stallFile = join(directory, "stalls");
     const query = new URLSearchParams({ stallFile, memoryBytes: String(memoryMib * 2 ** 20) });
+    // The servers inherit what they would set in a container of this size.
+    Object.assign(process.env, serverEnvironment(memoryMib * 2 ** 20));
     const cluster = await prepareCluster({
       directory,
       http: true,

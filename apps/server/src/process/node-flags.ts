@@ -1,6 +1,7 @@
 import { totalmem } from "node:os";
 
 const MIB = 1 << 20;
+const SMALL_NODE_BYTES = 2048 * MIB;
 const HEAP = {
   name: "--initial-heap-size",
   minMiB: 16,
@@ -27,10 +28,21 @@ export function missingNodeFlags(): string[] {
   return serverNodeFlags().filter((flag) => !given.includes(flag.split("=", 1)[0] ?? flag));
 }
 
+/**
+ * Returns the environment variables for a server process with this much memory. By default, glibc keeps freed buffers of
+ * up to 32 MiB for reuse, about 200 MiB after a burst of large requests. A small node needs that memory back.
+ */
+export function serverEnvironment(memoryBytes: number = availableBytes()): Record<string, string> {
+  return memoryBytes < SMALL_NODE_BYTES ? { MALLOC_MMAP_THRESHOLD_: String(MIB / 2) } : {};
+}
+
 function initialHeapMiB(): number {
+  const share = Math.floor((availableBytes() * HEAP.shareOfMemory) / MIB);
+  return Math.min(Math.max(share, HEAP.minMiB), HEAP.maxMiB);
+}
+
+function availableBytes(): number {
   // The container's memory limit. Without a limit, it is 0 or exceeds the total memory.
   const limit = process.constrainedMemory();
-  const memory = limit > 0 ? Math.min(limit, totalmem()) : totalmem();
-  const share = Math.floor((memory * HEAP.shareOfMemory) / MIB);
-  return Math.min(Math.max(share, HEAP.minMiB), HEAP.maxMiB);
+  return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }
