@@ -79,8 +79,7 @@ describe.runIf(existsSync(join(root, ".git")))("installed from git", () => {
     expect(run(dt, "kv", "get", "app/greeting", ...endpoints)).toContain("hello");
     run(dt, "mq", "topic", "create", "orders", ...endpoints);
     writeFileSync(join(project, "order.mts"), readmeExample("packages/mq"));
-    const stored = "stored in partition 0 at offset 0";
-    expect(run(process.execPath, "order.mts", String(port)).trim()).toBe(stored);
+    expect(run(process.execPath, "order.mts").trim()).toBe("shipped one apple to anna");
     dev.kill("SIGINT");
     expect(await ended).toBe(0);
 

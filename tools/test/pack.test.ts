@@ -213,6 +213,14 @@ describe("packed packages", () => {
     }
   });
 
+  test("the @dt/mq example runs twice on one directory with @dt/mq as the only direct dependency", () => {
+    const names = ["codec", "fiber", "rpc", "raft", "raft-log-file", "kv", "cluster", "mq"];
+    const directory = project("mq-user", names, ["mq"]);
+    writeFileSync(join(directory, "example.ts"), readmeExample("mq"));
+    assert.equal(run(directory, "example.ts"), "shipped one apple to anna\n");
+    assert.equal(run(directory, "example.ts"), "shipped one apple to anna\n");
+  }, 60_000);
+
   test("a durable counter on @dt/raft and @dt/raft-log-file keeps its data across runs", async () => {
     const directory = project("raft-user", ["codec", "fiber", "rpc", "raft", "raft-log-file"]);
     const example = join(root, "packages/raft-log-file/examples/durable-counter.ts");

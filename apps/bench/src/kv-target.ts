@@ -1,14 +1,7 @@
 // This file must keep its path: `dt bench turns` of another build imports it from here.
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import {
-  CONFIG_GROUP_ID,
-  parseAddress,
-  startCluster,
-  type Cluster,
-  type HostPort,
-  type NodeSettings,
-} from "@dt/server";
+import { CONFIG_GROUP_ID, startCluster, type Cluster, type NodeSettings } from "@dt/server";
 import { createScratch, type Scratch } from "./harness/scratch.ts";
 import { poll } from "./harness/wait.ts";
 
@@ -66,7 +59,7 @@ export class KvTarget {
   ) {
     this.cluster = cluster;
     this.#scratch = scratch;
-    this.raft = new RaftClient({ endpoints: endpoints.split(",").map(toEndpoint) });
+    this.raft = new RaftClient({ endpoints });
     this.kv = new KvClient(this.raft, { groupId: CONFIG_GROUP_ID, joinPuts });
   }
 
@@ -136,12 +129,4 @@ export class KvTarget {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-function toEndpoint(text: string): HostPort {
-  const address = parseAddress(text);
-  if (address === null) {
-    throw new Error(`invalid address: ${text}`);
-  }
-  return address;
 }

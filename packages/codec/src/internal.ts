@@ -12,3 +12,4 @@ export {
   unlessMissing,
 } from "./util/thrown.ts";
 export { ignore, isCount, isRecord } from "./util/values.ts";
+export { formatAddress, parseAddress, parseAddresses, type HostPort } from "./util/address.ts";

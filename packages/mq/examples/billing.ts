@@ -1,10 +1,8 @@
 // Reads orders until Ctrl-C. Several instances divide the partitions among themselves.
-import { MqClient } from "@dt/mq";
-import { RaftClient } from "@dt/raft";
+import { connect } from "@dt/mq";
 
-const port = Number(process.argv[2] ?? 7001);
-await using raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
-await using billing = new MqClient(raft).group("billing", "orders");
+await using mq = await connect(`127.0.0.1:${process.argv[2] ?? 7001}`);
+await using billing = mq.group("billing", "orders");
 process.once("SIGINT", () => void billing.close());
 
 for await (const message of billing) {

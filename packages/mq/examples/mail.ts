@@ -1,10 +1,8 @@
 // Processes jobs until Ctrl-C. With several instances, any free worker receives the next job.
-import { MqClient } from "@dt/mq";
-import { RaftClient } from "@dt/raft";
+import { connect } from "@dt/mq";
 
-const port = Number(process.argv[2] ?? 7001);
-await using raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
-await using mail = new MqClient(raft).worker("mail", "orders", {
+await using mq = await connect(`127.0.0.1:${process.argv[2] ?? 7001}`);
+await using mail = mq.worker("mail", "orders", {
   onError: (error) => void process.stderr.write(`${String(error)}\n`),
 });
 process.once("SIGINT", () => void mail.close());

@@ -1,10 +1,8 @@
 // Sends one order. The optional argument is the port of a node.
-import { MqClient } from "@dt/mq";
-import { RaftClient } from "@dt/raft";
+import { connect } from "@dt/mq";
 
-const port = Number(process.argv[2] ?? 7001);
-await using raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
-await using producer = new MqClient(raft).producer();
+await using mq = await connect(`127.0.0.1:${process.argv[2] ?? 7001}`);
+await using producer = mq.producer();
 
 const { partition, offset } = await producer.send("orders", { key: "anna", value: "two apples" });
 process.stdout.write(`stored in partition ${partition} at offset ${offset}\n`);

@@ -50,6 +50,14 @@ export type MqFault =
       readonly offset: number;
       readonly startOffset: number;
     }
+  /** The codec or schema of a typed topic rejected a value. For a received message, the fault has its position. */
+  | {
+      readonly code: "DT_MQ_VALUE_INVALID";
+      readonly topic: string;
+      readonly problems: readonly string[];
+      readonly partition?: number;
+      readonly offset?: number;
+    }
   /** The producer or the consumer is closed. */
   | { readonly code: "DT_MQ_CLOSED" }
   /** The response could not be decoded. A message may have been stored. */
@@ -100,6 +108,14 @@ function describe(fault: MqFault): string {
       return `topic ${JSON.stringify(fault.topic)} already exists`;
     case "DT_MQ_TOPIC_INVALID":
       return `topic ${JSON.stringify(fault.topic)}: ${fault.problems.join("; ")}`;
+    case "DT_MQ_VALUE_INVALID":
+      return (
+        "invalid value " +
+        (fault.offset === undefined
+          ? "for"
+          : `at offset ${fault.offset} of partition ${fault.partition} of`) +
+        ` topic ${JSON.stringify(fault.topic)}: ${fault.problems.join("; ")}`
+      );
     case "DT_MQ_GROUP_UNKNOWN":
       return `consumer group ${JSON.stringify(fault.group)} does not exist`;
     case "DT_MQ_PARTITION_UNKNOWN":

@@ -1,4 +1,14 @@
 // The client API.
+export { connect, type ConnectOptions } from "./client/connect.ts";
+export type {
+  CreateTopicOptions,
+  MqConnection,
+  TopicDescription,
+  TopicSettings,
+} from "./client/mq-connection.ts";
+export type { SendOptions, Topic } from "./client/typed/topic.ts";
+export type { TopicReader, TopicWorker, TypedMessage } from "./client/typed/readers.ts";
+export type { StandardSchema, TopicOptions, ValueCodec } from "./client/typed/value-format.ts";
 export { MqClient } from "./client/mq-client.ts";
 export type { MqClientOptions } from "./client/client-options.ts";
 export type { ChannelCallOptions, MqChannel } from "./client/channel.ts";

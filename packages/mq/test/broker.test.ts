@@ -40,6 +40,7 @@ test("exports these names and no others", () => {
     "TopicAdmin",
     "addBroker",
     "reservedBytes",
+    "startBroker",
   ]);
 });
 

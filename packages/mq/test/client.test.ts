@@ -89,6 +89,8 @@ describe("a producer", () => {
 
   it("does not wait once per batch for a partition without a leader", async () => {
     await start(2, [7]);
+    // The first election can take longer than the producer's timeout.
+    await mq.describe("orders");
     const timeoutMs = 500;
     const producer = open(mq.producer({ batchBytes: 1024, timeoutMs }));
     await producer.send("orders", { value: "first" });

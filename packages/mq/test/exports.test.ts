@@ -15,6 +15,7 @@ it("exports these names and no others", () => {
     "PartitionState",
     "addTopicCommands",
     "asJob",
+    "connect",
     "coordinatorParts",
     "decodeFetchReply",
     "decodeJson",

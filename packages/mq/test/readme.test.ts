@@ -43,6 +43,7 @@ const codes = {
   DT_MQ_TOPIC_EXISTS: true,
   DT_MQ_TOPIC_INVALID: true,
   DT_MQ_TOPIC_UNKNOWN: true,
+  DT_MQ_VALUE_INVALID: true,
 } satisfies Record<MqFault["code"], true>;
 
 it("lists every error code once, in order, with an action", () => {
@@ -58,7 +59,7 @@ it("lists every error code once, in order, with an action", () => {
 });
 
 it("shows the example in the README exactly as it is run", () => {
-  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/order.ts")}\`\`\``);
+  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/embedded.ts")}\`\`\``);
 });
 
 it("states the actual topic defaults", () => {

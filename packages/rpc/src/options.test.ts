@@ -97,7 +97,8 @@ describe("options", () => {
     { host: "a", port: 1.5 },
     { path: "" },
     null,
-    "127.0.0.1:1",
+    "127.0.0.1",
+    "a:1,b:2",
   ])("reject the address %j", (wrong) => {
     const input = { address: wrong } as unknown as ClientOptions;
     expect(problems(() => resolveClientOptions(input))).toHaveLength(1);

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { LookupFunction } from "node:net";
-import { is, type Rules } from "@dt/codec/internal";
+import { is, type Rules, parseAddress } from "@dt/codec/internal";
 import { BUILT_IN_CAPABILITIES } from "./wire/capabilities.ts";
 import { checkServerAuth, type ServerAuthOptions } from "./auth/server-auth.ts";
 import { COMPRESSION_CAPABILITIES } from "./compression/algorithm.ts";
@@ -93,7 +93,8 @@ export interface ServerOptions extends ConnectionOptions {
 
 /** Options of an `RpcClient`. */
 export interface ClientOptions extends ConnectionOptions {
-  address: Address;
+  /** The server, as an object or as `"host:port"`. */
+  address: Address | string;
   /** The timeout for connecting and the handshake together, in milliseconds. At least 1. Default: 5000. */
   connectTimeoutMs?: number;
   /** The initial reconnect delay in milliseconds. At least 1. Default: 50. */
@@ -120,8 +121,11 @@ export type ResolvedServerOptions = ResolvedConnectionOptions &
     authorize: AsyncAuthorize | null;
   }>;
 export type ResolvedClientOptions = ResolvedConnectionOptions &
-  Readonly<Required<Omit<ClientOptions, keyof ConnectionOptions | "lookup" | "auth" | "tls">>> &
+  Readonly<
+    Required<Omit<ClientOptions, keyof ConnectionOptions | "address" | "lookup" | "auth" | "tls">>
+  > &
   Readonly<{
+    address: Address;
     lookup: LookupFunction | null;
     auth: ClientCredentials | null;
     tls: ClientTls | null;
@@ -207,7 +211,10 @@ const COMMON_DEFAULTS = {
   tls: null,
 };
 const CREDENTIALS = is.shape({ name: is.string, start: is.func });
-const ADDRESS = is.matching("{ host, port } with a port of 1..65535, or { path }", isAddress);
+const ADDRESS = is.matching(
+  '"host:port" or { host, port } with a port of 1..65535, or { path }',
+  isAddress,
+);
 
 /** Throws DT_RPC_OPTIONS with every problem. */
 export function resolveServerOptions(input: ServerOptions): ResolvedServerOptions {
@@ -240,8 +247,9 @@ export function resolveClientOptions(input: ClientOptions): ResolvedClientOption
   if (options.reconnectMaxMs < options.reconnectMinMs) {
     problems.push("reconnectMaxMs: must not be less than reconnectMinMs");
   }
-  const address = ADDRESS(input.address, "address", problems)
-    ? Object.freeze({ ...input.address })
+  const given = (typeof input.address === "string" && parseAddress(input.address)) || input.address;
+  const address = ADDRESS(given, "address", problems)
+    ? Object.freeze({ ...(given as Address) })
     : own.address;
   let { tls } = options;
   if (tls !== null) {

@@ -1,5 +1,6 @@
 import { join, relative } from "node:path";
-import { parseAddress, readClusterFile, type HostPort } from "@dt/server";
+import { parseAddresses } from "@dt/codec/internal";
+import { readClusterFile, type HostPort } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -39,8 +40,8 @@ export function resolveEndpoints(flag: string | undefined, terminal: Terminal): 
 }
 
 function parseEndpoints(text: string, from: string): Endpoints {
-  const addresses = text.split(",").map(parseAddress);
-  if (!addresses.every((address) => address !== null)) {
+  const addresses = parseAddresses(text);
+  if (addresses === null) {
     throw new CliError({ code: "DT_CLI_ENDPOINTS", from, text });
   }
   return { addresses, from };

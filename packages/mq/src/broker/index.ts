@@ -1,5 +1,6 @@
 // The broker side of the queue. The client entry point does not load it.
 export { addBroker, type Broker } from "./add-broker.ts";
+export { startBroker, type BrokerOptions, type EmbeddedBroker } from "./start-broker.ts";
 export { LocalTopics } from "./local-topics.ts";
 /** @internal */
 export { reservedBytes } from "./space-reserve.ts";

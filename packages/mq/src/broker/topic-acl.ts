@@ -36,10 +36,14 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
         }
         // One fetch request can cover many partitions.
         const parts = command === MqCommand.fetch ? readFetch(body, start, end)?.parts : undefined;
-        if ((parts ?? [request]).every(({ groupId }) => allows(request, permission, groupId))) {
+        const denied = (parts ?? [request]).find(
+          ({ groupId }) => !allows(request, permission, groupId),
+        );
+        if (denied === undefined) {
           return handler(request, body, start, end);
         }
-        return deny(request, `${VERBS[permission]} the topic`);
+        const topic = JSON.stringify(topics.nameOf(denied.groupId));
+        return deny(request, `${VERBS[permission]} the topic ${topic}`);
       };
       table.off(command);
       table.on(command, guarded);
@@ -49,13 +53,18 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
 
 /** A client may use a consumer group if it may read all of the group's topics. */
 export function groupGuard(guard: AclGuard): GroupGuard {
+  // A coordinator calls `refuse` immediately after the check that failed.
+  let denied: string | undefined;
   return {
     get isOn() {
       return guard.isOn;
     },
-    mayRead: ({ connection }, topics) =>
-      topics.every((topic) => guard.allowsTopic(connection.peer, "read", topic)),
-    refuse: (request) => deny(request, "read all topics of the consumer group"),
+    mayRead({ connection }, topics) {
+      denied = topics.find((topic) => !guard.allowsTopic(connection.peer, "read", topic));
+      return denied === undefined;
+    },
+    refuse: (request) =>
+      deny(request, `read the topic ${JSON.stringify(denied)} of the consumer group`),
   };
 }
 

@@ -34,6 +34,11 @@ export class MqClient {
     this.#codecs = new BatchCodecs(codecs);
   }
 
+  /** Makes the next use of a topic fetch its partitions again. */
+  protected forgetTopic(name: string): void {
+    this.#topics.forget(name);
+  }
+
   /** Creates a producer. Throws DT_MQ_OPTIONS. */
   producer(options: ProducerOptions = {}): Producer {
     const resolved = resolveProducerOptions(options, this.#codecs);

@@ -6,11 +6,17 @@ import { isPattern, matcherOf } from "../group/topic-names.ts";
 import { partitionOf } from "./producer/partitioner.ts";
 import type { MqChannel } from "./channel.ts";
 
+interface Lookup {
+  readonly topic: Promise<TopicInfo>;
+  readonly timeoutMs: number | undefined;
+  isDone: boolean;
+}
+
 /** Caches topic metadata. An entry is fetched again after it turns out to be stale. */
 export class TopicCache {
   readonly #channel: MqChannel;
   readonly #groupId: number;
-  readonly #topics = new Map<string, Promise<TopicInfo>>();
+  readonly #topics = new Map<string, Lookup>();
   /** The coordinator groups never change. */
   #coordinators: Promise<readonly number[]> | null = null;
 
@@ -20,15 +26,20 @@ export class TopicCache {
     this.#groupId = groupId;
   }
 
-  /** Rejects with DT_MQ_TOPIC_UNKNOWN or with the error of the call. */
-  find(name: string): Promise<TopicInfo> {
-    let topic = this.#topics.get(name);
-    if (topic === undefined) {
-      topic = this.#fetchTopic(name);
-      this.#topics.set(name, topic);
-      topic.catch(() => this.forget(name));
+  /** Rejects with DT_MQ_TOPIC_UNKNOWN or with the error of the call. The default timeout is the channel's. */
+  find(name: string, timeoutMs?: number): Promise<TopicInfo> {
+    const known = this.#topics.get(name);
+    // A lookup in flight is shared only with callers that have the same timeout.
+    if (known !== undefined && (known.isDone || known.timeoutMs === timeoutMs)) {
+      return known.topic;
     }
-    return topic;
+    const lookup = { topic: this.#fetchTopic(name, timeoutMs), timeoutMs, isDone: false };
+    this.#topics.set(name, lookup);
+    lookup.topic.then(
+      () => (lookup.isDone = true),
+      () => this.forget(name),
+    );
+    return lookup.topic;
   }
 
   /** Fetches the current topics that match names or patterns. Rejects like `find` if a named topic does not exist. */
@@ -86,17 +97,18 @@ export class TopicCache {
     return groupIds;
   }
 
-  async #fetchTopic(name: string): Promise<TopicInfo> {
-    const [topic] = await this.#call([name]);
+  async #fetchTopic(name: string, timeoutMs?: number): Promise<TopicInfo> {
+    const [topic] = await this.#call([name], timeoutMs);
     if (topic === undefined) {
       throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: name });
     }
     return topic;
   }
 
-  #call(names: readonly string[]): Promise<TopicInfo[]> {
+  #call(names: readonly string[], timeoutMs?: number): Promise<TopicInfo[]> {
     return this.#channel.call(MqCommand.topics, this.#groupId, encodeNames, names, decodeTopics, {
       idempotent: true,
+      timeoutMs,
     });
   }
 }

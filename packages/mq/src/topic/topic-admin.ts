@@ -10,6 +10,7 @@ import {
   errorCode,
   addPlacedGroups,
   ADMIN_TIMEOUT_MS,
+  retryUntil,
   whenSupported,
 } from "@dt/cluster/internal";
 import { KvClient, type KvNode } from "@dt/kv";
@@ -203,6 +204,40 @@ export class TopicAdmin {
     );
     await this.#whenLed(created);
     return created;
+  }
+
+  /**
+   * Creates a topic unless it exists, and resolves with true if it did. If another caller is creating the topic, this
+   * waits for it. A creation that is still unfinished after the timeout counts as interrupted and is started again.
+   */
+  async ensure(topic: NewTopic): Promise<boolean> {
+    const { name } = topic;
+    for (;;) {
+      try {
+        await this.create(topic);
+        return true;
+      } catch (error) {
+        if (errorCode(error) !== "DT_MQ_TOPIC_EXISTS") {
+          throw error;
+        }
+      }
+      const before = await this.#find(name);
+      const found = await retryUntil(() => this.#find(name), {
+        timeoutMs: this.#timeoutMs,
+        isDone: (now) =>
+          now === null || now.entry instanceof MqError || now.entry.state !== "creating",
+      });
+      if (found?.entry instanceof MqError) {
+        throw found.entry;
+      }
+      if (found?.entry.state === "ready") {
+        return false;
+      }
+      // Such a topic has no messages yet. One that a third caller has started meanwhile gets its own timeout.
+      if (found?.entry.state === "creating" && found.revision === before?.revision) {
+        await this.#discardEntry(name, found.entry, found.revision);
+      }
+    }
   }
 
   /** `revision` is that of the topic's entry before it has partitions. */

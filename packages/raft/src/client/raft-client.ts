@@ -1,4 +1,4 @@
-import { is, encodeNothing } from "@dt/codec/internal";
+import { is, encodeNothing, parseAddresses } from "@dt/codec/internal";
 import type { Channel, Decode, Encode, Responses, ServiceDefinition } from "@dt/rpc";
 import { checker, RaftError } from "../errors.ts";
 import type { SnapshotTaken, StatusReply } from "../gen/raft.ts";
@@ -47,8 +47,8 @@ const MAX_TIMER_MS = 0x7fff_ffff;
 
 /** Options for a `RaftClient`. */
 export interface RaftClientOptions {
-  /** Addresses of one or more cluster nodes. The client discovers the others. */
-  readonly endpoints: readonly Endpoint[];
+  /** One or more cluster nodes, as objects or as a string such as `"db-1:7001,db-2:7001"`. The client discovers the others. */
+  readonly endpoints: string | readonly Endpoint[];
   /** Default timeout of a call in milliseconds, including retries. Default 10,000. */
   readonly timeoutMs?: number | undefined;
   /** Interval between membership refreshes in milliseconds. Default 5000. */
@@ -81,7 +81,7 @@ export class RaftClient {
     checker.check(options, RULES);
     this.#timeoutMs = options.timeoutMs ?? 10_000;
     this.#hasLargeFrames = (options.rpc?.maxFrameBytes ?? Infinity) >= GATHERED_FRAME_BYTES;
-    this.#links = new Links(options.endpoints, options.rpc ?? {});
+    this.#links = new Links(listOf(options.endpoints), options.rpc ?? {});
     this.#names = new EndpointNames(this.#links, options.rpc?.lookup, (link) =>
       this.#router.leave(link),
     );
@@ -344,8 +344,8 @@ export class RaftClient {
 
 const RULES = {
   endpoints: is.matching(
-    "an array of one or more addresses",
-    (list: unknown[]) => Array.isArray(list) && list.length > 0,
+    'an array of one or more addresses, or "host:port,host:port"',
+    (given: string) => Array.isArray(listOf(given)) && listOf(given).length > 0,
   ),
   timeoutMs: is.optional(is.matching("a number above 0", (ms: number) => ms > 0)),
   refreshMs: is.optional(
@@ -353,6 +353,11 @@ const RULES = {
   ),
   maxWaitingCalls: is.optional(is.integer(1)),
 };
+
+/** Empty for an invalid string. */
+function listOf(endpoints: string | readonly Endpoint[]): readonly Endpoint[] {
+  return typeof endpoints === "string" ? (parseAddresses(endpoints) ?? []) : endpoints;
+}
 
 function invalidTimeout(): RaftError {
   return new RaftError({ code: "DT_RAFT_OPTIONS", problems: ["timeoutMs: not a number"] });

@@ -1,4 +1,4 @@
-import { is } from "@dt/codec/internal";
+import { is, parseAddresses } from "@dt/codec/internal";
 import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
 import { RpcClient, type ClientDeps } from "../client.ts";
 import { drainTimeOf } from "../connection/drain-time.ts";
@@ -16,8 +16,8 @@ import { Caller } from "../service/caller.ts";
 
 /** Options of an `RpcPool`. The client options apply to every endpoint. */
 export interface PoolOptions extends Omit<ClientOptions, "address"> {
-  /** The addresses of 1 to 1024 equivalent servers, without duplicates. */
-  addresses: readonly Address[];
+  /** The addresses of 1 to 1024 equivalent servers, without duplicates. A string has the form `"a:7001,b:7001"`. */
+  addresses: string | readonly Address[];
   /**
    * An endpoint is excluded after this many consecutive calls time out, or are rejected because the
    * server is not ready or stopping. 1 to 2^20. Default: 5.
@@ -46,7 +46,8 @@ export class RpcPool extends Caller implements PoolRouter {
   constructor(options: PoolOptions, deps: ClientDeps = {}) {
     super();
     checker.check({ options }, { options: is.object });
-    const { addresses, unhealthyAfter = 5, unhealthyMs = 1000, ...clientOptions } = options;
+    const { addresses: given, unhealthyAfter = 5, unhealthyMs = 1000, ...clientOptions } = options;
+    const addresses = typeof given === "string" ? (parseAddresses(given) ?? []) : given;
     const health = { unhealthyAfter, unhealthyMs };
     checker.check(health, HEALTH, addressProblems(addresses));
     this.endpoints = addresses.map(
@@ -183,7 +184,9 @@ export class RpcPool extends Caller implements PoolRouter {
 
 function addressProblems(addresses: readonly Address[]): string[] {
   if (!Array.isArray(addresses) || addresses.length === 0 || addresses.length > MAX_ENDPOINTS) {
-    return [`addresses: must be a list of 1 to ${MAX_ENDPOINTS} addresses`];
+    return [
+      `addresses: must be a list of 1 to ${MAX_ENDPOINTS} addresses, or "host:port,host:port"`,
+    ];
   }
   if (!addresses.every(isAddress)) {
     return ["addresses: each must be { host, port } or { path }"];

@@ -121,7 +121,7 @@ export class Producer {
   }
 
   #find(topic: string, sender: TopicSender): void {
-    this.#topics.find(topic).then(
+    this.#topics.find(topic, this.#parts.callOptions.timeoutMs).then(
       (info) => sender.setPartitions(info),
       (error: Error) => {
         this.#senders.delete(topic);

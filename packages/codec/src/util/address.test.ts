@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatAddress, parseAddress } from "./address.ts";
+import { formatAddress, parseAddress, parseAddresses } from "./address.ts";
 
 describe("an address", () => {
   it.each([
@@ -17,4 +17,17 @@ describe("an address", () => {
       expect(parseAddress(text)).toBeNull();
     },
   );
+});
+
+describe("a list of addresses", () => {
+  it("may have spaces around its commas", () => {
+    expect(parseAddresses("db-1:7001, [::1]:7002")).toEqual([
+      { host: "db-1", port: 7001 },
+      { host: "::1", port: 7002 },
+    ]);
+  });
+
+  it.each(["", "a:1,", "a:1,b", "a:1 b:2"])("%j is rejected", (text) => {
+    expect(parseAddresses(text)).toBeNull();
+  });
 });

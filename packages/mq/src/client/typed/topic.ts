@@ -1,0 +1,96 @@
+import { is } from "@dt/codec/internal";
+import type { Delivery, StoredRun } from "../../delivery.ts";
+import { checker } from "../../errors.ts";
+import type { Consumer } from "../consumer/consumer.ts";
+import type { ConsumerOptions } from "../consumer/consumer-options.ts";
+import type { GroupConsumer } from "../consumer/group-consumer.ts";
+import type { GroupConsumerOptions } from "../consumer/group-options.ts";
+import type { MqClient } from "../mq-client.ts";
+import { copyMessage, type Message } from "../producer/message.ts";
+import { asJob, type JobOptions } from "../worker/as-job.ts";
+import type { WorkerOptions } from "../worker/worker-options.ts";
+import { TopicReader, TopicWorker } from "./readers.ts";
+import type { TypedSender } from "./typed-sender.ts";
+import type { ValueFormat } from "./value-format.ts";
+
+/** Options of `Topic.send`: the other fields of a message, and the options of a job. */
+export interface SendOptions extends Omit<Message, "value">, JobOptions {}
+
+/** A topic whose messages have typed values. Senders pass an `In`, and readers receive an `Out`. */
+export class Topic<In, Out = In> {
+  readonly name: string;
+  readonly #format: ValueFormat<In, Out>;
+  readonly #client: MqClient;
+  readonly #sender: () => TypedSender;
+
+  constructor(
+    name: string,
+    format: ValueFormat<In, Out>,
+    client: MqClient,
+    sender: () => TypedSender,
+  ) {
+    this.name = name;
+    this.#format = format;
+    this.#client = client;
+    this.#sender = sender;
+  }
+
+  /** Sends a value, like `Producer.send`. If the codec or schema rejects it, this rejects with DT_MQ_VALUE_INVALID. */
+  async send(value: In, options: SendOptions = {}): Promise<Delivery> {
+    checker.check({ options }, { options: is.object });
+    const message = this.#toMessage({ ...options, value });
+    return this.#sender().send(this.#format.check([message]), (producer) =>
+      producer.send(this.name, message),
+    );
+  }
+
+  /** Sends many values, like `Producer.sendBatch`. If one is invalid, none is sent. */
+  async sendBatch(
+    messages: readonly (SendOptions & { readonly value: In })[],
+  ): Promise<readonly StoredRun[]> {
+    checker.check({ messages }, { messages: is.arrayOf(is.object) });
+    const encoded = messages.map((message) => this.#toMessage(message));
+    return this.#sender().send(this.#format.check(encoded), (producer) =>
+      producer.sendBatch(this.name, encoded),
+    );
+  }
+
+  /** Creates a worker, like `MqClient.worker`. A job with an invalid value fails without a call of the handler. */
+  worker(queue: string, options: WorkerOptions = {}): TopicWorker<Out> {
+    return new TopicWorker(
+      this.#client.worker(queue, this.name, options),
+      this.#format,
+      options.onError,
+    );
+  }
+
+  /** Creates a member of a consumer group, like `MqClient.group`. It reports and skips invalid values. */
+  group(group: string, options: GroupConsumerOptions = {}): TopicReader<Out, GroupConsumer> {
+    return new TopicReader(
+      this.#client.group(group, this.name, options),
+      this.#format,
+      options.onError,
+    );
+  }
+
+  /** Creates a consumer without a group, like `MqClient.consumer`. It reports and skips invalid values. */
+  consumer(options: ConsumerOptions = {}): TopicReader<Out, Consumer> {
+    return new TopicReader(
+      this.#client.consumer(this.name, options),
+      this.#format,
+      options.onError,
+    );
+  }
+
+  /** The result is a copy, because it reaches the producer after `send` has returned. */
+  #toMessage({
+    value,
+    delayMs,
+    tag,
+    id,
+    ...fields
+  }: SendOptions & { readonly value: In }): Message {
+    const message = { ...fields, value: this.#format.encode(value) };
+    return copyMessage(asJob(message, { delayMs, tag, id } as JobOptions));
+  }
+}

@@ -1,0 +1,38 @@
+import type { Producer } from "../producer/producer.ts";
+
+/** Passes the sends of one topic to a producer in call order, even if their validation finishes in another order. */
+export class TypedSender {
+  readonly #create: () => Producer;
+  #producer: Producer;
+  /** Resolves when all sends so far have been rejected or have reached the producer. */
+  #last: Promise<void> = Promise.resolve();
+
+  constructor(create: () => Producer) {
+    this.#create = create;
+    this.#producer = create();
+  }
+
+  /** Calls `send` after `valid` has resolved. */
+  send<T>(valid: Promise<unknown> | null, send: (producer: Producer) => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      valid?.catch(reject);
+      this.#last = this.#last
+        .then(() => valid)
+        .then(() => resolve(send(this.#producer)))
+        .catch(reject);
+    });
+  }
+
+  /** Continues with a new producer, which fetches the topic's partitions again. */
+  renew(): void {
+    this.#last = this.#last.then(async () => {
+      await this.#producer.close();
+      this.#producer = this.#create();
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#last;
+    await this.#producer.close();
+  }
+}

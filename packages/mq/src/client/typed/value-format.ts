@@ -1,0 +1,130 @@
+import { is, messageOf } from "@dt/codec/internal";
+import type { BytesInput } from "../../batch/batch-writer.ts";
+import { MqError } from "../../errors.ts";
+import { resolveOptions } from "../check-options.ts";
+import type { ReceivedMessage } from "../consumer/received-message.ts";
+import { isBytesInput } from "../producer/message.ts";
+
+/** Converts the values of a typed topic to and from bytes. Either function throws to reject a value. */
+export interface ValueCodec<T> {
+  encode(value: T): BytesInput;
+  decode(bytes: Buffer): T;
+}
+
+/** A validator that implements version 1 of Standard Schema, as Zod, Valibot and ArkType do. */
+export interface StandardSchema<In, Out = In> {
+  readonly "~standard": {
+    readonly version: 1;
+    readonly validate: (value: unknown) => Validated<Out> | Promise<Validated<Out>>;
+    readonly types?: { readonly input: In; readonly output: Out } | undefined;
+  };
+}
+
+type Validated<T> =
+  | { readonly value: T; readonly issues?: undefined }
+  | { readonly issues: readonly Issue[] };
+
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+/** Options of `MqConnection.topic`. Senders pass an `In`, and readers receive an `Out`. */
+export interface TopicOptions<In, Out = In> {
+  /** Validates each value when it is sent and when it is received. Default: none. */
+  readonly schema?: StandardSchema<In, Out> | undefined;
+  /** Default: JSON. */
+  readonly codec?: ValueCodec<In> | undefined;
+}
+
+const UTF8 = new TextDecoder("utf-8", { fatal: true });
+
+const JSON_CODEC: ValueCodec<unknown> = {
+  encode: (value) => JSON.stringify(value),
+  decode: (bytes) => JSON.parse(UTF8.decode(bytes)) as unknown,
+};
+
+const RULES = {
+  schema: is.matching(
+    "a Standard Schema",
+    (schema: Partial<StandardSchema<unknown>> | null) =>
+      typeof schema?.["~standard"]?.validate === "function",
+  ),
+  codec: is.shape({ encode: is.func, decode: is.func }, is.objectOrClass),
+};
+
+/** Encodes, decodes and validates the values of a topic. Every failure is DT_MQ_VALUE_INVALID. */
+export class ValueFormat<In, Out> {
+  readonly #topic: string;
+  readonly #codec: ValueCodec<unknown>;
+  readonly #schema: StandardSchema<In, Out> | null;
+
+  constructor(topic: string, options: TopicOptions<In, Out>) {
+    const { codec, schema } = resolveOptions(options, { codec: JSON_CODEC, schema: null }, RULES);
+    this.#topic = topic;
+    this.#codec = codec;
+    this.#schema = schema;
+  }
+
+  encode(value: In): BytesInput {
+    let encoded: unknown;
+    try {
+      encoded = this.#codec.encode(value);
+    } catch (cause) {
+      throw this.#invalid([messageOf(cause)], null, { cause });
+    }
+    if (!isBytesInput(encoded)) {
+      throw this.#invalid(["does not encode to a string or a Uint8Array"], null);
+    }
+    return encoded;
+  }
+
+  /** Validates encoded values as a reader will, because encoding can change a value. Null without a schema. */
+  check(messages: readonly { readonly value: BytesInput | null }[]): Promise<unknown> | null {
+    return this.#schema === null
+      ? null
+      : Promise.all(messages.map(({ value }) => this.#read(Buffer.from(value ?? ""), null)));
+  }
+
+  decode(message: ReceivedMessage): Promise<Out> {
+    return this.#read(message.value, message);
+  }
+
+  async #read(bytes: Buffer | null, message: ReceivedMessage | null): Promise<Out> {
+    if (bytes === null) {
+      throw this.#invalid(["the message has no value"], message);
+    }
+    let result: Validated<Out>;
+    try {
+      const value = this.#codec.decode(bytes);
+      result = (await this.#schema?.["~standard"].validate(value)) ?? { value: value as Out };
+    } catch (cause) {
+      throw this.#invalid([messageOf(cause)], message, { cause });
+    }
+    if (result.issues !== undefined) {
+      throw this.#invalid(result.issues.map(describeIssue), message);
+    }
+    return result.value;
+  }
+
+  #invalid(
+    problems: readonly string[],
+    message: ReceivedMessage | null,
+    options?: ErrorOptions,
+  ): MqError {
+    const position = message && {
+      topic: message.topic,
+      partition: message.partition,
+      offset: message.offset,
+    };
+    return new MqError(
+      { code: "DT_MQ_VALUE_INVALID", topic: this.#topic, problems, ...position },
+      options,
+    );
+  }
+}
+
+function describeIssue({ message, path = [] }: Issue): string {
+  const keys = Array.from(path, (step) => String(typeof step === "object" ? step.key : step));
+  return keys.length === 0 ? message : `${keys.join(".")}: ${message}`;
+}
