@@ -1,4 +1,5 @@
 import { Option } from "commander";
+import { printableLines } from "./terminal.ts";
 
 export const OUTPUT_FORMATS = ["table", "json", "raw"] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
@@ -11,7 +12,7 @@ export function outputOption(
   return new Option("-o, --output <format>", "output format").choices(formats).default(format);
 }
 
-/** Formats plain text columns under an uppercase header. */
+/** Formats plain text columns under an uppercase header. Escapes control characters. */
 export function formatTable(
   head: readonly string[],
   rows: readonly (readonly (string | number)[])[],
@@ -31,7 +32,7 @@ export function formatTable(
 
 /** A cell may have several lines. */
 function linesOf(row: readonly (string | number)[]): string[][] {
-  const cells = row.map((cell) => String(cell).split("\n"));
+  const cells = row.map((cell) => printableLines(String(cell)).split(/\r?\n/u));
   const height = Math.max(...cells.map((lines) => lines.length));
   return Array.from({ length: height }, (_, at) => cells.map((lines) => lines[at] ?? ""));
 }
@@ -50,6 +51,7 @@ function widthOf(text: string): number {
     : Array.from(text.replace(WIDE, "  ").replace(NARROW, "")).length;
 }
 
+/** Also escapes DEL and the C1 controls, which `JSON.stringify` leaves unchanged. */
 export function formatJson(value: unknown): string {
-  return `${JSON.stringify(value, null, 2)}\n`;
+  return printableLines(`${JSON.stringify(value, null, 2)}\n`);
 }

@@ -18,9 +18,37 @@ export function processTerminal(): Terminal {
   return { env, cwd: process.cwd(), stdin, stdout, stderr };
 }
 
-/** Resolves when the bytes are flushed, so that large output does not accumulate in memory. */
-export function print(stream: Writable, text: string | Uint8Array): Promise<void> {
-  return settled((done) => stream.write(text, done));
+const CONTROL = /\p{Cc}/gu;
+/** Control characters other than tabs and line breaks. */
+const ACTIVE_CONTROL = /(?!\r?\n|\t)\p{Cc}/gu;
+
+/** Returns the text as one line, with each control character escaped as in JSON. */
+export function printable(text: string): string {
+  return text.replace(CONTROL, escapeControl);
+}
+
+/** Like `printable`, but keeps tabs and line breaks. */
+export function printableLines(text: string): string {
+  return text.replace(ACTIVE_CONTROL, escapeControl);
+}
+
+function escapeControl(character: string): string {
+  const escaped = JSON.stringify(character).slice(1, -1);
+  return escaped === character ? String.raw`\u00${character.charCodeAt(0).toString(16)}` : escaped;
+}
+
+/**
+ * Writes output. A pipe or file gets the exact bytes. A terminal gets control characters escaped, so that stored data
+ * cannot control it. Resolves when the bytes are flushed, so that large output does not accumulate in memory.
+ */
+export function print(stream: Terminal["stdout"], text: string | Uint8Array): Promise<void> {
+  const shown = stream.isTTY === true ? printableLines(Buffer.from(text).toString()) : text;
+  return settled((done) => stream.write(shown, done));
+}
+
+/** Writes a diagnostic without waiting. Always escapes control characters, because logs are read on terminals too. */
+export function warn(stderr: Terminal["stderr"], text: string): void {
+  stderr.write(printableLines(text));
 }
 
 /** Reads up to the end of the first line, without waiting for more. */

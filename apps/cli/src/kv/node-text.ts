@@ -1,5 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import type { KvEntry, KvNode } from "@dt/kv";
+import { printable } from "../terminal.ts";
+
+export { printable };
 
 export const NODE_HEAD: readonly string[] = ["key", "value", "revision", "version", "updated"];
 
@@ -24,16 +27,4 @@ export function shortText(value: Buffer): string {
   }
   const text = printable(value.toString("utf8"));
   return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}...` : text;
-}
-
-// oxlint-disable-next-line no-control-regex -- control characters are what is looked for
-const CONTROL = /[\u0000-\u001F\u007F-\u009F]/gu;
-
-export function printable(text: string): string {
-  return text.replace(CONTROL, (character) => {
-    const escaped = JSON.stringify(character).slice(1, -1);
-    return escaped === character
-      ? String.raw`\u00${character.charCodeAt(0).toString(16)}`
-      : escaped;
-  });
 }
