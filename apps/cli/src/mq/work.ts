@@ -11,6 +11,9 @@ import { StopSignal } from "../stop-signal.ts";
 import { isCallError } from "../failure.ts";
 import { print } from "../terminal.ts";
 
+/** Linux limits a variable, with its name, to 128 KiB. */
+const MAX_VARIABLE_BYTES = 131_000;
+
 export interface WorkOptions extends ConnectOptions {
   readonly queue: string;
   readonly concurrency: number;
@@ -107,7 +110,9 @@ async function runCommand(
     stdio: ["pipe", "inherit", "inherit"],
     env: {
       ...process.env,
-      DT_MQ_KEY: key?.toString() ?? "",
+      // A variable cannot hold NUL. Decoding replaces invalid UTF-8 with the same character.
+      DT_MQ_KEY: ifShort(key?.toString().replaceAll("\0", "\uFFFD") ?? ""),
+      DT_MQ_KEY_BASE64: ifShort(key?.toString("base64") ?? ""),
       DT_MQ_PLACE: `${topic}/${partition}/${offset}`,
       DT_MQ_TRIES: String(tries),
     },
@@ -131,6 +136,11 @@ async function runCommand(
   if (code !== 0) {
     throw new Error(`${file} exited with ${code ?? killedBy} at ${topic}/${partition}/${offset}`);
   }
+}
+
+/** Returns undefined, which leaves the variable unset, if the command could not start with this value. */
+function ifShort(value: string): string | undefined {
+  return Buffer.byteLength(value) <= MAX_VARIABLE_BYTES ? value : undefined;
 }
 
 function isPipe(fd: number): boolean {

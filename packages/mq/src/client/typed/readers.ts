@@ -84,12 +84,10 @@ export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
 export class TopicWorker<T> implements AsyncDisposable {
   readonly #worker: Worker;
   readonly #decoder: Decoder<T>;
-  readonly #hasOnError: boolean;
 
-  constructor(worker: Worker, decoder: Decoder<T>, onError: OnError | undefined) {
+  constructor(worker: Worker, decoder: Decoder<T>) {
     this.#worker = worker;
     this.#decoder = decoder;
-    this.#hasOnError = onError !== undefined;
   }
 
   /** Handles jobs until the worker is closed, like `Worker.run`. */
@@ -99,13 +97,7 @@ export class TopicWorker<T> implements AsyncDisposable {
   ): Promise<void> {
     checker.check({ handler }, HANDLER);
     await this.#worker.run(async (message, job) => {
-      const value = await this.#decoder.decode(message).catch((error: unknown) => {
-        if (!this.#hasOnError) {
-          warn(error);
-        }
-        throw error;
-      });
-      await handler(withValue(message, value), job);
+      await handler(withValue(message, await this.#decoder.decode(message)), job);
     }, options);
   }
 

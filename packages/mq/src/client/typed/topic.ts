@@ -57,11 +57,7 @@ export class Topic<In, Out = In> {
 
   /** Creates a worker, like `MqClient.worker`. A job with an invalid value fails without a call of the handler. */
   worker(queue: string, options: WorkerOptions = {}): TopicWorker<Out> {
-    return new TopicWorker(
-      this.#client.worker(queue, this.name, options),
-      this.#format,
-      options.onError,
-    );
+    return new TopicWorker(this.#client.worker(queue, this.name, options), this.#format);
   }
 
   /** Creates a member of a consumer group, like `MqClient.group`. It reports and skips invalid values. */

@@ -1,7 +1,9 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import { JobHeader } from "../../batch/job-headers.ts";
 import type { Delivery } from "../../delivery.ts";
 import { MqError } from "../../errors.ts";
+import type { Attempt } from "./attempt.ts";
 import type { Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
 import { partitionOf } from "../producer/partitioner.ts";
@@ -21,6 +23,9 @@ export interface DeadLetterProducers {
 }
 
 const MAX_RETRY_MS = 3_600_000;
+
+/** The attempt whose handler is the caller. */
+export const handling: AsyncLocalStorage<Attempt> = new AsyncLocalStorage();
 
 /** Calls the application's handler and decides whether to complete, retry or dead-letter the message. */
 export class JobHandler {
@@ -45,24 +50,27 @@ export class JobHandler {
   }
 
   /** Resolves with the delay before the next attempt, or null if the job is complete. */
-  async handle(part: WorkerPartition, message: ReceivedMessage, job: Job): Promise<number | null> {
+  async handle(attempt: Attempt, message: ReceivedMessage): Promise<number | null> {
+    const { part, job } = attempt;
     const { deadLetterTopic, maxTries } = this.#options;
     const hasDeadLetterTopic = deadLetterTopic !== null;
     let reason = "the lease expired without a response from the worker";
     // More than `maxTries` attempts means that earlier workers died while they held the job.
     if (!hasDeadLetterTopic || job.tries <= maxTries) {
       try {
-        await this.#handle(message, job);
+        await handling.run(attempt, this.#handle, message, job);
+        job.throwIfAborted();
         if (job.pauseMs === null) {
           return null;
         }
         reason = "the handler requested a retry";
       } catch (error) {
-        this.#options.onError(error);
+        this.#options.onFailure(error, attempt);
         reason = error instanceof Error ? error.message : String(error);
       }
     }
-    if (hasDeadLetterTopic && job.tries >= maxTries) {
+    // After a lost lease, the next delivery decides.
+    if (hasDeadLetterTopic && job.tries >= maxTries && !attempt.isLost) {
       try {
         const stored = await this.#retry.run(() =>
           this.#sendDeadLetter(deadLetterTopic, part, message, job, reason),

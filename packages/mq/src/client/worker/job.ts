@@ -9,18 +9,21 @@ export class Job {
   /** The number of delivery attempts, starting at 1. */
   readonly tries: number;
   #pauseMs: number | null = null;
-  #isLost = false;
+  #reason: Error | null = null;
   #losing: AbortController | null = null;
 
   constructor(tries: number) {
     this.tries = tries;
   }
 
-  /** Aborted when the lease was lost, so that other workers may receive the message. */
+  /**
+   * Aborted when the lease has expired, so that other workers may receive the message. If a handler
+   * uses the signal and it is aborted, the job is delivered again even if the handler returns.
+   */
   get signal(): AbortSignal {
     this.#losing ??= new AbortController();
-    if (this.#isLost) {
-      this.#losing.abort();
+    if (this.#reason !== null) {
+      this.#losing.abort(this.#reason);
     }
     return this.#losing.signal;
   }
@@ -39,9 +42,17 @@ export class Job {
     this.#pauseMs = pauseMs;
   }
 
-  /** Called by the worker when it has lost the lease. */
-  lose(): void {
-    this.#isLost = true;
-    this.#losing?.abort();
+  /** Called by the worker to abort the signal. */
+  lose(reason: Error = new DOMException("the job was aborted", "AbortError")): void {
+    this.#reason ??= reason;
+    this.#losing?.abort(reason);
+  }
+
+  /**
+   * Throws if the handler may have returned early because of the signal.
+   * @internal
+   */
+  throwIfAborted(): void {
+    this.#losing?.signal.throwIfAborted();
   }
 }

@@ -1,8 +1,9 @@
-import { is } from "@dt/codec/internal";
+import { is, messageOf } from "@dt/codec/internal";
 import { MAX_PAUSE_MS, MAX_TAGS } from "../../command/work.ts";
 import { resolveOptions, SHORT_STRING } from "../check-options.ts";
 import type { UnreadableError } from "../consumer/read-messages.ts";
 import { warnOfOutage } from "../outage.ts";
+import type { Attempt } from "./attempt.ts";
 
 /** Options of `MqClient.worker`. */
 export interface WorkerOptions {
@@ -24,8 +25,8 @@ export interface WorkerOptions {
   readonly deadLetterTopic?: string;
   /**
    * Called when a job fails, when the queue is full (DT_MQ_JOBS_FULL), and when a request fails because the cluster is unavailable.
-   * An error thrown here ends the worker after its other jobs; the failed job stays in the queue. Default: a process warning for an
-   * unavailable cluster, at most one a minute.
+   * An error thrown here ends the worker after its other jobs; the failed job stays in the queue. Default: a process warning, which
+   * for an unavailable cluster appears at most once a minute.
    */
   readonly onError?: (error: unknown) => void;
   /**
@@ -42,16 +43,18 @@ export type ResolvedWorkerOptions = Required<
   readonly deadLetterTopic: string | null;
   /** The user's `onError`, or a warning if there is none. */
   readonly onOutage: (error: unknown) => void;
+  /** The user's `onError`, or a warning that names the job if there is none. */
+  readonly onFailure: (error: unknown, attempt: Attempt) => void;
 };
 
-const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage"> = {
+const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage" | "onFailure"> = {
   leaseMs: 30_000,
   tags: [],
   onUnreadable: null,
   retryMs: 1000,
   maxTries: 5,
   deadLetterTopic: null,
-  onError: () => {},
+  onError: (error) => process.emitWarning(String(error), "MqWarning"),
 };
 
 const RULES = {
@@ -79,5 +82,19 @@ export function resolveWorkerOptions(
     ),
   );
   const options = resolveOptions(input, DEFAULTS, { ...RULES, deadLetterTopic }, { queue, topics });
-  return { ...options, tags: [...new Set(options.tags)], onOutage: input.onError ?? warnOfOutage };
+  const { onError } = input;
+  return {
+    ...options,
+    tags: [...new Set(options.tags)],
+    onOutage: onError ?? warnOfOutage,
+    onFailure: onError === undefined ? warnOfFailure : (error) => onError(error),
+  };
+}
+
+function warnOfFailure(error: unknown, { part, offset, job }: Attempt): void {
+  const position = `${part.topic}/${part.partition}/${offset}`;
+  process.emitWarning(
+    `attempt ${job.tries} of job ${position} failed in queue ${JSON.stringify(part.queue)}: ${messageOf(error)}`,
+    "MqWarning",
+  );
 }

@@ -1,12 +1,13 @@
 // Hot path: per message. Bench: apps/bench mq.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { is } from "@dt/codec/internal";
 import type { BatchCodecs } from "../../batch/compression.ts";
-import { MAX_TAKE, type GivenBytes, type GivenJob, type SettledJob } from "../../command/work.ts";
+import { MAX_TAKE, type GivenBytes, type SettledJob } from "../../command/work.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
-import { Job } from "./job.ts";
-import { JobHandler, type DeadLetterProducers, type WorkHandler } from "./job-handler.ts";
+import { Attempt } from "./attempt.ts";
+import { handling, JobHandler, type DeadLetterProducers, type WorkHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
 import { Producer } from "../producer/producer.ts";
 import { resolveProducerOptions } from "../producer/producer-options.ts";
@@ -62,12 +63,6 @@ const REFRESH_MS = 60_000;
 const MAX_TIMER_MS = 0x7fff_ffff;
 const NOTHING: GivenBytes = { jobs: [], bytes: Buffer.alloc(0) };
 
-interface Held {
-  readonly part: WorkerPartition;
-  readonly offset: number;
-  readonly job: Job;
-}
-
 /**
  * A worker of a work queue. Each message is delivered to one free worker and redelivered until it is
  * complete. The partition tracks the leases, so no job is lost when a worker dies.
@@ -80,7 +75,11 @@ export class Worker {
   readonly #names: readonly string[];
   readonly #options: ResolvedWorkerOptions;
   readonly #parts = new Map<number, WorkerPartition>();
-  readonly #held = new Set<Held>();
+  readonly #held = new Set<Attempt>();
+  /** The running attempts whose handlers have called `close`. */
+  readonly #closers = new Set<Attempt>();
+  /** Resolves when the only tasks left are those of `#closers`. */
+  readonly #othersEnded = Promise.withResolvers<void>();
   /** Takes, handlers and settlements in progress. */
   readonly #tasks = new Set<Promise<void>>();
   readonly #closing = new AbortController();
@@ -90,6 +89,7 @@ export class Worker {
   /** Null until `run` is called. */
   #handler: JobHandler | null = null;
   #isDue = false;
+  #leaseTimer: NodeJS.Timeout | undefined;
   #error: Error | null = null;
   #stop: () => void = () => {};
   #running: Promise<void> | null = null;
@@ -137,10 +137,17 @@ export class Worker {
     await this.#running;
   }
 
-  /** Stops taking jobs and resolves when the running ones have ended. Idempotent. */
+  /**
+   * Stops taking jobs and resolves when the running ones have ended. Inside a handler, it waits only for the other
+   * jobs, and the caller's job ends when its handler returns. Idempotent.
+   */
   async close(): Promise<void> {
     this.#closing.abort();
     this.#stop();
+    const own = handling.getStore();
+    if (own !== undefined && (await this.#waitForOthers(own))) {
+      return;
+    }
     // Errors are reported to the caller of `run`.
     await this.#running?.catch(() => {});
   }
@@ -149,10 +156,21 @@ export class Worker {
     return this.close();
   }
 
+  /** Waits for all jobs but the caller's. Resolves with whether the caller's handler is still running. */
+  async #waitForOthers(own: Attempt): Promise<boolean> {
+    // A handler that does not await `close` may be about to return.
+    await nextTurn();
+    if (this.#held.has(own)) {
+      this.#closers.add(own);
+      this.#checkOthers();
+      await this.#othersEnded.promise;
+    }
+    return this.#held.has(own);
+  }
+
   async #run({ plain, packed }: DeadLetterProducers): Promise<void> {
     const stopped = new Promise<void>((resolve) => (this.#stop = resolve));
-    const renewMs = Math.min(Math.ceil(this.#options.leaseMs / 3), MAX_TIMER_MS);
-    const renewTimer = setInterval(() => this.#renewLeases(), renewMs);
+    this.#watchLeases(0);
     const refreshTimer = setInterval(() => void this.#open().catch(() => {}), REFRESH_MS).unref();
     try {
       await this.#retry.runUntilClosed(() => this.#open());
@@ -164,7 +182,7 @@ export class Worker {
       }
     } finally {
       this.#closing.abort();
-      clearInterval(renewTimer);
+      clearTimeout(this.#leaseTimer);
       clearInterval(refreshTimer);
       await Promise.all([plain.close(), packed.close()]);
     }
@@ -220,16 +238,27 @@ export class Worker {
   #start(task: Promise<void>): void {
     const ended = task
       .catch((error: Error) => this.#fail(error))
-      .then(() => void this.#tasks.delete(ended));
+      .then(() => {
+        this.#tasks.delete(ended);
+        this.#checkOthers();
+      });
     this.#tasks.add(ended);
+  }
+
+  #checkOthers(): void {
+    if (this.#tasks.size <= this.#closers.size && this.#closing.signal.aborted) {
+      this.#othersEnded.resolve();
+    }
   }
 
   async #take(part: WorkerPartition, count: number): Promise<void> {
     part.isReady = false;
     this.#free -= count;
     let given = NOTHING;
+    const { leaseMs, tags } = this.#options;
+    const expiresMs = performance.now() + leaseMs;
     try {
-      given = await part.take(count, this.#options.leaseMs, this.#options.tags);
+      given = await part.take(count, leaseMs, tags);
       part.isFull = false;
     } catch (error) {
       if (isGone(error)) {
@@ -256,7 +285,10 @@ export class Worker {
     } else {
       part.isReady = true;
       const messages = readGiven(part, given, this.#codecs);
-      given.jobs.forEach((job) => this.#start(this.#process(part, job, messages)));
+      const isLate = expiresMs - performance.now() < leaseMs / 2;
+      for (const { offset, tries } of given.jobs) {
+        this.#start(this.#process(new Attempt(part, offset, tries, expiresMs), messages, isLate));
+      }
     }
     this.#schedule();
   }
@@ -287,31 +319,38 @@ export class Worker {
     this.#start(this.#retry.runUntilClosed(() => this.#open()));
   }
 
-  async #process(
-    part: WorkerPartition,
-    { offset, tries }: GivenJob,
-    given: GivenMessages,
-  ): Promise<void> {
+  async #process(attempt: Attempt, given: GivenMessages, isLate: boolean): Promise<void> {
+    const { part, offset } = attempt;
+    const { tries } = attempt.job;
     const message = given.byOffset.get(offset);
-    const held = { part, offset, job: new Job(tries) };
-    this.#held.add(held);
     const handler = this.#handler as JobHandler;
     let pauseMs: number | null = null;
-    if (message !== undefined) {
-      pauseMs = await handler.handle(part, message, held.job);
-    } else {
-      const { onUnreadable, onError } = this.#options;
-      const error = given.errors.find(
-        ({ fault }) => fault.offset <= offset && offset < fault.nextOffset,
-      );
-      if (error !== undefined && onUnreadable !== null) {
-        onUnreadable(error);
-      } else {
-        onError(error ?? new MqError({ code: "DT_MQ_BAD_REPLY" }));
-        pauseMs = handler.pauseAfter(tries);
-      }
+    if (isLate) {
+      // After a slow response, as during an election, the worker cannot tell how much of the lease is left.
+      await this.#renew(attempt);
     }
-    this.#held.delete(held);
+    this.#held.add(attempt);
+    try {
+      if (attempt.isLost) {
+        pauseMs = 0;
+      } else if (message !== undefined) {
+        pauseMs = await handler.handle(attempt, message);
+      } else {
+        const { onUnreadable, onError } = this.#options;
+        const error = given.errors.find(
+          ({ fault }) => fault.offset <= offset && offset < fault.nextOffset,
+        );
+        if (error !== undefined && onUnreadable !== null) {
+          onUnreadable(error);
+        } else {
+          onError(error ?? new MqError({ code: "DT_MQ_BAD_REPLY" }));
+          pauseMs = handler.pauseAfter(tries);
+        }
+      }
+    } finally {
+      this.#held.delete(attempt);
+      this.#closers.delete(attempt);
+    }
     this.#free++;
     this.#schedule();
     const outcome = { offset, tries, pauseMs };
@@ -339,17 +378,34 @@ export class Worker {
     }
   }
 
-  /** Renews the leases of the running jobs. */
-  #renewLeases(): void {
-    const { leaseMs } = this.#options;
-    for (const { part, offset, job } of this.#held) {
-      part.settle({ offset, tries: job.tries, pauseMs: leaseMs }).then(
-        (isOwn) => (isOwn ? undefined : job.lose()),
-        // The next interval renews the lease again. Errors other than an outage surface in the next take.
-        (error: unknown) => (isOutage(error) ? this.#start(this.#retry.backOff(error)) : undefined),
-      );
+  /** Renews the leases of the running jobs at `renewMs`, and aborts each job when its lease ends. */
+  #watchLeases(renewMs: number): void {
+    const nowMs = performance.now();
+    const isDue = nowMs >= renewMs;
+    const nextRenewMs = isDue ? nowMs + this.#options.leaseMs / 3 : renewMs;
+    let wakeMs = nextRenewMs;
+    for (const attempt of this.#held) {
+      if (attempt.expiresMs <= nowMs) {
+        attempt.lose();
+      } else {
+        wakeMs = Math.min(wakeMs, attempt.expiresMs);
+      }
+      if (isDue) {
+        void this.#renew(attempt);
+      }
     }
+    const waitMs = Math.min(Math.ceil(wakeMs - nowMs), MAX_TIMER_MS);
+    this.#leaseTimer = setTimeout(() => this.#watchLeases(nextRenewMs), waitMs);
+  }
+
+  #renew(attempt: Attempt): Promise<void> {
     this.#schedule();
+    return attempt.renew(this.#options.leaseMs).catch((error: unknown) => {
+      // The lease is renewed again later. Errors other than an outage surface in the next take.
+      if (isOutage(error)) {
+        this.#start(this.#retry.backOff(error));
+      }
+    });
   }
 
   #fail(error: Error): void {

@@ -1,0 +1,41 @@
+import { expect, it, vi } from "vitest";
+import { QUICK, shareCluster } from "./cluster.kit.ts";
+import { dt as run, DtProcess, type Finished, type RunOptions } from "./run-dt.kit.ts";
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
+
+const { cluster, directory } = await shareCluster(QUICK);
+const place = { cwd: directory, env: { DT_ENDPOINTS: cluster.endpoints } };
+
+function dt(argv: readonly string[], options: RunOptions = {}): Promise<Finished> {
+  return run(["mq", ...argv, "--timeout", "60000"], { ...place, ...options });
+}
+
+function work(topic: string, flags: readonly string[], script: string): DtProcess {
+  return new DtProcess(
+    ["mq", "work", topic, "--queue", "q", ...flags, "--", "sh", "-c", script],
+    place,
+  );
+}
+
+async function untilDone(topic: string): Promise<void> {
+  await vi.waitFor(
+    async () => expect((await dt(["queue", "list", topic])).stdout).toMatch(/^q +0 +0$/mu),
+    60_000,
+  );
+}
+
+it("runs jobs with any key bytes", async () => {
+  await dt(["topic", "create", "keys"]);
+  const keys = [Buffer.from("a\0b"), Buffer.from([255, 65]), Buffer.alloc(200_000, "k")];
+  const lines = keys.map((key) => JSON.stringify({ keyBase64: key.toString("base64"), value: "" }));
+  await dt(["produce", "keys", "--format", "json"], { stdin: lines.join("\n") });
+  const worker = work("keys", [], 'echo "${DT_MQ_KEY-unset} ${DT_MQ_KEY_BASE64-unset}"');
+  await untilDone("keys");
+  worker.kill("SIGINT");
+  expect(await worker.finished()).toEqual({
+    code: 0,
+    stdout: "a\uFFFDb YQBi\n\uFFFDA /0E=\nunset unset\n",
+    stderr: "",
+  });
+});
