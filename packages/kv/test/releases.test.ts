@@ -93,7 +93,7 @@ describe("settings", () => {
     await using away = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
     const lonely = new KvClient(away, { groupId: GROUP_ID });
     await expect(openSettings(lonely, { schema, namespace: "web", timeoutMs: 1 })).rejects.toThrow(
-      /^DT_KV_SETTINGS_LOCAL: cannot load the settings from the cluster \(no node responded .*\); cannot use the defaults either, because of these problems: port: is required$/u,
+      /^DT_KV_SETTINGS_LOCAL: cannot load the settings from the cluster \(DT_RAFT_NO_LEADER: .*\); cannot use the defaults either, because of these problems: port: is required$/u,
     );
   });
 
@@ -198,6 +198,42 @@ describe("settings", () => {
       WAIT,
     );
     expect([settings.current.port, settings.releases.get("broken")]).toEqual([1, 1]);
+  });
+});
+
+it("a preview shows what each audience gets, and which instances move", async () => {
+  const releases = new Releases(kv, "preview");
+  const eu = { labels: { zone: "eu" } };
+  await publish(releases, portIs(1));
+  await publish(releases, { op: "put", key: "payments", value: "new" }, eu);
+  await Promise.all([follow("preview", { id: "eu", ...eu }), follow("preview", { id: "us" })]);
+  await vi.waitFor(async () => expect(await releases.instances()).toHaveLength(2), WAIT);
+  await releases.edit([portIs(2)], "ann");
+  const seen = await releases.state();
+  const [port, payments] = [{ key: "port" }, { key: "payments" }];
+
+  expect(await releases.preview(seen)).toMatchObject({
+    assignment: { release: 3, rules: [] },
+    audiences: [
+      { from: 1, to: 3, changes: [payments, port], instances: ["us"] },
+      { from: 2, to: 3, changes: [port], instances: ["eu"] },
+    ],
+    canaryKeys: ["payments"],
+  });
+  expect(await releases.preview(seen, { only: eu })).toMatchObject({
+    audiences: [{ from: 2, to: 3, changes: [port], instances: ["eu"] }],
+    canaryKeys: [],
+    unmatched: [],
+  });
+  const asia = { labels: { zone: "asia" } };
+  expect(await releases.preview(seen, { only: asia })).toMatchObject({
+    audiences: [{ from: 1, to: 3, changes: [payments, port], instances: [] }],
+    unmatched: [asia],
+  });
+  expect(await releases.preview(seen, { release: 1, rules: [] })).toMatchObject({
+    audiences: [
+      { from: 2, to: 1, changes: [{ ...payments, after: undefined }], instances: ["eu"] },
+    ],
   });
 });
 

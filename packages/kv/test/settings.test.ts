@@ -66,7 +66,7 @@ interface Opened {
 }
 
 async function open(
-  options: Pick<SettingsOptions<Web>, "namespace" | "file" | "timeoutMs">,
+  options: Pick<SettingsOptions<Web>, "namespace" | "file" | "timeoutMs" | "staleMs">,
   client: KvClient = kv,
 ): Promise<Opened> {
   const problems: KvError[] = [];
@@ -158,6 +158,20 @@ describe("settings", () => {
     await vi.waitFor(() => expect(settings.current.port).toBe(1), 30_000);
   });
 
+  it.each([
+    [{ "hosts/@0": "root" }, ["root"]],
+    [{ hosts: "[]" }, []],
+    [{ "hosts/name": "root" }, { name: "root" }],
+  ])("take a list whole from the last namespace: %j", async (values, hosts) => {
+    await kv.delete("lists", { recursive: true });
+    await kv.batchPut([
+      ...["ann", "bob", "eve"].map((value, i) => ({ key: `lists/base/hosts/@${i}`, value })),
+      ...Object.entries(values).map(([key, value]) => ({ key: `lists/own/${key}`, value })),
+    ]);
+    const { settings } = await open({ namespace: ["lists/base", "lists/own"] });
+    expect(settings.current.hosts).toEqual(hosts);
+  });
+
   it("that are invalid at the start are rejected", async () => {
     await kv.put("wrong/tls", "perhaps");
     await expect(open({ namespace: "wrong" })).rejects.toMatchObject({
@@ -166,7 +180,86 @@ describe("settings", () => {
   });
 });
 
+describe("a missing namespace", () => {
+  it("keeps its values and the file, through a restart, until it exists again", async () => {
+    const options = { namespace: "gone", file: join(directory, "gone.json") };
+    await kv.put("gone/port", "7");
+    const { settings, problems } = await open(options);
+    const saved = readFileSync(options.file, "utf8");
+    await kv.delete("gone", { recursive: true });
+    await vi.waitFor(() => expect(problems).toHaveLength(1), 30_000);
+    expect(problems[0]?.message).toBe(
+      'DT_KV_SETTINGS_MISSING: namespace "gone" does not exist; keeping its last values',
+    );
+    expect([settings.current.port, settings.problem]).toEqual([7, problems[0]]);
+
+    const restarted = await open(options);
+    expect([restarted.settings.source, restarted.settings.current.port]).toEqual(["file", 7]);
+    expect(restarted.problems).toMatchObject([{ code: "DT_KV_SETTINGS_MISSING" }]);
+    expect(readFileSync(options.file, "utf8")).toBe(saved);
+
+    await kv.mkdir("gone");
+    await vi.waitFor(() => expect(settings.problem).toBeNull(), 30_000);
+    expect(settings.current.port).toBe(80);
+  });
+
+  it("that is mistyped is reported, and does not replace the file", async () => {
+    const file = join(directory, "typo.json");
+    await kv.put("right/port", "7");
+    await open({ namespace: "right", file });
+    const saved = readFileSync(file, "utf8");
+    const alone = await open({ namespace: "rihgt", file });
+    expect(alone.settings.source).toBe("defaults");
+    expect(alone.problems.at(-1)?.message).toMatch(/namespace "rihgt" does not exist$/u);
+    await open({ namespace: ["right", "rihgt"], file });
+    expect(readFileSync(file, "utf8")).toBe(saved);
+  });
+
+  it("does not stop the updates of other namespaces", async () => {
+    await kv.put("present/port", "1");
+    const { settings, problems } = await open({ namespace: ["present", "absent"] });
+    await kv.put("present/port", "2");
+    await vi.waitFor(() => expect(settings.current.port).toBe(2), 30_000);
+    expect(problems).toMatchObject([{ code: "DT_KV_SETTINGS_MISSING" }]);
+  });
+});
+
+/** Starts a node. The same log restores the state of an earlier one. */
+async function startNode(port: number, log: MemoryLog = new MemoryLog()): Promise<RaftServer> {
+  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+  const server = new RaftServer({ clusterId: "late", nodeId: 1, members });
+  onTestFinished(() => server.close());
+  const stateMachine = new KvStateMachine();
+  const group = await server.addGroup({ groupId: GROUP_ID, stateMachine, log });
+  addKvCommands(server.commands(GROUP_ID), group, stateMachine);
+  await server.listen();
+  return server;
+}
+
 describe("without the cluster", () => {
+  it("running settings report each outage, and recover from it", async () => {
+    const [port = 0] = await freePorts(1);
+    const log = new MemoryLog();
+    let server = await startNode(port, log);
+    const raft = new RaftClient({ endpoints: `127.0.0.1:${port}` });
+    onTestFinished(() => raft.close());
+    const client = new KvClient(raft, { groupId: GROUP_ID });
+    await client.put("outage/port", "5");
+    const options = { namespace: "outage", timeoutMs: 30_000, staleMs: 400 };
+    const { settings, problems } = await open(options, client);
+    for (let round = 0; round < 2; round++) {
+      problems.length = 0;
+      await server.close();
+      await vi.waitFor(
+        () => expect(problems).toMatchObject([{ code: "DT_KV_SETTINGS_LOCAL" }]),
+        30_000,
+      );
+      expect([settings.current.port, settings.problem]).toEqual([5, problems[0]]);
+      server = await startNode(port, log);
+      await vi.waitFor(() => expect(settings.problem).toBeNull(), 30_000);
+    }
+  });
+
   it("the settings come from the local file, which only its owner can read", async () => {
     const file = join(directory, "kept.json");
     await kv.put("kept/port", "7");
@@ -207,13 +300,7 @@ describe("without the cluster", () => {
     const client = new KvClient(raft, { groupId: GROUP_ID });
     const { settings } = await open({ namespace: "late", timeoutMs: 50 }, client);
     expect(settings.source).toBe("defaults");
-    const server = new RaftServer({ clusterId: "late", nodeId: 1, members: [node] });
-    onTestFinished(() => server.close());
-    const stateMachine = new KvStateMachine();
-    const log = new MemoryLog();
-    const group = await server.addGroup({ groupId: GROUP_ID, stateMachine, log });
-    addKvCommands(server.commands(GROUP_ID), group, stateMachine);
-    await server.listen();
+    await startNode(port);
     await client.put("late/port", "5");
     await vi.waitFor(() => expect(settings.current.port).toBe(5), 30_000);
     expect(settings.source).toBe("server");

@@ -46,16 +46,22 @@ export function resolveRelease(
   return rules.find((rule) => matches(namespace, rule, instance))?.release ?? release;
 }
 
-function matches(
-  namespace: string,
-  { addresses, labels = {}, percent }: CanaryTarget,
-  instance: Instance,
+/** Whether a target selects an instance. */
+export function matches(namespace: string, target: CanaryTarget, instance: Instance): boolean {
+  return matchesTraits(target, instance, shareOf(namespace, instance.id) * 100);
+}
+
+/** `position` is in [0, 100). A percentage selects the positions below it. */
+export function matchesTraits(
+  { addresses, labels = {}, percent = 100 }: CanaryTarget,
+  traits: Omit<Instance, "id">,
+  position: number,
 ): boolean {
-  const own = new Map(Object.entries(instance.labels));
+  const own = new Map(Object.entries(traits.labels));
   return (
     Object.entries(labels).every(([name, value]) => own.get(name) === value) &&
-    (addresses === undefined || addresses.some((each) => instance.addresses.includes(each))) &&
-    (percent === undefined || shareOf(namespace, instance.id) * 100 < percent)
+    (addresses === undefined || addresses.some((each) => traits.addresses.includes(each))) &&
+    position < percent
   );
 }
 

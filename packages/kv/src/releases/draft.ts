@@ -94,7 +94,7 @@ export function fromEntryJson({ value, ...entry }: DraftEntryJson): DraftEntry {
 }
 
 /** Whether `key` is `directory` or below it. */
-function isWithin(key: string, directory: string): boolean {
+export function isWithin(key: string, directory: string): boolean {
   return (
     key.startsWith(directory) && (key.length === directory.length || key[directory.length] === "/")
   );

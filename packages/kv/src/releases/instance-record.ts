@@ -1,4 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { ignore } from "@dt/codec/internal";
 import type { HeldLease } from "../client/leases/held-leases.ts";
 import type { KvClient } from "../client/kv-client.ts";
 import { KvError } from "../errors.ts";
@@ -14,6 +16,8 @@ const RETRY_MS = 3000;
 export interface Running {
   readonly release: number;
   readonly problem: string | null;
+  /** The release that failed to load, or 0. */
+  readonly rejected: number;
 }
 
 /** Maintains the record that reports this instance's release. Without write permission, no record is written. */
@@ -26,6 +30,8 @@ export class InstanceRecord {
   #sinceMs = 0;
   #isCurrent = true;
   #isWriting = false;
+  #writing: Promise<void> | undefined;
+  #removing: Promise<void> | undefined;
   #lease: HeldLease | null = null;
 
   /** The record is deleted when the signal is aborted. */
@@ -38,19 +44,24 @@ export class InstanceRecord {
   }
 
   report(running: Running): void {
-    const { release, problem } = this.#running ?? {};
-    if (release !== running.release || problem !== running.problem) {
+    if (!isDeepStrictEqual(this.#running, running)) {
       this.#running = running;
       this.#sinceMs = Date.now();
       this.#renew();
     }
   }
 
+  /** After the signal is aborted, resolves when the record has been deleted or that has failed. */
+  async removed(): Promise<void> {
+    await this.#writing;
+    await this.#removing;
+  }
+
   readonly #renew = (): void => {
     this.#isCurrent = false;
     if (!this.#isWriting) {
       this.#isWriting = true;
-      void this.#write();
+      this.#writing = this.#write();
     }
   };
 
@@ -90,6 +101,6 @@ export class InstanceRecord {
     this.#lease = null;
     lease?.signal.removeEventListener("abort", this.#renew);
     // If the release of the lease fails, the record is deleted when the lease expires.
-    lease?.release().catch(() => undefined);
+    this.#removing = lease?.release().catch(ignore) ?? this.#removing;
   }
 }

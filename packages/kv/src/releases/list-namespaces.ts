@@ -2,14 +2,16 @@ import type { KvClient } from "../client/kv-client.ts";
 import type { KvKey } from "../command/read/list.ts";
 import { RELEASES_ROOT } from "./release-keys.ts";
 
-/** Lists all namespaces that have a draft or a release, in tree order. */
+/** Lists all namespaces that have a draft, a release or a policy, in tree order. */
 export async function listNamespaces(kv: KvClient): Promise<string[]> {
   const found: string[] = [];
   const waiting = [RELEASES_ROOT];
   for (let directory = waiting.pop(); directory !== undefined; directory = waiting.pop()) {
     const children = await childrenOf(kv, directory);
     const isNamespace = children.some(
-      ({ key, kind }) => kind === "value" && /\/(?:current|draft)$/u.test(key),
+      ({ key, kind }) =>
+        directory !== RELEASES_ROOT &&
+        (kind === "value" ? /\/(?:current|draft)$/u : /\/releases$/u).test(key),
     );
     if (isNamespace) {
       found.push(directory.slice(RELEASES_ROOT.length + 1));

@@ -9,7 +9,8 @@ const OWN_NAMES = /\/(?:current|draft|history|instances|releases)(?:\/|$)/u;
 /** The keys of a namespace. Permissions on these keys decide who may edit and who may publish. */
 export class ReleaseKeys {
   readonly namespace: string;
-  readonly #root: string;
+  /** The directory of the namespace. It also contains nested namespaces. */
+  readonly root: string;
 
   /** Throws if the namespace is not a valid key. */
   constructor(namespace: string) {
@@ -17,25 +18,34 @@ export class ReleaseKeys {
     if (OWN_NAMES.test(this.namespace)) {
       throw malformed("the name is reserved for the data of a parent namespace", namespace);
     }
-    this.#root = `${RELEASES_ROOT}/${this.namespace}`;
+    this.root = `${RELEASES_ROOT}/${this.namespace}`;
   }
 
   /** Unpublished edits. */
   get draft(): string {
-    return `${this.#root}/draft`;
+    return `${this.root}/draft`;
   }
 
   /** The latest change, which assigns releases to instances. */
   get current(): string {
-    return `${this.#root}/current`;
+    return `${this.root}/current`;
   }
 
   get history(): string {
-    return `${this.#root}/history`;
+    return `${this.root}/history`;
   }
 
   get instances(): string {
-    return `${this.#root}/instances`;
+    return `${this.root}/instances`;
+  }
+
+  get releases(): string {
+    return `${this.root}/releases`;
+  }
+
+  /** The schema and the secret keys. Any name directly below the root could belong to a nested namespace. */
+  get policy(): string {
+    return `${this.releases}/policy`;
   }
 
   change(number: number): string {
@@ -43,7 +53,7 @@ export class ReleaseKeys {
   }
 
   release(number: number): string {
-    return `${this.#root}/releases/${inOrder(number)}`;
+    return `${this.releases}/${inOrder(number)}`;
   }
 }
 

@@ -69,6 +69,8 @@ export interface ReleaseChange extends Assignment {
   /** The newest release at the time of this change. */
   readonly newest: number;
   readonly author: string;
+  /** An unverified name that the author gave, such as the person who started a pipeline. */
+  readonly onBehalfOf?: string | undefined;
   readonly comment: string;
   readonly timeMs: number;
 }
@@ -79,8 +81,18 @@ export interface InstanceReport extends Instance {
   readonly release: number;
   /** Why the instance does not run its assigned release, or null. */
   readonly problem: string | null;
+  /** The release that the instance failed to load, or 0. Earlier versions omit it. */
+  readonly rejected?: number | undefined;
   /** When this status began, in milliseconds since the epoch. */
   readonly timeMs: number;
+}
+
+/** The rules of a namespace. They apply to all its releases. */
+export interface Policy {
+  /** The keys whose values are masked, including everything below them. */
+  readonly secrets: readonly string[];
+  /** The JSON Schema that a release must satisfy, or null. */
+  readonly schema: object | null;
 }
 
 interface ReleaseJson extends Omit<Release, "values"> {
@@ -100,6 +112,7 @@ const RULE: Shape<CanaryRule> = {
 };
 const CHANGE: Shape<ReleaseChange> = {
   ...NOTE,
+  onBehalfOf: optional(isText),
   change: isCount,
   kind: (value) => ["publish", "gray", "rollback", "promote"].includes(value as string),
   newest: isCount,
@@ -112,7 +125,12 @@ const INSTANCE: Shape<InstanceReport> = {
   labels: isLabels,
   release: isCount,
   problem: (value) => value === null || isText(value),
+  rejected: optional(isCount),
   timeMs: isTime,
+};
+const POLICY: Shape<Policy> = {
+  secrets: isTexts,
+  schema: (value) => value === null || isRecord(value),
 };
 const RELEASE: Shape<ReleaseJson> = {
   ...NOTE,
@@ -152,6 +170,10 @@ export function readChange(key: string, node: KvNode): ReleaseChange {
 
 export function readInstance(key: string, node: KvNode): InstanceReport {
   return fromRecord(key, node, INSTANCE);
+}
+
+export function readPolicy(key: string, node: KvNode | null): Policy {
+  return node === null ? { secrets: [], schema: null } : fromRecord(key, node, POLICY);
 }
 
 export function readDraft(key: string, node: KvNode): readonly DraftEntryJson[] {

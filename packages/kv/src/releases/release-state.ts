@@ -1,11 +1,13 @@
 import type { DraftEntry } from "./draft.ts";
 import type { CanaryTarget } from "./canary-rule.ts";
-import type { InstanceReport, Release, ReleaseChange } from "./release-records.ts";
+import type { InstanceReport, Policy, Release, ReleaseChange } from "./release-records.ts";
 import type { StoredValues } from "./stored-values.ts";
 
-/** The author and reason of a change. The name is not verified; key permissions control access. */
+/** The author and reason of a change. The cluster does not verify the name; key permissions control access. */
 export interface ReleaseNote {
   readonly author: string;
+  /** A second name for the history, such as the person who started a pipeline. */
+  readonly onBehalfOf?: string | undefined;
   readonly comment?: string | undefined;
 }
 
@@ -16,6 +18,8 @@ export interface PublishNote extends ReleaseNote {
    * instances get the release, and all canary rules are removed.
    */
   readonly only?: CanaryTarget | undefined;
+  /** Marks these keys secret in the same transaction. Default: none. */
+  readonly secrets?: readonly string[] | undefined;
 }
 
 /** The state of a namespace when it was read. A change based on it is rejected if the namespace has changed since. */
@@ -30,12 +34,17 @@ export interface ReleaseState {
   readonly draft: readonly DraftEntry[];
   /** The base with the draft applied. `publish` releases these values. */
   readonly values: StoredValues;
-  /** Mod revisions of the `current` and `draft` keys, or 0 if absent. */
+  /** The schema and the secret keys. The values in this state are not masked. */
+  readonly policy: Policy;
+  /** Mod revisions of the `current`, `draft` and `policy` keys, or 0 if absent. */
   readonly currentRevision: number;
   readonly draftRevision: number;
+  readonly policyRevision: number;
 }
 
 /** A running instance. `due` is its assigned release. */
 export interface RunningInstance extends InstanceReport {
   readonly due: number;
+  /** Whether the instance runs its assigned release, has not loaded it yet, or has rejected it. */
+  readonly status: "current" | "pending" | "rejected";
 }

@@ -1,4 +1,4 @@
-import { isDeepStrictEqual } from "node:util";
+import { isRecord } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { malformed, rejection } from "../client/client-check.ts";
 import type { RevisionOptions } from "../client/client-options.ts";
@@ -8,6 +8,7 @@ import { KvError } from "../errors.ts";
 import { rejectionWithCode } from "../rejection.ts";
 import {
   applyDraft,
+  checkedKey,
   fromEntryJson,
   toEntry,
   toEntryJson,
@@ -15,13 +16,11 @@ import {
   type DraftEdit,
   type DraftEntry,
 } from "./draft.ts";
-import {
-  checkTarget,
-  resolveRelease,
-  type Assignment,
-  type CanaryRule,
-  type CanaryTarget,
-} from "./canary-rule.ts";
+import { conflictBetween } from "./conflict.ts";
+import { violationsOf } from "./json-schema.ts";
+import { movesBetween, UNASSIGNED, withRule } from "./assignment.ts";
+import { checkTarget, resolveRelease, type Assignment, type CanaryTarget } from "./canary-rule.ts";
+import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import {
   fromReleaseRecord,
@@ -30,49 +29,25 @@ import {
   readChange,
   readDraft,
   readInstance,
+  readPolicy,
   toRecord,
   toReleaseRecord,
+  type InstanceReport,
+  type Policy,
   type Release,
   type ReleaseChange,
 } from "./release-records.ts";
 import type { PublishNote, ReleaseNote, ReleaseState, RunningInstance } from "./release-state.ts";
-import { diffValues, type StoredValues } from "./stored-values.ts";
-
-const SHOWN_KEYS = 10;
-
-/** Builds a conflict error that names the other author and the changed keys. It omits values, which may be secret. */
-function conflictBetween(seen: ReleaseState, now: ReleaseState): KvError {
-  const problems: string[] = [];
-  if (now.currentRevision !== seen.currentRevision && now.current !== null) {
-    const { author, comment, kind, newest, release } = now.current;
-    const what = kind === "publish" ? `published release ${newest}` : `assigned release ${release}`;
-    const why = comment === "" ? "" : ` (${JSON.stringify(comment)})`;
-    const keys = changedKeys(seen.base?.values ?? new Map(), now.base?.values ?? new Map());
-    problems.push(`${JSON.stringify(author)} ${what} concurrently${why}, which changes ${keys}`);
-  } else {
-    const authors = now.draft
-      .filter(({ timeMs, key }) => !seen.draft.some((e) => e.key === key && e.timeMs === timeMs))
-      .map(({ author }) => JSON.stringify(author));
-    const who = authors.length === 0 ? "another client" : [...new Set(authors)].join(", ");
-    problems.push(
-      `${who} edited the draft concurrently, which changes ${changedKeys(seen.values, now.values)}`,
-    );
-  }
-  return new KvError({ code: "DT_KV_RELEASE_CONFLICT", problems });
-}
-
-function changedKeys(before: StoredValues, after: StoredValues): string {
-  const keys = diffValues(before, after).map(({ key }) => JSON.stringify(key));
-  const more = keys.length > SHOWN_KEYS ? `, and ${keys.length - SHOWN_KEYS} more` : "";
-  return keys.length === 0 ? "no keys" : `${keys.slice(0, SHOWN_KEYS).join(", ")}${more}`;
-}
+import type { StoredValues } from "./stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
 const KEPT_RELEASES = 100;
 const HISTORY_LIMIT = 100;
 
 /** A key that a change depends on. The change is rejected if the key was modified after it was read. */
-type Precondition = "current" | "draft";
+type Precondition = "current" | "draft" | "policy";
+
+type ValuesOf = (release: number) => Promise<StoredValues>;
 
 /**
  * Manages the releases of a namespace. Edits collect in a draft and are published together.
@@ -97,13 +72,15 @@ export class Releases {
 
   /** Reads the current assignment and the draft. Pass the result to the methods that change them. */
   async state(): Promise<ReleaseState> {
-    const keys = [this.#keys.current, this.#keys.draft];
-    const [current = null, draft = null] = (await this.#kv.batchGet(keys)).map((result) => {
-      if (!result.isOk) {
-        throw rejection(rejectionWithCode(result.code), this.namespace);
-      }
-      return result.node;
-    });
+    const keys = [this.#keys.current, this.#keys.draft, this.#keys.policy];
+    const [current = null, draft = null, policy = null] = (await this.#kv.batchGet(keys)).map(
+      (result) => {
+        if (!result.isOk) {
+          throw rejection(rejectionWithCode(result.code), this.namespace);
+        }
+        return result.node;
+      },
+    );
     const change = current === null ? null : readChange(this.#keys.current, current);
     const base = change === null ? 0 : (change.rules[0]?.release ?? change.release);
     const release = base === 0 ? null : await this.release(base);
@@ -113,8 +90,10 @@ export class Releases {
       base: release,
       draft: entries,
       values: applyDraft(release?.values ?? new Map(), entries),
+      policy: readPolicy(this.#keys.policy, policy),
       currentRevision: current?.modRevision ?? 0,
       draftRevision: draft?.modRevision ?? 0,
+      policyRevision: policy?.modRevision ?? 0,
     };
   }
 
@@ -127,6 +106,29 @@ export class Releases {
       throw new KvError({ code: "DT_KV_RELEASE_UNKNOWN", problems });
     }
     return fromReleaseRecord(key, node);
+  }
+
+  /** Reads the schema and the secret keys. */
+  async policy(options?: RevisionOptions): Promise<Policy> {
+    return readPolicy(this.#keys.policy, await this.#kv.get(this.#keys.policy, options));
+  }
+
+  /**
+   * Replaces the given fields of the policy. Rejects with DT_KV_RELEASE_INVALID if a new schema is invalid, or if an
+   * assigned release violates it.
+   */
+  async setPolicy(seen: ReleaseState, change: Partial<Policy>): Promise<void> {
+    const { secrets = seen.policy.secrets, schema = seen.policy.schema } = change;
+    if (!Array.isArray(secrets) || !(schema === null || isRecord(schema))) {
+      throw malformed("secrets must be an array of keys, and schema must be an object or null");
+    }
+    if (schema !== null && change.schema !== undefined) {
+      // This compiles the schema even if no release is assigned.
+      await violationsOf(new Map(), schema);
+      const assigned = seen.current ?? UNASSIGNED;
+      rejectViolations(await this.#violations(schema, UNASSIGNED, assigned, this.#reader(seen)));
+    }
+    await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, schema)]);
   }
 
   /** Adds edits to the draft. Safe to call while other clients edit it. */
@@ -151,14 +153,43 @@ export class Releases {
     await this.#commit(seen, ["draft"], [{ op: "delete", key: this.#keys.draft }]);
   }
 
-  /** Publishes the draft in `seen` as a new release. */
+  /**
+   * Returns what each instance would get from a new release or from an assignment. Changes nothing. Pass the same
+   * `seen` to `publish`, `replace` or `assign` to apply exactly this preview.
+   */
+  async preview(
+    seen: ReleaseState,
+    proposal: PublishProposal | Assignment = {},
+    { reveal = false }: { readonly reveal?: boolean | undefined } = {},
+  ): Promise<Preview> {
+    const isNew = !("rules" in proposal);
+    const assignment = isNew ? assignNext(seen, proposal.only) : proposal;
+    assignment.rules.forEach(checkTarget);
+    const valuesOf = this.#reader(seen, isNew ? (proposal.values ?? seen.values) : undefined);
+    const { schema, secrets } = seen.policy;
+    const preview = await makePreview({
+      namespace: this.namespace,
+      seen,
+      assignment,
+      isDraft: isNew && proposal.values === undefined,
+      secrets: reveal ? [] : [...secrets, ...((isNew && proposal.secrets?.map(checkedKey)) || [])],
+      instances: (await this.instances()).flatMap((each) => (each instanceof KvError ? [] : each)),
+      valuesOf,
+    });
+    return {
+      ...preview,
+      violations: await this.#violations(schema, seen.current, assignment, valuesOf),
+    };
+  }
+
+  /** Publishes the draft in `seen` as a new release. Rejects with DT_KV_RELEASE_INVALID if it violates the schema. */
   publish(seen: ReleaseState, note: PublishNote): Promise<Release> {
-    return this.#release(seen, ["current", "draft"], seen.values, note);
+    return this.#release(seen, ["current", "draft", "policy"], seen.values, note);
   }
 
   /** Publishes exactly these values, for example from a repository. The draft is kept for the next release. */
   replace(seen: ReleaseState, values: StoredValues, note: PublishNote): Promise<Release> {
-    return this.#release(seen, ["current"], values, note);
+    return this.#release(seen, ["current", "policy"], values, note);
   }
 
   /** Assigns existing releases to instances. Use it to roll back, to start a canary release or to promote one. */
@@ -168,17 +199,31 @@ export class Releases {
     note: ReleaseNote,
   ): Promise<ReleaseChange> {
     rules.forEach(checkTarget);
-    for (const number of new Set([release, ...rules.map((rule) => rule.release)])) {
-      if (number !== 0) {
-        await this.release(number);
-      }
+    const valuesOf = this.#reader(seen);
+    for (const number of [release, ...rules.map((rule) => rule.release)]) {
+      await valuesOf(number);
     }
+    rejectViolations(
+      await this.#violations(seen.policy.schema, seen.current, { release, rules }, valuesOf),
+    );
     const isBack = release < (seen.base?.release ?? 0);
     const kind = rules.length > 0 ? "gray" : isBack ? "rollback" : "promote";
     const { newest = 0 } = seen.current ?? {};
     const change = this.#next(seen, { kind, release, rules, newest }, note);
-    await this.#commit(seen, ["current"], this.#writesOf(change));
+    await this.#commit(seen, ["current", "policy"], this.#writesOf(change));
     return change;
+  }
+
+  /** Deletes the releases, the draft, the history and the policy. Nested namespaces and instance records remain. */
+  async delete(seen: ReleaseState): Promise<void> {
+    const { current, draft, history, releases, instances, root } = this.#keys;
+    await this.#commit(
+      seen,
+      ["current", "draft", "policy"],
+      [current, draft, history, releases].map((key) => ({ op: "delete", key, recursive: true })),
+    );
+    // Each of these deletes is rejected if its directory is still in use.
+    await this.#kv.batch([instances, root].map((key) => ({ success: [{ op: "delete", key }] })));
   }
 
   /** Returns the changes, newest first. A corrupt record is returned as a DT_KV_RELEASE_DAMAGED error. */
@@ -194,17 +239,19 @@ export class Releases {
   async instances(): Promise<(RunningInstance | KvError)[]> {
     const current = await this.#kv.get(this.#keys.current);
     const assignment: Assignment =
-      current === null ? { release: 0, rules: [] } : readChange(this.#keys.current, current);
+      current === null ? UNASSIGNED : readChange(this.#keys.current, current);
     const running: (RunningInstance | KvError)[] = [];
     for (let startAfter = ""; ;) {
       const { entries, hasMore } = await this.#kv.list(this.#keys.instances, { startAfter });
       for (const { key, node } of entries) {
         const instance = orDamage(() => readInstance(key, node));
-        running.push(
-          instance instanceof KvError
-            ? instance
-            : { ...instance, due: resolveRelease(this.namespace, assignment, instance) },
-        );
+        if (instance instanceof KvError) {
+          running.push(instance);
+        } else {
+          const due = resolveRelease(this.namespace, assignment, instance);
+          const isRecent = node.modRevision > (current?.modRevision ?? 0);
+          running.push({ ...instance, due, status: statusOf(instance, due, isRecent) });
+        }
       }
       const last = entries.at(-1);
       if (!hasMore || last === undefined) {
@@ -220,17 +267,13 @@ export class Releases {
     values: StoredValues,
     note: PublishNote,
   ): Promise<Release> {
-    const { release: before = 0, rules = [], newest = 0 } = seen.current ?? {};
-    const { only } = note;
-    if (only !== undefined) {
-      checkTarget(only);
-    }
-    const number = newest + 1;
-    const assignment =
-      only === undefined
-        ? { release: number, rules: [] }
-        : { release: before, rules: withRule(rules, { ...only, release: number }) };
+    const number = nextRelease(seen);
+    const assignment = assignNext(seen, note.only);
     const change = this.#next(seen, { kind: "publish", ...assignment, newest: number }, note);
+    const { schema, secrets } = seen.policy;
+    rejectViolations(
+      await this.#violations(schema, seen.current, assignment, this.#reader(seen, values)),
+    );
     const { author, comment, timeMs } = change;
     const release = makeRelease({ release: number, values, author, comment, timeMs });
     const writes: TxnOperation[] = [
@@ -240,6 +283,9 @@ export class Releases {
     if (preconditions.includes("draft")) {
       writes.push({ op: "delete", key: this.#keys.draft });
     }
+    if (note.secrets?.some((key) => !secrets.includes(key)) === true) {
+      writes.push(this.#putPolicy(seen, [...secrets, ...note.secrets], schema));
+    }
     const old = number - KEPT_RELEASES;
     if (old > 0 && old !== change.release && !change.rules.some((rule) => rule.release === old)) {
       writes.push({ op: "delete", key: this.#keys.release(old) });
@@ -248,13 +294,56 @@ export class Releases {
     return release;
   }
 
+  /** Returns a function that reads each release once. `next` has the values of the release that is not stored yet. */
+  #reader(seen: ReleaseState, next?: StoredValues): ValuesOf {
+    const known = new Map<number, StoredValues>([[0, new Map()]]);
+    if (seen.base !== null) {
+      known.set(seen.base.release, seen.base.values);
+    }
+    if (next !== undefined) {
+      known.set(nextRelease(seen), next);
+    }
+    return async (number) => {
+      const values = known.get(number) ?? (await this.release(number)).values;
+      known.set(number, values);
+      return values;
+    };
+  }
+
+  /** Validates every release that an instance can move to. */
+  async #violations(
+    schema: object | null,
+    before: Assignment | null,
+    after: Assignment,
+    valuesOf: ValuesOf,
+  ): Promise<string[]> {
+    const problems: string[] = [];
+    for (const number of new Set(movesBetween(before ?? UNASSIGNED, after).map(([, to]) => to))) {
+      if (schema !== null && number !== 0) {
+        const found = await violationsOf(await valuesOf(number), schema);
+        problems.push(...found.map((problem) => `release ${number}: ${problem}`));
+      }
+    }
+    return problems;
+  }
+
+  #putPolicy(
+    { policy }: ReleaseState,
+    keys: readonly string[],
+    schema: object | null,
+  ): TxnOperation {
+    const secrets = [...new Set(keys.map(checkedKey))].toSorted();
+    return { op: "put", key: this.#keys.policy, value: toRecord({ ...policy, secrets, schema }) };
+  }
+
   #next(
     { current }: ReleaseState,
     what: Pick<ReleaseChange, "kind" | "release" | "rules" | "newest">,
-    { author, comment = "" }: ReleaseNote,
+    { author, onBehalfOf, comment = "" }: ReleaseNote,
   ): ReleaseChange {
-    checkNote({ author, comment });
-    return { change: (current?.change ?? 0) + 1, ...what, author, comment, timeMs: Date.now() };
+    const note = { author, ...(onBehalfOf === undefined ? {} : { onBehalfOf }), comment };
+    checkNote(note);
+    return { change: (current?.change ?? 0) + 1, ...what, ...note, timeMs: Date.now() };
   }
 
   #writesOf(change: ReleaseChange): TxnOperation[] {
@@ -286,18 +375,37 @@ export class Releases {
   }
 }
 
-function checkNote({ author, comment = "" }: ReleaseNote): void {
-  if (typeof author !== "string" || typeof comment !== "string") {
-    throw malformed("author and comment must be strings");
+function checkNote({ author, onBehalfOf = "", comment = "" }: ReleaseNote): void {
+  if ([author, onBehalfOf, comment].some((text) => typeof text !== "string")) {
+    throw malformed("author, onBehalfOf and comment must be strings");
   }
 }
 
-/** Puts the new rule first. It replaces any rule with the same target. */
-function withRule(rules: readonly CanaryRule[], next: CanaryRule): CanaryRule[] {
-  const targetOf = ({ addresses, labels, percent }: CanaryTarget): unknown => [
-    addresses,
-    labels,
-    percent,
-  ];
-  return [next, ...rules.filter((rule) => !isDeepStrictEqual(targetOf(rule), targetOf(next)))];
+function rejectViolations(problems: readonly string[]): void {
+  if (problems.length > 0) {
+    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
+  }
+}
+
+/** `isRecent`: the record was written after the assignment. It decides for a record that does not name the rejected release. */
+function statusOf(
+  { release, problem, rejected }: InstanceReport,
+  due: number,
+  isRecent: boolean,
+): RunningInstance["status"] {
+  const isRejected =
+    rejected === undefined ? release !== due && isRecent : rejected === due && due !== 0;
+  return problem !== null && isRejected ? "rejected" : release === due ? "current" : "pending";
+}
+
+function nextRelease({ current }: ReleaseState): number {
+  return (current?.newest ?? 0) + 1;
+}
+
+/** Returns the assignment after the next release is published. */
+function assignNext(seen: ReleaseState, only: CanaryTarget | undefined): Assignment {
+  const release = nextRelease(seen);
+  return only === undefined
+    ? { release, rules: [] }
+    : withRule(seen.current ?? UNASSIGNED, { ...only, release });
 }

@@ -9,6 +9,8 @@ export interface ValueChange {
   readonly key: string;
   readonly before: Buffer | null | undefined;
   readonly after: Buffer | null | undefined;
+  /** Set if the key is secret, and the values are placeholders. */
+  readonly isMasked?: true;
 }
 
 /** A value in JSON: a string for valid UTF-8, and base64 otherwise. */

@@ -16,38 +16,55 @@ const ESCAPE = /%([0-9A-F]{2})/gu;
 /**
  * Rebuilds the document that `dt kv import` stored. A directory becomes an object, or an array if its
  * names are all `@0`, `@1` and so on. If several namespaces define a key, the last one wins.
+ * Objects are merged, and a list is replaced whole.
  */
 export class SettingsDocument {
-  readonly #root: Branch = new Map();
+  readonly #root: Branch | Leaf;
 
   constructor(layers: readonly StoredValues[]) {
-    for (const values of layers) {
-      for (const [key, value] of values) {
-        this.#add(key.split("/"), value);
-      }
-    }
+    this.#root = layers
+      .filter(({ size }) => size > 0)
+      .map(toBranch)
+      .reduce(overlay, new Map());
   }
 
   /** Returns the document as a plain object. Values at the paths in `others` use their alternative interpretation. */
   toObject(others: readonly (readonly PropertyKey[])[] = []): unknown {
     return toPlain(this.#root, "", new Set(others.map(joinPath)));
   }
+}
 
-  #add(segments: readonly string[], value: Buffer | null): void {
-    let branch = this.#root;
-    const name = segments.at(-1) ?? "";
-    for (const segment of segments.slice(0, -1)) {
-      branch = branchAt(branch, segment);
-    }
+function toBranch(values: StoredValues): Branch | Leaf {
+  const root: Branch = new Map();
+  for (const [key, value] of values) {
+    const segments = key.split("/");
+    const name = segments.pop() ?? "";
+    const branch = segments.reduce(branchAt, root);
     if (value === null) {
       branchAt(branch, name);
     } else {
       branch.set(name, readLeaf(value));
     }
   }
+  return root;
 }
 
-/** Returns the branch at `segment`, replacing any value from an earlier layer. */
+/** Merges `upper` into `lower` if both are objects. Otherwise `upper` wins. */
+function overlay(lower: Branch | Leaf | undefined, upper: Branch | Leaf): Branch | Leaf {
+  if (!(lower instanceof Map && upper instanceof Map) || isList(lower) || isList(upper)) {
+    return upper;
+  }
+  for (const [name, child] of upper) {
+    lower.set(name, overlay(lower.get(name), child));
+  }
+  return lower;
+}
+
+function isList(branch: Branch): boolean {
+  return branch.size > 0 && [...branch.keys()].every((name) => LIST_ITEM.test(name));
+}
+
+/** Returns the branch at `segment`, and creates it if necessary. */
 function branchAt(branch: Branch, segment: string): Branch {
   const child = branch.get(segment);
   if (child instanceof Map) {
@@ -64,8 +81,7 @@ function toPlain(node: Branch | Leaf, path: string, others: ReadonlySet<string>)
   }
   const below = (name: string, child: Branch | Leaf): unknown =>
     toPlain(child, `${path}\0${name}`, others);
-  const isList = node.size > 0 && [...node.keys()].every((name) => LIST_ITEM.test(name));
-  if (isList) {
+  if (isList(node)) {
     const items = [...node].map(([name, child]) => [Number(name.slice(1)), child] as const);
     return items
       .toSorted(([a], [b]) => a - b)
@@ -77,6 +93,14 @@ function toPlain(node: Branch | Leaf, path: string, others: ReadonlySet<string>)
       return [name, below(name, child)];
     }),
   );
+}
+
+/** Returns the path and the text of a stored value as a validator sees them. */
+export function describeLeaf(key: string, value: Buffer): { path: string; text: string } {
+  const names = key
+    .split("/")
+    .map((name) => (LIST_ITEM.test(name) ? name.slice(1) : decodeName(name)));
+  return { path: names.join("/"), text: unquote(value.toString("utf8")) };
 }
 
 function joinPath(path: readonly PropertyKey[]): string {

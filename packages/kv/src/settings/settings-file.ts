@@ -11,6 +11,8 @@ export interface KeptSettings {
   readonly layers: readonly StoredValues[];
   /** The release of each namespace, or 0 for none. */
   readonly releases: readonly number[];
+  /** The secret keys of all namespaces. */
+  readonly secrets: readonly string[];
 }
 
 interface FileContent {
@@ -21,6 +23,8 @@ interface FileContent {
   /** Keys with their values in base64. */
   readonly layers: readonly (readonly (readonly [key: string, value: string | null])[])[];
   readonly releases: readonly number[];
+  /** Earlier versions omit it. */
+  readonly secrets?: readonly string[];
 }
 
 /**
@@ -30,6 +34,8 @@ interface FileContent {
 export class SettingsFile {
   readonly #path: string;
   readonly #namespaces: readonly string[];
+  /** The file was found to belong to other namespaces, and has not been replaced. */
+  isForeign = false;
 
   constructor(path: string, namespaces: readonly string[]) {
     this.#path = path;
@@ -57,14 +63,15 @@ export class SettingsFile {
     }
     const content = JSON.parse(body) as FileContent;
     if (content.format !== 1 || content.namespaces.join("\n") !== this.#namespaces.join("\n")) {
+      this.isForeign = true;
       throw this.#failure("the file belongs to other namespaces or was written by a newer version");
     }
-    const { revision, savedMs, layers, releases } = content;
-    return { revision, savedMs, releases, layers: layers.map(decodeLayer) };
+    const { revision, savedMs, layers, releases, secrets = [] } = content;
+    return { revision, savedMs, releases, secrets, layers: layers.map(decodeLayer) };
   }
 
   /** Replaces the file atomically. Only its owner can read it. */
-  async write({ revision, savedMs, layers, releases }: KeptSettings): Promise<void> {
+  async write({ revision, savedMs, layers, releases, secrets }: KeptSettings): Promise<void> {
     const content: FileContent = {
       format: 1,
       namespaces: this.#namespaces,
@@ -72,6 +79,7 @@ export class SettingsFile {
       savedMs,
       layers: layers.map(encodeLayer),
       releases,
+      secrets,
     };
     const body = JSON.stringify(content);
     const next = `${this.#path}.${randomBytes(6).toString("hex")}`;
@@ -84,6 +92,7 @@ export class SettingsFile {
         await file.close();
       }
       await rename(next, this.#path);
+      this.isForeign = false;
     } catch (cause) {
       await rm(next, { force: true });
       throw this.#failure("the file cannot be written", cause);

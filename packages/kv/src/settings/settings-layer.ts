@@ -1,40 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { asError } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
+import { KvError } from "../errors.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 import { resolveRelease, type Instance } from "../releases/canary-rule.ts";
 import { ReleaseKeys } from "../releases/release-keys.ts";
 import { readChange, type Release } from "../releases/release-records.ts";
 import { Releases } from "../releases/releases.ts";
-
-/** The release assigned to an instance, or null if there is none. */
-interface FollowedRelease {
-  /** The revision of the assignment. */
-  readonly revision: number;
-  readonly release: Release | null;
-}
-
-/** Yields the instance's assigned release and every later assignment, until the signal is aborted. */
-async function* followRelease(
-  kv: KvClient,
-  namespace: string,
-  instance: Instance,
-  signal: AbortSignal,
-): AsyncGenerator<FollowedRelease, void> {
-  const releases = new Releases(kv, namespace);
-  const { current } = new ReleaseKeys(namespace);
-  let release = null as Release | null;
-  for await (const { events, revision } of await kv.watch(current, { latest: true, signal })) {
-    const node = events.at(-1)?.node ?? null;
-    const number =
-      node === null ? 0 : resolveRelease(releases.namespace, readChange(current, node), instance);
-    if (number !== (release?.release ?? 0)) {
-      // Releases are immutable, so any replica that has reached the revision can serve the read.
-      const anywhere = { stale: true, minRevision: node?.modRevision ?? 0 };
-      release = number === 0 ? null : await releases.release(number, anywhere);
-    }
-    yield { revision, release };
-  }
-}
 
 const RETRY_MS = 1000;
 
@@ -45,6 +17,10 @@ export interface LayerState {
   readonly values: StoredValues;
   /** 0 if there is no release, or if keys are followed directly. */
   readonly release: number;
+  /** The secret keys at the time of the assignment. */
+  readonly secrets: readonly string[];
+  /** The namespace does not exist. An empty directory exists, and so does a namespace with a release for other instances. */
+  readonly isMissing: boolean;
 }
 
 export type FollowLayer = () => AsyncIterable<LayerState>;
@@ -62,6 +38,8 @@ export class SettingsLayer {
   readonly #events: LayerEvents;
   /** Null until the first state arrives from the server. */
   state: LayerState | null = null;
+  /** Why `state` is no longer updated, or null. */
+  failure: Error | null = null;
 
   constructor(follow: FollowLayer, events: LayerEvents) {
     this.#follow = follow;
@@ -74,10 +52,12 @@ export class SettingsLayer {
       try {
         for await (const state of this.#follow()) {
           this.state = state;
+          this.failure = null;
           this.#events.onState();
         }
       } catch (error) {
         if (!signal.aborted) {
+          this.failure = asError(error);
           this.#events.onAway(error);
           await pause(RETRY_MS, null, { ref: false });
         }
@@ -97,19 +77,22 @@ export async function* followKeys(
   const options = { recursive: true, latest: true, signal } as const;
   const skip = directory === "" ? 0 : directory.length + 1;
   const values = new Map<string, Buffer | null>();
+  let isMissing = directory !== "";
   for await (const change of await kv.watch(directory, options)) {
     if (change.kind === "state") {
       values.clear();
     }
     for (const { key, node } of change.events) {
       const name = key.slice(skip);
-      if (node === null) {
+      if (name === "") {
+        isMissing = node?.kind !== "directory";
+      } else if (node === null) {
         values.delete(name);
-      } else if (name !== "") {
+      } else {
         values.set(name, node.kind === "value" ? node.value : null);
       }
     }
-    yield { revision: change.revision, values, release: 0 };
+    yield { revision: change.revision, values, release: 0, secrets: [], isMissing };
   }
 }
 
@@ -120,7 +103,32 @@ export async function* followPublished(
   instance: Instance,
   signal: AbortSignal,
 ): AsyncGenerator<LayerState, void> {
-  for await (const { revision, release } of followRelease(kv, namespace, instance, signal)) {
-    yield { revision, values: release?.values ?? new Map(), release: release?.release ?? 0 };
+  const releases = new Releases(kv, namespace);
+  const { current } = new ReleaseKeys(namespace);
+  let release = null as Release | null;
+  let createRevision = 0;
+  for await (const { events, revision } of await kv.watch(current, { latest: true, signal })) {
+    const node = events.at(-1)?.node ?? null;
+    const number =
+      node === null ? 0 : resolveRelease(releases.namespace, readChange(current, node), instance);
+    // Releases are immutable, so any replica that has reached the revision can serve the read.
+    const anywhere = { stale: true, minRevision: revision };
+    // A namespace that was deleted and created again reuses its release numbers.
+    if (number !== release?.release || node?.createRevision !== createRevision) {
+      release = number === 0 ? null : await releases.release(number, anywhere);
+      createRevision = node?.createRevision ?? 0;
+    }
+    const values: StoredValues = release?.values ?? new Map();
+    const secrets = await releases.policy(anywhere).then(
+      (policy) => policy.secrets,
+      (error: unknown) => {
+        if (!(error instanceof KvError && error.code === "DT_KV_RELEASE_DAMAGED")) {
+          throw error;
+        }
+        // An unreadable policy must not stop releases. Treat every key as secret.
+        return [...values.keys()];
+      },
+    );
+    yield { revision, values, release: number, secrets, isMissing: node === null };
   }
 }

@@ -6,7 +6,7 @@ import type { SettingsSchema } from "./settings-schema.ts";
 export interface SettingsOptions<T> {
   /** A Standard Schema validator, such as a zod schema. Its defaults fill in missing values. */
   readonly schema: SettingsSchema<T>;
-  /** The directory or directories that hold the settings. If several define a key, the last one wins. */
+  /** The directory or directories that hold the settings. If several define a key, the last one wins. A list is one value. */
   readonly namespace: string | readonly string[];
   /** Follows published releases (see `Releases`) instead of individual key writes. Default false. */
   readonly releases?: boolean | undefined;
@@ -19,9 +19,11 @@ export interface SettingsOptions<T> {
   readonly file?: string | undefined;
   /** Milliseconds to wait for the cluster at startup before falling back to the file or the defaults. Default 5000. */
   readonly timeoutMs?: number | undefined;
+  /** An outage after startup is reported within this many milliseconds. The client sends a read every half of this time. Default 10,000. */
+  readonly staleMs?: number | undefined;
   /**
-   * Called when a new value is invalid, the cluster is unavailable or the file is unusable. The
-   * current settings stay in use. Default: emits a process warning.
+   * Called when a new value is invalid, a namespace does not exist, the cluster is unavailable or the file is
+   * unusable. The current settings stay in use. Default: emits a process warning.
    */
   readonly onProblem?: ((problem: KvError) => void) | undefined;
 }

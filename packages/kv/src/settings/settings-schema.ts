@@ -1,3 +1,5 @@
+import type { SettingsDocument } from "./settings-document.ts";
+
 /** The Standard Schema interface, which zod, valibot and arktype implement. */
 export interface SettingsSchema<T> {
   readonly "~standard": {
@@ -26,4 +28,27 @@ export function describeIssue(issue: SchemaIssue): string {
 
 export function pathOf({ path = [] }: SchemaIssue): PropertyKey[] {
   return path.map((part) => (typeof part === "object" ? part.key : part));
+}
+
+/**
+ * Validates a document. The store is untyped, so a value that the schema rejects is retried with its alternative
+ * interpretation, such as the string `42` instead of the number.
+ */
+export async function interpret<T>(
+  schema: SettingsSchema<T>,
+  document: SettingsDocument,
+): Promise<SchemaResult<T>> {
+  const { validate } = schema["~standard"];
+  const first = await validate(document.toObject());
+  if (first.issues === undefined) {
+    return first;
+  }
+  const second = await validate(document.toObject(first.issues.map(pathOf)));
+  if (second.issues === undefined) {
+    return second;
+  }
+  // Report the issue with the first interpretation of each value.
+  const earlier = new Map(first.issues.map((issue) => [pathOf(issue).join("/"), issue]));
+  const issues = second.issues.map((issue) => earlier.get(pathOf(issue).join("/")) ?? issue);
+  return { issues };
 }

@@ -1,19 +1,40 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
+import { ignore, is } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
-import { KvError } from "../errors.ts";
+import { checker, KvError } from "../errors.ts";
 import { thisInstance } from "../releases/canary-rule.ts";
 import { InstanceRecord } from "../releases/instance-record.ts";
-import type { StoredValues } from "../releases/stored-values.ts";
-import { SettingsDocument } from "./settings-document.ts";
+import { ReleaseKeys } from "../releases/release-keys.ts";
+import { checkSettings } from "./check-settings.ts";
 import { SettingsFile, type KeptSettings } from "./settings-file.ts";
-import { followKeys, followPublished, SettingsLayer } from "./settings-layer.ts";
+import { followKeys, followPublished, SettingsLayer, type LayerState } from "./settings-layer.ts";
 import type { SettingsOptions } from "./settings-options.ts";
-import { describeIssue, pathOf, type SettingsSchema } from "./settings-schema.ts";
+import type { SettingsSchema } from "./settings-schema.ts";
 
 /** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 const TIMEOUT_MS = 5000;
+const STALE_MS = 10_000;
+const KEEPING = "keeping the current settings";
+/** How long `leave` waits for the cluster. */
+const LEAVE_MS = 1000;
+const RULES = {
+  schema: is.matching(
+    "a Standard Schema, such as a zod schema",
+    (schema: SettingsSchema<unknown> | undefined) =>
+      typeof schema?.["~standard"]?.validate === "function",
+  ),
+  namespace: is.matching("a string or an array of strings", (names: unknown) =>
+    [names].flat().every((name) => typeof name === "string"),
+  ),
+  staleMs: is.optional(is.integer(2, MAX_TIMER_MS)),
+};
+
+/** The values of each namespace, and the releases that they come from. */
+type Content = Pick<KeptSettings, "layers" | "releases" | "secrets">;
+
+const NO_CONTENT: Content = { layers: [], releases: [], secrets: [] };
 
 /** The origin of the current settings. */
 export type SettingsSource = "server" | "file" | "defaults";
@@ -36,6 +57,7 @@ export async function openSettings<T>(
 
 /** Settings that follow the server while the application runs. Create them with `openSettings`. */
 export class Settings<T> {
+  readonly #kv: KvClient;
   readonly #options: SettingsOptions<T>;
   readonly #namespaces: readonly string[];
   readonly #layers: readonly SettingsLayer[];
@@ -48,18 +70,29 @@ export class Settings<T> {
   readonly #seen = Promise.withResolvers<void>();
   #current: { readonly value: T } | null = null;
   #source: SettingsSource = "defaults";
-  #releases: readonly number[] = [];
+  /** The input of `current`. */
+  #content = NO_CONTENT;
+  /** The content of the file at startup. It is read only if it is needed. */
+  #kept: Promise<KeptSettings | null> | null = null;
+  /** The release of each namespace that failed to load, or 0. */
+  #rejected: readonly number[] = [];
   #isLoading = false;
   #hasChanged = false;
-  /** The last reported problem. */
+  /** Why `current` differs from the last state that the server sent, or null. */
   #problem: KvError | null = null;
+  /** Set while the cluster does not respond. */
+  #outage: KvError | null = null;
+  /** The last message that `onProblem` received. It is not repeated while the problem lasts. */
+  #reported = "";
 
   constructor(kv: KvClient, options: SettingsOptions<T>) {
+    checker.check(options, RULES);
     const { file, namespace, releases = false } = options;
     const namespaces = typeof namespace === "string" ? [namespace] : namespace;
     const events = { onState: () => void this.#load(), onAway: this.#onUnavailable };
     const instance = thisInstance(options.instance);
     const { signal } = this.#closing;
+    this.#kv = kv;
     this.#options = options;
     this.#namespaces = namespaces;
     this.#file = file === undefined ? null : new SettingsFile(file, namespaces);
@@ -86,6 +119,12 @@ export class Settings<T> {
     return this.#source;
   }
 
+  /** Why `current` may be out of date, or null if it is up to date. Use it in a health check. */
+  get problem(): KvError | null {
+    const failure = this.#layers.find((layer) => layer.failure !== null)?.failure;
+    return this.#outage ?? (failure ? fallbackError(KEEPING, failure) : this.#problem);
+  }
+
   /**
    * The release in use for each namespace. Omits namespaces without a release, and is empty without
    * the `releases` option.
@@ -93,7 +132,7 @@ export class Settings<T> {
   get releases(): ReadonlyMap<string, number> {
     return new Map(
       this.#namespaces
-        .map((name, i) => [name, this.#releases[i] ?? 0] as const)
+        .map((name, i) => [name, this.#content.releases[i] ?? 0] as const)
         .filter(([, release]) => release !== 0),
     );
   }
@@ -109,6 +148,13 @@ export class Settings<T> {
     this.#closing.abort();
   }
 
+  /** Stops following the server, and waits briefly until the instance's records are deleted. */
+  protected async leave(): Promise<void> {
+    this.#closing.abort();
+    const removed = Promise.all(this.#records.map((record) => record.removed()));
+    await Promise.race([removed, pause(LEAVE_MS, null, { ref: false })]);
+  }
+
   [Symbol.dispose](): void {
     this.close();
   }
@@ -119,19 +165,54 @@ export class Settings<T> {
       void layer.follow(this.#closing.signal);
     }
     const waiting = new AbortController();
-    const { timeoutMs = TIMEOUT_MS } = this.#options;
-    const late = pause(Math.min(timeoutMs, MAX_TIMER_MS), undefined, {
-      signal: waiting.signal,
-    }).catch(() => undefined);
-    await Promise.race([this.#seen.promise, late]);
+    const timeoutMs = Math.min(this.#options.timeoutMs ?? TIMEOUT_MS, MAX_TIMER_MS);
+    const late = pause(timeoutMs, undefined, { signal: waiting.signal }).catch(ignore);
+    // Unlike a watch, a failed read names its cause, such as a rejected login.
+    const probe = this.#probe(timeoutMs, waiting.signal);
+    const outage = await Promise.race([this.#seen.promise, late.then(() => probe)]);
     waiting.abort();
     if (this.#current === null) {
       try {
-        await this.#useLocal();
+        await this.#useLocal(outage ?? null);
       } catch (error) {
         this.close();
         throw error;
       }
+    }
+    void this.#monitor();
+  }
+
+  /** A watch reconnects silently, so only a read can detect an outage. */
+  async #monitor(): Promise<void> {
+    const { signal } = this.#closing;
+    const intervalMs = Math.ceil((this.#options.staleMs ?? STALE_MS) / 2);
+    while (await pause(intervalMs, true, { signal, ref: false }).catch(() => false)) {
+      const outage = await this.#probe(intervalMs, signal);
+      if (outage === null) {
+        this.#endOutage();
+      } else if (this.#outage === null && !signal.aborted) {
+        this.#outage = outage;
+        this.#report(outage);
+      }
+    }
+  }
+
+  /** Returns null if a leader responds. A rejection is a response, and the watch reports it. */
+  async #probe(timeoutMs: number, signal: AbortSignal): Promise<KvError | null> {
+    const [name = ""] = this.#namespaces;
+    try {
+      const key = this.#options.releases === true ? new ReleaseKeys(name).current : name;
+      await this.#kv.get(key, { timeoutMs, signal });
+      return null;
+    } catch (error) {
+      return error instanceof KvError ? null : fallbackError(KEEPING, error);
+    }
+  }
+
+  #endOutage(): void {
+    if (this.#outage !== null) {
+      this.#outage = null;
+      this.#reported = this.problem?.message ?? "";
     }
   }
 
@@ -144,51 +225,86 @@ export class Settings<T> {
     this.#isLoading = true;
     while (this.#hasChanged) {
       this.#hasChanged = false;
-      const states = this.#layers.flatMap(({ state }) => state ?? []);
-      const revision = Math.max(...states.map((state) => state.revision));
-      const layers = states.map(({ values }) => new Map(values));
-      const releases = states.map(({ release }) => release);
-      try {
-        this.#take(await this.#check(layers), "server", releases);
-        this.#problem = null;
-        this.#reportStatus(null);
-        await this.#file?.write({ revision, savedMs: Date.now(), layers, releases });
-      } catch (error) {
-        const problem = this.#withUnpublished(asProblem(error), releases);
-        this.#report(problem);
-        if (problem.code === "DT_KV_SETTINGS_INVALID") {
-          this.#reportStatus(problem.message);
-        }
-      }
+      await this.#apply(this.#layers.flatMap(({ state }) => state ?? []));
     }
     this.#isLoading = false;
     this.#seen.resolve();
   }
 
+  /** A missing namespace keeps its last good values, and the other namespaces continue to update. */
+  async #apply(live: readonly LayerState[]): Promise<void> {
+    const states = live.map((state) => ({ ...state, values: new Map(state.values) }));
+    const missing = this.#namespaces.filter((_, i) => states[i]?.isMissing);
+    const kept = missing.length > 0 && this.#current === null ? await this.#readFile() : null;
+    const last = kept ?? this.#content;
+    const content: Content = {
+      layers: states.map(({ isMissing, values }, i) => (isMissing && last.layers[i]) || values),
+      releases: states.map(
+        ({ isMissing, release }, i) => (isMissing && last.releases[i]) || release,
+      ),
+      secrets: [
+        ...new Set(
+          states.flatMap(({ isMissing, secrets }) => (isMissing ? last.secrets : secrets)),
+        ),
+      ],
+    };
+    this.#endOutage();
+    let value: T;
+    try {
+      value = await this.#check(content);
+    } catch (error) {
+      // Only a namespace whose values have changed can be the cause.
+      this.#rejected = states.map(({ release, values }, i) =>
+        isDeepStrictEqual(values, this.#content.layers[i]) && release === this.#content.releases[i]
+          ? 0
+          : release,
+      );
+      this.#setProblem(this.#withUnpublished(asProblem(error), content.releases));
+      return;
+    }
+    this.#rejected = [];
+    const isAllMissing = missing.length === states.length;
+    this.#take(value, isAllMissing ? (kept === null ? this.#source : "file") : "server", content);
+    this.#setProblem(missing.length === 0 ? null : this.#missingError(missing));
+    // A mistyped name must not replace the copy of the correct namespaces.
+    if (!isAllMissing && !(missing.length > 0 && this.#file?.isForeign === true)) {
+      const revision = Math.max(...states.map((state) => state.revision));
+      await this.#file
+        ?.write({ revision, savedMs: Date.now(), ...content })
+        .catch((error: unknown) => this.#report(asProblem(error)));
+    }
+  }
+
+  #missingError(names: readonly string[]): KvError {
+    const problems = names.map((name) => {
+      const hasValues = (this.#content.layers[this.#namespaces.indexOf(name)]?.size ?? 0) > 0;
+      return `namespace "${name}" does not exist${hasValues ? "; keeping its last values" : ""}`;
+    });
+    return new KvError({ code: "DT_KV_SETTINGS_MISSING", problems });
+  }
+
   /** A namespace without a release has no values, which the schema reports only as missing settings. */
   #withUnpublished(problem: KvError, releases: readonly number[]): KvError {
     const { fault } = problem;
-    const empty = this.#namespaces.filter((_, i) => releases[i] === 0);
-    if (
-      this.#options.releases !== true ||
-      fault.code !== "DT_KV_SETTINGS_INVALID" ||
-      empty.length === 0
-    ) {
+    const isPublished = this.#options.releases === true;
+    const empty = this.#namespaces.filter((_, i) =>
+      isPublished ? releases[i] === 0 : this.#layers[i]?.state?.isMissing,
+    );
+    if (fault.code !== "DT_KV_SETTINGS_INVALID" || empty.length === 0) {
       return problem;
     }
-    const notes = empty.map(
-      (name) => `namespace "${name}" has no published release for this instance`,
-    );
+    const what = isPublished ? "has no published release for this instance" : "does not exist";
+    const notes = empty.map((name) => `namespace "${name}" ${what}`);
     return new KvError({ ...fault, problems: [...notes, ...fault.problems] }, { cause: problem });
   }
 
-  #check(layers: readonly StoredValues[]): Promise<T> {
-    return checkSettings(this.#options.schema, new SettingsDocument(layers));
+  #check({ layers, secrets }: Content): Promise<T> {
+    return checkSettings(this.#options.schema, layers, secrets);
   }
 
   /** Falls back when the server's settings are invalid or unavailable. */
-  async #useLocal(): Promise<void> {
-    const cause = this.#problem;
+  async #useLocal(outage: KvError | null): Promise<void> {
+    const cause = this.problem ?? outage;
     const kept = await this.#readFile();
     if (kept === null && cause?.code === "DT_KV_SETTINGS_INVALID") {
       throw cause;
@@ -197,37 +313,39 @@ export class Settings<T> {
       kept === null
         ? "the defaults"
         : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
-    const value = await this.#check(kept?.layers ?? []).catch((error: unknown) => {
+    const value = await this.#check(kept ?? NO_CONTENT).catch((error: unknown) => {
       throw fallbackError(
         `cannot use ${from} either, because of these problems: ${reasonOf(error)}`,
         cause,
       );
     });
-    if (this.#source === "server") {
+    if (this.#current !== null) {
       // The server has responded in the meantime.
       return;
     }
-    this.#take(value, kept === null ? "defaults" : "file", kept?.releases ?? []);
+    this.#take(value, kept === null ? "defaults" : "file", kept ?? NO_CONTENT);
+    const problem = fallbackError(`using ${from}`, cause);
     if (cause?.code === "DT_KV_SETTINGS_INVALID") {
       this.#reportStatus(cause.message);
     }
-    this.#report(fallbackError(`using ${from}`, cause));
+    this.#problem = problem;
+    this.#outage = outage && problem;
+    this.#report(problem);
   }
 
-  async #readFile(): Promise<KeptSettings | null> {
-    try {
-      return (await this.#file?.read()) ?? null;
-    } catch (error) {
+  #readFile(): Promise<KeptSettings | null> {
+    this.#kept ??= Promise.resolve(this.#file?.read() ?? null).catch((error: unknown) => {
       this.#report(asProblem(error));
       return null;
-    }
+    });
+    return this.#kept;
   }
 
-  #take(value: T, source: SettingsSource, releases: readonly number[]): void {
+  #take(value: T, source: SettingsSource, content: Content): void {
     const before = this.#current;
     this.#current = { value };
     this.#source = source;
-    this.#releases = releases;
+    this.#content = content;
     if (before !== null && !isDeepStrictEqual(before.value, value)) {
       for (const listener of this.#listeners) {
         try {
@@ -242,19 +360,33 @@ export class Settings<T> {
     }
   }
 
+  /** Records the outcome of loading the server's values. */
+  #setProblem(problem: KvError | null): void {
+    this.#problem = problem;
+    this.#reportStatus(problem?.message ?? null);
+    if (problem === null) {
+      this.#reported = this.problem?.message ?? "";
+    } else {
+      this.#report(problem);
+    }
+  }
+
   #reportStatus(problem: string | null): void {
-    this.#records.forEach((record, i) =>
-      record.report({ release: this.#releases[i] ?? 0, problem }),
-    );
+    for (const [i, record] of this.#records.entries()) {
+      // The kept release of a deleted namespace differs from a new release with the same number.
+      const isKept = this.#layers[i]?.state?.isMissing === true;
+      const release = isKept ? 0 : (this.#content.releases[i] ?? 0);
+      record.report({ release, problem, rejected: this.#rejected[i] ?? 0 });
+    }
   }
 
   readonly #onUnavailable = (error: unknown): void => {
-    this.#report(fallbackError("keeping the current settings", error));
+    this.#report(fallbackError(KEEPING, error));
   };
 
   #report(problem: KvError): void {
-    if (problem.message !== this.#problem?.message) {
-      this.#problem = problem;
+    if (problem.message !== this.#reported) {
+      this.#reported = problem.message;
       const { onProblem = warn } = this.#options;
       onProblem(problem);
     }
@@ -279,7 +411,6 @@ function reasonOf(error: unknown): string {
     : String(error);
 }
 
-/** Wraps an exception from the validator as a KvError. */
 function asProblem(cause: unknown): KvError {
   return cause instanceof KvError
     ? cause
@@ -288,24 +419,4 @@ function asProblem(cause: unknown): KvError {
 
 function warn({ code, message }: KvError): void {
   process.emitWarning(message, { type: "SettingsWarning", code });
-}
-
-/**
- * Validates a document. The store is untyped, so a value that the schema rejects is retried with its alternative
- * interpretation, such as the string `42` instead of the number. Throws DT_KV_SETTINGS_INVALID with all issues.
- */
-async function checkSettings<T>(schema: SettingsSchema<T>, document: SettingsDocument): Promise<T> {
-  const { validate } = schema["~standard"];
-  const first = await validate(document.toObject());
-  if (first.issues === undefined) {
-    return first.value;
-  }
-  const second = await validate(document.toObject(first.issues.map(pathOf)));
-  if (second.issues === undefined) {
-    return second.value;
-  }
-  // Report the issue with the first interpretation of each value.
-  const earlier = new Map(first.issues.map((issue) => [pathOf(issue).join("/"), issue]));
-  const issues = second.issues.map((issue) => earlier.get(pathOf(issue).join("/")) ?? issue);
-  throw new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: issues.map(describeIssue) });
 }

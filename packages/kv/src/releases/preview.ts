@@ -1,0 +1,89 @@
+import { movesBetween, UNASSIGNED } from "./assignment.ts";
+import {
+  matches,
+  resolveRelease,
+  type Assignment,
+  type CanaryRule,
+  type CanaryTarget,
+  type Instance,
+} from "./canary-rule.ts";
+import type { ReleaseState } from "./release-state.ts";
+import { maskChanges } from "./secrets.ts";
+import { diffValues, type StoredValues, type ValueChange } from "./stored-values.ts";
+
+/** A new release, as `Releases.publish` or `Releases.replace` would create it. */
+export interface PublishProposal {
+  /** Default: the draft. */
+  readonly values?: StoredValues | undefined;
+  /** Default: all instances. */
+  readonly only?: CanaryTarget | undefined;
+  /** Keys to mask in addition to the namespace's secret keys. */
+  readonly secrets?: readonly string[] | undefined;
+}
+
+/** The instances that move from one release to another. Release 0 has no values. */
+export interface Audience {
+  readonly from: number;
+  readonly to: number;
+  /** The differences between the two releases. Secret values are masked unless they were revealed. */
+  readonly changes: readonly ValueChange[];
+  /** The sorted IDs of the running instances in this audience. Instances that do not report are missing. */
+  readonly instances: readonly string[];
+}
+
+/** The effect of a publish or an assignment. */
+export interface Preview {
+  /** The assignment after the change. */
+  readonly assignment: Assignment;
+  /** Every move that the rules allow, ordered by `from`. No other instance changes its release. */
+  readonly audiences: readonly Audience[];
+  /** The keys that the draft inherits from a canary release and gives to instances outside that canary. */
+  readonly canaryKeys: readonly string[];
+  /** The new or changed rules that match no running instance. */
+  readonly unmatched: readonly CanaryRule[];
+  /** The violations of the namespace's schema. If there are any, the change will be rejected. */
+  readonly violations: readonly string[];
+}
+
+interface PreviewInput {
+  readonly namespace: string;
+  readonly seen: ReleaseState;
+  readonly assignment: Assignment;
+  readonly isDraft: boolean;
+  readonly secrets: readonly string[];
+  readonly instances: readonly Instance[];
+  readonly valuesOf: (release: number) => Promise<StoredValues>;
+}
+
+export async function makePreview(input: PreviewInput): Promise<Omit<Preview, "violations">> {
+  const { namespace, seen, assignment, instances, valuesOf } = input;
+  const before = seen.current ?? UNASSIGNED;
+  const audiences: Audience[] = [];
+  for (const [from, to] of movesBetween(before, assignment)) {
+    const moving = instances.filter(
+      (instance) =>
+        resolveRelease(namespace, before, instance) === from &&
+        resolveRelease(namespace, assignment, instance) === to,
+    );
+    const changes = maskChanges(
+      diffValues(await valuesOf(from), await valuesOf(to)),
+      input.secrets,
+    );
+    audiences.push({ from, to, changes, instances: moving.map(({ id }) => id).toSorted() });
+  }
+  const known = new Set(before.rules.map((rule) => JSON.stringify(rule)));
+  const unmatched = assignment.rules.filter(
+    (rule) =>
+      !known.has(JSON.stringify(rule)) &&
+      !instances.some((instance) => matches(namespace, rule, instance)),
+  );
+  const canaryKeys = input.isDraft ? inheritedKeys(seen, audiences) : [];
+  return { assignment, audiences, canaryKeys, unmatched };
+}
+
+/** Returns the changed keys that the draft does not edit. Only a canary release can be their origin. */
+function inheritedKeys({ base, values }: ReleaseState, audiences: readonly Audience[]): string[] {
+  const edited = new Set(diffValues(base?.values ?? new Map(), values).map(({ key }) => key));
+  const changed = new Set(audiences.flatMap(({ changes }) => changes.map(({ key }) => key)));
+  return [...changed].filter((key) => !edited.has(key));
+}

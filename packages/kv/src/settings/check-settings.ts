@@ -1,0 +1,48 @@
+import { KvError } from "../errors.ts";
+import { isSecret, MASK } from "../releases/secrets.ts";
+import type { StoredValues } from "../releases/stored-values.ts";
+import { describeLeaf, SettingsDocument } from "./settings-document.ts";
+import { describeIssue, interpret, pathOf, type SettingsSchema } from "./settings-schema.ts";
+
+/**
+ * Merges and validates the values of the namespaces. Throws DT_KV_SETTINGS_INVALID with all issues. A validator may
+ * quote its input, so its messages are stripped of secret values.
+ */
+export async function checkSettings<T>(
+  schema: SettingsSchema<T>,
+  layers: readonly StoredValues[],
+  secrets: readonly string[],
+): Promise<T> {
+  const result = await interpret(schema, new SettingsDocument(layers)).catch((cause: unknown) => {
+    // An exception has no path, and it may quote any part of any value.
+    throw secrets.length === 0
+      ? invalid([String(cause)], { cause })
+      : invalid([
+          `the validator threw ${cause instanceof Error ? cause.name : "an exception"}; its message may contain a secret`,
+        ]);
+  });
+  if (result.issues === undefined) {
+    return result.value;
+  }
+  const hidden = layers.flatMap((values) =>
+    [...values].flatMap(([key, value]) =>
+      value !== null && isSecret(key, secrets) ? describeLeaf(key, value) : [],
+    ),
+  );
+  const paths = new Set(hidden.map(({ path }) => path));
+  const texts = hidden
+    .flatMap(({ text }) => (text === "" ? [] : [text, JSON.stringify(text).slice(1, -1)]))
+    .toSorted((a, b) => b.length - a.length);
+  throw invalid(
+    result.issues.map((issue) => {
+      const message = paths.has(pathOf(issue).join("/"))
+        ? "the secret value is invalid"
+        : texts.reduce((rest, text) => rest.replaceAll(text, MASK), issue.message);
+      return describeIssue({ path: issue.path, message });
+    }),
+  );
+}
+
+function invalid(problems: readonly string[], options?: ErrorOptions): KvError {
+  return new KvError({ code: "DT_KV_SETTINGS_INVALID", problems }, options);
+}

@@ -1,0 +1,74 @@
+import { RaftClient, type RaftClientOptions } from "@dt/raft";
+import type { LoginOptions } from "@dt/rpc";
+import { linkOptionsOf } from "@dt/rpc/internal";
+import { KvClient } from "../client/kv-client.ts";
+import { checker } from "../errors.ts";
+import type { SettingsOptions } from "./settings-options.ts";
+import { Settings } from "./settings.ts";
+
+/** The group that holds the configuration tree of `dt server`. */
+const CONFIG_GROUP_ID = 1;
+
+/** Options of `connectSettings`. */
+export interface ConnectSettingsOptions<T> extends SettingsOptions<T>, LoginOptions {
+  /** Follows published releases instead of individual key writes. Default true. */
+  readonly releases?: boolean | undefined;
+}
+
+const DEFAULTS: Record<keyof ConnectSettingsOptions<unknown>, unknown> = {
+  schema: undefined,
+  namespace: undefined,
+  releases: true,
+  instance: undefined,
+  file: undefined,
+  timeoutMs: undefined,
+  staleMs: undefined,
+  onProblem: undefined,
+  tls: undefined,
+  user: undefined,
+  password: undefined,
+  token: undefined,
+  auth: undefined,
+};
+
+/**
+ * Connects to a cluster and loads an application's settings, like `openSettings`. `endpoints` names one or more nodes,
+ * such as `"db-1:7001,db-2:7001"`. The result owns the connection.
+ */
+export async function connectSettings<T>(
+  endpoints: RaftClientOptions["endpoints"],
+  options: ConnectSettingsOptions<T>,
+): Promise<ConnectedSettings<T>> {
+  const resolved = checker.resolve(options, DEFAULTS, {}) as ConnectSettingsOptions<T>;
+  const raft = new RaftClient({ endpoints, rpc: linkOptionsOf(resolved, checker) });
+  try {
+    const settings = new ConnectedSettings(raft, resolved);
+    await settings.start();
+    return settings;
+  } catch (error) {
+    await raft.close();
+    throw error;
+  }
+}
+
+/** Settings with a connection of their own. Create them with `connectSettings`. */
+export class ConnectedSettings<T> extends Settings<T> {
+  readonly #raft: RaftClient;
+  #closed: Promise<void> | null = null;
+
+  constructor(raft: RaftClient, options: SettingsOptions<T>) {
+    super(new KvClient(raft, { groupId: CONFIG_GROUP_ID }), options);
+    this.#raft = raft;
+  }
+
+  /** Stops following the server, removes this instance from the namespace's list, and closes the connection. */
+  // oxlint-disable-next-line typescript/no-misused-promises -- it never rejects, so callers need not wait
+  override close(): Promise<void> {
+    this.#closed ??= this.leave().then(() => this.#raft.close());
+    return this.#closed;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
