@@ -30,7 +30,10 @@ async function out(...argv: string[]): Promise<string> {
 }
 
 /** Starts an application instance in the given zone. */
-async function startApplication(zone: string): Promise<{ readonly port: () => unknown }> {
+async function startApplication(
+  zone: string,
+  namespace = "web",
+): Promise<{ readonly port: () => unknown }> {
   const endpoints = cluster.endpoints.split(",").map((address) => {
     const [host = "", port] = address.split(":");
     return { host, port: Number(port) };
@@ -41,15 +44,17 @@ async function startApplication(zone: string): Promise<{ readonly port: () => un
   };
   const settings = await openSettings(new KvClient(raft, { groupId: KV_GROUP_ID }), {
     schema,
-    namespace: "web",
+    namespace,
     releases: true,
     instance: { id: `web-${zone}`, addresses: ["10.0.0.7"], labels: { zone } },
     timeoutMs: 60_000,
+    onProblem: () => undefined,
   });
   onTestFinished(async () => {
     settings.close();
     await raft.close();
   });
+  await vi.waitFor(async () => expect(await out("who", namespace)).toContain(`web-${zone}`), WAIT);
   return { port: () => settings.current.port };
 }
 
@@ -139,22 +144,89 @@ it("publishes the documents of a directory, once", async () => {
   expect(rejected.stderr).toContain("settings/b/c.yml: line 1");
 });
 
+it("shows every changed line of a long value", async () => {
+  const text = (first: string, last: string): string => `${first}\n${"# same\n".repeat(20)}${last}`;
+  const long = "x".repeat(200);
+  await out("draft", "proxy", `conf=${text("workers 4", "auth on")}`, `url=a${long}a`);
+  expect(await out("publish", "proxy")).toContain("+ conf:22: auth on\n");
+  await out("draft", "proxy", `conf=${text("workers 8", "auth off")}`, `url=b${long}b`);
+  expect((await out("publish", "proxy")).split("\n")).toEqual([
+    "- conf:1: workers 4",
+    "+ conf:1: workers 8",
+    "- conf:22: auth on",
+    "+ conf:22: auth off",
+    `- url: a${long}a`,
+    `+ url: b${long}b`,
+    "published release 2 for all instances",
+    "",
+  ]);
+});
+
+it("shows what canary instances and the others get from a publish to all", async () => {
+  writeFileSync(join(directory, "pay.yaml"), "payments: stable\n");
+  await out("publish", "pay", "--from", "pay.yaml");
+  await out("draft", "pay", "payments=new");
+  const canary = await config("publish", "pay", "--label", "zone=test");
+  expect(canary.stderr).toContain("warning: zone=test matches no running instance");
+  expect(await out("publish", "pay", "--from", "pay.yaml", "--dry-run")).toBe(
+    "instances with release 1 get no changes\n" +
+      "instances with release 2 get:\n- payments: new\n+ payments: stable\nnothing was published\n",
+  );
+  await out("draft", "pay", "port=1");
+  const { stdout, stderr } = await config("publish", "pay");
+  expect(stdout).toBe(
+    "instances with release 1 get:\n- payments: stable\n+ payments: new\n+ port: 1\n" +
+      "instances with release 2 get:\n+ port: 1\npublished release 3 for all instances\n",
+  );
+  expect(stderr).toContain("warning: this spreads the changes of the canary release: payments");
+});
+
+it("widens a canary without dropping instances, and does not guess a release", async () => {
+  await Promise.all(["eu", "us"].map((zone) => startApplication(zone, "wide")));
+  const moves = async (...argv: string[]): Promise<string[]> =>
+    (await config(...argv)).stderr.split("\n").filter((line) => line.startsWith("dt: "));
+  await out("draft", "wide", "port=1");
+  expect(await moves("publish", "wide")).toEqual([
+    "dt: 2 instances move from no release to release 1: web-eu, web-us",
+  ]);
+  await out("draft", "wide", "port=2");
+  await out("publish", "wide", "--label", "zone=eu");
+  expect(await moves("canary", "wide", "--label", "zone=us")).toEqual([
+    "dt: 1 instance moves from release 1 to release 2: web-us",
+  ]);
+  expect(await moves("canary", "wide", "--label", "zone=us", "--replace")).toEqual([
+    "dt: 1 instance moves from release 2 to release 1: web-eu",
+  ]);
+  expect(await moves("rollback", "wide")).toEqual([
+    "dt: 1 instance moves from release 2 to release 1: web-us",
+  ]);
+  for (const selector of [["--all"], ["--percent", "50"]]) {
+    const { code, stderr } = await config("gray", "wide", ...selector);
+    expect([code, stderr]).toEqual([
+      2,
+      expect.stringContaining("no canary release is in progress"),
+    ]);
+  }
+  expect(await out("canary", "wide")).toBe("1 for all\n");
+});
+
 it("prints JSON", async () => {
   const json = async (...argv: string[]): Promise<unknown> =>
     JSON.parse(await out(...argv, "-o", "json"));
   await out("draft", "api", "port=1");
   const changes = [{ key: "port", before: null, after: { kind: "value", value: "1" } }];
-  expect(await json("publish", "api", "--dry-run")).toEqual({ release: null, changes });
-  expect(await json("publish", "api")).toEqual({ release: 1, changes });
-  expect(await json("publish", "api")).toEqual({ release: null, changes: [] });
+  const audiences = [{ from: 0, to: 1, changes, instances: [] }];
+  expect(await json("publish", "api", "--dry-run")).toEqual({ release: null, changes, audiences });
+  expect(await json("publish", "api")).toEqual({ release: 1, changes, audiences });
+  expect(await json("publish", "api")).toEqual({ release: null, changes: [], audiences: [] });
   await out("draft", "api", "port=2");
   await out("publish", "api", "--percent", "5");
   const rules = [{ release: 2, percent: 5 }];
   expect(await json("canary", "api")).toEqual({ release: 1, rules });
   // The released name is an alias.
   expect(await json("gray", "api")).toEqual({ release: 1, rules });
-  expect(await json("canary", "api", "--all")).toEqual({ release: 2, rules: [] });
-  expect(await json("rollback", "api")).toEqual({ release: 1, rules: [] });
+  expect(await json("canary", "api", "--all")).toMatchObject({ release: 2, rules: [] });
+  expect(await json("rollback", "api")).toMatchObject({ release: 1, rules: [] });
 });
 
 it("escapes control characters and shows each value on one line", async () => {

@@ -1,14 +1,23 @@
-import { KvError, Releases, type Assignment, type ReleaseChange, type ReleaseState } from "@dt/kv";
+import {
+  canaryAssignment,
+  KvError,
+  Releases,
+  type Assignment,
+  type ReleaseChange,
+  type ReleaseState,
+} from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
 import { withTree, withTreeToRead } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
+import { audiencesJson, printPreview } from "./preview-text.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
 import { authorOf, describeAssignment } from "./release-text.ts";
 import { usageError } from "../cli-error.ts";
 
 interface CanaryOptions extends NoteOptions, TargetOptions {
   readonly all: boolean;
+  readonly replace: boolean;
 }
 
 /** Rolls all instances back to an earlier release. Without a release number, undoes the last publish. */
@@ -47,7 +56,7 @@ async function releaseBefore(releases: Releases, { current }: ReleaseState): Pro
 }
 
 /**
- * Selects the instances that get a canary release, or promotes it to all. Without either, prints
+ * Gives a canary release to more instances, or promotes it to all. Without either, prints
  * the current assignment.
  */
 export async function assignCanary(
@@ -68,17 +77,21 @@ export async function assignCanary(
     const message = `${namespace} has no release yet: run dt config publish ${namespace}`;
     throw usageError(message);
   }
-  const { rules } = current;
   if (!options.all && only === undefined) {
+    if (release !== undefined || options.replace) {
+      throw usageError("select the instances with --label, --address, --percent or --all");
+    }
     await printAssignment(context.terminal, "", current, options.output);
     return;
   }
-  const tried = release ?? rules[0]?.release ?? current.newest;
-  const others = rules.filter((rule) => rule.release !== tried);
-  const next: Assignment =
-    only === undefined
-      ? { release: tried, rules: [] }
-      : { release: current.release, rules: [{ ...only, release: tried }, ...others] };
+  let next: Assignment;
+  try {
+    next = canaryAssignment(current, { release, only, replace: options.replace });
+  } catch (error) {
+    throw error instanceof KvError && "reason" in error.fault
+      ? usageError(error.fault.reason)
+      : error;
+  }
   await assign(context, namespace, seen, next, options);
 }
 
@@ -90,13 +103,22 @@ async function assign(
   options: NoteOptions,
 ): Promise<void> {
   const { terminal } = context;
+  const preview = await withTreeToRead(
+    context,
+    options,
+    (tree) => new Releases(tree, namespace).preview(seen, next),
+    { isLong: true },
+  );
+  await printPreview(terminal, terminal.stderr, preview);
   const who = describeAssignment(next);
   await confirm(terminal, `release ${who} in ${namespace}`, options.yes);
   const note = { author: authorOf(options, terminal), comment: options.comment };
   await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
     new Releases(tree, namespace).assign(seen, next, note),
   );
-  await printAssignment(terminal, "release ", next, options.output);
+  await printAssignment(terminal, "release ", next, options.output, {
+    audiences: audiencesJson(preview),
+  });
 }
 
 function printAssignment(
@@ -104,8 +126,9 @@ function printAssignment(
   label: string,
   assignment: Assignment,
   output: OutputFormat,
+  details: object = {},
 ): Promise<void> {
   const { release, rules } = assignment;
   const text = `${label}${describeAssignment(assignment)}\n`;
-  return print(stdout, output === "json" ? formatJson({ release, rules }) : text);
+  return print(stdout, output === "json" ? formatJson({ release, rules, ...details }) : text);
 }

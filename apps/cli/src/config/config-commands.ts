@@ -49,9 +49,10 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .action((namespace, release, options) => rollBackRelease(context, namespace, release, options));
 
   withTarget(withNote(withConnectOptions(config.command("canary").alias("gray"))))
-    .description("select the instances that get a canary release, or promote it to all")
+    .description("give a canary release to more instances, or promote it to all")
     .addArgument(NAMESPACE)
     .argument("[release]", "release number; default: the current canary release", positiveInteger)
+    .option("--replace", "take the release from instances that these selectors do not match", false)
     .option("--all", "promote the release to all instances", false)
     .action((namespace, release, options) => assignCanary(context, namespace, release, options));
 

@@ -1,10 +1,9 @@
 import { diffValues, Releases, type StoredValues, type ValueChange } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
-import { valueJson } from "../kv/value-json.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
-import { describeValues } from "./release-text.ts";
+import { changeJson, describeValues } from "./release-text.ts";
 
 interface DiffOptions extends ConnectOptions {
   readonly output: OutputFormat;
@@ -52,8 +51,4 @@ export async function printChanges(
 ): Promise<void> {
   const text = output === "json" ? formatJson(changes.map(changeJson)) : describeValues(changes);
   await print(stdout, text);
-}
-
-export function changeJson({ key, before, after }: ValueChange): object {
-  return { key, before: valueJson(before), after: valueJson(after) };
 }

@@ -1,11 +1,4 @@
-import {
-  diffValues,
-  Releases,
-  type CanaryTarget,
-  type Release,
-  type ReleaseState,
-  type StoredValues,
-} from "@dt/kv";
+import { Releases, type CanaryTarget, type Preview, type Release, type ReleaseState } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withTree, withTreeToRead, type ConnectOptions } from "../client/connect.ts";
@@ -13,9 +6,9 @@ import { printable } from "../kv/node-text.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print, type Terminal } from "../terminal.ts";
-import { changeJson } from "./diff-command.ts";
 import { readDocuments } from "./documents.ts";
-import { authorOf, describeTarget, describeValues, type AuthorOptions } from "./release-text.ts";
+import { audiencesJson, printPreview } from "./preview-text.ts";
+import { authorOf, changeJson, describeTarget, type AuthorOptions } from "./release-text.ts";
 
 export interface NoteOptions extends ConnectOptions, AuthorOptions {
   readonly comment: string;
@@ -44,24 +37,31 @@ export async function publishRelease(
   const { from } = options;
   const only = targetOf(options);
   const documents = from === undefined ? null : await readDocuments(terminal, from);
-  const { seen, running } = await withTreeToRead(
+  const { seen, preview } = await withTreeToRead(
     context,
     options,
-    (tree) => readSeen(new Releases(tree, namespace), only === undefined),
+    async (tree) => {
+      const releases = new Releases(tree, namespace);
+      const state = await releases.state();
+      return {
+        seen: state,
+        preview: await releases.preview(state, { values: documents ?? undefined, only }),
+      };
+    },
     { isLong: true },
   );
-  const changes = diffValues(running, documents ?? seen.values);
+  const changes = preview.audiences.find((each) => each.changes.length > 0)?.changes ?? [];
   const isJson = options.output === "json";
   const report = (text: string, release: number | null): Promise<void> => {
-    const json = { release, changes: changes.map(changeJson) };
+    const audiences = changes.length === 0 ? [] : audiencesJson(preview);
+    const json = { release, changes: changes.map(changeJson), audiences };
     return print(terminal.stdout, isJson ? formatJson(json) : text);
   };
-  // Show the changes before asking for confirmation.
-  await print(isJson ? terminal.stderr : terminal.stdout, describeValues(changes));
   if (changes.length === 0) {
-    await report(`nothing to publish: ${describeLast(seen)}\n`, null);
+    await report(`nothing to publish: ${describeLast(seen, preview)}\n`, null);
     return;
   }
+  await printPreview(terminal, isJson ? terminal.stderr : terminal.stdout, preview);
   if (options.dryRun) {
     await report("nothing was published\n", null);
     return;
@@ -77,25 +77,12 @@ export async function publishRelease(
   await report(`published release ${release} for ${whom}\n`, release);
 }
 
-/**
- * `running` has the current values of the target: those of the stable release, or of the newest release for a canary.
- */
-async function readSeen(
-  releases: Releases,
-  isForAll: boolean,
-): Promise<{ readonly seen: ReleaseState; readonly running: StoredValues }> {
-  const seen = await releases.state();
-  const { release = 0 } = seen.current ?? {};
-  const isOfAll = seen.base === null || seen.base.release === release;
-  if (!isForAll || isOfAll) {
-    return { seen, running: seen.base?.values ?? new Map() };
-  }
-  return { seen, running: release === 0 ? new Map() : (await releases.release(release)).values };
-}
-
-function describeLast({ base }: ReleaseState): string {
+function describeLast({ base }: ReleaseState, { audiences }: Preview): string {
   if (base === null) {
     return "there is no draft and no release";
+  }
+  if (audiences.some(({ from }) => from !== base.release)) {
+    return "the instances already have these values";
   }
   const { author, comment, release, timeMs } = base;
   const why = comment === "" ? "" : `: ${comment}`;

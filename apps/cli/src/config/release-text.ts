@@ -1,7 +1,15 @@
+import { isUtf8 } from "node:buffer";
+import { createHash } from "node:crypto";
 import { userInfo } from "node:os";
-import type { CanaryRule, CanaryTarget, ReleaseChange, ValueChange } from "@dt/kv";
-import { describeChange, describeRemoval } from "../kv/import-export/import-diff.ts";
-import { printable } from "../kv/node-text.ts";
+import {
+  diffLines,
+  type CanaryRule,
+  type CanaryTarget,
+  type ReleaseChange,
+  type ValueChange,
+} from "@dt/kv";
+import { keyName, printable } from "../kv/node-text.ts";
+import { valueJson } from "../kv/value-json.ts";
 import type { Terminal } from "../terminal.ts";
 
 export interface AuthorOptions {
@@ -23,20 +31,57 @@ function localUser(): string {
   }
 }
 
-/** Formats one line for each old value and one for each new value. */
+/** A longer text is compared line by line, and a longer binary value is shown by its hash. */
+const SHORT_BYTES = 100;
+
+/** Formats each old and each new value. For a long text, formats every changed line with its number. */
 export function describeValues(changes: readonly ValueChange[]): string {
   return changes
-    .flatMap(({ key, before, after }) => {
-      if (before instanceof Buffer && after instanceof Buffer) {
-        return describeChange({ key, before, after });
-      }
-      const removal = before === undefined ? [] : [describeRemoval({ key, before, after: null })];
-      return after === undefined
-        ? removal
-        : [...removal, ...describeChange({ key, before: null, after })];
-    })
+    .flatMap(describeChange)
     .map((line) => `${line}\n`)
     .join("");
+}
+
+function describeChange({ key, before, after }: ValueChange): string[] {
+  if (isText(before) && isText(after) && (hasLines(before) || hasLines(after))) {
+    return diffLines(before.toString(), after.toString()).map(({ kind, line, text }) =>
+      printable(`${kind === "added" ? "+" : "-"} ${key}:${line}: ${text}`),
+    );
+  }
+  return [
+    ...describeValue(key, before).map((line) => `- ${line}`),
+    ...describeValue(key, after).map((line) => `+ ${line}`),
+  ];
+}
+
+/** Formats a whole value, with its key on each line. */
+export function describeValue(key: string, value: Buffer | null | undefined): string[] {
+  if (value === undefined || value === null) {
+    return value === null ? [keyName(key, "directory")] : [];
+  }
+  if (!isUtf8(value)) {
+    const content =
+      value.length > SHORT_BYTES
+        ? `SHA-256 ${createHash("sha256").update(value).digest("hex")}`
+        : value.toString("base64");
+    return [`${printable(key)}: (${value.length} bytes) ${content}`];
+  }
+  const text = value.toString();
+  return hasLines(value)
+    ? text.split("\n").map((line, i) => printable(`${key}:${i + 1}: ${line}`))
+    : [printable(`${key}: ${text}`)];
+}
+
+function isText(value: Buffer | null | undefined): value is Buffer {
+  return value instanceof Buffer && isUtf8(value);
+}
+
+function hasLines(text: Buffer): boolean {
+  return text.length > SHORT_BYTES && text.includes("\n");
+}
+
+export function changeJson({ key, before, after }: ValueChange): object {
+  return { key, before: valueJson(before), after: valueJson(after) };
 }
 
 /** Describes the instances that a canary target selects. */

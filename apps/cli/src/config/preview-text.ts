@@ -1,0 +1,46 @@
+import type { Audience, Preview } from "@dt/kv";
+import { printable } from "../kv/node-text.ts";
+import { print, type Terminal } from "../terminal.ts";
+import { changeJson, describeTarget, describeValues } from "./release-text.ts";
+
+const SHOWN_NAMES = 20;
+
+/** Prints the changes of each audience to `stream`. The instances that move and the warnings go to stderr. */
+export async function printPreview(
+  { stderr }: Terminal,
+  stream: Terminal["stdout"],
+  { audiences, canaryKeys, unmatched }: Preview,
+): Promise<void> {
+  for (const { from, changes } of audiences) {
+    const heading = `instances with ${releaseName(from)} get${changes.length === 0 ? " no changes" : ":"}\n`;
+    await print(stream, `${audiences.length > 1 ? heading : ""}${describeValues(changes)}`);
+  }
+  const moves = audiences.filter(({ instances }) => instances.length > 0).map(describeMove);
+  const warnings = unmatched.map((rule) => `${describeTarget(rule)} matches no running instance`);
+  if (canaryKeys.length > 0) {
+    warnings.push(`this spreads the changes of the canary release: ${listNames(canaryKeys)}`);
+  }
+  const lines = [
+    ...(moves.length === 0 ? ["no running instance moves"] : moves),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ];
+  await print(stderr, lines.map((line) => `dt: ${line}\n`).join(""));
+}
+
+function describeMove({ from, to, instances }: Audience): string {
+  const who = instances.length === 1 ? "1 instance moves" : `${instances.length} instances move`;
+  return `${who} from ${releaseName(from)} to ${releaseName(to)}: ${listNames(instances)}`;
+}
+
+function releaseName(release: number): string {
+  return release === 0 ? "no release" : `release ${release}`;
+}
+
+export function listNames(names: readonly string[]): string {
+  const more = names.length > SHOWN_NAMES ? `, and ${names.length - SHOWN_NAMES} more` : "";
+  return printable(`${names.slice(0, SHOWN_NAMES).join(", ")}${more}`);
+}
+
+export function audiencesJson({ audiences }: Preview): object[] {
+  return audiences.map((audience) => ({ ...audience, changes: audience.changes.map(changeJson) }));
+}
