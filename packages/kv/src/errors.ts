@@ -24,15 +24,23 @@ export type KvFault =
   | { readonly code: "DT_KV_LOCK_LOST"; readonly key: string }
   /**
    * A release operation conflicted with a concurrent change, found a record that this version
-   * cannot read, or named an unknown release. Nothing was changed.
+   * cannot read, violated the schema, or named an unknown release. Nothing was changed.
    */
   | {
-      readonly code: "DT_KV_RELEASE_CONFLICT" | "DT_KV_RELEASE_DAMAGED" | "DT_KV_RELEASE_UNKNOWN";
+      readonly code:
+        | "DT_KV_RELEASE_CONFLICT"
+        | "DT_KV_RELEASE_DAMAGED"
+        | "DT_KV_RELEASE_INVALID"
+        | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
     }
-  /** The local settings file is unusable, the settings fail their schema, or they did not come from the server. */
+  /** The local settings file is unusable, the settings fail their schema, the cluster is unavailable, or a namespace does not exist. */
   | {
-      readonly code: "DT_KV_SETTINGS_FILE" | "DT_KV_SETTINGS_INVALID" | "DT_KV_SETTINGS_LOCAL";
+      readonly code:
+        | "DT_KV_SETTINGS_FILE"
+        | "DT_KV_SETTINGS_INVALID"
+        | "DT_KV_SETTINGS_LOCAL"
+        | "DT_KV_SETTINGS_MISSING";
       readonly problems: readonly string[];
     };
 

@@ -23,6 +23,13 @@ export { KvElection, KvLeadership } from "./client/locks/kv-election.ts";
 export type { KvLeader } from "./client/locks/kv-election.ts";
 export { acquireLock, KvLock, tryLock } from "./client/locks/kv-lock.ts";
 export type { LockOptions } from "./client/locks/kv-lock.ts";
+export { canaryAssignment } from "./releases/assignment.ts";
+export type { CanaryChange } from "./releases/assignment.ts";
+export { diffLines } from "./releases/line-diff.ts";
+export type { LineChange } from "./releases/line-diff.ts";
+export type { Audience, Preview, PublishProposal } from "./releases/preview.ts";
+export { toDocument } from "./releases/json-schema.ts";
+export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
 export { resolveRelease } from "./releases/canary-rule.ts";
 export type { Assignment, CanaryRule, CanaryTarget, Instance } from "./releases/canary-rule.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
@@ -33,10 +40,12 @@ export type {
   ReleaseState,
   RunningInstance,
 } from "./releases/release-state.ts";
-export type { InstanceReport, Release, ReleaseChange } from "./releases/release-records.ts";
+export type { InstanceReport, Policy, Release, ReleaseChange } from "./releases/release-records.ts";
 export type { DraftEdit, DraftEntry } from "./releases/draft.ts";
 export { diffValues } from "./releases/stored-values.ts";
 export type { StoredValues, ValueChange } from "./releases/stored-values.ts";
+export { connectSettings } from "./settings/connect-settings.ts";
+export type { ConnectedSettings, ConnectSettingsOptions } from "./settings/connect-settings.ts";
 export { openSettings, Settings } from "./settings/settings.ts";
 export type { SettingsOptions } from "./settings/settings-options.ts";
 export type { SettingsSource } from "./settings/settings.ts";

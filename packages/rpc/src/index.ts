@@ -81,6 +81,7 @@ export type { ScramAuthOptions, ScramUsers } from "./auth/scram-server.ts";
 export type { ServerAuthOptions } from "./auth/server-auth.ts";
 export { tokenAuth, tokenCredentials, tokenDigest } from "./auth/token.ts";
 export type { TokenCredentialsOptions, TokenEntry } from "./auth/token.ts";
+export type { LoginOptions } from "./auth/login-options.ts";
 export { RpcPool } from "./pool/rpc-pool.ts";
 export type { PoolOptions } from "./pool/rpc-pool.ts";
 export type { PoolEndpoint } from "./pool/pool-endpoint.ts";
