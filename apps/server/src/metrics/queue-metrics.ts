@@ -1,7 +1,8 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvStateMachine } from "@dt/kv";
-import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq";
+import { CoordinatorState, PartitionState, readPartitionName, type QueueDescription } from "@dt/mq";
 import { LocalTopics } from "@dt/mq/broker";
+import { describeQueues } from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
 import { counter, gauge, type Family, type Labels, type Value } from "./family.ts";
 
@@ -16,6 +17,15 @@ export class QueueMetrics {
     const partitions = this.#partitions(groups);
     const of = (value: (state: PartitionState) => number): Value[] =>
       partitions.map(({ labels, state }) => ({ labels, value: value(state) }));
+    const nowMs = Date.now();
+    const queues = partitions.flatMap(({ labels, state }) =>
+      describeQueues(state, nowMs).map((queue) => ({
+        labels: { ...labels, queue: queue.queue },
+        queue,
+      })),
+    );
+    const ofQueues = (value: (queue: QueueDescription) => number, more: Labels = {}): Value[] =>
+      queues.map(({ labels, queue }) => ({ labels: { ...labels, ...more }, value: value(queue) }));
     const consumers = groups.flatMap(({ stateMachine }) =>
       stateMachine instanceof CoordinatorState ? [...stateMachine.groups] : [],
     );
@@ -39,6 +49,36 @@ export class QueueMetrics {
         "dt_mq_retained_bytes",
         "Approximate disk usage of the retained messages.",
         of(({ retainedBytes }) => retainedBytes),
+      ),
+      gauge(
+        "dt_mq_queue_jobs",
+        "Unfinished jobs of a work queue, by state: unread, delayed, running or retrying.",
+        [
+          ...ofQueues(({ left }) => left, { state: "unread" }),
+          ...ofQueues(({ delayed }) => delayed, { state: "delayed" }),
+          ...ofQueues(({ running }) => running, { state: "running" }),
+          ...ofQueues(({ retrying }) => retrying, { state: "retrying" }),
+        ],
+      ),
+      gauge(
+        "dt_mq_queue_oldest_due_seconds",
+        "How long the oldest due job has waited for a worker.",
+        ofQueues(({ oldestDueAgeMs }) => oldestDueAgeMs / 1000),
+      ),
+      counter(
+        "dt_mq_queue_retries_total",
+        "Deliveries of a job after its first one.",
+        ofQueues(({ retries }) => retries),
+      ),
+      counter(
+        "dt_mq_queue_dead_letters_total",
+        "Jobs that were moved to a dead-letter topic.",
+        ofQueues(({ deadLetters }) => deadLetters),
+      ),
+      gauge(
+        "dt_mq_queue_held_messages",
+        "Messages that retention must keep for a work queue.",
+        ofQueues(({ heldMessages }) => heldMessages),
       ),
       gauge(
         "dt_mq_consumer_offset",

@@ -6,8 +6,16 @@ export const MAX_NAME_BYTES: number = 3 * MAX_NAME_LENGTH;
 export const MAX_TAGS = 20;
 /** Maximum number of jobs in one response. */
 export const MAX_TAKE = 1000;
-/** Maximum number of jobs in one `settle` request. */
-export const MAX_SETTLE = 10_000;
+/** Maximum number of items in one `settle` request. */
+const MAX_SETTLE_ITEMS = 10_000;
+/** The kinds of outcomes. Their positions are sent. */
+const OUTCOME_KINDS = [undefined, "renewal", "deadLetter"] as const;
+/** Maximum number of jobs in one `settle` request. Each may need a marker. */
+export const MAX_SETTLE: number = MAX_SETTLE_ITEMS / 2;
+/** No message has this offset. */
+const MARKER_OFFSET = Number.MAX_SAFE_INTEGER;
+/** Work queues ignore a longer `message-id` header. */
+export const MAX_ID_BYTES = 64 << 10;
 /** Also the maximum lease. */
 export const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
 
@@ -32,6 +40,8 @@ export interface GivenJob {
 /** The outcome of a job: `pauseMs` until it can be redelivered, or null if it is complete. */
 export interface SettledJob extends GivenJob {
   readonly pauseMs: number | null;
+  /** Distinguishes a lease renewal from a retry, and a dead letter from a success. */
+  readonly kind?: (typeof OUTCOME_KINDS)[number];
 }
 
 export interface SettleRequest {
@@ -51,6 +61,48 @@ export interface QueueSummary {
   readonly left: number;
   /** Jobs that are leased to a worker or waiting for their due time. */
   readonly open: number;
+}
+
+/** The job counts and health of a work queue. Counts that a server of an earlier version does not report are 0. */
+export interface QueueDescription extends QueueSummary {
+  /** Open jobs that have not been delivered yet, because they were sent with a delay. */
+  readonly delayed: number;
+  /** Open jobs that a worker holds. */
+  readonly running: number;
+  /** Open jobs that wait for another attempt, after a failure or an expired lease. */
+  readonly retrying: number;
+  /** How long the oldest due job has waited for a worker, or 0 if none waits. A message in `left` is due from its arrival. */
+  readonly oldestDueAgeMs: number;
+  /** The total number of deliveries after a job's first one. */
+  readonly retries: number;
+  /** The total number of jobs that were moved to a dead-letter topic. */
+  readonly deadLetters: number;
+  /** The messages that retention must keep for this queue: its oldest unfinished job and all later ones. */
+  readonly heldMessages: number;
+}
+
+/** A request to find or cancel the jobs with an id. */
+export interface JobRequest {
+  readonly queue: string;
+  readonly id: Uint8Array;
+}
+
+const JOB_STATES = ["waiting", "delayed", "running", "retrying"] as const;
+
+/** The progress of an unfinished job. */
+export interface JobStatus {
+  /** A job is `delayed` or `retrying` until `dueMs`, and `waiting` from then until a worker takes it. */
+  readonly state: (typeof JOB_STATES)[number];
+  /** The number of delivery attempts so far. */
+  readonly tries: number;
+  /** When the job is due, in milliseconds since the epoch. For a running job, when its lease ends. */
+  readonly dueMs: number;
+}
+
+/** An unfinished job, with a batch that contains its message. */
+export interface JobReply extends JobStatus {
+  readonly offset: number;
+  readonly batch: Buffer;
 }
 
 /** `queue · count · lease · tags`. All integers in this file are varints. */
@@ -103,11 +155,26 @@ export function decodeGiven(body: Buffer, start: number, end: number): GivenByte
   });
 }
 
-/** `queue · count`, then for each job `offset · tries · pause + 1`. The last field is 0 for a completed job. */
+/**
+ * `queue · count`, then for each job `offset · tries · pause + 1`. The last field is 0 for a completed job. Where the kind
+ * changes, the marker `MARKER_OFFSET · kind + 1 · 0` precedes the job. Earlier versions take a marker for an unknown job and
+ * report it as lost, which workers ignore.
+ */
 export function encodeSettle(writer: ByteWriter, { queue, jobs }: SettleRequest): void {
+  const items: SettledJob[] = [];
+  for (const job of jobs) {
+    if (job.kind !== items.at(-1)?.kind) {
+      items.push({
+        offset: MARKER_OFFSET,
+        tries: OUTCOME_KINDS.indexOf(job.kind) + 1,
+        pauseMs: null,
+      });
+    }
+    items.push(job);
+  }
   writer.lenUtf8(queue);
-  writer.varint(jobs.length);
-  for (const { offset, tries, pauseMs } of jobs) {
+  writer.varint(items.length);
+  for (const { offset, tries, pauseMs } of items) {
     writer.varint(offset);
     writer.varint(tries);
     writer.varint(pauseMs === null ? 0 : pauseMs + 1);
@@ -117,17 +184,19 @@ export function encodeSettle(writer: ByteWriter, { queue, jobs }: SettleRequest)
 export function readSettle(body: Buffer, start: number, end: number): SettleRequest | null {
   return readWhole(body, start, end, (input) => {
     const queue = readName(input);
-    const jobs = readList(
-      input,
-      () => {
-        const offset = input.varint();
-        // A delayed job has 0 tries and was never delivered, so it cannot be settled.
-        const tries = atLeast(input.varint(), 1);
-        const pause = atMost(input.varint(), MAX_PAUSE_MS + 1);
-        return { offset, tries, pauseMs: pause === 0 ? null : pause - 1 };
-      },
-      MAX_SETTLE,
-    );
+    const jobs: SettledJob[] = [];
+    let kind: SettledJob["kind"];
+    for (let left = atMost(input.varint(), MAX_SETTLE_ITEMS); left > 0; left--) {
+      const offset = input.varint();
+      // A delayed job has 0 tries and was never delivered, so it cannot be settled.
+      const tries = atLeast(input.varint(), 1);
+      const pause = atMost(input.varint(), MAX_PAUSE_MS + 1);
+      if (offset === MARKER_OFFSET) {
+        kind = OUTCOME_KINDS[tries - 1];
+      } else {
+        jobs.push({ offset, tries, pauseMs: pause === 0 ? null : pause - 1, kind });
+      }
+    }
     return { queue, jobs };
   });
 }
@@ -153,6 +222,40 @@ export function readAwait(body: Buffer, start: number, end: number): AwaitReques
     const queue = readName(input);
     return { queue, waitMs: atMost(input.varint(), 60_000) };
   });
+}
+
+/** `queue · id` */
+export function encodeJobRequest(writer: ByteWriter, { queue, id }: JobRequest): void {
+  writer.lenUtf8(queue);
+  writer.bytes(id);
+}
+
+export function readJobRequest(body: Buffer, start: number, end: number): JobRequest | null {
+  return readWhole(body, start, end, (input) => {
+    const queue = readName(input);
+    return { queue, id: Buffer.from(input.view(atMost(input.remaining, MAX_ID_BYTES))) };
+  });
+}
+
+/** `offset · state · tries · due`, then the batch. The response is empty if there is no job. */
+export function encodeJobReply(writer: ByteWriter, job: JobReply): void {
+  writer.varint(job.offset);
+  writer.varint(JOB_STATES.indexOf(job.state));
+  writer.varint(job.tries);
+  writer.varint(job.dueMs);
+  writer.bytes(job.batch);
+}
+
+export function decodeJobReply(body: Buffer, start: number, end: number): JobReply | null {
+  return start === end
+    ? null
+    : decodeWhole(body, start, end, (input) => ({
+        offset: input.varint(),
+        state: JOB_STATES[atMost(input.varint(), JOB_STATES.length - 1)] as JobStatus["state"],
+        tries: input.varint(),
+        dueMs: input.varint(),
+        batch: Buffer.from(input.view(input.remaining)),
+      }));
 }
 
 function readName(input: ByteReader): string {

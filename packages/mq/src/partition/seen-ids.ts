@@ -7,6 +7,10 @@ export class SeenIds {
   /** In order of arrival. */
   readonly all: ReadonlyMap<string, number>;
   readonly #ids: Map<string, number>;
+  /** A new iterator would pass all deleted entries again on each call of `add`. */
+  #cursor: MapIterator<[string, number]> | null = null;
+  /** The last entry that the cursor has returned, unless it was deleted. */
+  #oldest: readonly [id: string, timestampMs: number] | null = null;
 
   constructor(ids: Map<string, number> = new Map()) {
     this.#ids = ids;
@@ -14,13 +18,23 @@ export class SeenIds {
   }
 
   add(id: string, timestampMs: number): void {
-    this.#ids.delete(id);
+    this.delete(id);
     this.#ids.set(id, timestampMs);
-    for (const [oldest, oldestMs] of this.#ids) {
-      if (this.#ids.size <= MAX_IDS && timestampMs - oldestMs < WINDOW_MS) {
+    this.#cursor ??= this.#ids.entries();
+    for (;;) {
+      // The cursor never reaches its end, because the new entry stays.
+      this.#oldest ??= this.#cursor.next().value as [string, number];
+      if (this.#ids.size <= MAX_IDS && timestampMs - this.#oldest[1] < WINDOW_MS) {
         return;
       }
-      this.#ids.delete(oldest);
+      this.delete(this.#oldest[0]);
+    }
+  }
+
+  delete(id: string): void {
+    this.#ids.delete(id);
+    if (this.#oldest?.[0] === id) {
+      this.#oldest = null;
     }
   }
 }

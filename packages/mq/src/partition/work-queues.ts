@@ -1,3 +1,5 @@
+import { Arrivals } from "./arrivals.ts";
+import { trimRange, type DelayedRange } from "./delayed-range.ts";
 import { SeenIds } from "./seen-ids.ts";
 import type { OpenJob, WorkChange } from "./work-change.ts";
 
@@ -6,19 +8,33 @@ export const PLACEHOLDER_QUEUE = "(no worker yet)";
 
 /** The progress of one work queue in a partition. */
 export interface WorkQueue {
-  /** The tag filter. An empty list matches all messages. Never changes. */
-  readonly tags: readonly string[];
+  /** The tag filter. An empty list matches all messages. The first worker sets it. */
+  tags: readonly string[];
   /** The number of changes applied. A change based on another version is ignored. */
   version: number;
   /** The first message that the queue has not examined yet. */
   nextOffset: number;
-  /** The incomplete jobs before `nextOffset`, by offset. */
+  /** The incomplete jobs before `nextOffset`, by offset, except for those in `ranges`. */
   readonly open: Map<number, OpenJob>;
   readonly ids: SeenIds;
+  /** Whether a change with an extension was applied. Until then, the fields below have their initial values. */
+  isExtended: boolean;
+  /** False if a cancellation has created the queue, until its first take. */
+  hasWorker: boolean;
+  /** The number of deliveries after a job's first one. */
+  retries: number;
+  deadLetters: number;
+  /** The delayed jobs that are not due soon, by range id. */
+  readonly ranges: Map<number, DelayedRange>;
+  /** No range has a higher id. */
+  lastRangeId: number;
+  /** The canceled messages from `nextOffset` on. */
+  readonly canceled: Set<number>;
 }
 
 /** The replicated state of a partition's work queues. The leader makes the decisions, and this class applies them. */
 export class WorkQueues {
+  readonly arrivals: Arrivals = new Arrivals();
   readonly #queues = new Map<string, WorkQueue>();
 
   get all(): ReadonlyMap<string, WorkQueue> {
@@ -40,29 +56,30 @@ export class WorkQueues {
     return this.#queues.has(PLACEHOLDER_QUEUE) && this.active(startOffset).length > 0;
   }
 
+  /** Call after each batch, with the partition's next offset. */
+  appended(endOffset: number, stampMs: number): void {
+    this.arrivals.add(endOffset, stampMs);
+    if (this.arrivals.isFull) {
+      this.arrivals.thin(Array.from(this.#queues.values(), ({ nextOffset }) => nextOffset));
+    }
+  }
+
   restore(queues: ReadonlyMap<string, WorkQueue>): void {
     this.#queues.clear();
+    this.arrivals.clear();
     queues.forEach((queue, name) => this.#queues.set(name, queue));
   }
 
   /** Applies a change. Returns false and changes nothing if it is based on another version. */
   change(change: WorkChange, startOffset: number): boolean {
-    const { queue: name, tags, version, nextOffset, jobs, ids } = change;
-    const queue = this.#queues.get(name) ?? newQueue(tags);
-    if (queue.version !== version) {
+    const queue = this.#queues.get(change.queue) ?? newQueue(change.tags);
+    if (queue.version !== change.version) {
       return false;
     }
-    this.#queues.set(name, queue);
+    this.#queues.set(change.queue, queue);
     queue.version++;
-    queue.nextOffset = nextOffset;
-    for (const [offset, job] of jobs) {
-      if (job === null || offset < startOffset) {
-        queue.open.delete(offset);
-      } else {
-        queue.open.set(offset, job);
-      }
-    }
-    ids.forEach((timestampMs, id) => queue.ids.add(id, timestampMs));
+    applyChange(queue, change, startOffset);
+    change.ids.forEach((timestampMs, id) => queue.ids.add(id, timestampMs));
     return true;
   }
 
@@ -72,16 +89,89 @@ export class WorkQueues {
 
   /** Drops the jobs before `startOffset`, whether or not they are complete. */
   trim(startOffset: number): void {
-    for (const { open } of this.#queues.values()) {
-      for (const offset of open.keys()) {
-        if (offset < startOffset) {
-          open.delete(offset);
+    for (const { open, ranges, canceled } of this.#queues.values()) {
+      for (const offsets of [open, canceled]) {
+        for (const offset of offsets.keys()) {
+          if (offset < startOffset) {
+            offsets.delete(offset);
+          }
         }
       }
+      ranges.forEach((range, id) => setRange(ranges, id, trimRange(range, startOffset)));
     }
   }
 }
 
-export function newQueue(tags: readonly string[]): WorkQueue {
-  return { tags, version: 0, nextOffset: 0, open: new Map(), ids: new SeenIds() };
+export function newQueue(tags: readonly string[], ids: SeenIds = new SeenIds()): WorkQueue {
+  return {
+    tags,
+    version: 0,
+    nextOffset: 0,
+    open: new Map(),
+    ids,
+    isExtended: false,
+    hasWorker: true,
+    retries: 0,
+    deadLetters: 0,
+    ranges: new Map(),
+    lastRangeId: 0,
+    canceled: new Set(),
+  };
+}
+
+/** Applies everything except for the version and the new ids. */
+export function applyChange(queue: WorkQueue, change: WorkChange, startOffset: number): void {
+  const { nextOffset, jobs, extension } = change;
+  const { open, ranges, canceled } = queue;
+  if (canceled.size > 0) {
+    for (let offset = Math.max(queue.nextOffset, startOffset); offset < nextOffset; offset++) {
+      canceled.delete(offset);
+    }
+  }
+  queue.nextOffset = nextOffset;
+  for (const [offset, job] of jobs) {
+    if (job === null || offset < startOffset) {
+      open.delete(offset);
+    } else {
+      open.set(offset, job);
+    }
+  }
+  if (extension === undefined) {
+    return;
+  }
+  queue.isExtended = true;
+  queue.tags = change.tags;
+  queue.hasWorker = extension.hasWorker;
+  queue.retries = extension.retries;
+  queue.deadLetters = extension.deadLetters;
+  for (const [id, range] of extension.ranges) {
+    setRange(ranges, id, range && trimRange(range, startOffset));
+    queue.lastRangeId = Math.max(queue.lastRangeId, id);
+  }
+  for (const offset of extension.canceled) {
+    if (offset >= Math.max(nextOffset, startOffset)) {
+      canceled.add(offset);
+    }
+  }
+  extension.freedIds.forEach((id) => queue.ids.delete(id));
+}
+
+/** Retention must keep the messages from this offset on. */
+export function firstUnfinished({ nextOffset, open, ranges }: WorkQueue): number {
+  let first = nextOffset;
+  for (const offset of open.keys()) {
+    first = Math.min(first, offset);
+  }
+  for (const { firstOffset } of ranges.values()) {
+    first = Math.min(first, firstOffset);
+  }
+  return first;
+}
+
+function setRange(ranges: WorkQueue["ranges"], id: number, range: DelayedRange | null): void {
+  if (range === null) {
+    ranges.delete(id);
+  } else {
+    ranges.set(id, range);
+  }
 }

@@ -7,7 +7,13 @@ import {
   recordCount,
   writeInt64,
 } from "../../batch/layout.ts";
-import { NO_JOB_HEADERS, readJobHeaders, type JobHeaders } from "../../batch/job-headers.ts";
+import {
+  NO_JOB_HEADERS,
+  readDueMs,
+  readJobHeaders,
+  readJobId,
+  type JobHeaders,
+} from "../../batch/job-headers.ts";
 import { RecordCursor } from "../../batch/record-cursor.ts";
 import { walkRecords } from "../../batch/walk-records.ts";
 import type { FoundBatch } from "../../command/fetch.ts";
@@ -78,14 +84,28 @@ export class OpenBatch {
 
   /** Returns the job headers of a message. */
   headersOf(offset: number): JobHeaders {
-    const at = offset - this.offset;
-    if (this.#starts === null) {
-      return NO_JOB_HEADERS;
-    }
-    cursor.reset(this.#records, this.#starts[at] as number, this.#starts[at + 1] as number);
-    return cursor.next()
+    return this.#seek(offset)
       ? readJobHeaders(cursor, readInt64(this.#stored, BatchField.baseTimestamp))
       : NO_JOB_HEADERS;
+  }
+
+  /** Cheaper than `headersOf`. */
+  dueMsOf(offset: number): number {
+    return this.#seek(offset) ? readDueMs(cursor) : 0;
+  }
+
+  /** Returns a view of a message's id, or null if it has none. */
+  idOf(offset: number): Buffer | null {
+    return this.#seek(offset) ? readJobId(cursor) : null;
+  }
+
+  #seek(offset: number): boolean {
+    const at = offset - this.offset;
+    if (this.#starts === null) {
+      return false;
+    }
+    cursor.reset(this.#records, this.#starts[at] as number, this.#starts[at + 1] as number);
+    return cursor.next();
   }
 
   /** The approximate size of a message in a response. */
@@ -142,11 +162,11 @@ export class BatchFinder {
     }
     this.#close();
     try {
-      let found = this.#read.find((batch) => holds(batch, offset));
+      let found = batchOf(this.#read, offset);
       if (found === undefined) {
         this.clear();
         this.#read = await this.#readFrom(offset);
-        found = this.#read.find((batch) => holds(batch, offset));
+        found = batchOf(this.#read, offset);
       }
       this.#open = found === undefined ? null : await OpenBatch.open(found);
       return this.#open;
@@ -189,6 +209,19 @@ export class BatchFinder {
   }
 }
 
-function holds({ offset: first, bytes }: FoundBatch, offset: number): boolean {
-  return first <= offset && offset < first + recordCount(bytes, 0);
+/** A binary search, because one read can return thousands of small batches. */
+function batchOf(batches: readonly FoundBatch[], offset: number): FoundBatch | undefined {
+  let low = 0;
+  for (let high = batches.length; high - low > 1;) {
+    const middle = (low + high) >>> 1;
+    if ((batches[middle] as FoundBatch).offset <= offset) {
+      low = middle;
+    } else {
+      high = middle;
+    }
+  }
+  const batch = batches[low];
+  return batch && batch.offset <= offset && offset < batch.offset + recordCount(batch.bytes, 0)
+    ? batch
+    : undefined;
 }

@@ -2,6 +2,7 @@ import { failRequest, RaftError } from "@dt/raft";
 import { memoryBudget, type IncomingRequest } from "@dt/rpc";
 import { SLICE_BYTES } from "../../batch/slices.ts";
 import { EntryKind } from "../../command/numbers.ts";
+import { encodeOffset } from "../../command/offset.ts";
 import {
   encodeGiven,
   encodeLost,
@@ -10,7 +11,8 @@ import {
   type SettleRequest,
   type TakeRequest,
 } from "../../command/work.ts";
-import { encodeWorkChange } from "../../partition/work-change.ts";
+import type { DelayedRange } from "../../partition/delayed-range.ts";
+import { encodeWorkChange, EXTENSION_LEVEL, type OpenJob } from "../../partition/work-change.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
@@ -19,10 +21,13 @@ import { rejectRequest } from "../../rejection.ts";
 import { pace } from "../resources.ts";
 import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
-import { WorkPlan } from "./work-plan.ts";
+import { isolationOf } from "./isolation.ts";
+import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
 
-/** At this many open jobs, a queue delivers no new messages until some are complete. */
-const MAX_OPEN = 100_000;
+/** The number of ranges of delayed jobs that are read per response. */
+const MAX_RANGES = 4;
+/** How often a worker that has to wait for an expired job is checked. The job that it waits for may be in another partition. */
+const ISOLATION_POLL_MS = 25;
 /** The number of messages examined per response, including those with other tags. */
 const MAX_EXAMINED = 10_000;
 /** No more messages are added to a response of this size. */
@@ -34,10 +39,16 @@ const MAX_HELD_BYTES = 16 << 20;
 /** The work of examining or settling one job, for `pace`. */
 const JOB_BYTES = 64;
 
-/** A worker's pending request. */
+/** Cancels the messages that are waiting jobs. */
+interface CancelRequest {
+  readonly queue: string;
+  readonly messages: readonly JobMessage[];
+}
+
+/** A client's pending request. */
 export interface WorkCall {
   readonly request: IncomingRequest;
-  readonly message: TakeRequest | SettleRequest;
+  readonly message: TakeRequest | SettleRequest | CancelRequest;
 }
 
 /**
@@ -45,7 +56,9 @@ export interface WorkCall {
  * entry is in flight go into the next entry, so each entry is based on the applied state.
  */
 export class QueueDispatcher {
-  readonly #due = new DueJobs();
+  readonly #due = new DueJobs<OpenJob>(({ isLeased }) => isLeased !== true);
+  readonly #expired = new DueJobs<OpenJob>(({ isLeased }) => isLeased === true);
+  readonly #dueRanges = new DueJobs<Pick<DelayedRange, "dueMs">>();
   readonly #name: string;
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
@@ -53,6 +66,9 @@ export class QueueDispatcher {
   readonly #again: BatchFinder;
   #calls: WorkCall[] = [];
   #isBusy = false;
+  #isExtended = false;
+  /** Due ranges and new messages take turns, so that neither starves the other. */
+  #isFreshFirst = false;
   /** The last queue version that this dispatcher has seen. */
   #version = 0;
   /** The size of the responses that wait for their log entry. It counts against the memory budget. */
@@ -80,23 +96,35 @@ export class QueueDispatcher {
     }
   }
 
-  /** No leased or delayed job is due before this time. */
-  get dueMs(): number {
-    return this.#due.nextMs;
-  }
-
-  /** Whether a job can be taken now. */
-  hasWork(nowMs: number): boolean {
+  /** The time until a worker on `connection` may be able to take a job. It is 0 if it can take one now. */
+  msUntilWork(connection: object, nowMs: number): number {
     const queue = this.#currentQueue();
     if (queue === undefined) {
-      return this.#state.nextOffset > this.#state.startOffset;
+      return this.#state.nextOffset > this.#state.startOffset ? 0 : Infinity;
     }
-    const { open, nextOffset } = queue;
+    const { open, ranges, nextOffset } = queue;
     const find = (offset: number) => open.get(offset) ?? null;
-    return (
-      (nextOffset < this.#state.nextOffset && open.size < MAX_OPEN) ||
-      this.#due.first(open, find, nowMs) !== null
-    );
+    const hasRoom = open.size < MAX_OPEN;
+    if (
+      (hasRoom && nextOffset < this.#state.nextOffset) ||
+      this.#due.first(open, find, nowMs) !== null ||
+      (hasRoom && this.#dueRanges.first(ranges, (id) => ranges.get(id) ?? null, nowMs) !== null)
+    ) {
+      return 0;
+    }
+    const expired = find(this.#expired.first(open, find, nowMs) ?? -1);
+    if (expired !== null && isolationOf(connection).admits(expired, this.#group.nodeId, nowMs)) {
+      return 0;
+    }
+    const expiryMs = expired === null ? this.#expired.nextMs : nowMs + ISOLATION_POLL_MS;
+    const rangeMs = hasRoom ? this.#dueRanges.nextMs : Infinity;
+    return Math.min(this.#due.nextMs, expiryMs, rangeMs) - nowMs;
+  }
+
+  #reset(): void {
+    this.#due.reset();
+    this.#expired.reset();
+    this.#dueRanges.reset();
   }
 
   /** Returns the current queue, which an earlier leader may have changed. */
@@ -105,7 +133,7 @@ export class QueueDispatcher {
     const version = queue?.version ?? 0;
     if (version !== this.#version) {
       this.#version = version;
-      this.#due.reset();
+      this.#reset();
     }
     return queue;
   }
@@ -117,7 +145,7 @@ export class QueueDispatcher {
       try {
         await this.#serve(calls);
       } catch (error) {
-        this.#due.reset();
+        this.#reset();
         calls.forEach(({ request }) => fail(request, error));
       }
       memoryBudget.release("responses", this.#heldBytes);
@@ -130,8 +158,9 @@ export class QueueDispatcher {
   async #serve(calls: WorkCall[]): Promise<void> {
     const { startOffset, nextOffset } = this.#state;
     const queue = this.#currentQueue();
-    const [tags = []] = calls.flatMap(({ message }) => ("tags" in message ? [message.tags] : []));
-    const plan = new WorkPlan(queue, tags, startOffset, Date.now());
+    this.#isExtended ||= (this.#group.status().level ?? 0) >= EXTENSION_LEVEL;
+    const marks = this.#isExtended ? this.#state.marks : null;
+    const plan = new WorkPlan(queue, startOffset, Date.now(), marks);
     const responses: (() => void)[] = [];
     for (const [at, { request, message }] of calls.entries()) {
       if (plan.isFull || this.#heldBytes >= MAX_HELD_BYTES) {
@@ -142,10 +171,18 @@ export class QueueDispatcher {
         await pace(message.jobs.length * JOB_BYTES);
         const lost = message.jobs.filter((job) => !plan.settle(job)).map(({ offset }) => offset);
         responses.push(() => request.reply(encodeLost, lost));
-      } else if (!isSame(message.tags, plan.tags)) {
+      } else if ("messages" in message) {
+        await pace(message.messages.length * JOB_BYTES);
+        const count = plan.cancel(message.messages);
+        responses.push(() =>
+          count === null
+            ? rejectRequest(request, "DT_MQ_JOBS_FULL")
+            : request.reply(encodeOffset, count),
+        );
+      } else if (!plan.join(message.tags)) {
         responses.push(() => rejectRequest(request, "DT_MQ_QUEUE_TAGS"));
       } else {
-        const given = await this.#give(plan, message);
+        const given = await this.#give(plan, message, request.connection);
         const bytes = given.batches.reduce((sum, { length }) => sum + length, 0);
         memoryBudget.charge("responses", bytes);
         this.#heldBytes += bytes;
@@ -162,47 +199,90 @@ export class QueueDispatcher {
     if (plan.nextOffset === nextOffset) {
       this.#fresh.clear();
     }
-    // Only a take creates a queue. A late settle must not recreate a deleted one.
-    if (queue !== undefined || calls.some(({ message }) => "tags" in message)) {
-      await this.#store(plan);
-    }
+    await this.#store(plan);
     responses.forEach((respond) => respond());
   }
 
-  async #give(plan: WorkPlan, { count, leaseMs }: TakeRequest): Promise<Given> {
-    const response = new TakeResponse();
-    const isOpen = (): boolean => response.jobs.length < count && response.bytes < RESPONSE_BYTES;
+  async #give(plan: WorkPlan, take: TakeRequest, connection: object): Promise<Given> {
+    const response = new TakeResponse(plan, take);
+    plan.makeRoom();
+    await this.#giveExpired(plan, response, connection);
+    await this.#giveEach(response, () => this.#due.first(plan.open, plan.find, plan.nowMs));
+    await this.#giveEach(response, plan.firstPromoted);
+    if (this.#isFreshFirst && response.isOpen) {
+      this.#isFreshFirst = false;
+      await this.#giveFresh(plan, response);
+      await this.#giveRanges(plan, response);
+    } else {
+      await this.#giveRanges(plan, response);
+      await this.#giveFresh(plan, response);
+    }
+    return response.toGiven();
+  }
+
+  /** Delivers the job that `first` returns, until it returns null. */
+  async #giveEach(response: TakeResponse, first: () => number | null): Promise<void> {
     let batch = null as OpenBatch | null;
-    let openedBytes = 0;
-    const open = async (finder: BatchFinder, offset: number): Promise<OpenBatch | null> => {
-      // The response must not retain the previous batch while the next one is decompressed.
-      response.pick();
-      const opened = await finder.find(offset);
-      openedBytes += opened?.cost ?? 0;
-      return opened;
-    };
-    while (isOpen()) {
-      const offset = this.#due.first(plan.open, plan.find, plan.nowMs);
+    while (response.isOpen) {
+      const offset = first();
       if (offset === null) {
-        break;
+        return;
       }
       if (batch?.has(offset) !== true) {
-        if (openedBytes >= MAX_OPENED_BYTES) {
-          break;
+        if (!response.mayOpen) {
+          return;
         }
-        batch = await open(this.#again, offset);
+        batch = await response.open(this.#again, offset);
       }
-      if (batch === null) {
-        plan.set(offset, null);
-      } else {
-        response.add(batch, plan.give(offset, leaseMs));
-      }
+      response.add(batch, offset);
     }
+  }
+
+  /** Delivers at most one job whose lease has expired. */
+  async #giveExpired(plan: WorkPlan, response: TakeResponse, connection: object): Promise<void> {
+    const offset = this.#expired.first(plan.open, plan.find, plan.nowMs);
+    if (offset === null || !response.isOpen) {
+      return;
+    }
+    const job = plan.find(offset) as OpenJob;
+    const isolation = isolationOf(connection);
+    if (isolation.admits(job, this.#group.nodeId, plan.nowMs)) {
+      const find = () => this.#state.queues.all.get(this.#name)?.open.get(offset);
+      isolation.add(job, find, plan.nowMs, response.leaseMs);
+      response.add(await response.open(this.#again, offset), offset);
+    }
+  }
+
+  /** Reads the due times of due ranges from the log, and delivers their due jobs. */
+  async #giveRanges(plan: WorkPlan, response: TakeResponse): Promise<void> {
+    for (let left = MAX_RANGES; left > 0 && response.wantsMore; left--) {
+      const id = this.#dueRanges.first(plan.ranges.stored, plan.ranges.find, plan.nowMs);
+      if (id === null) {
+        return;
+      }
+      this.#isFreshFirst = true;
+      const dueTimes: number[] = [];
+      let batch = null as OpenBatch | null;
+      for (const offset of plan.ranges.offsetsOf(id)) {
+        if (batch?.has(offset) !== true) {
+          batch = await response.open(this.#again, offset);
+        }
+        // A deleted message counts as due, and is dropped on delivery.
+        dueTimes.push(batch?.dueMsOf(offset) ?? 0);
+      }
+      await pace(dueTimes.length * JOB_BYTES);
+      plan.promote(id, dueTimes);
+      await this.#giveEach(response, plan.firstPromoted);
+    }
+  }
+
+  /** Examines new messages. */
+  async #giveFresh(plan: WorkPlan, response: TakeResponse): Promise<void> {
     const endOffset = Math.min(this.#state.nextOffset, plan.nextOffset + MAX_EXAMINED);
     const hasRoom = (): boolean =>
-      isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset;
-    while (hasRoom() && openedBytes < MAX_OPENED_BYTES) {
-      batch = await open(this.#fresh, plan.nextOffset);
+      response.isOpen && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset;
+    while (hasRoom() && response.mayOpen) {
+      const batch = await response.open(this.#fresh, plan.nextOffset);
       if (batch === null) {
         // Retention deleted the message. The next scan begins at the new start offset.
         break;
@@ -211,7 +291,7 @@ export class QueueDispatcher {
       while (hasRoom() && plan.nextOffset < batch.endOffset) {
         const offset = plan.nextOffset++;
         if (plan.admit(offset, batch.headersOf(offset))) {
-          response.add(batch, plan.give(offset, leaseMs));
+          response.add(batch, offset);
         }
         work += JOB_BYTES + batch.byteLength(offset);
         if (work >= SLICE_BYTES) {
@@ -221,7 +301,6 @@ export class QueueDispatcher {
       }
       await pace(work);
     }
-    return response.toGiven();
   }
 
   async #store(plan: WorkPlan): Promise<void> {
@@ -237,6 +316,8 @@ export class QueueDispatcher {
             // Update the version first, so that woken waiters do not mistake this for another leader's change.
             this.#version = change.version + 1;
             this.#due.changed(plan.dueMs);
+            this.#expired.changed(plan.dueMs);
+            this.#dueRanges.changed(plan.ranges.dueMs);
           }
           succeed(stored);
         },
@@ -253,41 +334,72 @@ export class QueueDispatcher {
 
 /** The messages of one response. */
 class TakeResponse {
-  readonly jobs: GivenJob[] = [];
-  bytes = 0;
+  readonly leaseMs: number;
+  readonly #plan: WorkPlan;
+  readonly #count: number;
+  readonly #jobs: GivenJob[] = [];
   readonly #batches: Buffer[] = [];
+  #bytes = 0;
+  #openedBytes = 0;
   /** The messages of the last batch, which are not copied yet. */
   #last: { readonly batch: OpenBatch; readonly offsets: number[] } | null = null;
 
-  add(batch: OpenBatch, job: GivenJob): void {
-    if (this.#last?.batch !== batch) {
-      this.pick();
+  constructor(plan: WorkPlan, { count, leaseMs }: TakeRequest) {
+    this.leaseMs = leaseMs;
+    this.#plan = plan;
+    this.#count = count;
+  }
+
+  /** Whether another job fits. */
+  get isOpen(): boolean {
+    return this.#jobs.length < this.#count && this.#bytes < RESPONSE_BYTES;
+  }
+
+  get mayOpen(): boolean {
+    return this.#openedBytes < MAX_OPENED_BYTES;
+  }
+
+  /** Whether more jobs may be read and added to the open jobs. */
+  get wantsMore(): boolean {
+    return this.isOpen && this.mayOpen && this.#plan.openCount < MAX_OPEN;
+  }
+
+  async open(finder: BatchFinder, offset: number): Promise<OpenBatch | null> {
+    // The response must not retain the previous batch while the next one is decompressed.
+    this.#pick();
+    const batch = await finder.find(offset);
+    this.#openedBytes += batch?.cost ?? 0;
+    return batch;
+  }
+
+  /** Leases a job. Without a batch, its message was deleted, and the job is dropped. */
+  add(batch: OpenBatch | null, offset: number): void {
+    if (batch === null) {
+      this.#plan.set(offset, null);
+      return;
     }
     this.#last ??= { batch, offsets: [] };
-    this.#last.offsets.push(job.offset);
-    this.jobs.push(job);
-    this.bytes += batch.byteLength(job.offset);
+    this.#last.offsets.push(offset);
+    this.#jobs.push(this.#plan.give(offset, this.leaseMs));
+    this.#bytes += batch.byteLength(offset);
+  }
+
+  toGiven(): Given {
+    this.#pick();
+    return { jobs: this.#jobs, batches: this.#batches };
   }
 
   /** Copies the messages out of the last batch. */
-  pick(): void {
+  #pick(): void {
     if (this.#last !== null) {
       this.#batches.push(this.#last.batch.pick(this.#last.offsets));
       this.#last = null;
     }
   }
-
-  toGiven(): Given {
-    this.pick();
-    return { jobs: this.jobs, batches: this.#batches };
-  }
 }
 
-function isSame(some: readonly string[], others: readonly string[]): boolean {
-  return some.length === others.length && some.every((tag) => others.includes(tag));
-}
-
-function fail(request: IncomingRequest, error: unknown): void {
+/** Responds with an error. */
+export function fail(request: IncomingRequest, error: unknown): void {
   if (error instanceof RaftError) {
     failRequest(request, error);
   } else {

@@ -74,14 +74,14 @@ export class WaitingWorkers {
       return;
     }
     const dateMs = Date.now();
-    const hasWork = this.#dispatcher.hasWork(dateMs);
-    let leftMs = this.#dispatcher.dueMs - dateMs;
+    let leftMs = Infinity;
     for (const worker of this.#waiting) {
-      if (hasWork || worker.endMs <= nowMs) {
+      const workMs = this.#dispatcher.msUntilWork(worker.request.connection, dateMs);
+      if (workMs <= 0 || worker.endMs <= nowMs) {
         worker.leave();
         worker.request.replyEmpty();
       } else {
-        leftMs = Math.min(leftMs, worker.endMs - nowMs);
+        leftMs = Math.min(leftMs, workMs, worker.endMs - nowMs);
       }
     }
     if (!this.isEmpty) {

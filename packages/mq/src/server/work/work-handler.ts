@@ -1,15 +1,28 @@
 import { failRequest } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { EntryKind, MqCommand } from "../../command/numbers.ts";
-import { MAX_NAME_BYTES, readAwait, readSettle, readTake } from "../../command/work.ts";
+import {
+  encodeJobReply,
+  MAX_NAME_BYTES,
+  readAwait,
+  readJobRequest,
+  readSettle,
+  readTake,
+  type JobRequest,
+} from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
+import { describeQueues } from "../../partition/queue-description.ts";
+import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
+import { PLACEHOLDER_QUEUE } from "../../partition/work-queues.ts";
 import { OffsetProposal } from "../offset-proposal.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
-import { QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
+import { JobIndex } from "./job-index.ts";
+import { fail, QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
+import { WorkPlan } from "./work-plan.ts";
 
 /** The limit per partition, because each queue holds its own state. */
 const MAX_QUEUES = 64;
@@ -24,6 +37,7 @@ export class WorkQueueHandler {
   readonly #partition: ServedPartition;
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
+  readonly #index: JobIndex;
   /** The queues that have received requests. */
   readonly #queues = new Map<string, ServedQueue>();
 
@@ -31,6 +45,7 @@ export class WorkQueueHandler {
     this.#partition = partition;
     this.#group = group;
     this.#reader = reader;
+    this.#index = new JobIndex(partition.state, reader);
   }
 
   addCommands(table: CommandTable): void {
@@ -49,8 +64,20 @@ export class WorkQueueHandler {
           this.#find(request, message.queue)?.waiting.add(request, message.waitMs);
         }
       })
-      .on(MqCommand.queues, (request) => {
-        const ready = (): void => request.reply(encodeJson, this.#partition.state.queueSummaries());
+      .on(MqCommand.findJob, (request, body, start, end) =>
+        this.#lookUp(request, readJobRequest(body, start, end), this.#findJob),
+      )
+      .on(MqCommand.cancelJob, (request, body, start, end) =>
+        this.#lookUp(request, readJobRequest(body, start, end), this.#cancelJob),
+      )
+      .on(MqCommand.queues, (request, _body, start, end) => {
+        const { state } = this.#partition;
+        // A request with a body asks for descriptions. Earlier versions ignore the body.
+        const ready = (): void =>
+          request.reply(
+            encodeJson,
+            start === end ? state.queueSummaries() : describeQueues(state, Date.now()),
+          );
         this.#group.read({ ready, fail: (error) => failRequest(request, error) });
       })
       .on(MqCommand.deleteQueue, (request, body, start, end) => {
@@ -62,8 +89,47 @@ export class WorkQueueHandler {
       });
   }
 
+  #lookUp(
+    request: IncomingRequest,
+    message: JobRequest | null,
+    respond: (request: IncomingRequest, message: JobRequest) => Promise<void>,
+  ): void {
+    if (message === null || message.queue === PLACEHOLDER_QUEUE) {
+      rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
+    } else {
+      this.#partition
+        .confirm()
+        .then(() => respond(request, message))
+        .catch((error: unknown) => fail(request, error));
+    }
+  }
+
+  readonly #findJob = async (request: IncomingRequest, wanted: JobRequest): Promise<void> => {
+    const messages = await this.#index.find(wanted);
+    const { queues, startOffset, marks } = this.#partition.state;
+    const plan = new WorkPlan(queues.all.get(wanted.queue), startOffset, Date.now(), marks);
+    for (const message of messages) {
+      const status = plan.statusOf(message);
+      const batch = status && (await this.#index.pick(message.offset));
+      if (status !== null && batch !== null) {
+        request.reply(encodeJobReply, { ...status, offset: message.offset, batch });
+        return;
+      }
+    }
+    request.replyEmpty();
+  };
+
+  readonly #cancelJob = async (request: IncomingRequest, wanted: JobRequest): Promise<void> => {
+    if ((this.#group.status().level ?? 0) < EXTENSION_LEVEL) {
+      rejectRequest(request, "DT_MQ_LEVEL");
+    } else {
+      this.#dispatch(request, { queue: wanted.queue, messages: await this.#index.find(wanted) });
+    }
+  };
+
   #dispatch(request: IncomingRequest, message: WorkCall["message"] | null): void {
-    if (message === null) {
+    // The open jobs of the placeholder are holds, which no worker may take.
+    if (message === null || message.queue === PLACEHOLDER_QUEUE) {
       rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
     } else if (this.#partition.isLeading) {
       this.#find(request, message.queue)?.dispatcher.add({ request, message });

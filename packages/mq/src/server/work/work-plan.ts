@@ -1,11 +1,35 @@
 import type { JobHeaders } from "../../batch/job-headers.ts";
-import { MAX_PAUSE_MS, type GivenJob, type SettledJob } from "../../command/work.ts";
+import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
+import {
+  MAX_PAUSE_MS,
+  type GivenJob,
+  type JobStatus,
+  type SettledJob,
+} from "../../command/work.ts";
+import type { OffsetIndex } from "../../partition/offset-index.ts";
 import type { OpenJob, WorkChange } from "../../partition/work-change.ts";
 import { isRepetition } from "../../partition/seen-ids.ts";
 import { newQueue, type WorkQueue } from "../../partition/work-queues.ts";
+import { RangePlan } from "./range-plan.ts";
 
+/** At this many open jobs, a queue delivers no new messages until some are complete. Jobs in ranges do not count. */
+export const MAX_OPEN = 100_000;
+/** The limit for canceled messages that the queue has not examined yet. */
+const MAX_CANCELED = 100_000;
 /** A few hundred kilobytes, well below the size limit of an entry. */
 const MAX_CHANGES = 20_000;
+/** The size of a range at worst, in changes. */
+const RANGE_CHANGES = 64;
+/** A job that is due within this time becomes an open job, which saves a read of its range. */
+const SOON_MS = 10_000;
+/** At this many open jobs, only due jobs leave their ranges. */
+const MAX_SOON = 10_000;
+
+/** A message that may be a job. */
+export interface JobMessage {
+  readonly offset: number;
+  readonly headers: JobHeaders;
+}
 
 /** The pending changes to a queue, on top of its stored state. */
 export class WorkPlan {
@@ -13,45 +37,65 @@ export class WorkPlan {
   nextOffset: number;
   /** The stored open jobs, without the pending changes. */
   readonly open: WorkQueue["open"];
+  readonly ranges: RangePlan;
   readonly #queue: WorkQueue;
+  readonly #startOffset: number;
+  readonly #isExtended: boolean;
   readonly #jobs = new Map<number, OpenJob | null>();
   readonly #ids = new Map<string, number>();
+  readonly #freedIds = new Set<string>();
+  readonly #canceled = new Set<number>();
+  /** The due jobs that have left their ranges, most overdue last. */
+  #promoted: number[] = [];
+  /** Null until the queue has had a worker. */
+  #tags: readonly string[] | null;
   #openCount: number;
   #dueMs = Infinity;
+  #retries: number;
+  #deadLetters: number;
 
-  /** `tags` applies only to a new queue. */
+  /** `marks` sizes the ranges of delayed jobs. Pass null below `EXTENSION_LEVEL`, where there are none. */
   constructor(
     known: WorkQueue | undefined,
-    tags: readonly string[],
     startOffset: number,
     nowMs: number,
+    marks: OffsetIndex | null,
   ) {
-    const queue = known ?? newQueue(tags);
+    const queue = known ?? { ...newQueue([]), hasWorker: false };
     const { nextOffset, open } = queue;
     this.nowMs = nowMs;
     this.nextOffset = Math.max(nextOffset, startOffset);
     this.open = open;
+    this.ranges = new RangePlan(queue, marks);
     this.#queue = queue;
+    this.#startOffset = startOffset;
+    this.#isExtended = marks !== null;
+    this.#tags = queue.hasWorker ? queue.tags : null;
     this.#openCount = open.size;
+    this.#retries = queue.retries;
+    this.#deadLetters = queue.deadLetters;
   }
 
-  get tags(): readonly string[] {
-    return this.#queue.tags;
-  }
-
-  /** The number of incomplete jobs before `nextOffset`. */
+  /** The number of incomplete jobs before `nextOffset`, except for those in ranges. */
   get openCount(): number {
     return this.#openCount;
   }
 
   /** True when the changes fill one log entry. */
   get isFull(): boolean {
-    return this.#jobs.size + this.#ids.size > MAX_CHANGES;
+    const offsets = this.#jobs.size + this.#canceled.size + this.ranges.size * RANGE_CHANGES;
+    return offsets + this.#ids.size + this.#freedIds.size > MAX_CHANGES;
   }
 
   /** The earliest due time of the changed jobs. */
   get dueMs(): number {
     return this.#dueMs;
+  }
+
+  /** Returns whether a worker with these tags may take jobs. The first worker sets the queue's tags. */
+  join(tags: readonly string[]): boolean {
+    const own = (this.#tags ??= tags);
+    return tags.length === own.length && tags.every((tag) => own.includes(tag));
   }
 
   readonly find = (offset: number): OpenJob | null => {
@@ -66,27 +110,81 @@ export class WorkPlan {
   }
 
   /** Examines a new message and returns whether to deliver it now. */
-  admit(offset: number, { timestampMs, dueMs, tag, idHash }: JobHeaders): boolean {
-    if (this.tags.length > 0 && (tag === null || !this.tags.includes(tag))) {
+  admit(offset: number, headers: JobHeaders): boolean {
+    if (!this.#isJob(offset, headers)) {
       return false;
     }
+    const { timestampMs, dueMs, idHash } = headers;
     if (idHash !== null) {
-      if (isRepetition(this.#ids.get(idHash) ?? this.#queue.ids.all.get(idHash), timestampMs)) {
-        return false;
-      }
       this.#ids.set(idHash, timestampMs);
     }
-    if (dueMs > this.nowMs) {
-      this.set(offset, { tries: 0, dueMs: Math.min(dueMs, this.nowMs + MAX_PAUSE_MS) });
-      return false;
+    if (dueMs <= this.nowMs) {
+      return true;
     }
-    return true;
+    if (!this.#isExtended || this.#isOpen(dueMs)) {
+      this.#delay(offset, dueMs);
+    } else {
+      this.ranges.add(offset, dueMs);
+    }
+    return false;
+  }
+
+  /** Moves the jobs of a range that are due, or due soon, to the open jobs. `dueTimes` has one item for each job. */
+  promote(id: number, dueTimes: readonly number[]): void {
+    const kept: number[] = [];
+    const due: (readonly [offset: number, dueMs: number])[] = [];
+    let keptMs = Infinity;
+    for (const [at, offset] of this.ranges.offsetsOf(id).entries()) {
+      // A due time of 0 would mark the job as complete.
+      const dueMs = Math.max(1, dueTimes[at] as number);
+      if (dueMs <= this.nowMs) {
+        due.push([offset, dueMs]);
+      }
+      if (dueMs <= this.nowMs || this.#isOpen(dueMs)) {
+        this.#delay(offset, dueMs);
+      } else {
+        kept.push(offset);
+        keptMs = Math.min(keptMs, dueMs);
+      }
+    }
+    this.ranges.set(id, kept, keptMs);
+    const sorted = due.toSorted(([, a], [, b]) => a - b).map(([offset]) => offset);
+    this.#promoted = sorted.toReversed().concat(this.#promoted);
+  }
+
+  /** Returns a due job that this plan has promoted and not delivered, or null. */
+  readonly firstPromoted = (): number | null => {
+    for (let offset; (offset = this.#promoted.at(-1)) !== undefined; this.#promoted.pop()) {
+      if (this.find(offset)?.tries === 0) {
+        return offset;
+      }
+    }
+    return null;
+  };
+
+  /** Moves delayed jobs into ranges if they fill the queue. A lower feature level has stored them as open jobs. */
+  makeRoom(): void {
+    if (!this.#isExtended || this.#openCount < MAX_OPEN) {
+      return;
+    }
+    for (const [offset, job] of this.open) {
+      if (this.isFull) {
+        return;
+      }
+      if (job.tries === 0 && job.dueMs > this.nowMs + SOON_MS && this.find(offset) === job) {
+        this.set(offset, null);
+        this.ranges.add(offset, job.dueMs);
+      }
+    }
   }
 
   /** Leases a job for `leaseMs`. */
   give(offset: number, leaseMs: number): GivenJob {
-    const tries = (this.find(offset)?.tries ?? 0) + 1;
-    this.set(offset, { tries, dueMs: this.nowMs + leaseMs });
+    const job = this.find(offset);
+    const tries = (job?.tries ?? 0) + 1;
+    const expiries = (job?.expiries ?? 0) + Number(job?.isLeased === true);
+    this.#retries += Number(tries > 1);
+    this.set(offset, { tries, dueMs: this.nowMs + leaseMs, isLeased: true, expiries });
     return { offset, tries };
   }
 
@@ -94,7 +192,7 @@ export class WorkPlan {
    * Returns false if the job was redelivered in the meantime. Completing a job twice succeeds,
    * because a worker retries after a lost response.
    */
-  settle({ offset, tries, pauseMs }: SettledJob): boolean {
+  settle({ offset, tries, pauseMs, kind }: SettledJob): boolean {
     const job = this.find(offset);
     if (job === null) {
       return pauseMs === null && offset < this.nextOffset;
@@ -102,18 +200,118 @@ export class WorkPlan {
     if (job.tries !== tries) {
       return false;
     }
-    this.set(offset, pauseMs === null ? null : { tries, dueMs: this.nowMs + pauseMs });
+    if (pauseMs === null) {
+      this.#deadLetters += Number(kind === "deadLetter");
+      this.set(offset, null);
+    } else {
+      const isLeased = kind === "renewal";
+      this.set(offset, {
+        tries,
+        dueMs: this.nowMs + pauseMs,
+        isLeased,
+        expiries: job.expiries ?? 0,
+      });
+    }
     return true;
   }
 
+  /** Returns null if the message is not an unfinished job of the queue. */
+  statusOf({ offset, headers }: JobMessage): JobStatus | null {
+    const job = this.find(offset);
+    const isUnfinished =
+      offset >= this.nextOffset
+        ? this.#isJob(offset, headers)
+        : job !== null || this.ranges.idOf(offset) !== null;
+    if (!isUnfinished || offset < this.#startOffset) {
+      return null;
+    }
+    const { tries, dueMs } = job ?? { tries: 0, dueMs: headers.dueMs };
+    if (dueMs <= this.nowMs) {
+      return { state: "waiting", tries, dueMs: dueMs === 0 ? headers.timestampMs : dueMs };
+    }
+    const state = job?.isLeased === true ? "running" : tries > 0 ? "retrying" : "delayed";
+    return { state, tries, dueMs };
+  }
+
+  /** Cancels the messages that are unfinished jobs and not running. Returns their number, or null at the limit. */
+  cancel(messages: readonly JobMessage[]): number | null {
+    const jobs = messages.filter((each) => (this.statusOf(each)?.state ?? "running") !== "running");
+    const unread = jobs.filter(({ offset }) => offset >= this.nextOffset).length;
+    if (this.#queue.canceled.size + this.#canceled.size + unread > MAX_CANCELED) {
+      return null;
+    }
+    for (const { offset, headers } of jobs) {
+      if (offset >= this.nextOffset) {
+        this.#canceled.add(offset);
+      } else if (this.find(offset) === null) {
+        this.ranges.remove(offset);
+      } else {
+        this.set(offset, null);
+      }
+      if (headers.idHash !== null && this.#seenMs(headers.idHash) === headers.timestampMs) {
+        this.#ids.delete(headers.idHash);
+        this.#freedIds.add(headers.idHash);
+        // Duplicates that the queue has not examined yet would take the place of the canceled job.
+        messages
+          .filter((other) => other.offset >= this.nextOffset)
+          .forEach((other) => this.#canceled.add(other.offset));
+      }
+    }
+    return jobs.length;
+  }
+
   /**
-   * Returns null if nothing changed. A new queue is always stored, so that retention keeps the jobs that arrive later.
+   * Returns null if nothing changed. A worker's new queue is always stored, so that retention keeps the jobs that arrive later.
+   * A late settle does not recreate a deleted queue.
    */
   change(queue: string): WorkChange | null {
     const { nextOffset } = this;
-    const { tags, version, nextOffset: before } = this.#queue;
-    return version > 0 && this.#jobs.size === 0 && nextOffset === before
-      ? null
-      : { queue, tags, version, nextOffset, jobs: this.#jobs, ids: this.#ids };
+    const { version, nextOffset: before } = this.#queue;
+    const hasWorker = this.#tags !== null;
+    if (
+      this.#jobs.size + this.ranges.size + this.#canceled.size === 0 &&
+      hasWorker === this.#queue.hasWorker &&
+      (nextOffset === before || version === 0)
+    ) {
+      return null;
+    }
+    const extension = this.#isExtended
+      ? {
+          hasWorker,
+          retries: this.#retries,
+          deadLetters: this.#deadLetters,
+          ranges: this.ranges.changes(),
+          canceled: this.#canceled,
+          freedIds: [...this.#freedIds],
+        }
+      : undefined;
+    const tags = this.#tags ?? [];
+    return { queue, tags, version, nextOffset, jobs: this.#jobs, ids: this.#ids, extension };
+  }
+
+  /** Whether a message that has not been examined yet will become a job. */
+  #isJob(offset: number, { timestampMs, tag, idHash }: JobHeaders): boolean {
+    const tags = this.#tags;
+    return (
+      (tags === null || tags.length === 0 || (tag !== null && tags.includes(tag))) &&
+      !this.#queue.canceled.has(offset) &&
+      !this.#canceled.has(offset) &&
+      (idHash === null || !isRepetition(this.#seenMs(idHash), timestampMs))
+    );
+  }
+
+  #seenMs(idHash: string): number | undefined {
+    const storedMs = this.#freedIds.has(idHash) ? undefined : this.#queue.ids.all.get(idHash);
+    return this.#ids.get(idHash) ?? storedMs;
+  }
+
+  /** Whether a delayed job belongs to the open jobs. A range reads due times from the log, so it cannot shorten an excessive delay. */
+  #isOpen(dueMs: number): boolean {
+    const delayMs = dueMs - this.nowMs;
+    return delayMs <= SOON_MS ? this.#openCount < MAX_SOON : delayMs > MAX_PAUSE_MS + MAX_AHEAD_MS;
+  }
+
+  #delay(offset: number, dueMs: number): void {
+    this.set(offset, { tries: 0, dueMs: Math.min(dueMs, this.nowMs + MAX_PAUSE_MS) });
   }
 }

@@ -1,0 +1,147 @@
+import { crc32 } from "node:zlib";
+import type { JobRequest } from "../../command/work.ts";
+import type { PartitionState } from "../../partition/partition-state.ts";
+import type { PartitionReader } from "../fetch/partition-reader.ts";
+import { pace } from "../resources.ts";
+import { BatchFinder } from "./open-batch.ts";
+import type { JobMessage } from "./work-plan.ts";
+
+const BLOCK_MESSAGES = 1024;
+/** The limit for the whole process: 64 MiB. Further blocks are read again for each lookup. */
+const MAX_BLOCKS = 16_384;
+/** Blocks that no lookup has needed for this long are released. */
+const KEPT_MS = 600_000;
+/** The work of indexing one message, for `pace`. */
+const MESSAGE_BYTES = 256;
+/** A lookup stops at this many messages, which must fit into one log entry. */
+const MAX_FOUND = 10_000;
+
+let blockCount = 0;
+
+/** The checksums of the ids of consecutive messages. */
+interface Block {
+  readonly checksums: Uint32Array;
+  /** The offset after the last indexed message. */
+  endOffset: number;
+  isUsed: boolean;
+}
+
+/** Finds the messages of a partition by their id. The leader builds this cache from the log when a lookup needs it. */
+export class JobIndex {
+  readonly #state: PartitionState;
+  readonly #finder: BatchFinder;
+  /** By offset divided by `BLOCK_MESSAGES`. */
+  readonly #blocks = new Map<number, Block>();
+  /** Lookups run one at a time, because they share the finder and the blocks. */
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(state: PartitionState, reader: PartitionReader) {
+    this.#state = state;
+    this.#finder = new BatchFinder(reader);
+  }
+
+  /** Returns the messages with the id that may be unfinished jobs of the queue, oldest first. */
+  find({ queue, id }: JobRequest): Promise<JobMessage[]> {
+    return this.#inTurn(async () => {
+      const checksum = checksumOf(id);
+      const found: JobMessage[] = [];
+      const endOffset = this.#state.nextOffset;
+      for (const number of this.#blocksOf(queue)) {
+        const base = number * BLOCK_MESSAGES;
+        const blockEnd = Math.min(endOffset, base + BLOCK_MESSAGES);
+        const block = this.#blockOf(number);
+        if (block.endOffset < blockEnd) {
+          await this.#fill(block, base, blockEnd);
+        }
+        for (let at = -1; (at = block.checksums.indexOf(checksum, at + 1)) >= 0;) {
+          const offset = base + at;
+          const batch = offset < blockEnd ? await this.#finder.find(offset) : null;
+          if (batch?.idOf(offset)?.equals(id) === true) {
+            found.push({ offset, headers: batch.headersOf(offset) });
+          }
+        }
+        if (found.length >= MAX_FOUND) {
+          break;
+        }
+      }
+      return found;
+    });
+  }
+
+  /** Returns a batch with one message, or null if the message was deleted. */
+  pick(offset: number): Promise<Buffer | null> {
+    return this.#inTurn(async () => (await this.#finder.find(offset))?.pick([offset]) ?? null);
+  }
+
+  #inTurn<T>(run: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(run);
+    // The caller receives the error.
+    this.#last = Promise.allSettled([result]).then(() => {});
+    return result;
+  }
+
+  /** The ascending numbers of the blocks that contain the queue's unfinished jobs. */
+  #blocksOf(name: string): number[] {
+    const { queues, startOffset, nextOffset } = this.#state;
+    const queue = queues.all.get(name);
+    const numbers = new Set<number>();
+    const add = (first: number, last: number): void => {
+      for (let at = Math.floor(first / BLOCK_MESSAGES); at * BLOCK_MESSAGES <= last; at++) {
+        numbers.add(at);
+      }
+    };
+    queue?.open.forEach((_, offset) => add(offset, offset));
+    queue?.ranges.forEach(({ firstOffset, lastOffset }) => add(firstOffset, lastOffset));
+    add(Math.max(queue?.nextOffset ?? 0, startOffset), nextOffset - 1);
+    return [...numbers].toSorted((a, b) => a - b);
+  }
+
+  #blockOf(number: number): Block {
+    let block = this.#blocks.get(number);
+    if (block === undefined) {
+      const checksums = new Uint32Array(BLOCK_MESSAGES);
+      block = { checksums, endOffset: number * BLOCK_MESSAGES, isUsed: true };
+      if (blockCount < MAX_BLOCKS) {
+        blockCount++;
+        if (this.#blocks.set(number, block).size === 1) {
+          setTimeout(sweep, KEPT_MS, this.#blocks).unref();
+        }
+      }
+    }
+    block.isUsed = true;
+    return block;
+  }
+
+  async #fill(block: Block, base: number, endOffset: number): Promise<void> {
+    while (block.endOffset < endOffset) {
+      const first = Math.max(block.endOffset, this.#state.startOffset);
+      const batch = first < endOffset ? await this.#finder.find(first) : null;
+      const end = Math.min(endOffset, batch?.endOffset ?? first + 1);
+      for (let offset = first; batch !== null && offset < end; offset++) {
+        const id = batch.idOf(offset);
+        block.checksums[offset - base] = id === null ? 0 : checksumOf(id);
+      }
+      block.endOffset = end;
+      await pace(Math.max(0, end - first) * MESSAGE_BYTES);
+    }
+  }
+}
+
+/** Never 0, which stands for a message without an id. */
+function checksumOf(id: Uint8Array): number {
+  return Math.max(1, crc32(id));
+}
+
+/** Releases the blocks that were not used since the last sweep. */
+function sweep(blocks: Map<number, Block>): void {
+  for (const [number, block] of blocks) {
+    if (!block.isUsed) {
+      blocks.delete(number);
+      blockCount--;
+    }
+    block.isUsed = false;
+  }
+  if (blocks.size > 0) {
+    setTimeout(sweep, KEPT_MS, blocks).unref();
+  }
+}
