@@ -211,6 +211,22 @@ describe("a user", () => {
     await expect(fetched).rejects.toMatchObject(denied);
   });
 
+  it("needs read permission on a topic to find a job, and write permission to cancel it", async () => {
+    const mq = new MqClient(connect("alice"));
+    const denied = { remoteCode: "DT_SERVER_RIGHTS_DENIED" };
+    await new TopicAdmin(connect("root")).create({ name: "mail", replicas: 1 });
+    await expect(mq.findJob("ledger", "senders", "a")).rejects.toMatchObject(denied);
+    await acl.grant("dev", "read", "mail", "topics");
+    await waitFor("the permission", () =>
+      mq.findJob("mail", "senders", "a").then(
+        () => true,
+        () => null,
+      ),
+    );
+    await expect(mq.cancelJob("mail", "senders", "a")).rejects.toMatchObject(denied);
+    expect(await mq.cancelJob("orders", "senders", "a")).toBe(false);
+  });
+
   it("needs admin permission on a topic to delete its messages and queues", async () => {
     const raft = connect("alice");
     const mq = new MqClient(raft);

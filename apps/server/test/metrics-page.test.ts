@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient, KvCommand } from "@dt/kv";
-import { ConsumerGroups } from "@dt/mq";
+import { asJob, ConsumerGroups, MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import {
@@ -83,6 +83,8 @@ beforeAll(async () => {
   await new KvClient(client, { groupId: 1 }).put("a", "b");
   await new TopicAdmin(client, { timeoutMs: 60_000 }).create({ name: "orders" });
   await new ConsumerGroups(client).seek("billing", "orders", "latest");
+  await using producer = new MqClient(client).producer();
+  await producer.send("orders", asJob("later", { delayMs: 3_600_000 }));
   for (const { port } of nodes) {
     const rpc = new RpcClient({
       address: { host: "127.0.0.1", port },
@@ -103,6 +105,7 @@ beforeAll(async () => {
       "dt_raft_follower_lag_entries{",
       "dt_mq_messages_total{",
       "dt_mq_consumer_offset{",
+      'dt_mq_queue_jobs{topic="orders",partition="0",queue="(no worker yet)",state="unread"} 1',
     ];
     return needed.every((series) => bodies.some((body) => body.includes(series))) ? bodies : null;
   };

@@ -58,6 +58,10 @@ const REJECTIONS = {
     Status.denied,
     "the work queue has reached the limit of 100 000 open jobs in this partition",
   ],
+  DT_MQ_LEVEL: [
+    Status.denied,
+    "the request requires feature level 2; upgrade all nodes and remove raft.maxLevel",
+  ],
   DT_MQ_QUEUES_FULL: [Status.denied, "the partition has reached the limit of 64 work queues"],
   DT_MQ_REQUEST_MALFORMED: [Status.invalid, "the request is malformed"],
 } as const satisfies Readonly<Record<string, readonly [Status, string]>>;

@@ -24,6 +24,7 @@ const codes = {
   DT_MQ_GROUP_UNKNOWN: true,
   DT_MQ_INCOMPLETE: true,
   DT_MQ_JOBS_FULL: true,
+  DT_MQ_LEVEL: true,
   DT_MQ_MEMBER_FENCED: true,
   DT_MQ_MEMBER_UNKNOWN: true,
   DT_MQ_NOT_OWNER: true,

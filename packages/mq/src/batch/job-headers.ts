@@ -56,6 +56,11 @@ export function readDueMs(cursor: RecordCursor): number {
   return Number.isSafeInteger(ms) && ms > 0 ? ms : 0;
 }
 
+/** The id of the cursor's current record, or null if it has none. */
+export function readJobId(cursor: RecordCursor): Buffer | null {
+  return headerOf(cursor, ID);
+}
+
 /** Reads the job headers of the cursor's current record. Invalid values are ignored. */
 export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): JobHeaders {
   const { headerCount, timestampDelta } = cursor;

@@ -18,6 +18,8 @@ const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Per
   [MqCommand.settle, "read"],
   [MqCommand.awaitWork, "read"],
   [MqCommand.queues, "read"],
+  [MqCommand.findJob, "read"],
+  [MqCommand.cancelJob, "write"],
   [MqCommand.deleteQueue, "admin"],
 ];
 

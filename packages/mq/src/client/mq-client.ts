@@ -1,11 +1,11 @@
 import type { ByteWriter } from "@dt/codec";
 import { nameCommands } from "@dt/raft/internal";
+import type { BytesInput } from "../batch/batch-writer.ts";
 import { BatchCodecs } from "../batch/compression.ts";
 import { decodeSummary, type PartitionSummary } from "../command/describe.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
-import type { QueueSummary } from "../command/work.ts";
-import { decodeJson } from "../group/group-request.ts";
+import type { QueueDescription, QueueSummary } from "../command/work.ts";
 import type { MqChannel } from "./channel.ts";
 import { resolveClientOptions, type MqClientOptions } from "./client-options.ts";
 import { Consumer } from "./consumer/consumer.ts";
@@ -14,6 +14,7 @@ import { GroupConsumer } from "./consumer/group-consumer.ts";
 import type { GroupConsumerOptions } from "./consumer/group-options.ts";
 import { Producer } from "./producer/producer.ts";
 import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
+import { QueueJobs, type FoundJob } from "./queue-jobs.ts";
 import { TopicCache } from "./topic-cache.ts";
 import { Worker } from "./worker/worker.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
@@ -25,6 +26,7 @@ export class MqClient {
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;
   readonly #codecs: BatchCodecs;
+  readonly #jobs: QueueJobs;
 
   /** `channel` is a `RaftClient` from @dt/raft. Throws DT_MQ_OPTIONS. */
   constructor(channel: MqChannel, options: MqClientOptions = {}) {
@@ -32,6 +34,7 @@ export class MqClient {
     this.#channel = channel;
     this.#topics = new TopicCache(channel, groupId);
     this.#codecs = new BatchCodecs(codecs);
+    this.#jobs = new QueueJobs(channel, this.#topics, this.#codecs);
   }
 
   /** Makes the next use of a topic fetch its partitions again. */
@@ -72,25 +75,27 @@ export class MqClient {
 
   /** Returns the job counts of a topic's work queues, summed over all partitions. */
   async queues(topic: string): Promise<QueueSummary[]> {
-    const { groupIds } = await this.#topics.find(topic);
-    const lists = await Promise.all(
-      groupIds.map((groupId) =>
-        this.#channel.call(
-          MqCommand.queues,
-          groupId,
-          encodeNothing,
-          null,
-          decodeJson<readonly QueueSummary[]>,
-          { idempotent: true },
-        ),
-      ),
-    );
-    const byQueue = new Map<string, QueueSummary>();
-    for (const { queue, left, open } of lists.flat()) {
-      const before = byQueue.get(queue) ?? { left: 0, open: 0 };
-      byQueue.set(queue, { queue, left: before.left + left, open: before.open + open });
-    }
-    return [...byQueue.values()];
+    const queues = await this.#jobs.describe(topic);
+    return queues.map(({ queue, left, open }) => ({ queue, left, open }));
+  }
+
+  /** Like `queues`, with the jobs by state, the age of the oldest due job, and the totals of retries and dead letters. */
+  describeQueues(topic: string): Promise<QueueDescription[]> {
+    return this.#jobs.describe(topic);
+  }
+
+  /** Returns the unfinished job of a queue that was sent with this `id`, or null. If there are several, it returns one of them. */
+  findJob(topic: string, queue: string, id: BytesInput): Promise<FoundJob | null> {
+    return this.#jobs.find(topic, queue, id);
+  }
+
+  /**
+   * Cancels the jobs of a queue that were sent with this `id`, unless they are running or finished. The id can then be used
+   * again. Resolves with false if there was no such job, which a retry after a lost response also does. Rejects with
+   * DT_MQ_LEVEL below feature level 2.
+   */
+  cancelJob(topic: string, queue: string, id: BytesInput): Promise<boolean> {
+    return this.#jobs.cancel(topic, queue, id);
   }
 
   /**

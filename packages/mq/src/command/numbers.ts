@@ -11,6 +11,8 @@ export const MqCommand = {
   awaitWork: 104,
   queues: 105,
   deleteQueue: 106,
+  findJob: 107,
+  cancelJob: 108,
   coordinators: 112,
   join: 113,
   heartbeat: 114,

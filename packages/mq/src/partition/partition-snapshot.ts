@@ -3,17 +3,8 @@ import { messageOf } from "@dt/codec/internal";
 import { MqError } from "../errors.ts";
 import type { OffsetIndexEntry, OffsetIndex } from "./offset-index.ts";
 import type { KnownProducer, StoredBatch, ProducerTable } from "./producer-table.ts";
-import { SeenIds } from "./seen-ids.ts";
-import {
-  readIds,
-  readJobs,
-  readTexts,
-  writeIds,
-  writeJobs,
-  writeTexts,
-  type OpenJob,
-} from "./work-change.ts";
-import type { WorkQueue, WorkQueues } from "./work-queues.ts";
+import { readQueues, writeQueues } from "./queue-snapshot.ts";
+import type { WorkQueues } from "./work-queues.ts";
 
 /** The fields of `PartitionState` that a snapshot holds. */
 interface StoredPartition {
@@ -68,15 +59,7 @@ export function encodePartition(state: StoredPartition): Buffer {
       out.varint(offset);
     }
   }
-  out.varint(state.queues.all.size);
-  for (const [name, { tags, version, nextOffset, open, ids }] of state.queues.all) {
-    out.lenUtf8(name);
-    writeTexts(out, tags);
-    out.varint(version);
-    out.varint(nextOffset);
-    writeJobs(out, open);
-    writeIds(out, ids.all);
-  }
+  writeQueues(out, state.queues.all);
   return out.buf.subarray(0, out.pos);
 }
 
@@ -148,19 +131,4 @@ function readProducers(input: ByteReader): Map<number, KnownProducer> {
     producers.set(id, { epoch, stampMs, batches });
   }
   return producers;
-}
-
-function readQueues(input: ByteReader): Map<string, WorkQueue> {
-  const queues = new Map<string, WorkQueue>();
-  for (let count = input.varint(); count > 0; count--) {
-    const name = input.utf8(input.varint());
-    const tags = readTexts(input);
-    const version = input.varint();
-    const nextOffset = input.varint();
-    // Completed jobs are not stored.
-    const open = readJobs(input) as Map<number, OpenJob>;
-    const ids = new SeenIds(readIds(input));
-    queues.set(name, { tags, version, nextOffset, open, ids });
-  }
-  return queues;
 }

@@ -7,8 +7,9 @@ import type { QueueSummary } from "../command/work.ts";
 import { OffsetIndex } from "./offset-index.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
 import { ProducerTable } from "./producer-table.ts";
+import { summarizeQueues } from "./queue-description.ts";
 import { decodeWorkChange } from "./work-change.ts";
-import { PLACEHOLDER_QUEUE, WorkQueues } from "./work-queues.ts";
+import { WorkQueues } from "./work-queues.ts";
 
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
@@ -65,14 +66,7 @@ export class PartitionState implements StateMachine<number> {
   }
 
   queueSummaries(): QueueSummary[] {
-    const isObsolete = this.queues.hasObsoletePlaceholder(this.startOffset);
-    return [...this.queues.all]
-      .filter(([queue]) => queue !== PLACEHOLDER_QUEUE || !isObsolete)
-      .map(([queue, { nextOffset, open }]) => ({
-        queue,
-        left: this.nextOffset - Math.max(nextOffset, this.startOffset),
-        open: queue === PLACEHOLDER_QUEUE ? 0 : open.size,
-      }));
+    return summarizeQueues(this);
   }
 
   firstRetainedIndex(): number {
@@ -125,6 +119,7 @@ export class PartitionState implements StateMachine<number> {
     this.nextOffset = offset + count;
     this.bytes += end - start;
     this.stampMs = stampMs;
+    this.queues.appended(this.nextOffset, stampMs);
     this.timestampMs = Math.max(this.timestampMs, maxTimestamp(buf, start));
     return offset;
   }

@@ -18,6 +18,6 @@ export interface PartitionGroup {
   read(waiter: ReadWaiter): void;
   entries(firstIndex: number, maxBytes: number): Promise<GroupEntries>;
   leader(): LeaderHint | null;
-  /** Includes the timestamp of the last log entry. */
-  status(): { readonly lastStampMs: number };
+  /** Includes the timestamp of the last log entry, and the feature level. A missing level counts as 0. */
+  status(): { readonly lastStampMs: number; readonly level?: number };
 }

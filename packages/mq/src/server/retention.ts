@@ -1,5 +1,5 @@
 import type { PartitionState } from "../partition/partition-state.ts";
-import { PLACEHOLDER_QUEUE } from "../partition/work-queues.ts";
+import { firstUnfinished, PLACEHOLDER_QUEUE } from "../partition/work-queues.ts";
 import type { PartitionOptions } from "./partition-options.ts";
 
 const DEFAULT_HOLD_MS = 7 * 24 * 3_600_000;
@@ -18,11 +18,8 @@ export function retainedOffset(
   if (offset <= startOffset) {
     return startOffset;
   }
-  for (const { nextOffset, open } of queues.active(startOffset)) {
-    offset = Math.min(offset, nextOffset);
-    for (const unfinished of open.keys()) {
-      offset = Math.min(offset, unfinished);
-    }
+  for (const queue of queues.active(startOffset)) {
+    offset = Math.min(offset, firstUnfinished(queue));
   }
   return Math.max(startOffset, Math.min(offset, firstHeldOffset(state, options, nowMs)));
 }
