@@ -8,13 +8,14 @@ export function childPath(parent: string, step: string | number): string {
   return parent === "" ? step : `${parent}.${step}`;
 }
 
-/** `$${` for a literal `${`, else `${NAME}` or `${NAME:default}`; the default ends at the first brace. */
-const REFERENCE = /\$\$\{|\$\{([^}:]*)(?::([^}]*))?\}/gu;
-const VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/u;
+/** An escaped dollar sign, the start of a reference, or an upper-case name without braces. */
+const DOLLAR = /\$\$(?=[{A-Z_])|\$\{|(?<![\w$])\$[A-Z_][A-Z\d_]*\b/u;
+/** A name, and then a shell operator or a plain colon with its word. */
+const REFERENCE = /^\$\{([A-Za-z_]\w*)(?:(:?[-+?=]|:)(.*))?\}$/su;
 
 /**
- * Returns a copy of `value` with environment variables substituted in every string. An unset or
- * empty variable yields its default, or a problem if it has none.
+ * Returns a copy of `value` with environment variables substituted in every string. References follow
+ * the shell, and `${NAME:default}` is short for `${NAME:-default}`. A variable without a value or default is a problem.
  */
 export function substituteVariables(
   value: unknown,
@@ -46,22 +47,67 @@ function substituteText(
   env: NodeJS.ProcessEnv,
   report: (message: string) => void,
 ): string {
-  return text.replace(REFERENCE, (reference, name?: string, fallback?: string) => {
-    if (name === undefined) {
-      return "${";
+  let done = "";
+  let rest = text;
+  for (let found = DOLLAR.exec(rest); found !== null; found = DOLLAR.exec(rest)) {
+    const [start] = found;
+    const end = start === "${" ? referenceEnd(rest, found.index) : found.index + start.length;
+    const reference = rest.slice(found.index, end);
+    done += rest.slice(0, found.index);
+    rest = rest.slice(end);
+    if (start === "$$") {
+      done += "$";
+    } else if (start === "${") {
+      done += expand(reference, env, report) ?? reference;
+    } else {
+      report(
+        `${start} is ambiguous: write \${${start.slice(1)}} for the variable, or $${start} for the text`,
+      );
+      done += start;
     }
-    if (!VARIABLE_NAME.test(name)) {
-      report(`${reference} is not a valid environment variable reference`);
-      return reference;
+  }
+  return done + rest;
+}
+
+/** Returns the position after the brace that closes the reference at `start`, or the end of the text. */
+function referenceEnd(text: string, start: number): number {
+  let depth = 0;
+  for (const { 0: token, index } of text.slice(start).matchAll(/\$\{|\}/gu)) {
+    depth += token === "}" ? -1 : 1;
+    if (depth === 0) {
+      return start + index + 1;
     }
-    const value = env[name];
-    if (value !== undefined && value !== "") {
-      return value;
-    }
-    if (fallback === undefined) {
-      report(`the environment variable ${name} is not set, and ${reference} has no default`);
-      return reference;
-    }
-    return fallback;
-  });
+  }
+  return text.length;
+}
+
+/** Returns null after reporting a problem. */
+function expand(
+  reference: string,
+  env: NodeJS.ProcessEnv,
+  report: (message: string) => void,
+): string | null {
+  const [, name, operator = "", word = ""] = REFERENCE.exec(reference) ?? [];
+  if (name === undefined) {
+    report(`${reference} is not a valid environment variable reference`);
+    return null;
+  }
+  if (operator.endsWith("=")) {
+    report(`${reference} assigns a variable, which is not supported; write :- for a default`);
+    return null;
+  }
+  // As in a shell, an operator without a colon accepts an empty value.
+  const value = env[name] === "" && !/^[-+?]/u.test(operator) ? undefined : env[name];
+  if (operator.endsWith("+")) {
+    return value === undefined ? "" : substituteText(word, env, report);
+  }
+  if (value !== undefined) {
+    return value;
+  }
+  if (operator === "" || operator.endsWith("?")) {
+    const why = word === "" ? `, and ${reference} has no default` : `: ${word}`;
+    report(`the environment variable ${name} is not set${why}`);
+    return null;
+  }
+  return substituteText(word, env, report);
 }
