@@ -13,6 +13,11 @@ export interface KvGuard {
    * `isPrefix`, the permission must cover every key that starts with `key`.
    */
   allows(request: IncomingRequest, right: KvPermission, key: string, isPrefix: boolean): boolean;
+  /**
+   * Whether the sender may read `key`, for leaving other keys out of a response. A false result is not a
+   * denied request, so it should not be logged as one. Default: `allows`.
+   */
+  shows?(request: IncomingRequest, key: string): boolean;
   /** Returns the quotas of a group. Return the same array until they change, because a new array triggers a recount. */
   quotas(groupId: number): readonly KvQuota[];
   /** Call these listeners when permissions may have changed, so that open watches are checked again. */

@@ -18,7 +18,7 @@ import type { Node } from "../store/node.ts";
 import { keyWork, NODE_WORK, sortInSlices, type Job, type Meter } from "../store/work.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
-import type { KvGuard, KvPermission } from "./guard.ts";
+import type { KvGuard } from "./guard.ts";
 import { LeaseManager } from "./lease-manager.ts";
 import { WriteProposal } from "./proposals.ts";
 import { serveRead } from "./read-scheduler.ts";
@@ -35,8 +35,8 @@ const MAX_INLINE_KEYS = 1000;
 const MAX_LISTED_BYTES = 32 << 20;
 
 /**
- * Revoking a lease requires write permission on its keys, and listing them requires read
- * permission. Renewing requires only the ID.
+ * Revoking a lease requires write permission on its keys. A list has only the keys that the caller
+ * may read, and their leases. Renewing requires only the ID.
  */
 export function leaseHandler(
   group: GroupHandle,
@@ -45,10 +45,19 @@ export function leaseHandler(
   guard: KvGuard | null,
 ): Handler {
   const manager = new LeaseManager(group, tree, entryKind);
-  const checkOf = (request: IncomingRequest, permission: KvPermission): Allows | null =>
+  const mayWrite = (request: IncomingRequest): Allows | null =>
     guard === null || !guard.isOn
       ? null
-      : ({ key }) => guard.allows(request, permission, keyText(key), false);
+      : ({ key }) => guard.allows(request, "write", keyText(key), false);
+  /** Returns null if the caller may read every key. */
+  const mayRead = (request: IncomingRequest): Allows | null => {
+    if (guard === null || !guard.isOn) {
+      return null;
+    }
+    const shows = (key: string): boolean =>
+      guard.shows?.(request, key) ?? guard.allows(request, "read", key, false);
+    return shows("") ? null : ({ key }) => shows(keyText(key));
+  };
   const propose = (request: IncomingRequest, isAllowed: boolean, body: Buffer): void => {
     if (isAllowed) {
       group.propose(entryKind, body, 0, body.length, new WriteProposal(request));
@@ -65,7 +74,7 @@ export function leaseHandler(
     switch (fields.action) {
       case LeaseAction.grant:
       case LeaseAction.revoke: {
-        const allows = checkOf(request, "write");
+        const allows = mayWrite(request);
         const nodes = tree.leases.find(fields.id)?.nodes ?? new Set();
         if (allows === null || nodes.size <= MAX_INLINE_KEYS) {
           propose(request, allows === null || [...nodes].every(allows), body.subarray(start, end));
@@ -91,7 +100,16 @@ export function leaseHandler(
         if (fields.action === LeaseAction.renew && !group.canReadNow()) {
           manager.extend(fields.ids, performance.now());
         }
-        serve(group, new WaitingLeases(request, tree, fields, manager, checkOf(request, "read")));
+        serve(
+          group,
+          new WaitingLeases(
+            request,
+            tree,
+            fields,
+            manager,
+            fields.action === LeaseAction.list ? mayRead(request) : null,
+          ),
+        );
         break;
       default:
         // Only the leader may propose expirations and checkpoints.
@@ -110,6 +128,20 @@ function* allowsAll(nodes: Iterable<Node>, allows: Allows, meter: Meter): Job<bo
     }
   }
   return true;
+}
+
+/** Returns the first `limit` nodes that are allowed. */
+function* allowed(nodes: Iterable<Node>, allows: Allows, limit: number, meter: Meter): Job<Node[]> {
+  const found: Node[] = [];
+  for (const node of nodes) {
+    if (allows(node) && found.push(node) === limit) {
+      break;
+    }
+    if (meter.spend(NODE_WORK + keyWork(node.key))) {
+      yield;
+    }
+  }
+  return found;
 }
 
 function serve(group: GroupHandle, waiter: ReadWaiter): void {
@@ -177,9 +209,23 @@ class WaitingLeases implements ReadWaiter {
     let bytes = 0;
     for (const lease of listed) {
       const all = attached.get(lease) ?? [];
-      const mayRead = this.#mayRead === null || (yield* allowsAll(all, this.#mayRead, meter));
+      let shown = all;
+      if (this.#mayRead !== null) {
+        // Leases have no owner, so one without keys is only shown to a caller that knows its ID.
+        const isAsked = ids.length > 0;
+        const readable = yield* allowed(
+          isAsked ? all : lease.nodes,
+          this.#mayRead,
+          isAsked ? Infinity : 1,
+          meter,
+        );
+        if (readable.length === 0 && (!isAsked || all.length > 0)) {
+          continue;
+        }
+        shown = isAsked ? readable : [];
+      }
       const nodes = yield* sortInSlices(
-        mayRead ? all : [],
+        shown,
         (a, b) => rules.compare(a.key, b.key),
         ({ key }) => keyWork(key),
         meter,
