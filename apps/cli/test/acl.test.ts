@@ -38,9 +38,10 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 /** Returns the output of a command, or its exit code and the first line of its error. */
-async function run(user: string, line: string): Promise<string> {
+async function run(user: string, line: string, stdin = ""): Promise<string> {
   const { code, stdout, stderr } = await dt(line.split(" "), {
     cwd: directory,
+    stdin,
     env: { DT_ENDPOINTS: cluster.endpoints, DT_USER: user, DT_PASSWORD_FILE: `${user}.password` },
   });
   return code === 0 || stdout !== "" ? stdout : `${code} ${stderr.split("\n")[0]}`;
@@ -95,4 +96,29 @@ it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(await run("root", "auth quota")).toMatch(/^app +2 +1000 +1$/mu);
   expect(await run("root", "auth quota app --remove")).toBe("done\n");
   expect(await run("alice", "kv get app/db/host")).toBe("1");
+});
+
+it("lets a user with one prefix run every command within it", async () => {
+  await run("root", "auth grant team write team/a");
+  await run("root", "auth user scram:alice --add team");
+  await run("root", "auth enable");
+  await run("root", "kv put team/b/secret 1");
+  const then = Number(await run("alice", "kv put team/a/port 1 -o raw"));
+  expect(await run("alice", "kv import -", "team: {a: {port: 2, list: [1, 2]}}")).toBe(
+    "3 leaves stored\n",
+  );
+  expect(await run("alice", "kv import -", "team: {a: {list: [3]}}")).toBe(
+    "1 leaves stored, 1 keys removed\n",
+  );
+  expect(await run("alice", "kv history team/a/port")).toMatch(/port +2\n.*port +1\n$/u);
+  expect(await run("alice", "kv tree team/a")).toContain("port: 2");
+  expect(await run("alice", `kv diff ${then} team/a`)).toContain("+ team/a/port: 2");
+  expect(await run("alice", `kv rollback ${then} team/a`)).toMatch(/^rolled back 3 keys/u);
+  expect(await run("alice", "kv lock team/a/job -- true")).toBe("");
+  expect(await run("alice", "kv elect team/a/job --limit 1")).toBe("nobody\n");
+  expect(await run("alice", "kv export - --prefix team/a")).toBe("port: 1\n");
+  expect(await run("alice", "kv import - --prefix team/a --prune", "x: 1")).toBe(
+    "1 leaves stored, 1 keys removed\n",
+  );
+  expect(await run("alice", "kv history -r team")).toMatch(/^1 dt: DT_KV_DENIED: /u);
 });

@@ -1,4 +1,4 @@
-import { KvClient } from "@dt/kv";
+import { acquireLock, KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -85,6 +85,63 @@ it("prints a directory tree and a rollback as JSON", async () => {
   expect(await json(`${rollback} --dry-run`)).toMatchObject({ writes: 0, revision: null, changes });
   expect(await json(rollback)).toMatchObject({ writes: 1, revision: now + 1, changes });
   expect(await json(rollback)).toEqual({ writes: 0, revision: null, changes: [] });
+});
+
+it("never copies, changes or deletes a key that belongs to a lease", async () => {
+  const endpoints = cluster.nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
+  await using raft = new RaftClient({ endpoints });
+  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const keys = async (): Promise<string[]> =>
+    (await tree.list("held", { recursive: true })).entries.map(
+      ({ key, node }) => `${key}${node.lease === undefined ? "" : "*"}`,
+    );
+  const released = await acquireLock(tree, "held/job");
+  const ended = await tree.leases.grant(60_000);
+  await tree.txn({ success: [{ op: "mkdir", key: "held/session", lease: ended }] });
+  await put("held/session/user", "ann");
+  const then = await put("held/port", "1");
+  const exported = await run("kv export - --prefix held");
+  expect(exported.stdout).toBe("port: 1\n");
+  expect(exported.stderr).toBe(
+    `dt: skipped keys that belong to a lease: ${released.key} and 2 more\n`,
+  );
+  expect((await run("kv export - --prefix held/session/user")).code).toBe(2);
+
+  await released.release();
+  await tree.leases.revoke(ended);
+  await tree.put("held/nodes/a", "up", { lease: await tree.leases.grant(60_000) });
+  await put("held/port", "2");
+  const expected = ["held/nodes", "held/nodes/a*", "held/port"];
+  expect((await run(`kv rollback ${then} held`)).stdout).toMatch(/^rolled back 1 keys/u);
+  expect((await run(`kv rollback ${then} held/session/user`)).stdout).toBe(
+    "nothing to roll back\n",
+  );
+  expect(await keys()).toEqual(expected);
+
+  const document = `held: {port: 3, nodes: {a: down}, ${released.key.slice(5)}: old}`;
+  expect((await run("kv import -", document)).stdout).toBe("1 leaves stored\n");
+  expect((await run("kv import - --prefix held --prune", "port: 4")).code).toBe(0);
+  expect(await keys()).toEqual(expected);
+});
+
+it("escapes control characters on a terminal, and keeps them in raw output to a pipe", async () => {
+  const text = "a\u001B]0;x\u0007\u009B2J\rb";
+  const then = await put(`escape/${text}`, text);
+  const env = { DT_ENDPOINTS: cluster.endpoints };
+  expect((await run(`kv get escape/${text}`)).stdout).toBe(text);
+  for (const line of [
+    `get escape/${text}`,
+    `get escape/${text} -o json`,
+    `get escape/${text}/absent`,
+    `watch escape -r --from ${then} --limit 1 -o raw`,
+    `watch escape -r --from ${then} --limit 1 -o json`,
+    `cas escape/${text} 1 --expect-absent`,
+    "history -r escape",
+  ]) {
+    const { stdout, stderr } = await dt(["kv", ...line.split(" ")], { env, isTerminal: true });
+    expect(stdout + stderr).toContain(String.raw`a\u001b]0;x\u0007\u009b2J\rb`);
+    expect(stdout + stderr).not.toMatch(/(?!\n)\p{Cc}/u);
+  }
 });
 
 it("lists all pages at one revision while the history retains it", async () => {

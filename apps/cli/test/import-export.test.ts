@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { MAX_VALUE_BYTES } from "@dt/kv";
@@ -33,19 +33,23 @@ describe("import and export", () => {
       ["kv", "import", FIXTURE, "--prefix", "shop"],
       options,
     ).finished();
-    expect(imported).toEqual({ code: 0, stdout: "1662 leaves stored\n", stderr: "" });
+    expect(imported).toEqual({
+      code: 0,
+      stdout: "1626 leaves stored\n",
+      stderr: expect.stringMatching(/^[^\n]* 0x1F is stored as the number 31;[^\n]*\n$/u),
+    });
     const got = await new DtProcess(["kv", "get", "shop/http/errors/404"], options).finished();
     expect(got).toEqual({ code: 0, stdout: "Nothing here", stderr: "" });
     const argv = ["kv", "export", "out", "--prefix", "shop"];
     const exported = await new DtProcess(argv, options).finished();
     expect(exported.stderr).toBe("");
     const file = join(directory, "out", "tree.yaml");
-    expect(exported.stdout).toBe(`1662 leaves written to ${file}\n`);
-    const [output = "", original = ""] = [file, FIXTURE].map((name) => readFileSync(name, "utf8"));
-    // The source text is kept, and it is not the canonical form of the number.
-    const input = original.replace("0x1F", '"0x1F"');
-    expect(parse(output)).toEqual(parse(input));
-    expect(parse(output, { mapAsMap: true })).toEqual(parse(input, { mapAsMap: true }));
+    expect(exported.stdout).toBe(`1626 leaves written to ${file}\n`);
+    const [output = "", input = ""] = [file, FIXTURE].map((name) => readFileSync(name, "utf8"));
+    expect(parse(output)).toEqual(parse(input, { merge: true }));
+    expect(parse(output, { mapAsMap: true })).toEqual(
+      parse(input, { mapAsMap: true, merge: true }),
+    );
   });
 
   it("show progress on a terminal, where a printed value ends with a newline", async () => {
@@ -191,6 +195,61 @@ describe("import", () => {
       "named/db.host=xy",
       "named/strict=true",
     ]);
+  });
+
+  it("reads a directory exactly as publish does, and names the files that it skips", async () => {
+    const files = {
+      ".env": "TOKEN=t\n",
+      ".env.example": "TOKEN=\n",
+      "a.yaml": "base: &b {tls: true}\ndb: {<<: *b}\nadmins: [ann, bob]\n",
+      "b.toml": 'admins = ["root"]\nrate = 2.50\n',
+      "c.properties": "host=db1\n",
+      "d.ini": "a=1\n",
+    };
+    mkdirSync(join(directory, "all"));
+    Object.entries(files).forEach(([name, text]) =>
+      writeFileSync(join(directory, "all", name), text),
+    );
+    const imported = await dt(["kv", "import", "all", "--dry-run"]);
+    const published = await dt(["config", "publish", "all", "--from", "all", "--dry-run"]);
+    for (const { stdout, stderr } of [imported, published]) {
+      expect(stdout.match(/(?<=^\+ ).*/gmu)?.toSorted()).toEqual([
+        "TOKEN: t",
+        "admins/@0: root",
+        "base/tls: true",
+        "db/tls: true",
+        "host: db1",
+        "rate: 2.5",
+      ]);
+      expect(stderr).toMatch(/^dt: skipped, .*: all\/\.env\.example, all\/d\.ini$/mu);
+    }
+  });
+
+  it.each([
+    ["d.conf", "pass --format json|toml"],
+    ["sheet.csv", "spreadsheets are not supported"],
+  ])("rejects %s with advice", async (name, advice) => {
+    writeFileSync(join(directory, name), "a=1\nb=2\n");
+    const { code, stderr } = await dt(["kv", "import", name, "--prefix", "unknown"]);
+    expect([code, stderr]).toEqual([CliExit.usage, expect.stringContaining(advice)]);
+  });
+
+  it("replaces a list as a whole, and keeps the other keys", async () => {
+    const lists =
+      "a: [ann, bob, eve]\nb: [{x: 1, y: 2}, [1]]\nc: [1]\nd: []\ne: [1]\nf: [[1]]\ng: [1]\nh: {i: 1}";
+    const next = "a: [root]\nb: [{x: 3}]\nc: []\nd: [1]\ne: none\nf: {x: 1}\nh: {j: 2}";
+    await importText(lists, "--prefix", "lists");
+    const plan = await importText(next, "--prefix", "lists", "--dry-run");
+    expect(plan).toMatchObject({ code: 0, stdout: expect.stringContaining("- lists/a/@2: eve\n") });
+    expect(await importText(next, "--prefix", "lists")).toMatchObject({ code: 0, stderr: "" });
+    const exported = async (): Promise<unknown> =>
+      parse((await dt(["kv", "export", "-", "--prefix", "lists"])).stdout);
+    const expected = { ...parse(next), g: [1], h: { i: 1, j: 2 } };
+    expect(await exported()).toEqual(expected);
+    const mixed = await importText("h: [1]\nz: 1", "--prefix", "lists");
+    expect([mixed.code, mixed.stderr]).toEqual([CliExit.usage, expect.stringContaining("--prune")]);
+    await importText("second", "--prefix", "lists/a/@1");
+    expect(await exported()).toEqual({ ...expected, a: ["root", "second"] });
   });
 
   it("reports how much was stored when it is interrupted", async () => {

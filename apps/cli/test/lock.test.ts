@@ -1,7 +1,10 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
 import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { dt, DtProcess } from "./run-dt.kit.ts";
+import { DT, dt, DtProcess } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
+import { hasTerminal, typeInto } from "./terminal.kit.ts";
 
 const directory = sharedDirectory();
 let cluster: Cluster;
@@ -43,6 +46,66 @@ it("lock terminates its command when the lock is lost", async () => {
   const { code, stderr } = await holder.finished();
   expect(code).toBe(1);
   expect(stderr).toContain("DT_KV_LOCK_LOST");
+});
+
+function isRunning(pid: string): boolean {
+  expect(pid).toMatch(/^\d+$/u);
+  return /^\s*[^Z\s]/u.test(spawnSync("ps", ["-o", "stat=", "-p", pid]).stdout.toString());
+}
+
+/** Returns the process id that the command prints. */
+async function printedPid(holder: DtProcess): Promise<string> {
+  await vi.waitFor(() => expect(holder.stdout).toContain("\n"), 60_000);
+  return holder.stdout.trim();
+}
+
+const WORKER = "sleep 1000 >/dev/null 2>&1 & echo $!";
+
+it("lock stops the processes that its command started", async () => {
+  const finished = await locked(`${WORKER}; exit 3`).finished();
+  expect([finished.code, isRunning(finished.stdout.trim())]).toEqual([3, false]);
+  const holder = locked(`${WORKER}; wait`);
+  const worker = await printedPid(holder);
+  holder.kill("SIGTERM");
+  expect([await holder.exit, isRunning(worker)]).toEqual([128 + 15, false]);
+});
+
+it("lock stops its command if it is killed itself", async () => {
+  const holder = new DtProcess(
+    ["kv", "lock", "killed", "--", "sh", "-c", "echo $$; exec sleep 1000"],
+    { env },
+  );
+  const command = await printedPid(holder);
+  holder.kill("SIGKILL");
+  await vi.waitFor(() => expect(isRunning(command)).toBe(false), 60_000);
+});
+
+it("lock kills a command that ignores SIGTERM if the lease cannot be renewed", async () => {
+  await using other = await startCluster({ directory: join(directory, "other"), nodeCount: 1 });
+  const script = `trap "" TERM; ${WORKER}; wait`;
+  const argv = ["kv", "lock", "job", "--ttl", "2000", "--endpoints", other.endpoints];
+  const holder = new DtProcess([...argv, "--", "sh", "-c", script]);
+  const worker = await printedPid(holder);
+  await other.close();
+  const { code, stderr } = await holder.finished();
+  expect([code, isRunning(worker)]).toEqual([1, false]);
+  expect(stderr).toContain("DT_KV_LOCK_LOST");
+});
+
+it.runIf(hasTerminal)("lock passes terminal input and Ctrl-C to its command", async () => {
+  // The worker ignores Ctrl-C and the terminal's hangup, and its parent has exited.
+  const script = `(trap "" HUP; ${WORKER}); printf first:; read a; printf second:; read b </dev/tty; echo got $a $b; read c`;
+  const argv = [process.execPath, DT, "kv", "lock", "typed", "--endpoints", cluster.endpoints];
+  const seen = await typeInto(
+    [...argv, "--", "sh", "-c", script],
+    [
+      ["first:", "one\r"],
+      ["second:", "two\r"],
+      ["got one two", "\u0003"],
+    ],
+  );
+  expect(seen).toContain("got one two");
+  expect(isRunning(/^\d+/u.exec(seen)?.[0] ?? "")).toBe(false);
 });
 
 it("lock reports a missing command and releases the lock", async () => {

@@ -2,7 +2,7 @@ import { Argument, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions, withWriteOptions } from "../client/connect.ts";
 import { OUTPUT_FORMATS, outputOption } from "../output.ts";
-import { SOURCE_FORMATS } from "../tree/read-tree.ts";
+import { SOURCE_FORMATS } from "../tree/source-format.ts";
 import { TREE_FORMATS } from "../tree/write-tree.ts";
 import { casKey, deleteKey, putKey, runTxn } from "./write.ts";
 import { exportTree } from "./import-export/export.ts";
@@ -111,7 +111,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
 
   withConnectOptions(kv.command("import"))
     .description("import a document, storing each leaf under its path")
-    .argument("<file>", "the document, or - for stdin")
+    .argument("<file>", "a document, a directory of documents, or - for stdin")
     .option("--prefix <key>", "store below this key", "")
     .addOption(
       formatOption(SOURCE_FORMATS, "format of the document (default: inferred from the file name)"),
@@ -119,7 +119,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .option("--dry-run", "show what would change without writing", false)
     .option("--prune", "delete keys below the prefix that are not in the document", false)
     .option("--yes", "skip the confirmation when --prune deletes many keys", false)
-    .option("--merge-keys", "YAML: expand << merge keys", false)
+    .addOption(new Option("--merge-keys", "deprecated: merge keys are always expanded").hideHelp())
     .option(
       "--key-separator <text>",
       "properties and env: split keys at this separator, such as a dot",

@@ -1,69 +1,80 @@
-import { hostname, constants } from "node:os";
+import { hostname } from "node:os";
 import {
   acquireLock,
   KvElection,
+  KvError,
   tryLock,
   type KvClient,
   type KvLeader,
   type KvLock,
 } from "@dt/kv";
-import { CliError, usageError } from "../cli-error.ts";
+import { usageError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { CliExit } from "../exit-code.ts";
 import type { OutputFormat } from "../output.ts";
+import { GRACE_MS, RunningCommand } from "../running-command.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { shortText } from "./node-text.ts";
-import { spawn } from "node:child_process";
 
-const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-/** Time that a command gets to exit after its lock is lost. */
-const GRACE_MS = 5000;
+/** A command is stopped when less than this share of the TTL is left. */
+const LAST_SHARE = 0.2;
+/** The share of the remaining time after which SIGKILL follows SIGTERM. */
+const KILL_SHARE = 0.75;
+/** Keeps the delay of a timer within its range. */
+const MAX_CHECK_MS = 60_000;
 
 /**
- * Runs a command with inherited stdio and additional environment variables, and terminates it when `lost` is
- * aborted. Resolves with its exit code, or 128 plus the signal number. Rejects if it cannot be started.
+ * Calls `onExpiring` with the remaining time if the lock's lease is about to expire because renewals fail.
+ * Returns a function that cancels the call.
  */
-async function runGuarded(
-  [file = "", ...argv]: readonly string[],
-  variables: NodeJS.ProcessEnv,
-  lost: AbortSignal,
-  terminal: Terminal,
-): Promise<number> {
-  const env = { ...process.env, ...terminal.env, ...variables };
-  const pass = (signal: NodeJS.Signals): void => {
-    // A terminal sends Ctrl-C to both processes.
-    if (signal !== "SIGINT" || terminal.stdin.isTTY !== true) {
-      child.kill(signal);
+function beforeExpiry(
+  lock: KvLock,
+  ttlMs: number,
+  onExpiring: (leftMs: number) => void,
+): () => void {
+  const marginMs = Math.min(GRACE_MS, ttlMs * LAST_SHARE);
+  let timer: NodeJS.Timeout | undefined;
+  const check = (): void => {
+    const leftMs = lock.aliveUntilMs - performance.now();
+    if (leftMs <= marginMs) {
+      onExpiring(Math.max(0, leftMs));
+    } else {
+      timer = setTimeout(check, Math.min(leftMs - marginMs, MAX_CHECK_MS));
     }
   };
-  // Before the spawn: a signal that killed this process just after it would leave the command running without the lock.
-  SIGNALS.forEach((signal) => process.on(signal, pass));
-  const child = spawn(file, argv, { stdio: "inherit", env });
-  let timer: NodeJS.Timeout | undefined;
-  const end = (): void => {
-    child.kill("SIGTERM");
-    timer = setTimeout(() => child.kill("SIGKILL"), GRACE_MS);
-  };
-  lost.addEventListener("abort", end, { once: true });
+  check();
+  return () => clearTimeout(timer);
+}
+
+/** Runs the command, and releases the lock once all its processes have exited. Resolves with the exit code. */
+async function runHolding(
+  lock: KvLock,
+  ttlMs: number,
+  command: readonly string[],
+  terminal: Terminal,
+): Promise<number> {
+  const variables = { DT_LOCK_KEY: lock.key, DT_LOCK_TOKEN: String(lock.token) };
+  let isExpiring = false;
   try {
-    return await new Promise((resolve, reject) => {
-      child.once("error", (cause: NodeJS.ErrnoException) => {
-        const reason = `cannot start the command: ${cause.code}`;
-        reject(new CliError({ code: "DT_CLI_FILE", file, reason }, { cause }));
-      });
-      child.once("exit", (code, signal) => {
-        resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal]));
-      });
-      if (lost.aborted) {
-        end();
-      }
+    const running = new RunningCommand(command, variables, terminal);
+    lock.onLost(() => running.stop());
+    const cancel = beforeExpiry(lock, ttlMs, (leftMs) => {
+      isExpiring = true;
+      running.stop(leftMs * KILL_SHARE);
     });
+    const exitCode = await running.exit.finally(cancel);
+    lock.signal.throwIfAborted();
+    if (isExpiring) {
+      throw new KvError({ code: "DT_KV_LOCK_LOST", key: lock.key });
+    }
+    return exitCode;
   } finally {
-    clearTimeout(timer);
-    lost.removeEventListener("abort", end);
-    SIGNALS.forEach((signal) => process.off(signal, pass));
+    // An expiring lease means that the cluster is unreachable, so a release would only time out.
+    if (!isExpiring) {
+      await lock.release();
+    }
   }
 }
 
@@ -87,17 +98,11 @@ export async function runLocked(
   await withLastingTree(context, options, async (tree) => {
     const lock = await takeLock(tree, name, options);
     if (lock === null) {
-      context.terminal.stderr.write(`dt: another client holds the lock ${name}\n`);
+      await print(context.terminal.stderr, `dt: another client holds the lock ${name}\n`);
       context.exitCode = CliExit.compareFailed;
       return;
     }
-    const variables = { DT_LOCK_KEY: lock.key, DT_LOCK_TOKEN: String(lock.token) };
-    try {
-      context.exitCode = await runGuarded(command, variables, lock.signal, context.terminal);
-      lock.signal.throwIfAborted();
-    } finally {
-      await lock.release();
-    }
+    context.exitCode = await runHolding(lock, options.ttl, command, context.terminal);
   });
 }
 

@@ -4,7 +4,7 @@ import { tooDeep } from "./too-deep.ts";
 import type { MapKey, Scalar, Tree, TreeProblem } from "./tree.ts";
 
 /** One stored node below the exported directory. */
-export interface ListedNode {
+interface ListedNode {
   readonly key: string;
   /** Null for a directory. */
   readonly value: Buffer | null;

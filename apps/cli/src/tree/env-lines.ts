@@ -1,4 +1,4 @@
-import type { TreeProblem } from "./tree.ts";
+import type { Reading } from "./reading.ts";
 
 const NAME = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=/u;
 const BLANK = /^[ \t]*(?:#.*)?$/u;
@@ -10,11 +10,12 @@ const QUOTED: Readonly<Record<string, RegExp>> = {
   "'": /^'([^']*)'/u,
   "`": /^`([^`]*)`/u,
 };
+const EXPANSION = /(?<!\\)\$[{(A-Za-z_]/u;
 const ESCAPE = /\\([^])/gu;
 const ESCAPED: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", "\n": "" };
 
 /** Parses a `.env` file into names and values, in order. Reports every invalid line instead of skipping it. */
-export function parseEnvLines(text: string, problems: TreeProblem[]): [string, string][] {
+export function parseEnvLines(text: string, { notes, problems }: Reading): [string, string][] {
   const pairs: [string, string][] = [];
   let rest = text.replace(/\r\n?/gu, "\n");
   let line = 1;
@@ -28,6 +29,11 @@ export function parseEnvLines(text: string, problems: TreeProblem[]): [string, s
       } else {
         pairs.push([read.name, read.value]);
         taken = read.length;
+        if (EXPANSION.test(read.expandable)) {
+          notes.push(
+            `line ${line}: variables are not expanded, so ${read.name} is stored as written`,
+          );
+        }
       }
     }
     line += rest.slice(0, taken + 1).split("\n").length - 1;
@@ -39,6 +45,8 @@ export function parseEnvLines(text: string, problems: TreeProblem[]): [string, s
 interface Pair {
   readonly name: string;
   readonly value: string;
+  /** The source text in which a shell would expand variables. */
+  readonly expandable: string;
   /** Characters up to the end of the pair's last line. */
   readonly length: number;
 }
@@ -54,7 +62,8 @@ function readPair(rest: string, first: string): Pair | string {
   const quote = first.charAt(valueAt);
   const pattern = QUOTED[quote];
   if (pattern === undefined) {
-    return { name, value: given.replace(COMMENT, "").trim(), length: first.length };
+    const value = given.replace(COMMENT, "").trim();
+    return { name, value, expandable: value, length: first.length };
   }
   const [whole, inner = ""] = pattern.exec(rest.slice(valueAt)) ?? [];
   if (whole === undefined) {
@@ -66,7 +75,7 @@ function readPair(rest: string, first: string): Pair | string {
     return `unexpected text after the closing ${quote} of ${name}`;
   }
   const value = quote === '"' ? inner.replace(ESCAPE, unescape) : inner;
-  return { name, value, length: end + after.length };
+  return { name, value, expandable: quote === '"' ? inner : "", length: end + after.length };
 }
 
 /** An unknown escape keeps its backslash, so that `\d` in a pattern survives. */

@@ -1,8 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Alias } from "yaml";
 import { flattenTree } from "./flatten-tree.ts";
-import { formatOfFile, readTree, type SourceFormat } from "./read-tree.ts";
+import { readTree } from "./read-tree.ts";
 import { startReading, type Reading } from "./reading.ts";
+import { formatOfFile, isSettingsFile, type SourceFormat } from "./source-format.ts";
 
 function read(
   input: string | Buffer,
@@ -27,15 +28,49 @@ function storedOf(...args: Parameters<typeof read>): Record<string, string> | nu
   return stored;
 }
 
-describe("scalars", () => {
-  const TYPED = [
-    ..."007 1.10 1e3 0x1F 0o17 +5 1.0 3.14159265358979323846 1e400 42 -0 2.5e-7 .5".split(" "),
-    ..."2024-01-01 12:30:45 1_000 yes 12345678901234567890 0.1".split(" "),
-  ];
+function problemsOf(...args: Parameters<typeof read>): string {
+  return read(...args)
+    .reading.problems.map(({ message }) => message)
+    .join("\n");
+}
 
-  it("keep their source text in YAML", () => {
-    const stored = storedOf(TYPED.map((text) => `- ${text}\n`).join(""), "yaml");
-    expect(Object.values(stored ?? {})).toEqual(TYPED);
+describe("scalars", () => {
+  it.each([
+    ["1.0", "1"],
+    ["2.50", "2.5"],
+    ["1e3", "1000"],
+    ["0.0000001", "1e-7"],
+    ["-0.0", "-0"],
+    ["0.10000000000000001", "0.1"],
+    ["12345678901234567890", "12345678901234567890"],
+  ])("store %s as the number %s in every format", (literal, a) => {
+    expect(storedOf(`a: ${literal}`, "yaml")).toEqual({ a });
+    expect(storedOf(`{"a": ${literal}}`, "json")).toEqual({ a });
+    expect(storedOf(`a = ${literal}`, "toml")).toEqual({ a });
+  });
+
+  it("follow YAML 1.2, unless the document declares 1.1", () => {
+    const values = (text: string): string => Object.values(storedOf(text, "yaml") ?? {}).join(" ");
+    expect(values("[0x1F, 0o17, +5, .5, 0xFFFFFFFFFFFFFFFF]")).toBe(
+      "31 15 5 0.5 18446744073709551615",
+    );
+    const older = "[0400, 1_000, 1:30, yes, 2024-01-01]";
+    expect(values(`%YAML 1.2\n---\n${older}`)).toBe("400 1_000 1:30 yes 2024-01-01");
+    expect(values(`%YAML 1.1\n---\n${older}`)).toBe("256 1000 90 true 2024-01-01");
+  });
+
+  it("are reported if their spelling changes", () => {
+    expect(read('a: "1.10"\nb: 1.10\nc: 1.5\nd: 1.0\n', "yaml").reading.notes).toEqual([
+      "line 2: 1.10 is stored as the number 1.1, and 1 more numbers change their spelling; quote a value to keep it as written",
+    ]);
+  });
+
+  it("are rejected if they are ambiguous or would lose their value", () => {
+    expect(problemsOf("a: 1\nmode: 0400", "yaml")).toMatch(/^line 2: 0400 has a leading zero/u);
+    for (const literal of ["3.14159265358979323846", "1e400", "1e-400"]) {
+      expect(problemsOf(`a: ${literal}`, "yaml")).toContain(`${literal} does not fit`);
+      expect(problemsOf(`{"a": ${literal}}`, "json")).toContain(`a: ${literal} does not fit`);
+    }
   });
 
   it("keep their source text as keys", () => {
@@ -43,15 +78,6 @@ describe("scalars", () => {
       "007": "a",
       "1.10": "b",
       404: "c",
-    });
-  });
-
-  it("keep their source text in JSON", () => {
-    expect(storedOf('{"a": 1.10, "b": 1e3, "c": 42, "d": 1.0}', "json")).toEqual({
-      a: "1.10",
-      b: "1e3",
-      c: "42",
-      d: "1.0",
     });
   });
 
@@ -103,25 +129,42 @@ describe("an input file", () => {
     expect(storedOf(text, format)).toBeNull();
   });
 
-  it("has its format detected from its name", () => {
-    const names = [
-      "a.json",
-      "tsconfig.JSONC",
-      "x.properties",
-      ".env",
-      ".env.local",
-      "prod.env",
-      "a",
-    ];
-    expect(names.map(formatOfFile)).toEqual([
-      "json",
-      "json",
-      "properties",
-      "env",
-      "env",
-      "env",
-      "yaml",
-    ]);
+  it.each([
+    ["json", "a.json tsconfig.JSONC .env.json a.json.dist"],
+    ["yaml", "a.yml env.yaml"],
+    ["toml", "Cargo.toml app.toml.example"],
+    ["properties", "x.properties app.properties.prod"],
+    ["env", ".env .env.local .env-test prod.env app.env.local env env.production .envrc .flaskenv"],
+    [null, "a environment a.ini json a.constructor"],
+  ])("has the format %s if it is named %s", (format, names) => {
+    expect(names.split(" ").filter((name) => formatOfFile(name) !== format)).toEqual([]);
+  });
+
+  it("is read from a directory unless it is a template, a backup or hidden", () => {
+    const taken = "a.yaml a.toml db.properties .env .env.production prod.env".split(" ");
+    const skipped =
+      ".env.example a.yaml.bak a.yaml~ a.yaml.off .eslintrc.json env.d.ts .envrc json".split(" ");
+    expect([...taken, ...skipped].filter(isSettingsFile)).toEqual(taken);
+  });
+});
+
+describe("TOML", () => {
+  it("is read with its tables, lists and dates", () => {
+    const text =
+      'id = "42"\nmode = 0o400\nday = 2024-02-29\nat = 2024-01-01T10:00:00+02:00\n[[db.hosts]]\n404 = "a"\n[none]\n';
+    expect(storedOf(text, "toml")).toEqual({
+      id: '"42"',
+      mode: "256",
+      day: "2024-02-29",
+      at: "2024-01-01T10:00:00+02:00",
+      "db/hosts/@0/404": "a",
+      none: "/",
+    });
+  });
+
+  it("is rejected with the cause", () => {
+    expect(problemsOf("a = 1\na = 2\n", "toml")).toMatch(/^line 2, column 1: .*redefine[^\n]*$/u);
+    expect(problemsOf("a = 2023-02-30\n", "toml")).toMatch(/date/u);
   });
 });
 
@@ -135,22 +178,23 @@ describe("YAML", () => {
     ]);
   });
 
-  it("applies merge keys on request, and otherwise prints a hint", () => {
+  it("applies merge keys, unless they are quoted", () => {
     const text = "base: &b {x: 1, y: 2}\nprod: {<<: *b, y: 3}\n";
-    const plain = read(text, "yaml");
-    expect(plain.stored).toMatchObject({ "prod/<</x": "1", "prod/y": "3" });
-    expect(plain.reading.hints).toEqual([
-      "line 2: << is stored as an ordinary key; pass --merge-keys to merge it",
-    ]);
     const merged = { "base/x": "1", "base/y": "2", "prod/x": "1", "prod/y": "3" };
-    expect(storedOf(text, "yaml", { mergeKeys: true })).toEqual(merged);
+    expect(storedOf(text, "yaml")).toEqual(merged);
     expect(storedOf(`%YAML 1.1\n---\n${text}`, "yaml")).toEqual(merged);
+    expect(storedOf(text.replace("<<", "!!merge <<"), "yaml")).toEqual(merged);
+    expect(storedOf(text.replace("<<", '"<<"'), "yaml")).toMatchObject({ "prod/<</x": "1" });
     const several = "a: &a {x: 1}\nb: &b {x: 2, y: 2}\nc: {<<: [*a, *b]}\n";
-    expect(storedOf(several, "yaml", { mergeKeys: true })).toMatchObject({
-      "c/x": "1",
-      "c/y": "2",
-    });
+    expect(storedOf(several, "yaml")).toMatchObject({ "c/x": "1", "c/y": "2" });
   });
+
+  it.each(["A=1\n", "title = 'x'\nport = 1\n", "key,value\na,1\n"])(
+    "rejects %j instead of storing one string",
+    (text) => {
+      expect(problemsOf(text, "yaml")).toContain("not a YAML map or list");
+    },
+  );
 
   it("supports binary values", () => {
     const { stored } = read("a: !!binary |\n  aGVs\n  bG8=\n", "yaml");
@@ -209,6 +253,12 @@ describe(".properties", () => {
     expect(read(mixed, "properties").reading.problems[0]?.message).toContain("line 2: not UTF-8");
   });
 
+  it("is rejected for a malformed Unicode escape, as in Java", () => {
+    expect(problemsOf("# C:\\users\na=C:\\\\users\nb=C:\\users\n", "properties")).toMatch(
+      /^line 3: [^\n]*$/u,
+    );
+  });
+
   it("becomes a tree when a key separator is given", () => {
     const options = { keySeparator: "." };
     expect(storedOf("app.db.host=x\napp.port=1\n", "properties", options)).toEqual({
@@ -254,6 +304,12 @@ describe(".env", () => {
     };
     expect(storedOf(text.join("\n"), "env")).toEqual(expected);
     expect(storedOf(`\uFEFF${text.join("\r\n")}`, "env")).toEqual(expected);
+  });
+
+  it("has a warning for each value that a shell would expand", () => {
+    expect(read("A='$X'\nB=\"\\$X\"\nC=${X:-1}\n", "env").reading.notes).toEqual([
+      "line 3: variables are not expanded, so C is stored as written",
+    ]);
   });
 
   it("is rejected if a line cannot be parsed", () => {

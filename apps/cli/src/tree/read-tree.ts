@@ -1,23 +1,34 @@
-import { basename, extname } from "node:path";
 import { decodeText } from "./decode-text.ts";
 import { overlay } from "./overlay.ts";
 import type { Reading } from "./reading.ts";
 import { readYaml } from "./read-yaml.ts";
-import type { Tree, TreeMap, MapKey, TreeProblem, Scalar } from "./tree.ts";
+import type { Tree, TreeMap, MapKey, Scalar } from "./tree.ts";
 import { messageOf } from "@dt/codec/internal";
 import stripJsonComments from "strip-json-comments";
 import { fromJsonKey, fromJsonTag } from "./json-tags.ts";
-import { typedNumber } from "./scalar-text.ts";
+import { readNumber } from "./read-number.ts";
+import { readToml } from "./read-toml.ts";
+import type { SourceFormat } from "./source-format.ts";
 import { parseLines } from "dot-properties";
 import { parseEnvLines } from "./env-lines.ts";
 import { keyOfText } from "./key-segment.ts";
 import { leafOf } from "./leaf-text.ts";
 
 const LINE_BREAK = /\r\n?/gu;
+const COMMENT = /^\s*[#!]/u;
+/** Java rejects this, as in `C:\users`, while the library drops the backslash. */
+const BAD_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![\da-fA-F]{4})/u;
 
 /** Reads `.properties` as Java does. For a duplicate key, the last value wins. */
 function readProperties(text: string, reading: Reading): TreeMap {
-  const pairs = parseLines(text.replace(LINE_BREAK, "\n")).flatMap((line): [string, string][] => {
+  const lines = text.replace(LINE_BREAK, "\n");
+  for (const [index, line] of lines.split("\n").entries()) {
+    if (!COMMENT.test(line) && BAD_ESCAPE.test(line)) {
+      const message = String.raw`line ${index + 1}: \u needs four hex digits; write a backslash as \\`;
+      reading.problems.push({ path: "", message });
+    }
+  }
+  const pairs = parseLines(lines).flatMap((line): [string, string][] => {
     // A comment is a string.
     const [name = "", value = ""] = typeof line === "string" ? [] : line;
     return typeof line === "string" ? [] : [[name, value]];
@@ -27,7 +38,7 @@ function readProperties(text: string, reading: Reading): TreeMap {
 
 /** Reads `.env` as a shell does, without expanding variables. For a duplicate name, the last value wins. */
 function readEnv(text: string, reading: Reading): TreeMap {
-  return treeOfPairs(parseEnvLines(text, reading.problems), reading);
+  return treeOfPairs(parseEnvLines(text, reading), reading);
 }
 
 /** These formats only have strings, and each is stored verbatim, as by `dt kv put`. */
@@ -63,24 +74,6 @@ function insert(root: Map<Scalar, Tree>, path: readonly Scalar[], value: Tree): 
   return true;
 }
 
-export const SOURCE_FORMATS = ["yaml", "json", "properties", "env"] as const;
-export type SourceFormat = (typeof SOURCE_FORMATS)[number];
-
-const BY_EXTENSION: Readonly<Record<string, SourceFormat>> = {
-  ".json": "json",
-  ".jsonc": "json",
-  ".properties": "properties",
-  ".env": "env",
-};
-
-/** Infers the format from the file name. Defaults to YAML. */
-export function formatOfFile(file: string): SourceFormat {
-  const name = basename(file).toLowerCase();
-  return name === ".env" || name.startsWith(".env.")
-    ? "env"
-    : (BY_EXTENSION[extname(name)] ?? "yaml");
-}
-
 /**
  * Parses a file, and merges several YAML documents so that the last one wins. Returns undefined if
  * there is no document. Reports errors in `reading.problems`.
@@ -95,9 +88,22 @@ export function readTree(
   if (text === null || text.trim() === "") {
     return undefined;
   }
+  const tree = readText(text, format, reading);
+  const [first, ...others] = reading.respelled;
+  if (first !== undefined) {
+    const more =
+      others.length === 0 ? "" : `, and ${others.length} more numbers change their spelling`;
+    reading.notes.push(`${first}${more}; quote a value to keep it as written`);
+  }
+  return tree;
+}
+
+function readText(text: string, format: SourceFormat, reading: Reading): Tree | undefined {
   switch (format) {
+    case "toml":
+      return readToml(text, reading);
     case "json":
-      return readJson(text, reading.problems);
+      return readJson(text, reading);
     case "properties":
       return orNothing(readProperties(text, reading));
     case "env":
@@ -134,18 +140,26 @@ function join(documents: readonly Tree[], reading: Reading): Tree | undefined {
  * Reads JSON, allowing comments and trailing commas. For a duplicate key, the last value wins. A key that parses as a
  * number, true, false or null becomes that value, which has the same text in JSON and in the store.
  */
-function readJson(text: string, problems: TreeProblem[]): Tree | undefined {
+function readJson(text: string, reading: Reading): Tree | undefined {
   try {
-    return parse(text);
+    return parse(text, reading);
   } catch (error) {
     const message = messageOf(error);
-    problems.push({ path: "", message: `not JSON: ${message}` });
+    reading.problems.push({ path: "", message: `not JSON: ${message}` });
     return null;
   }
 }
 
 /** Returns undefined for a file with only comments. */
-function parse(text: string): Tree | undefined {
+function parse(text: string, reading: Reading): Tree | undefined {
+  const revive = (
+    key: string,
+    value: unknown,
+    { source }: { readonly source?: string } = {},
+  ): Tree =>
+    typeof value === "number"
+      ? readNumber(source ?? String(value), key === "" ? "" : `${key}: `, reading)
+      : toTree(value);
   try {
     return JSON.parse(text, revive) as Tree;
   } catch (error) {
@@ -158,11 +172,8 @@ function parse(text: string): Tree | undefined {
   }
 }
 
-/** Converts objects to maps, and preserves the source text of numbers. */
-function revive(_key: string, value: unknown, context: { readonly source?: string } = {}): Tree {
-  if (typeof value === "number") {
-    return typedNumber(context.source ?? String(value));
-  }
+/** Converts an object to a map or a tagged value. */
+function toTree(value: unknown): Tree {
   if (
     typeof value === "object" &&
     value !== null &&

@@ -12,26 +12,28 @@ import {
   type Node,
   type Scalar as YamlScalar,
 } from "yaml";
-import { exactKey } from "./key-segment.ts";
+import { exactKey, keyOfText } from "./key-segment.ts";
 import { leafOf } from "./leaf-text.ts";
 import type { Reading } from "./reading.ts";
-import { typedNumber } from "./scalar-text.ts";
+import { readNumber } from "./read-number.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 const STRING_TAG = "tag:yaml.org,2002:str";
-/** The special words of YAML 1.2. `yes` stays a string even in a YAML 1.1 document. */
+/** The special words of YAML 1.2. */
 const INFINITE = /^[-+]?\.(?:inf|nan)$/iu;
 const TRUTH = /^(?:true|false)$/iu;
+const LEADING_ZERO = /^[-+]?0\d+$/u;
 const MERGE_KEY = "<<";
 const LINE_BREAK = /\r\n?/gu;
 
 /**
- * Reads the non-empty documents of a YAML 1.2 file. Aliases are expanded. Comments, anchors and key order are not kept.
+ * Reads the non-empty documents of a YAML 1.2 file. Aliases and merge keys are expanded. Comments, anchors and key order are not kept.
  */
 export function readYaml(text: string, reading: Reading): Tree[] {
   const lines = new LineCounter();
+  const source = text.replace(LINE_BREAK, "\n");
   // The parser's duplicate key check is quadratic, so the reader checks its own map instead.
-  const documents: readonly Document[] = parseAllDocuments(text.replace(LINE_BREAK, "\n"), {
+  const documents: readonly Document[] = parseAllDocuments(source, {
     lineCounter: lines,
     prettyErrors: false,
     uniqueKeys: false,
@@ -43,11 +45,25 @@ export function readYaml(text: string, reading: Reading): Tree[] {
     const { line, col } = lines.linePos(pos[0]);
     reading.problems.push({ path: "", message: `line ${line}, column ${col}: ${message}` });
   }
+  if (documents.some(({ contents }) => isOtherFormat(contents, source))) {
+    const message =
+      "the text is not a YAML map or list; to store it as one value, use dt kv put --file";
+    reading.problems.push({ path: "", message });
+  }
   return reading.problems.length > 0
     ? []
     : documents
         .filter(({ contents }) => !isNothing(contents))
         .map((document) => new YamlReader(document, lines, reading).read(document.contents));
+}
+
+/** YAML reads most text in other formats as one unquoted string, and joins its lines. */
+function isOtherFormat(contents: unknown, source: string): boolean {
+  if (!isScalar(contents) || contents.type !== "PLAIN" || contents.tag !== undefined) {
+    return false;
+  }
+  const [start, end] = contents.range ?? [];
+  return /[=\n]/u.test(source.slice(start, end));
 }
 
 /** Whether a document has only white space and comments. `null` and `~` are values. */
@@ -92,7 +108,8 @@ class YamlReader {
   readonly #aliases: ReadonlyMap<Alias, Node>;
   readonly #lines: LineCounter;
   readonly #reading: Reading;
-  readonly #merges: boolean;
+  /** The version that the document declares with `%YAML`, if any. */
+  readonly #version: string | null;
   /** Collections that are being read, to detect circular aliases. */
   readonly #open = new Set<Node>();
   /** Cache of resolved aliases. */
@@ -102,7 +119,8 @@ class YamlReader {
     this.#aliases = resolveAliases(document);
     this.#lines = lines;
     this.#reading = reading;
-    this.#merges = reading.mergeKeys || document.directives?.yaml.version === "1.1";
+    const { explicit, version = null } = document.directives?.yaml ?? {};
+    this.#version = explicit === true ? version : null;
   }
 
   read(node: unknown): Tree {
@@ -148,11 +166,11 @@ class YamlReader {
     const map = new Map<MapKey, Tree>();
     const merged = new Map<MapKey, Tree>();
     for (const { key, value } of pairs) {
-      if (isMergeKey(key) && this.#merges) {
+      if (isMergeKey(key)) {
         this.#merge(value, merged);
         continue;
       }
-      const name = exactKeyOf(key) ?? this.read(key);
+      const name = this.#readKey(key);
       if (isTreeMap(name) || isTreeList(name)) {
         this.#reject(key, "a map or a list cannot be a key");
       } else if (Buffer.isBuffer(name) && !isUtf8(name)) {
@@ -160,7 +178,6 @@ class YamlReader {
       } else if (map.has(name)) {
         this.#reject(key, `duplicate key ${String(name)}`);
       } else {
-        this.#hintAtMergeKey(key, value);
         map.set(name, this.read(value));
       }
     }
@@ -173,7 +190,7 @@ class YamlReader {
     const source = this.read(value);
     for (const each of isTreeList(source) ? source : [source]) {
       if (!isTreeMap(each)) {
-        this.#reject(value, "only maps can be merged");
+        this.#reject(value, 'only maps can be merged; write "<<" in quotes for an ordinary key');
         return;
       }
       for (const [name, child] of each) {
@@ -182,28 +199,36 @@ class YamlReader {
     }
   }
 
-  #hintAtMergeKey(key: unknown, value: unknown): void {
-    const { hints } = this.#reading;
-    if (
-      hints.length === 0 &&
-      isMergeKey(key) &&
-      (isAlias(value) || (isSeq(value) && value.items.some(isAlias)))
-    ) {
-      hints.push(
-        `line ${this.#lineOf(key)}: << is stored as an ordinary key; pass --merge-keys to merge it`,
-      );
+  /** Numbers and YAML 1.1 words such as `on` keep their spelling as keys. */
+  #readKey(key: unknown): Tree {
+    const { value, source = "" } = isScalar(key) ? key : { value: null };
+    const isSpelled =
+      (typeof value === "number" && !INFINITE.test(source)) ||
+      (typeof value === "boolean" && !TRUTH.test(source));
+    return exactKeyOf(key) ?? (isSpelled ? keyOfText(source) : this.read(key));
+  }
+
+  #readNumber(node: YamlScalar, value: number, source: string): Tree {
+    let literal = source.replaceAll("_", "");
+    if (LEADING_ZERO.test(literal)) {
+      if (this.#version === null) {
+        const message = `${source} has a leading zero, which YAML 1.1 reads as octal and YAML 1.2 as decimal`;
+        return this.#reject(node, `${message}; quote it, remove the zero, or write 0o for octal`);
+      }
+      const isOctal = this.#version === "1.1" && !/[89]/u.test(literal);
+      literal = isOctal ? literal.replace("0", "0o") : literal;
     }
+    // YAML 1.1 also has numbers in base 60, such as 1:30.
+    const text = literal.includes(":") ? String(value) : literal;
+    return readNumber(text, `line ${this.#lineOf(node)}: `, this.#reading);
   }
 
   #readScalar(node: YamlScalar): Tree {
     const { value, source = "", tag } = node;
     if (typeof value === "number" && !INFINITE.test(source)) {
-      return typedNumber(source);
+      return this.#readNumber(node, value, source);
     }
-    if (typeof value === "bigint" || value instanceof Date) {
-      return typedNumber(source);
-    }
-    if (typeof value === "boolean" && !TRUTH.test(source)) {
+    if (value instanceof Date) {
       return source;
     }
     if (value instanceof Uint8Array) {
@@ -252,5 +277,7 @@ function exactKeyOf(key: unknown): Buffer | null {
 }
 
 function isMergeKey(key: unknown): boolean {
-  return isScalar(key) && key.type === "PLAIN" && key.source === MERGE_KEY;
+  return (
+    isScalar(key) && key.type === "PLAIN" && key.source === MERGE_KEY && key.tag !== STRING_TAG
+  );
 }

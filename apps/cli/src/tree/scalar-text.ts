@@ -40,11 +40,3 @@ export function parsePlain(text: string): Exclude<Scalar, string> | undefined {
   }
   return plainText(number) === text ? number : undefined;
 }
-
-/**
- * Returns the number if `text` is its canonical form, otherwise the text. `007`, `1.10` and `1e3`
- * are thus stored as typed.
- */
-export function typedNumber(text: string): Scalar {
-  return parsePlain(text) ?? text;
-}

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parse, stringify } from "yaml";
+import { parse, stringify as toYaml } from "yaml";
 import { buildTree } from "../../src/tree/build-tree.ts";
 import { flattenTree, type StoredNode } from "../../src/tree/flatten-tree.ts";
 import { decodeLeaf, encodeLeaf, leafOf } from "../../src/tree/leaf-text.ts";
@@ -46,6 +46,11 @@ const { document } = fc.letrec<{ document: unknown; node: unknown }>((tie) => ({
     fc.array(tie("node"), { maxLength: 3 }),
   ),
 }));
+
+/** Quotes the key `<<`, which is otherwise a merge key. */
+function stringify(value: unknown): string {
+  return toYaml(value, { compat: "yaml-1.1" });
+}
 
 const PREFIX = "imported/tree";
 

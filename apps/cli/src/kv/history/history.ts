@@ -5,6 +5,7 @@ import { withLastingTree, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
 import { print } from "../../terminal.ts";
 import { keyName, shortText } from "../node-text.ts";
+import { currentRevision } from "./tree-state.ts";
 import { trimKey } from "../trim-key.ts";
 
 interface HistoryOptions extends ConnectOptions {
@@ -40,7 +41,7 @@ export async function showHistory(
 }
 
 async function readHistory(tree: KvClient, key: string, recursive: boolean): Promise<PastEvent[]> {
-  const { revision: last } = await tree.count("");
+  const last = await currentRevision(tree, key);
   const events: PastEvent[] = [];
   const watch = await watchFromBegin(tree, key, recursive);
   try {

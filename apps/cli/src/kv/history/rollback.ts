@@ -4,6 +4,7 @@ import type { CliContext } from "../../cli-context.ts";
 import { withTree, type WriteOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { print, type Terminal } from "../../terminal.ts";
+import { hasLeasedParent, leasedKeys, parentsOf, warnOfLeased } from "../leased-keys.ts";
 import { changeJson, describeChanges } from "./diff.ts";
 import { planRollback, type RollbackStep } from "./rollback-plan.ts";
 import { changesBetween, type NodeChange } from "./tree-changes.ts";
@@ -28,10 +29,13 @@ export async function rollBack(
   options: RollbackOptions,
 ): Promise<void> {
   const { terminal } = context;
-  const changes = await withTree(context, options, (tree) => changesTo(tree, revision, key), {
-    isLong: true,
-    isRead: true,
-  });
+  const { changes, leased } = await withTree(
+    context,
+    options,
+    (tree) => changesTo(tree, revision, trimKey(key)),
+    { isLong: true, isRead: true },
+  );
+  warnOfLeased(terminal, leased);
   const report = (text: string, writes: number, last: number | null): Promise<void> => {
     const json = { writes, revision: last, changes: changes.map(changeJson) };
     return print(terminal.stdout, options.output === "json" ? formatJson(json) : text);
@@ -55,9 +59,31 @@ export async function rollBack(
   );
 }
 
-async function changesTo(tree: KvClient, revision: number, key: string): Promise<NodeChange[]> {
-  const then = await readState(tree, trimKey(key), revision);
-  return changesBetween(await readState(tree, trimKey(key)), then);
+/**
+ * Leaves out the keys that belong to a lease, then or now. Restoring one would make it permanent, and
+ * deleting one would take a lock from its holder.
+ */
+async function changesTo(
+  tree: KvClient,
+  revision: number,
+  key: string,
+): Promise<{ readonly changes: NodeChange[]; readonly leased: string[] }> {
+  const then = await readState(tree, key, revision);
+  const now = await readState(tree, key);
+  const isAllLeased =
+    (await hasLeasedParent(tree, key, revision)) || (await hasLeasedParent(tree, key));
+  const [ended, live] = [leasedKeys(then.nodes), leasedKeys(now.nodes)];
+  const holders = new Set([...live].flatMap(parentsOf));
+  const isLeased = (change: NodeChange): boolean =>
+    isAllLeased ||
+    ended.has(change.key) ||
+    holders.has(change.key) ||
+    [change.key, ...parentsOf(change.key)].some((each) => live.has(each));
+  const all = changesBetween(now, then);
+  return {
+    changes: all.filter((change) => !isLeased(change)),
+    leased: all.filter(isLeased).map((change) => change.key),
+  };
 }
 
 async function execute(tree: KvClient, steps: readonly RollbackStep[]): Promise<number> {

@@ -1,10 +1,19 @@
 import type { KvClient, KvNode } from "@dt/kv";
+import { LastHeader } from "../last-header.ts";
 import { listPages } from "../list-pages.ts";
 
 /** A key and its descendants at one revision, in tree order. */
 export interface TreeState {
   readonly revision: number;
   readonly nodes: ReadonlyMap<string, KvNode>;
+}
+
+/** Returns the tree's revision. Needs read permission only on `key`. */
+export async function currentRevision(tree: KvClient, key: string): Promise<number> {
+  const last = new LastHeader();
+  await tree.get(key, last);
+  // Older nodes do not report their revision in the header.
+  return last.header?.revision ?? (await tree.count("")).revision;
 }
 
 /** `revision` defaults to the current revision. */
@@ -14,7 +23,7 @@ export async function readState(
   revision?: number,
 ): Promise<TreeState> {
   const nodes = new Map<string, KvNode>();
-  const at = revision ?? (await tree.count("")).revision;
+  const at = revision ?? (await currentRevision(tree, key));
   // Nothing has been written yet.
   const options = at === 0 ? {} : { revision: at };
   const node = await tree.get(key, options);

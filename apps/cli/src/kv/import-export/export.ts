@@ -1,16 +1,17 @@
 import { chmod, mkdir, rename, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { KvClient } from "@dt/kv";
+import type { KvClient, KvNode } from "@dt/kv";
 import { CliError, fileError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { startProgress, type Progress } from "../../progress.ts";
 import { print } from "../../terminal.ts";
-import { buildTree, type ListedNode } from "../../tree/build-tree.ts";
+import { buildTree } from "../../tree/build-tree.ts";
 import { leafOf } from "../../tree/leaf-text.ts";
 import { countLeaves, type Tree, type TreeProblem } from "../../tree/tree.ts";
 import { writeTree, type TreeFormat } from "../../tree/write-tree.ts";
+import { hasLeasedParent, leasedKeys, warnOfLeased } from "../leased-keys.ts";
 import { listPages } from "../list-pages.ts";
 import { trimKey } from "../trim-key.ts";
 
@@ -34,7 +35,7 @@ export async function exportTree(
   const { format = isJson ? "json" : "yaml" } = options;
   const prefix = trimKey(options.prefix);
   const problems: TreeProblem[] = [];
-  const { tree, isOneRevision } = await withTreeToRead(
+  const { tree, isOneRevision, leased } = await withTreeToRead(
     context,
     options,
     (store) =>
@@ -48,6 +49,7 @@ export async function exportTree(
     const subject = `${prefix === "" ? "the tree" : prefix} cannot be written as ${format}`;
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
+  warnOfLeased(terminal, leased);
   if (!isOneRevision) {
     await print(
       terminal.stderr,
@@ -66,6 +68,8 @@ export async function exportTree(
 
 interface ReadTree {
   readonly tree: Tree;
+  /** The keys that were left out because they belong to a lease. */
+  readonly leased: readonly string[];
   /** False if, in every attempt, the first page's revision was compacted before the last page was read. */
   readonly isOneRevision: boolean;
 }
@@ -81,16 +85,27 @@ export async function readStore(
   if (root === null) {
     throw new CliError({ code: "DT_CLI_NOT_FOUND", key: prefix });
   }
+  if (root.lease !== undefined || (await hasLeasedParent(store, prefix))) {
+    problems.push({
+      path: prefix,
+      message: "the key belongs to a lease, and a document cannot hold leases",
+    });
+    return { tree: null, leased: [], isOneRevision: true };
+  }
   if (root.kind === "value") {
-    return { tree: leafOf(root.value), isOneRevision: true };
+    return { tree: leafOf(root.value), leased: [], isOneRevision: true };
   }
   for (let attempt = 1; ; attempt++) {
     const { nodes, isOneRevision } = await listAll(store, prefix, start);
-    if (nodes.length === 0 && (await store.get(prefix)) === null) {
+    if (nodes.size === 0 && (await store.get(prefix)) === null) {
       throw new CliError({ code: "DT_CLI_NOT_FOUND", key: prefix });
     }
     if (isOneRevision || attempt === ATTEMPTS) {
-      return { tree: buildTree(nodes, prefix, problems), isOneRevision };
+      const leased = leasedKeys(nodes);
+      const permanent = [...nodes]
+        .filter(([key]) => !leased.has(key))
+        .map(([key, node]) => ({ key, value: node.kind === "value" ? node.value : null }));
+      return { tree: buildTree(permanent, prefix, problems), leased: [...leased], isOneRevision };
     }
   }
 }
@@ -99,17 +114,17 @@ async function listAll(
   store: KvClient,
   prefix: string,
   start: (total: number) => Progress,
-): Promise<{ readonly nodes: ListedNode[]; readonly isOneRevision: boolean }> {
+): Promise<{ readonly nodes: Map<string, KvNode>; readonly isOneRevision: boolean }> {
   const { count } = await store.count(prefix, { recursive: true });
   const progress = start(count);
-  const nodes: ListedNode[] = [];
+  const nodes = new Map<string, KvNode>();
   const revisions = new Set<number>();
   try {
     const pages = listPages((options) => store.list(prefix, options), { recursive: true });
     for await (const { entries, revision } of pages) {
       revisions.add(revision);
       for (const { key, node } of entries) {
-        nodes.push({ key, value: node.kind === "value" ? node.value : null });
+        nodes.set(key, node);
       }
       progress.advance(entries.length);
     }

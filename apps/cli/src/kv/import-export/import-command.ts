@@ -7,14 +7,13 @@ import { CliExit } from "../../exit-code.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { startProgress } from "../../progress.ts";
 import { print } from "../../terminal.ts";
-import type { StoredNode } from "../../tree/flatten-tree.ts";
+import { readNodes, type SourceOptions } from "../../tree/read-documents.ts";
+import { warnOfLeased } from "../leased-keys.ts";
 import { describePlan, planJson } from "./import-diff.ts";
-import { planImport, readHeld, type ImportPlan } from "./import-plan.ts";
-import { readSource, type ImportSource, type SourceOptions } from "./import-source.ts";
+import { planImport, type ImportPlan } from "./import-plan.ts";
 import { storeNodes, type RejectedKey } from "./import.ts";
 import { confirmRemoval, removeKeys } from "./prune.ts";
 import { trimKey } from "../trim-key.ts";
-import { readInput } from "../../input.ts";
 
 export interface ImportOptions extends ConnectOptions, SourceOptions {
   readonly prefix: string;
@@ -31,32 +30,31 @@ export async function importTree(
 ): Promise<void> {
   const { terminal } = context;
   const prefix = trimKey(options.prefix);
-  const source = readSource(file, await readInput(terminal, file), prefix, options);
-  const hints = terminal.stderr.isTTY === true ? source.hints : [];
-  for (const note of [...source.notes, ...hints]) {
-    await print(terminal.stderr, `dt: ${file}: ${note}\n`);
-  }
-  if (source.isEmpty) {
+  const nodes = await readNodes(terminal, file, prefix, `${file} cannot be stored`, options);
+  if (nodes === null) {
     await storeNothing(context, file, options);
     return;
   }
-  const plan =
-    options.dryRun || options.prune
-      ? await withTreeToRead(
-          context,
-          options,
-          async (store) => planImport(source.nodes, await readHeld(store, prefix)),
-          { isLong: true },
-        )
-      : null;
-  if (plan !== null && options.dryRun) {
+  const plan = await withTreeToRead(
+    context,
+    options,
+    (store) => planImport(store, nodes, prefix, options.prune),
+    { isLong: true },
+  );
+  warnOfLeased(terminal, plan.leased);
+  if (options.dryRun) {
     await showPlan(context, plan, options);
     return;
   }
-  if (plan !== null) {
+  if (plan.mixed.length > 0) {
+    const message = "the document has a list in place of this key's map; --prune replaces the map";
+    const problems = plan.mixed.map((path) => ({ path, message }));
+    throw new CliError({ code: "DT_CLI_TREE", subject: `${file} cannot be stored`, problems });
+  }
+  if (options.prune) {
     await confirmRemoval(terminal, plan, prefix, options.yes);
   }
-  await execute(context, source, plan, options);
+  await execute(context, plan, options);
 }
 
 /** An empty file is more likely an accident than a request to delete everything. */
@@ -80,15 +78,12 @@ async function showPlan(
   { output, prune: prunes }: ImportOptions,
 ): Promise<void> {
   const { stdout, stderr } = context.terminal;
-  await print(
-    stdout,
-    output === "json" ? formatJson(planJson(plan, prunes)) : describePlan(plan, prunes),
-  );
-  if (plan.inTheWay.length > 0 && !prunes) {
-    const [first = ""] = plan.inTheWay;
+  await print(stdout, output === "json" ? formatJson(planJson(plan)) : describePlan(plan, prunes));
+  if (plan.conflicts.length > 0) {
+    const [first = ""] = plan.conflicts;
     await print(
       stderr,
-      `dt: ${plan.inTheWay.length} stored keys conflict with the document, such as ${first}: --prune removes them\n`,
+      `dt: ${plan.conflicts.length} stored keys conflict with the document, such as ${first}: --prune removes them\n`,
     );
     context.exitCode = CliExit.failed;
   }
@@ -96,12 +91,12 @@ async function showPlan(
 
 async function execute(
   context: CliContext,
-  { nodes }: ImportSource,
-  plan: ImportPlan | null,
+  plan: ImportPlan,
   options: ImportOptions,
 ): Promise<void> {
   const { terminal } = context;
-  const total = nodes.length + (plan === null ? 0 : plan.inTheWay.length + plan.leftOver.length);
+  const { nodes } = plan;
+  const total = nodes.length + plan.inTheWay.length + plan.leftOver.length;
   const stop = new StopSignal();
   const progress = startProgress(terminal.stderr, "import", total);
   let rejected: RejectedKey[];
@@ -109,10 +104,7 @@ async function execute(
     rejected = await withTree(
       context,
       options,
-      (store) =>
-        plan === null
-          ? storeNodes(store, nodes, progress, stop.signal)
-          : replace(store, nodes, plan, progress, stop.signal),
+      (store) => replace(store, plan, progress, stop.signal),
       { isLong: true },
     );
   } finally {
@@ -123,19 +115,19 @@ async function execute(
   if (rejected.length > 0) {
     throw new CliError({ code: "DT_CLI_IMPORT", stored, refused: rejected });
   }
-  const removed = plan?.missing.length ?? 0;
-  const text = `${stored} leaves stored${plan === null ? "" : `, ${removed} keys removed`}\n`;
+  const removed = plan.missing.length;
+  const text = `${stored} leaves stored${options.prune || removed > 0 ? `, ${removed} keys removed` : ""}\n`;
   await print(terminal.stdout, options.output === "json" ? formatJson({ stored, removed }) : text);
 }
 
 /** Stores the document's keys before it deletes the other keys. Only conflicting keys are deleted first. */
 async function replace(
   store: KvClient,
-  nodes: readonly StoredNode[],
   plan: ImportPlan,
   progress: ReturnType<typeof startProgress>,
   stop: AbortSignal,
 ): Promise<RejectedKey[]> {
+  const { nodes } = plan;
   await removeKeys(store, plan.inTheWay, progress, { stop, stored: 0, total: nodes.length });
   const rejected = await storeNodes(store, nodes, progress, stop);
   const stored = nodes.length - rejected.length;

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Change, ImportPlan } from "./import-plan.ts";
-import { keyName, printable } from "../node-text.ts";
+import { printable } from "../../terminal.ts";
+import { keyName } from "../node-text.ts";
 import { valueJson } from "../value-json.ts";
 
 const SHOWN_CHARACTERS = 100;
@@ -9,21 +10,20 @@ const CONTEXT_CHARACTERS = 20;
 
 /** Describes an import: one line for each added or removed value, and the totals. */
 export function describePlan(plan: ImportPlan, prunes: boolean): string {
-  const { changes, missing, unchanged } = plan;
-  const removed = prunes ? missing : [];
+  const { changes, missing: removed, unchanged } = plan;
   const lines = [...changes.flatMap(describeChange), ...removed.map(describeRemoval)];
   const changed = changes.filter(({ before }) => before !== null).length;
   const counts = [
     `${changes.length - changed} to add`,
     `${changed} to change`,
-    ...(prunes ? [`${removed.length} to remove`] : []),
+    ...(prunes || removed.length > 0 ? [`${removed.length} to remove`] : []),
     `${unchanged} unchanged`,
   ];
   return `${lines.map((line) => `${line}\n`).join("")}${counts.join(", ")}; nothing was stored\n`;
 }
 
 /** The JSON form of `describePlan`. */
-export function planJson({ changes, missing, unchanged }: ImportPlan, prunes: boolean): object {
+export function planJson({ changes, missing, unchanged }: ImportPlan): object {
   const written = changes.map(({ key, before, after }) => ({
     key,
     // A conflicting key is not in the document, so it is listed as a separate removal.
@@ -35,7 +35,7 @@ export function planJson({ changes, missing, unchanged }: ImportPlan, prunes: bo
     before: valueJson(before),
     after: null,
   }));
-  return { changes: prunes ? [...written, ...removed] : written, unchanged };
+  return { changes: [...written, ...removed], unchanged };
 }
 
 /** Formats one line for a new key, and two for a changed one. */

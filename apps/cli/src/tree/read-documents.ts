@@ -1,0 +1,105 @@
+import { readdir, stat } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { CliError, fileError } from "../cli-error.ts";
+import { readInput } from "../input.ts";
+import { printable, warn, type Terminal } from "../terminal.ts";
+import { flattenTree, type StoredNode } from "./flatten-tree.ts";
+import { overlay } from "./overlay.ts";
+import { readTree } from "./read-tree.ts";
+import { startReading } from "./reading.ts";
+import {
+  formatOfFile,
+  isSettingsFile,
+  SOURCE_FORMATS,
+  type SourceFormat,
+} from "./source-format.ts";
+import type { Tree, TreeProblem } from "./tree.ts";
+
+export interface SourceOptions {
+  /** The format of every file. Default: inferred from each file's name, or else YAML. */
+  readonly format?: SourceFormat;
+  readonly keySeparator?: string;
+}
+
+const SPREADSHEET = /\.(?:csv|tsv|xlsx?|ods)$/iu;
+
+/**
+ * Reads a file, stdin for `-`, or the settings files under a directory, of which later ones in name order win.
+ * Returns the nodes to store below `prefix`, or null if there is no document. Prints warnings. Throws DT_CLI_TREE
+ * with `subject` and all problems.
+ */
+export async function readNodes(
+  terminal: Terminal,
+  path: string,
+  prefix: string,
+  subject: string,
+  options: SourceOptions,
+): Promise<StoredNode[] | null> {
+  const note = (text: string): void => warn(terminal.stderr, `dt: ${printable(text)}\n`);
+  const skipped: string[] = [];
+  const files = path === "-" ? [path] : await listFiles(terminal.cwd, path, skipped);
+  if (skipped.length > 0) {
+    note(`skipped, because the names are not those of settings files: ${skipped.join(", ")}`);
+  }
+  const problems: TreeProblem[] = [];
+  const replaced: string[] = [];
+  let joined: Tree | undefined;
+  for (const file of files) {
+    const reading = startReading([], options);
+    const format = options.format ?? formatOfFile(file);
+    const tree = readTree(await readInput(terminal, file), format ?? "yaml", reading);
+    if (format === null && reading.problems.length > 0) {
+      reading.problems.unshift({ path: "", message: adviceFor(file) });
+    }
+    for (const problem of reading.problems) {
+      problems.push(file === path ? problem : { ...problem, path: join(file, problem.path) });
+    }
+    reading.notes.forEach((text) => note(`${file}: ${text}`));
+    if (tree !== undefined) {
+      const onReplaced = (key: string): number => replaced.push(`${key} (${file})`);
+      joined = joined === undefined ? tree : overlay(joined, tree, onReplaced);
+    }
+  }
+  const nodes =
+    joined === undefined || problems.length > 0 ? null : flattenTree(joined, prefix, problems);
+  if (problems.length > 0) {
+    throw new CliError({ code: "DT_CLI_TREE", subject, problems });
+  }
+  if (replaced.length > 0) {
+    note(`several documents define these keys, and the last one wins: ${replaced.join(", ")}`);
+  }
+  return nodes;
+}
+
+function adviceFor(file: string): string {
+  return SPREADSHEET.test(file)
+    ? "spreadsheets are not supported: save the file as YAML, JSON, TOML or .properties"
+    : `the input was read as YAML; for another format, pass --format ${SOURCE_FORMATS.slice(1).join("|")}`;
+}
+
+/** Lists the path itself or the settings files under it. Adds other files to `skipped`, unless they are hidden and unrelated. */
+async function listFiles(cwd: string, path: string, skipped: string[]): Promise<string[]> {
+  const isDirectory = async (name: string): Promise<boolean> =>
+    (await stat(resolve(cwd, name))).isDirectory();
+  try {
+    if (!(await isDirectory(path))) {
+      return [path];
+    }
+    const files: string[] = [];
+    for (const entry of (await readdir(resolve(cwd, path))).toSorted()) {
+      const name = join(path, entry);
+      const isHidden = entry.startsWith(".");
+      if (isHidden && formatOfFile(entry) === null) {
+        continue;
+      }
+      if (await isDirectory(name)) {
+        files.push(...(isHidden ? [] : await listFiles(cwd, name, skipped)));
+      } else {
+        (isSettingsFile(entry) ? files : skipped).push(name);
+      }
+    }
+    return files;
+  } catch (error) {
+    throw error instanceof CliError ? error : fileError(path, error);
+  }
+}
