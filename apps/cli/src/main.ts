@@ -4,7 +4,7 @@ import { CliContext } from "./cli-context.ts";
 import { CliExit } from "./exit-code.ts";
 import { describeFailure } from "./failure.ts";
 import { createProgram } from "./program.ts";
-import { processTerminal, type Terminal } from "./terminal.ts";
+import { processTerminal, warn, type Terminal } from "./terminal.ts";
 
 /** Runs the command that `argv` names and resolves to the exit status. */
 export async function main(
@@ -16,7 +16,7 @@ export async function main(
     const program = await createProgram(argv, context);
     await program.parseAsync([...argv], { from: "user" });
     if (context.exitCode !== CliExit.ok && context.advice !== null) {
-      terminal.stderr.write(`  ${context.advice}\n`);
+      warn(terminal.stderr, `  ${context.advice}\n`);
     }
     return context.exitCode;
   } catch (error) {
@@ -28,9 +28,9 @@ export async function main(
       return CliExit.ok;
     }
     const { exitCode, text } = describeFailure(error, context.advice);
-    terminal.stderr.write(`dt: ${text}\n`);
+    warn(terminal.stderr, `dt: ${text}\n`);
     if (terminal.env["DT_DEBUG"] && error instanceof Error) {
-      terminal.stderr.write(`${traceOf(error)}\n`);
+      warn(terminal.stderr, `${traceOf(error)}\n`);
     }
     return exitCode;
   }

@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { CliError, usageError } from "./cli-error.ts";
-import type { Terminal } from "./terminal.ts";
+import { printableLines, warn, type Terminal } from "./terminal.ts";
 
 /** Whether the user can be prompted: both stdin and stderr are terminals. */
 export function canAsk({ stdin, stderr }: Terminal): boolean {
@@ -55,9 +55,9 @@ async function converse(
   const replies: string[] = [];
   try {
     for (const question of questions) {
-      const reply = lines.question(isShown ? question : "");
+      const reply = lines.question(isShown ? printableLines(question) : "");
       if (!isShown) {
-        stderr.write(question);
+        warn(stderr, question);
       }
       replies.push(await Promise.race([ended, reply, interrupted]));
       if (!isShown) {

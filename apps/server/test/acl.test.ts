@@ -339,8 +339,27 @@ describe("a user", () => {
       const list = { op: "list", range: { from: "app/db/a", to: "app/dc" } };
       expect(await txnOverHttp("alice", list, node)).toBe(403);
       // Revoking the lease would delete a key that alice may not write.
-      expect((await http("alice", "DELETE", `/v1/leases/${lease}`, node)).status).toBe(403);
+      const { status, body } = await http("alice", "DELETE", `/v1/leases/${lease}`, node);
+      expect([status, body.includes("hidden")]).toEqual([403, false]);
     }
+  });
+
+  it("sees only the leases of readable keys", async () => {
+    const foreign = await root.leases.grant(60_000);
+    const shared = await root.leases.grant(60_000);
+    const empty = await root.leases.grant(60_000);
+    await root.put("unlisted/a", "", { lease: foreign });
+    await root.put("unlisted/b", "", { lease: shared });
+    await root.put("public/leased", "", { lease: shared });
+    expect(await alice.leases.list()).toMatchObject([{ id: shared, keys: [] }]);
+    expect(await alice.leases.list([foreign, shared, empty])).toMatchObject([
+      { id: shared, keys: ["public/leased"] },
+      { id: empty, keys: [] },
+    ]);
+    expect((await root.leases.list()).map(({ id }) => id)).toEqual(
+      expect.arrayContaining([foreign, shared, empty]),
+    );
+    expect(JSON.stringify(logged)).not.toContain("unlisted");
   });
 });
 

@@ -46,6 +46,23 @@ function clientOf(username: string, password: string = username): Etcd3 {
   return client;
 }
 
+test("a user sees only the leases of readable keys", async () => {
+  const [root, alice] = [clientOf("root"), clientOf("alice")];
+  const leaseFor = async (key: string): Promise<string> => {
+    const { ID } = await root.leaseClient.leaseGrant({ TTL: 60 });
+    await root.put(key).value("").lease(ID);
+    return ID;
+  };
+  const [foreign, own] = [await leaseFor("/hidden"), await leaseFor("/public/leased")];
+  expect((await alice.leaseClient.leaseLeases()).leases).toEqual([{ ID: own }]);
+  expect((await root.leaseClient.leaseLeases()).leases).toHaveLength(2);
+  expect(await alice.leaseClient.leaseTimeToLive({ ID: own })).toMatchObject({ grantedTTL: "60" });
+  await expect(alice.leaseClient.leaseTimeToLive({ ID: foreign })).rejects.toThrow(
+    "permission denied",
+  );
+  await Promise.all([foreign, own].map((ID) => root.leaseClient.leaseRevoke({ ID })));
+});
+
 test("the npm package etcd3 logs in and is limited to its user's permissions", async () => {
   const alice = clientOf("alice");
   await alice.put("/app/size").value("9");

@@ -63,6 +63,8 @@ export interface EtcdAccess {
    * with it. Called only once the store exists.
    */
   allows(caller: EtcdCaller, right: EtcdPermission, key: string, isPrefix: boolean): boolean;
+  /** Whether the caller may read `key`, without logging a denial. Filters the list of leases. Default: `allows`. */
+  shows?(caller: EtcdCaller, key: string): boolean;
   readonly roles: EtcdRoles;
   /** Call these listeners when permissions change. */
   readonly onChange: Set<() => void>;

@@ -1,9 +1,9 @@
 import { nameCall } from "../failure.ts";
-import type { Terminal } from "../terminal.ts";
+import { warn, type Terminal } from "../terminal.ts";
 
 /** The `onError` of a command that runs until it is stopped. */
 export function reportRetries(stderr: Terminal["stderr"]): (error: unknown) => void {
-  return (error) => void stderr.write(`${nameCall(error).message}; retrying\n`);
+  return (error) => warn(stderr, `${nameCall(error).message}; retrying\n`);
 }
 
 /** The `onError` of a command that terminates: it fails instead of waiting for the cluster. */

@@ -9,7 +9,7 @@ import { CliError } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { isCallError } from "../failure.ts";
-import { print } from "../terminal.ts";
+import { print, warn } from "../terminal.ts";
 
 /** Linux limits a variable, with its name, to 128 KiB. */
 const MAX_VARIABLE_BYTES = 131_000;
@@ -51,7 +51,7 @@ export async function work(
             // The message itself has not failed. It stays in the queue for other workers.
             throw error;
           }
-          stderr.write(`${String(error)}\n`);
+          warn(stderr, `${String(error)}\n`);
         },
       });
       // The worker would retry forever, and at the start a wrong address is more likely than an outage.

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { settled } from "@dt/codec/internal";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
 import { errorCode, CONFIG_GROUP_ID, MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
@@ -6,7 +7,7 @@ import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 import { formatJson } from "../output.ts";
-import { print } from "../terminal.ts";
+import { print, printableLines } from "../terminal.ts";
 import { parseMetrics } from "./parse-metrics.ts";
 import { compare, type NodeScrape } from "./sample.ts";
 import { formatSample } from "./view.ts";
@@ -55,8 +56,9 @@ async function showLoad(context: CliContext, options: TopOptions): Promise<void>
           await print(stdout, output === "json" ? formatJson(sample) : formatSample(sample));
           return;
         }
-        const lines = formatSample(sample).replaceAll("\n", `${CLEAR_LINE}\n`);
-        await print(stdout, `${HOME}${lines}${CLEAR}`);
+        const lines = printableLines(formatSample(sample)).replaceAll("\n", `${CLEAR_LINE}\n`);
+        // `print` would escape the cursor movements.
+        await settled((done) => stdout.write(`${HOME}${lines}${CLEAR}`, done));
         before = after;
         // Without a leader, continue with the known nodes.
         nodes = await findNodes(raft, RESPONSE_TIMEOUT_MS).catch(() => nodes);

@@ -52,6 +52,11 @@ export class EtcdLogins implements EtcdAccess {
     return this.#tokens.find(token);
   }
 
+  shows({ identity }: Caller, key: string): boolean {
+    const { guard } = this.#access;
+    return !guard.isOn || guard.permits(identity, "read", this.#groupId(), key, false);
+  }
+
   allows(caller: Caller, right: EtcdRight, key: string, isPrefix: boolean): boolean {
     const { guard } = this.#access;
     if (right === "admin") {

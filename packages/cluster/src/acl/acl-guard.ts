@@ -68,14 +68,29 @@ export class AclGuard implements KvGuard {
     key: string,
     isPrefix: boolean,
   ): boolean {
-    const principal = this.#principalOf(identity);
-    // Keys of a flat store may start with a slash. Prefixes never do.
-    const path = key.startsWith("/") ? key.slice(1) : key;
-    if (principal === null || principal.find(right, groupId, path, isPrefix) !== null) {
+    if (this.permits(identity, right, groupId, key, isPrefix)) {
       return true;
     }
     this.#denials.note({ user: nameOf(identity), right, key, groupId, address });
     return false;
+  }
+
+  shows(request: IncomingRequest, key: string): boolean {
+    return this.permits(request.connection.peer.identity, "read", request.groupId, key, false);
+  }
+
+  /** Like `allowsCaller`, but logs nothing. */
+  permits(
+    identity: AuthIdentity,
+    right: Permission,
+    groupId: number,
+    key: string,
+    isPrefix: boolean,
+  ): boolean {
+    const principal = this.#principalOf(identity);
+    // Keys of a flat store may start with a slash. Prefixes never do.
+    const path = key.startsWith("/") ? key.slice(1) : key;
+    return principal === null || principal.find(right, groupId, path, isPrefix) !== null;
   }
 
   /** Must be called after the ACL changes, so that long-running requests such as watches are checked again. */

@@ -1,13 +1,15 @@
-import type { KvRight } from "@dt/kv";
+import type { KvRight, LeaseInfo } from "@dt/kv";
 import { pace } from "@dt/rpc/internal";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
-import { callerOf, mustAllow, type EtcdOrigin } from "./auth.ts";
+import { callerOf, denied, mustAllow, type EtcdOrigin } from "./auth.ts";
 import { toBytes, type EtcdStore } from "./store.ts";
 
 /** The number of keys whose permissions are checked in one step. */
 const CHECKED_KEYS = 2000;
+/** The number of leases whose keys are read in one call. */
+const LISTED_LEASES = 256;
 
 interface LeaseRequest {
   readonly ID?: string;
@@ -64,6 +66,8 @@ export async function timeToLive(
   }
   if (wantsKeys) {
     await mustAllowKeys(store, origin, "read", lease.keys);
+  } else if (lease.keys.length > 0 && (await visibleTo(store, origin, [lease])).length === 0) {
+    throw denied();
   }
   const head = {
     header: store.header(),
@@ -75,13 +79,49 @@ export async function timeToLive(
   return withList(head, { field: "keys", items, sizeOf: (key) => key.length, convert: toBytes });
 }
 
-export async function leases(store: EtcdStore): Promise<EtcdResponse> {
+export async function leases(
+  store: EtcdStore,
+  _request: object,
+  origin: EtcdOrigin,
+): Promise<EtcdResponse> {
   const client = await store.client();
-  const all = await client.leases.list();
+  const all = await visibleTo(store, origin, await client.leases.list());
   return withList(
     { header: store.header() },
     { field: "leases", items: all, sizeOf: () => 0, convert: ({ id }) => ({ ID: String(id) }) },
   );
+}
+
+/** Returns the leases that have a key which the caller may read. A caller that may read all keys sees all leases. */
+async function visibleTo(
+  store: EtcdStore,
+  origin: EtcdOrigin,
+  all: readonly LeaseInfo[],
+): Promise<readonly LeaseInfo[]> {
+  const { access } = store.host;
+  if (!access.isOn) {
+    return all;
+  }
+  const caller = await callerOf(store, origin);
+  const shows = (key: string): boolean => {
+    const text = toBytes(key).toString();
+    return access.shows?.(caller, text) ?? access.allows(caller, "read", text, false);
+  };
+  if (shows("")) {
+    return all;
+  }
+  const client = await store.client();
+  const visible: LeaseInfo[] = [];
+  for (let at = 0; at < all.length; at += LISTED_LEASES) {
+    const ids = all.slice(at, at + LISTED_LEASES).map(({ id }) => id);
+    for (const lease of await client.leases.list(ids)) {
+      await pace(2 * lease.keys.length);
+      if (lease.keys.some(shows)) {
+        visible.push(lease);
+      }
+    }
+  }
+  return visible;
 }
 
 async function mustAllowKeys(

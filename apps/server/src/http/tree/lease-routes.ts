@@ -5,9 +5,6 @@ import { jsonResponse, type HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import type { OwnOptions } from "./response-header.ts";
 
-/** Throws DT_KV_DENIED for a key that the caller may not write. */
-type CheckWrite = (key: string) => void;
-
 /** Grants a lease. The cluster validates `ttlMs`, and rejects an invalid one with its own code. */
 export async function grantLease(
   tree: KvClient,
@@ -41,11 +38,17 @@ export async function revokeLease(
   tree: KvClient,
   query: Query,
   own: OwnOptions,
-  checkWrite: CheckWrite,
+  mayWrite: (key: string) => boolean,
 ): Promise<HttpResponse> {
   const id = leaseIn(query);
   for (const { keys } of await tree.leases.list([id], own)) {
-    keys.forEach(checkWrite);
+    if (!keys.every(mayWrite)) {
+      // The caller did not name the key, and may not be allowed to learn it.
+      throw new KvError({
+        code: "DT_KV_DENIED",
+        reason: "permission denied for a key of this lease",
+      });
+    }
   }
   const revision = await tree.leases.revoke(id, own);
   return jsonResponse(200, { lease: String(id), revision });

@@ -171,7 +171,7 @@ export class TreeRoutes {
   async #revoke(query: Query, { caller, acl }: Admitted): Promise<HttpResponse> {
     await acl.renew();
     return withHeader(query, (own) =>
-      revokeLease(this.#client.tree, query, own, (key) => acl.check(caller, "write", key)),
+      revokeLease(this.#client.tree, query, own, (key) => acl.allows(caller, "write", key, false)),
     );
   }
 

@@ -77,6 +77,11 @@ export class KvLock implements AsyncDisposable {
     return this.#lost.signal;
   }
 
+  /** The lock's lease is valid at least until this time, by `performance.now()`. Each renewal advances it. */
+  get aliveUntilMs(): number {
+    return this.#grant.lease.aliveUntilMs;
+  }
+
   /** A transaction comparison that succeeds only while this client holds the lock. */
   get guard(): TxnCompare {
     return { key: this.key, createRevision: this.token };
