@@ -1,8 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { KvClient, openSettings, type SettingsSchema } from "@dt/kv";
-import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID, startCluster, type Cluster } from "@dt/server";
+import { connectSettings, type SettingsSchema } from "@dt/kv";
+import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
@@ -34,26 +33,23 @@ async function startApplication(
   zone: string,
   namespace = "web",
 ): Promise<{ readonly port: () => unknown }> {
-  const endpoints = cluster.endpoints.split(",").map((address) => {
-    const [host = "", port] = address.split(":");
-    return { host, port: Number(port) };
-  });
-  const raft = new RaftClient({ endpoints });
-  const schema: SettingsSchema<{ readonly port?: unknown }> = {
-    "~standard": { version: 1, vendor: "test", validate: (value) => ({ value: value as object }) },
+  const validate = (value: unknown) => {
+    const settings = value as { readonly port?: unknown };
+    return typeof settings.port === "string"
+      ? { issues: [{ path: ["port"], message: `${settings.port} is not a number` }] }
+      : { value: settings };
   };
-  const settings = await openSettings(new KvClient(raft, { groupId: KV_GROUP_ID }), {
+  const schema: SettingsSchema<{ readonly port?: unknown }> = {
+    "~standard": { version: 1, vendor: "test", validate },
+  };
+  const settings = await connectSettings(cluster.endpoints, {
     schema,
     namespace,
-    releases: true,
     instance: { id: `web-${zone}`, addresses: ["10.0.0.7"], labels: { zone } },
     timeoutMs: 60_000,
     onProblem: () => undefined,
   });
-  onTestFinished(async () => {
-    settings.close();
-    await raft.close();
-  });
+  onTestFinished(() => settings.close());
   await vi.waitFor(async () => expect(await out("who", namespace)).toContain(`web-${zone}`), WAIT);
   return { port: () => settings.current.port };
 }
@@ -208,6 +204,154 @@ it("widens a canary without dropping instances, and does not guess a release", a
     ]);
   }
   expect(await out("canary", "wide")).toBe("1 for all\n");
+});
+
+it("masks secret values in all output until they are revealed", async () => {
+  await startApplication("eu", "vault");
+  await out("draft", "vault", "db/password=hunter1", "db2=open");
+  await out("publish", "vault");
+  expect(await out("secret", "vault", "db", "port")).toBe("db\nport\n");
+  const masked = "- db/password: ******\n+ db/password: ******\n+ port: ******\n";
+  expect(await out("draft", "vault", "db/password=hunter2", "port=hunter3")).toBe(masked);
+  for (const line of [
+    "diff vault",
+    "get vault --release draft",
+    "publish vault --dry-run",
+    "publish vault --wait",
+    "who vault",
+    "diff vault 1 2",
+    "promote vault vault-copy",
+    "get vault-copy",
+    "rollback vault --dry-run",
+    "canary vault 1 --percent 50 --dry-run",
+  ]) {
+    for (const format of ["table", "json"]) {
+      const { stdout, stderr } = await config(...line.split(" "), "-o", format);
+      expect(`${line}: ${stdout}${stderr}`).not.toContain("hunter");
+      expect(stdout).not.toBe("");
+    }
+  }
+  expect(await out("get", "vault")).toBe("db/password: ******\ndb2: open\nport: ******\n");
+  expect(await config("get", "vault", "db/password")).toMatchObject({ code: 2, stdout: "" });
+  expect(await out("get", "vault", "db/password", "--reveal")).toBe("hunter2");
+  expect(await out("diff", "vault", "1", "2", "--reveal")).toContain("- db/password: hunter1\n");
+  expect(await out("secret", "vault", "db", "--remove")).toBe("port\n");
+  expect(await out("get", "vault", "db")).toBe("db/password: hunter2\n");
+});
+
+it("rejects a release that violates the schema, in every command", async () => {
+  for (const port of ["many", "1"]) {
+    await out("draft", "typed", `port=${port}`);
+    await out("publish", "typed");
+  }
+  writeFileSync(
+    join(directory, "schema.json"),
+    '{ "properties": { "port": { "type": "integer" } } }',
+  );
+  expect(await out("schema", "typed", "schema.json")).toBe("set the schema\n");
+  expect(JSON.parse(await out("schema", "typed"))).toHaveProperty("properties.port");
+  await out("draft", "typed", "port=some");
+  for (const line of [
+    "publish typed",
+    "publish typed --dry-run",
+    "publish typed --percent 1",
+    "rollback typed",
+    "canary typed 1 --percent 1",
+    "promote typed typed --release 1",
+  ]) {
+    const { code, stderr } = await config(...line.split(" "));
+    const message = expect.stringMatching(
+      /DT_KV_RELEASE_INVALID: release \d: port: must be integer/u,
+    );
+    expect([line, code, stderr]).toEqual([line, 1, message]);
+  }
+  expect(await out("canary", "typed")).toBe("2 for all\n");
+  await out("schema", "typed", "--remove");
+  expect(await out("publish", "typed")).toContain("published release 3");
+});
+
+it("waits until the instances run a release, and fails with their reasons", async () => {
+  const [eu, us] = await Promise.all([
+    startApplication("eu", "slow"),
+    startApplication("us", "slow"),
+  ]);
+  await out("draft", "slow", "port=1");
+  expect((await config("publish", "slow", "--wait")).stderr).toContain(
+    "2 instances run the release",
+  );
+  expect([eu.port(), us.port()]).toEqual([1, 1]);
+
+  await out("draft", "slow", "port=many");
+  for (const stdout of ["published release 2", "nothing to publish"]) {
+    expect(await config("publish", "slow", "--wait", "--label", "zone=eu")).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining(stdout),
+      stderr: expect.stringContaining(
+        "web-eu rejected release 2: DT_KV_SETTINGS_INVALID: port: many is not a number",
+      ),
+    });
+  }
+  // The problem with release 2 must not count against release 3.
+  await out("draft", "slow", "port=3");
+  await out("publish", "slow", "--wait");
+  expect([eu.port(), us.port()]).toEqual([3, 3]);
+
+  await out("draft", "slow", "port=4");
+  expect(await config("publish", "slow", "--wait", "--label", "zone=none")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("DT_CLI_ROLLOUT: no instance runs the release"),
+  });
+  const stuck = {
+    format: 1,
+    id: "stuck",
+    addresses: [],
+    labels: {},
+    release: 1,
+    problem: null,
+    timeMs: 1,
+  };
+  await dt([
+    "kv",
+    "put",
+    "config/slow/instances/stuck",
+    JSON.stringify(stuck),
+    "--endpoints",
+    cluster.endpoints,
+  ]);
+  expect(await config("rollback", "slow", "--wait-timeout", "1ms")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("stuck still runs release 1"),
+  });
+});
+
+it("promotes, lists and deletes namespaces", async () => {
+  await out("draft", "env/test", "db/host=test", "pool=20");
+  await out("publish", "env/test");
+  await out("draft", "env/test", "pool=99");
+  await out("publish", "env/test", "--percent", "5");
+  await out("draft", "env", "db/host=prod", "old=1", "pool=10");
+  await out("publish", "env");
+  await out("draft", "env", "later=1");
+  expect(await config("promote", "env/test", "env", "--keep", "bd")).toMatchObject({ code: 2 });
+  expect(await out("promote", "env/test", "env", "--keep", "db")).toBe(
+    "- old: 1\n- pool: 10\n+ pool: 20\npublished release 2 for all instances\n",
+  );
+  expect(await out("get", "env")).toBe("db/host: prod\npool: 20\n");
+  expect(await out("history", "env")).toContain("promoted from env/test, release 1");
+  expect((await out("list", "env")).split("\n").slice(1, -1)).toEqual([
+    expect.stringMatching(/^env +2 for all +1 /u),
+    expect.stringMatching(/^env\/test +2 for 5 %, 1 for all others +0 /u),
+  ]);
+
+  expect(await config("delete", "env")).toMatchObject({ code: 2 });
+  expect(await out("delete", "env", "--yes")).toBe("deleted env\n");
+  expect(JSON.parse(await out("list", "env", "-o", "json"))).toMatchObject([
+    { namespace: "env/test" },
+  ]);
+  for (const line of ["get env", "get env/test none", "delete env --yes", "promote env env/test"]) {
+    expect([line, (await config(...line.split(" "))).code]).toEqual([line, 3]);
+  }
+  expect((await config("who", "env")).stderr).toContain("warning: env has no release");
 });
 
 it("prints JSON", async () => {

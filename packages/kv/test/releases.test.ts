@@ -9,6 +9,7 @@ import {
   listNamespaces,
   openSettings,
   Releases,
+  toDocument,
   type DraftEdit,
   type Instance,
   type Settings,
@@ -235,6 +236,122 @@ it("a preview shows what each audience gets, and which instances move", async ()
       { from: 2, to: 1, changes: [{ ...payments, after: undefined }], instances: ["eu"] },
     ],
   });
+});
+
+describe("a schema", () => {
+  const note = { author: "ann" };
+  const schema = {
+    properties: { port: { type: "integer" }, pin: { type: "string" } },
+    required: ["port"],
+    additionalProperties: false,
+  };
+
+  it("rejects violating releases on every path", async () => {
+    const releases = new Releases(kv, "schema");
+    await publish(releases, portIs("many"));
+    const violation = "DT_KV_RELEASE_INVALID: release 1: port: must be integer";
+    await expect(releases.setPolicy(await releases.state(), { schema })).rejects.toThrow(violation);
+    await publish(releases, portIs(1));
+    await releases.edit([{ op: "put", key: "prot", value: "2" }], "ann");
+    const before = await releases.state();
+    await releases.setPolicy(before, { schema });
+    await expect(releases.publish(before, note)).rejects.toThrow("changed the schema");
+
+    const seen = await releases.state();
+    const unknown = "release 3: prot: is not a key of the schema";
+    expect((await releases.preview(seen)).violations).toEqual([unknown]);
+    await expect(releases.publish(seen, note)).rejects.toThrow(unknown);
+    await expect(releases.publish(seen, { ...note, only: { percent: 1 } })).rejects.toThrow(
+      unknown,
+    );
+    await expect(releases.replace(seen, new Map(), note)).rejects.toThrow(
+      "required property 'port'",
+    );
+    await expect(releases.assign(seen, { release: 1, rules: [] }, note)).rejects.toThrow(violation);
+    const canary = { release: 2, rules: [{ release: 1, percent: 1 }] };
+    await expect(releases.assign(seen, canary, note)).rejects.toThrow(violation);
+    expect(await releases.state()).toEqual(seen);
+  });
+
+  it.each([
+    "http://json-schema.org/draft-07/schema#",
+    "https://json-schema.org/draft/2019-09/schema",
+    "https://json-schema.org/draft/2020-12/schema",
+  ])("of %s decides the type of a value", async ($schema) => {
+    const values = new Map(["port", "pin"].map((key) => [key, Buffer.from("80")]));
+    expect(await toDocument(values, { ...schema, $schema })).toEqual({ port: 80, pin: "80" });
+  });
+
+  it("that is invalid or too slow is reported", async () => {
+    const releases = new Releases(kv, "unusable");
+    const seen = await releases.state();
+    const unusable = "DT_KV_RELEASE_INVALID: the schema cannot be used";
+    for (const wrong of [{ type: "text" }, { $ref: "other.json" }]) {
+      await expect(releases.setPolicy(seen, { schema: wrong })).rejects.toThrow(unusable);
+    }
+    await releases.setPolicy(seen, { schema: { properties: { port: { pattern: "^(a+)+$" } } } });
+    expect(await listNamespaces(kv, "unusable")).toEqual(["unusable"]);
+    await expect(publish(releases, portIs(`${"a".repeat(60)}b`))).rejects.toThrow(unusable);
+  });
+});
+
+it.each([
+  ["at its path", ["db", "keys", 0], "db/keys/0: the secret value is invalid"],
+  ["at another path", ["db"], 'db: got {"db":{"keys":["******"]}}'],
+  ["in an exception", null, "the validator threw SyntaxError; its message may contain a secret"],
+])("a secret that the validator quotes %s is not reported", async (name, path, problem) => {
+  const releases = new Releases(kv, name);
+  await releases.setPolicy(await releases.state(), { secrets: ["db/keys"] });
+  await publish(releases, { op: "put", key: "db/keys/@0", value: 'hunter"2' });
+  const validate = (input: unknown) => {
+    const message = `got ${JSON.stringify(input)}`;
+    if (path === null) {
+      throw new SyntaxError(message);
+    }
+    return { issues: [{ path, message }] };
+  };
+  const schema: SettingsSchema<Web> = { "~standard": { version: 1, vendor: "test", validate } };
+  const options = { schema, namespace: name, releases: true, onProblem: () => undefined };
+  await expect(openSettings(kv, { ...options, timeoutMs: 60_000 })).rejects.toMatchObject({
+    message: `DT_KV_SETTINGS_INVALID: ${problem}`,
+  });
+});
+
+it("an instance keeps the values of a deleted namespace, and then loads its new release 1", async () => {
+  const releases = new Releases(kv, "deleted");
+  await publish(releases, portIs(1));
+  const settings = await follow("deleted");
+  await releases.delete(await releases.state());
+  const problem = expect.stringContaining("DT_KV_SETTINGS_MISSING");
+  await vi.waitFor(
+    async () => expect(await releases.instances()).toMatchObject([{ release: 0, problem }]),
+    WAIT,
+  );
+  expect([settings.current.port, await releases.history()]).toEqual([1, []]);
+  expect(await publish(releases, portIs(2))).toBe(1);
+  await vi.waitFor(
+    () => expect([settings.current.port, settings.problem]).toEqual([2, null]),
+    WAIT,
+  );
+
+  // An instance that was disconnected sees both steps as one change.
+  await publish(new Releases(kv, "twin"), portIs(3));
+  const copies = await Promise.all(
+    ["current", "releases/0000000001"].map(async (name) => {
+      const node = await kv.get(`config/twin/${name}`);
+      return {
+        success: [
+          {
+            op: "put",
+            key: `config/deleted/${name}`,
+            value: node?.kind === "value" ? node.value : "",
+          },
+        ],
+      } as const;
+    }),
+  );
+  await kv.batch([{ success: [{ op: "delete", key: "config/deleted/current" }] }, ...copies]);
+  await vi.waitFor(() => expect(settings.current.port).toBe(3), WAIT);
 });
 
 describe("with two concurrent authors", () => {

@@ -1,18 +1,21 @@
 import {
   canaryAssignment,
   KvError,
-  Releases,
+  type Releases,
   type Assignment,
+  type CanaryTarget,
   type ReleaseChange,
   type ReleaseState,
 } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { audiencesJson, printPreview } from "./preview-text.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
-import { authorOf, describeAssignment } from "./release-text.ts";
+import { authorOf } from "./author.ts";
+import { describeAssignment } from "./release-text.ts";
+import { awaitRollout } from "./rollout.ts";
+import { changeReleases, readReleases } from "./with-releases.ts";
 import { usageError } from "../cli-error.ts";
 
 interface CanaryOptions extends NoteOptions, TargetOptions {
@@ -27,11 +30,15 @@ export async function rollBackRelease(
   release: number | undefined,
   options: NoteOptions,
 ): Promise<void> {
-  const { seen, before } = await withTreeToRead(context, options, async (tree) => {
-    const releases = new Releases(tree, namespace);
-    const state = await releases.state();
-    return { seen: state, before: release ?? (await releaseBefore(releases, state)) };
-  });
+  const { seen, before } = await readReleases(
+    context,
+    namespace,
+    options,
+    async (releases, state) => ({
+      seen: state,
+      before: release ?? (await releaseBefore(releases, state)),
+    }),
+  );
   await assign(context, namespace, seen, { release: before, rules: [] }, options);
 }
 
@@ -69,9 +76,7 @@ export async function assignCanary(
   if (options.all && only !== undefined) {
     throw usageError("--all cannot be used with --label, --address or --percent");
   }
-  const seen = await withTreeToRead(context, options, (tree) =>
-    new Releases(tree, namespace).state(),
-  );
+  const seen = await readReleases(context, namespace, options, (_, state) => state);
   const { current } = seen;
   if (current === null) {
     const message = `${namespace} has no release yet: run dt config publish ${namespace}`;
@@ -92,7 +97,7 @@ export async function assignCanary(
       ? usageError(error.fault.reason)
       : error;
   }
-  await assign(context, namespace, seen, next, options);
+  await assign(context, namespace, seen, next, options, only);
 }
 
 async function assign(
@@ -101,24 +106,31 @@ async function assign(
   seen: ReleaseState,
   next: Assignment,
   options: NoteOptions,
+  only?: CanaryTarget,
 ): Promise<void> {
   const { terminal } = context;
-  const preview = await withTreeToRead(
-    context,
-    options,
-    (tree) => new Releases(tree, namespace).preview(seen, next),
-    { isLong: true },
+  const preview = await readReleases(context, namespace, options, (releases) =>
+    releases.preview(seen, next, options),
   );
   await printPreview(terminal, terminal.stderr, preview);
-  const who = describeAssignment(next);
-  await confirm(terminal, `release ${who} in ${namespace}`, options.yes);
-  const note = { author: authorOf(options, terminal), comment: options.comment };
-  await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
-    new Releases(tree, namespace).assign(seen, next, note),
+  const details = { audiences: audiencesJson(preview) };
+  if (options.dryRun) {
+    await printAssignment(
+      terminal,
+      "nothing was changed; it would be release ",
+      next,
+      options.output,
+      details,
+    );
+    return;
+  }
+  await confirm(terminal, `release ${describeAssignment(next)} in ${namespace}`, options.yes);
+  const note = { ...(await authorOf(context, options)), comment: options.comment };
+  const { change } = await changeReleases(context, namespace, options, (releases) =>
+    releases.assign(seen, next, note),
   );
-  await printAssignment(terminal, "release ", next, options.output, {
-    audiences: audiencesJson(preview),
-  });
+  await printAssignment(terminal, "release ", next, options.output, details);
+  await awaitRollout(context, { namespace, change, only }, options);
 }
 
 function printAssignment(

@@ -1,4 +1,4 @@
-import { Argument, InvalidArgumentError, type Command } from "commander";
+import { Argument, InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import { outputOption } from "../output.ts";
@@ -7,15 +7,40 @@ import { diffReleases } from "./diff-command.ts";
 import { changeDraft } from "./draft-command.ts";
 import { showReleases, showWho } from "./show-commands.ts";
 import { publishRelease } from "./publish-command.ts";
+import { deleteNamespace, showNamespaces, showValues } from "./namespace-commands.ts";
+import { changeSchema, changeSecrets } from "./policy-commands.ts";
+import { promoteRelease } from "./promote-command.ts";
+import { parsePause } from "../amount.ts";
 import { positiveInteger } from "../arguments.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");
+const REVEAL = new Option("--reveal", "show secret values").default(false);
+const WAIT_MS = 60_000;
 
 /** Registers the commands for settings that are edited as a draft and published together. */
 export function registerConfigCommands(program: Command, context: CliContext): void {
   const config = program
     .command("config")
     .description("edit, publish and roll back configuration releases");
+
+  withConnectOptions(config.command("list"))
+    .description("list the namespaces with their releases")
+    .argument("[prefix]", "only this namespace and those below it", "")
+    .addOption(outputOption())
+    .action((prefix, options) => showNamespaces(context, prefix, options));
+
+  withConnectOptions(config.command("get"))
+    .description("print the values of a release")
+    .addArgument(NAMESPACE)
+    .argument("[key]", "only this value, or the values below this key", "")
+    .option(
+      "--release <n>",
+      "release number, or draft; default: the release outside any canary",
+      version,
+    )
+    .addOption(REVEAL)
+    .addOption(outputOption())
+    .action((namespace, key, options) => showValues(context, namespace, key, options));
 
   withAuthor(withConnectOptions(config.command("draft")))
     .description("edit or print the draft of the next release")
@@ -24,6 +49,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .option("--file <key=file>", "read a value from a file, byte for byte", appendPair, {})
     .option("--delete <key>", "delete a key and everything below it", append, [])
     .option("--discard", "discard all changes since the last release", false)
+    .addOption(REVEAL)
     .addOption(outputOption())
     .action((namespace, changes, options) => changeDraft(context, namespace, changes, options));
 
@@ -32,6 +58,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addArgument(NAMESPACE)
     .argument("[from]", "release number; default: the release that the draft is based on", version)
     .argument("[to]", "release number, or draft", version, "draft")
+    .addOption(REVEAL)
     .addOption(outputOption())
     .action((namespace, from, to, options) => diffReleases(context, namespace, from, to, options));
 
@@ -39,8 +66,19 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .description("publish the draft as a release, to all instances or to some")
     .addArgument(NAMESPACE)
     .option("--from <path>", "publish this document, or all documents in this directory")
-    .option("--dry-run", "show what would change without publishing", false)
     .action((namespace, options) => publishRelease(context, namespace, options));
+
+  withTarget(withNote(withConnectOptions(config.command("promote"))))
+    .description("publish the release of one namespace in another")
+    .argument("<from>", "the source namespace, such as staging/web")
+    .argument("<to>", "the target namespace, such as prod/web")
+    .option(
+      "--release <n>",
+      "release of the source; default: the release outside any canary",
+      positiveInteger,
+    )
+    .option("--keep <key>", "keep the target's values at and below this key", append, [])
+    .action((from, to, options) => promoteRelease(context, from, to, options));
 
   withNote(withConnectOptions(config.command("rollback")))
     .description("roll all instances back to an earlier release")
@@ -68,12 +106,35 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addArgument(NAMESPACE)
     .addOption(outputOption())
     .action((namespace, options) => showWho(context, namespace, options));
+
+  withConnectOptions(config.command("secret"))
+    .description("mark keys as secret, so that their values are masked; without keys, list them")
+    .addArgument(NAMESPACE)
+    .argument("[keys...]", "each key includes everything below it")
+    .option("--remove", "unmark the keys", false)
+    .addOption(outputOption())
+    .action((namespace, keys, options) => changeSecrets(context, namespace, keys, options));
+
+  withConnectOptions(config.command("schema"))
+    .description("set the JSON Schema that releases must satisfy; without a file, print it")
+    .addArgument(NAMESPACE)
+    .argument("[file]", "a JSON file; - for stdin")
+    .option("--remove", "remove the schema", false)
+    .addOption(outputOption())
+    .action((namespace, file, options) => changeSchema(context, namespace, file, options));
+
+  withConnectOptions(config.command("delete"))
+    .description("delete a namespace with its releases, draft and history")
+    .addArgument(NAMESPACE)
+    .option("--yes", "skip the confirmation", false)
+    .addOption(outputOption())
+    .action((namespace, options) => deleteNamespace(context, namespace, options));
 }
 
 function withAuthor(command: Command): Command {
   return command.option(
     "--author <name>",
-    "author of the change (default: the login name, or the local user)",
+    "author of the change (default: the local user); with a login, recorded beside the login name",
   );
 }
 
@@ -81,6 +142,15 @@ function withNote(command: Command): Command {
   return withAuthor(command)
     .option("-m, --comment <text>", "comment to record in the history", "")
     .option("--yes", "skip the confirmation", false)
+    .option("--dry-run", "show what would change, and change nothing", false)
+    .option("--wait", "wait until the instances run the release; fail if one rejects it", false)
+    .addOption(
+      new Option("--wait-timeout <time>", "wait, but at most this long")
+        .argParser(parsePause)
+        .default(WAIT_MS, "1m")
+        .implies({ wait: true }),
+    )
+    .addOption(REVEAL)
     .addOption(outputOption());
 }
 

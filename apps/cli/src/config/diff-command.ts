@@ -1,11 +1,13 @@
-import { diffValues, Releases, type StoredValues, type ValueChange } from "@dt/kv";
+import { diffValues, maskChanges, type StoredValues, type ValueChange } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
+import type { ConnectOptions } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { changeJson, describeValues } from "./release-text.ts";
+import { exists, readReleases, warnOfNoRelease } from "./with-releases.ts";
 
 interface DiffOptions extends ConnectOptions {
+  readonly reveal: boolean;
   readonly output: OutputFormat;
 }
 
@@ -19,29 +21,19 @@ export async function diffReleases(
   to: Version,
   options: DiffOptions,
 ): Promise<void> {
-  const changes = await withTreeToRead(
-    context,
-    options,
-    async (tree) => {
-      const releases = new Releases(tree, namespace);
-      const before = await readVersion(releases, from);
-      return diffValues(before, await readVersion(releases, to));
-    },
-    { isLong: true },
-  );
+  const changes = await readReleases(context, namespace, options, async (releases, seen) => {
+    if (!exists(seen)) {
+      warnOfNoRelease(context.terminal, namespace);
+    }
+    // Without a version, the diff starts from the release that the draft is based on.
+    const read = async (version: Version | undefined): Promise<StoredValues> =>
+      typeof version === "number"
+        ? (await releases.release(version)).values
+        : ((version === "draft" ? seen.values : seen.base?.values) ?? new Map());
+    const differences = diffValues(await read(from), await read(to));
+    return maskChanges(differences, options.reveal ? [] : seen.policy.secrets);
+  });
   await printChanges(context.terminal, changes, options.output);
-}
-
-/** Without a version, reads the release that the draft is based on. */
-async function readVersion(
-  releases: Releases,
-  version: Version | undefined,
-): Promise<StoredValues> {
-  if (typeof version === "number") {
-    return (await releases.release(version)).values;
-  }
-  const { base, values } = await releases.state();
-  return version === "draft" ? values : (base?.values ?? new Map());
 }
 
 export async function printChanges(

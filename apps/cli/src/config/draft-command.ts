@@ -1,14 +1,15 @@
-import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
+import { diffValues, maskChanges, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead, type ConnectOptions } from "../client/connect.ts";
+import { withTree, withTreeToRead } from "../client/connect.ts";
 import { readInput } from "../input.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { printChanges } from "./diff-command.ts";
-import { authorOf, type AuthorOptions } from "./release-text.ts";
+import { authorOf, type AuthorOptions } from "./author.ts";
 import { usageError } from "../cli-error.ts";
 
-interface DraftOptions extends ConnectOptions, AuthorOptions {
+interface DraftOptions extends AuthorOptions {
+  readonly reveal: boolean;
   readonly file: Readonly<Record<string, string>>;
   readonly delete: readonly string[];
   readonly discard: boolean;
@@ -24,7 +25,7 @@ export async function changeDraft(
 ): Promise<void> {
   const { terminal } = context;
   const edits = await editsOf(context, changes, options);
-  const author = authorOf(options, terminal);
+  const { author } = edits.length === 0 ? { author: "" } : await authorOf(context, options);
   const change = async (releases: Releases): Promise<ReleaseState> => {
     if (options.discard) {
       await releases.discard(await releases.state());
@@ -36,11 +37,15 @@ export async function changeDraft(
   };
   const isRead = edits.length === 0 && !options.discard;
   const connect = isRead ? withTreeToRead : withTree;
-  const { base, values } = await connect(context, options, (tree) =>
+  const { base, values, policy } = await connect(context, options, (tree) =>
     change(new Releases(tree, namespace)),
   );
   const differences = diffValues(base?.values ?? new Map(), values);
-  await printChanges(terminal, differences, options.output);
+  await printChanges(
+    terminal,
+    maskChanges(differences, options.reveal ? [] : policy.secrets),
+    options.output,
+  );
   if (options.output === "table") {
     const next =
       differences.length === 0
@@ -56,10 +61,11 @@ async function editsOf(
   options: DraftOptions,
 ): Promise<DraftEdit[]> {
   const edits: DraftEdit[] = options.delete.map((key) => ({ op: "delete", key }));
-  for (const text of changes) {
+  for (const [i, text] of changes.entries()) {
     const at = text.indexOf("=");
     if (at < 1) {
-      const message = `expected KEY=VALUE, but ${JSON.stringify(text)} has no key`;
+      // The text may be a secret that a stray space has separated from its key.
+      const message = `expected KEY=VALUE, but change ${i + 1} has no key`;
       throw usageError(message);
     }
     edits.push({ op: "put", key: text.slice(0, at), value: text.slice(at + 1) });

@@ -1,19 +1,24 @@
-import type { Audience, Preview } from "@dt/kv";
-import { printable } from "../kv/node-text.ts";
-import { print, type Terminal } from "../terminal.ts";
+import { KvError, type Audience, type Preview } from "@dt/kv";
+import { print, printable, type Terminal } from "../terminal.ts";
 import { changeJson, describeTarget, describeValues } from "./release-text.ts";
 
 const SHOWN_NAMES = 20;
 
-/** Prints the changes of each audience to `stream`. The instances that move and the warnings go to stderr. */
+/**
+ * Prints the changes of each audience to `stream`. The instances that move and the warnings go to stderr.
+ * Then throws DT_KV_RELEASE_INVALID if the change violates the schema.
+ */
 export async function printPreview(
   { stderr }: Terminal,
   stream: Terminal["stdout"],
-  { audiences, canaryKeys, unmatched }: Preview,
+  { audiences, canaryKeys, unmatched, violations }: Preview,
 ): Promise<void> {
   for (const { from, changes } of audiences) {
     const heading = `instances with ${releaseName(from)} get${changes.length === 0 ? " no changes" : ":"}\n`;
     await print(stream, `${audiences.length > 1 ? heading : ""}${describeValues(changes)}`);
+  }
+  if (violations.length > 0) {
+    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems: violations });
   }
   const moves = audiences.filter(({ instances }) => instances.length > 0).map(describeMove);
   const warnings = unmatched.map((rule) => `${describeTarget(rule)} matches no running instance`);
@@ -32,7 +37,7 @@ function describeMove({ from, to, instances }: Audience): string {
   return `${who} from ${releaseName(from)} to ${releaseName(to)}: ${listNames(instances)}`;
 }
 
-function releaseName(release: number): string {
+export function releaseName(release: number): string {
   return release === 0 ? "no release" : `release ${release}`;
 }
 

@@ -1,18 +1,21 @@
-import { Releases, type CanaryTarget, type Preview, type Release, type ReleaseState } from "@dt/kv";
+import type { CanaryTarget, Preview, PublishProposal, Releases, ReleaseState } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead, type ConnectOptions } from "../client/connect.ts";
-import { printable } from "../kv/node-text.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
-import { print, type Terminal } from "../terminal.ts";
+import { print, printable, type Terminal } from "../terminal.ts";
+import { authorOf, type AuthorOptions } from "./author.ts";
 import { readDocuments } from "./documents.ts";
 import { audiencesJson, printPreview } from "./preview-text.ts";
-import { authorOf, changeJson, describeTarget, type AuthorOptions } from "./release-text.ts";
+import { changeJson, describeTarget } from "./release-text.ts";
+import { awaitRollout, type WaitOptions } from "./rollout.ts";
+import { changeReleases, readReleases } from "./with-releases.ts";
 
-export interface NoteOptions extends ConnectOptions, AuthorOptions {
+/** The options of every command that changes what instances run. */
+export interface NoteOptions extends AuthorOptions, WaitOptions {
   readonly comment: string;
   readonly yes: boolean;
+  readonly reveal: boolean;
   readonly output: OutputFormat;
 }
 
@@ -22,33 +25,40 @@ export interface TargetOptions {
   readonly percent?: number;
 }
 
-interface PublishOptions extends NoteOptions, TargetOptions {
-  readonly from?: string;
-  readonly dryRun: boolean;
-}
+export interface PublishOptions extends NoteOptions, TargetOptions {}
 
-/** Shows the changes and publishes exactly those. Never overwrites a concurrent change. */
+/** Publishes the draft, or the documents at `--from`. */
 export async function publishRelease(
   context: CliContext,
   namespace: string,
+  options: PublishOptions & { readonly from?: string },
+): Promise<void> {
+  const { from } = options;
+  const values = from === undefined ? undefined : await readDocuments(context.terminal, from);
+  await publishValues(context, namespace, options, () => Promise.resolve({ values }));
+}
+
+/** Shows the changes and publishes exactly those. Never overwrites a concurrent change. */
+export async function publishValues(
+  context: CliContext,
+  namespace: string,
   options: PublishOptions,
+  propose: (releases: Releases, seen: ReleaseState) => Promise<PublishProposal>,
 ): Promise<void> {
   const { terminal } = context;
-  const { from } = options;
   const only = targetOf(options);
-  const documents = from === undefined ? null : await readDocuments(terminal, from);
-  const { seen, preview } = await withTreeToRead(
+  const { seen, preview, values, secrets } = await readReleases(
     context,
+    namespace,
     options,
-    async (tree) => {
-      const releases = new Releases(tree, namespace);
-      const state = await releases.state();
+    async (releases, state) => {
+      const proposal = { ...(await propose(releases, state)), only };
       return {
+        ...proposal,
         seen: state,
-        preview: await releases.preview(state, { values: documents ?? undefined, only }),
+        preview: await releases.preview(state, proposal, options),
       };
     },
-    { isLong: true },
   );
   const changes = preview.audiences.find((each) => each.changes.length > 0)?.changes ?? [];
   const isJson = options.output === "json";
@@ -57,8 +67,11 @@ export async function publishRelease(
     const json = { release, changes: changes.map(changeJson), audiences };
     return print(terminal.stdout, isJson ? formatJson(json) : text);
   };
+  const change = seen.current?.change ?? 0;
   if (changes.length === 0) {
     await report(`nothing to publish: ${describeLast(seen, preview)}\n`, null);
+    // A pipeline that is run again must fail again while the instances reject the release.
+    await awaitRollout(context, { namespace, change, only }, options);
     return;
   }
   await printPreview(terminal, isJson ? terminal.stderr : terminal.stdout, preview);
@@ -68,13 +81,12 @@ export async function publishRelease(
   }
   const whom = only === undefined ? "all instances" : describeTarget(only);
   await confirm(terminal, `publish this in ${namespace} for ${whom}`, options.yes);
-  const note = { author: authorOf(options, terminal), comment: options.comment, only };
-  const publish = (releases: Releases): Promise<Release> =>
-    documents === null ? releases.publish(seen, note) : releases.replace(seen, documents, note);
-  const { release } = await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
-    publish(new Releases(tree, namespace)),
+  const note = { ...(await authorOf(context, options)), comment: options.comment, only, secrets };
+  const { release } = await changeReleases(context, namespace, options, (releases) =>
+    values === undefined ? releases.publish(seen, note) : releases.replace(seen, values, note),
   );
   await report(`published release ${release} for ${whom}\n`, release);
+  await awaitRollout(context, { namespace, change: change + 1, only }, options);
 }
 
 function describeLast({ base }: ReleaseState, { audiences }: Preview): string {

@@ -1,6 +1,5 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { userInfo } from "node:os";
 import {
   diffLines,
   type CanaryRule,
@@ -8,28 +7,9 @@ import {
   type ReleaseChange,
   type ValueChange,
 } from "@dt/kv";
-import { keyName, printable } from "../kv/node-text.ts";
+import { keyName } from "../kv/node-text.ts";
 import { valueJson } from "../kv/value-json.ts";
-import type { Terminal } from "../terminal.ts";
-
-export interface AuthorOptions {
-  readonly author?: string;
-  readonly user?: string;
-}
-
-/** The author defaults to the login name, then to the local user. */
-export function authorOf({ author, user }: AuthorOptions, { env }: Terminal): string {
-  return author ?? user ?? env["DT_USER"] ?? localUser();
-}
-
-function localUser(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    // A container may run as a user without a name.
-    return `uid ${process.getuid?.() ?? "?"}`;
-  }
-}
+import { printable } from "../terminal.ts";
 
 /** A longer text is compared line by line, and a longer binary value is shown by its hash. */
 const SHORT_BYTES = 100;
@@ -80,8 +60,13 @@ function hasLines(text: Buffer): boolean {
   return text.length > SHORT_BYTES && text.includes("\n");
 }
 
-export function changeJson({ key, before, after }: ValueChange): object {
-  return { key, before: valueJson(before), after: valueJson(after) };
+export function changeJson({ key, before, after, isMasked }: ValueChange): object {
+  return { key, before: valueJson(before), after: valueJson(after), isMasked };
+}
+
+/** Whether `key` is `directory` or below it. */
+export function isWithin(key: string, directory: string): boolean {
+  return `${key}/`.startsWith(`${directory}/`);
 }
 
 /** Describes the instances that a canary target selects. */

@@ -1,10 +1,10 @@
 import { KvError, Releases, type ReleaseChange, type RunningInstance } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
-import { printable } from "../kv/node-text.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
-import { print } from "../terminal.ts";
+import { print, printable } from "../terminal.ts";
 import { describeAssignment } from "./release-text.ts";
+import { warnOfNoRelease } from "./with-releases.ts";
 
 interface ShowOptions extends ConnectOptions {
   readonly output: OutputFormat;
@@ -22,6 +22,9 @@ export async function showReleases(
   const changes = await withTreeToRead(context, options, (tree) =>
     new Releases(tree, namespace).history(options.limit),
   );
+  if (changes.length === 0) {
+    warnOfNoRelease(context.terminal, namespace);
+  }
   const head = ["time", "author", "what", "assignment", "comment"];
   await print(
     context.terminal.stdout,
@@ -40,10 +43,10 @@ function changeRow(change: ReleaseChange | KvError): string[] {
   if (change instanceof KvError) {
     return ["-", "-", "-", "-", printable(change.message)];
   }
-  const { author, comment, kind, newest, timeMs } = change;
+  const { author, onBehalfOf, comment, kind, newest, timeMs } = change;
   return [
     new Date(timeMs).toISOString(),
-    printable(author),
+    printable(onBehalfOf === undefined ? author : `${author} (for ${onBehalfOf})`),
     kind === "publish" ? `publish ${newest}` : kind,
     describeAssignment(change),
     printable(comment),
@@ -58,7 +61,13 @@ export async function showWho(
   const instances = await withTreeToRead(
     context,
     options,
-    (tree) => new Releases(tree, namespace).instances(),
+    async (tree) => {
+      const releases = new Releases(tree, namespace);
+      if ((await releases.history(1)).length === 0) {
+        warnOfNoRelease(context.terminal, namespace);
+      }
+      return releases.instances();
+    },
     { isLong: true },
   );
   const head = ["instance", "address", "labels", "release", "since", "problem"];

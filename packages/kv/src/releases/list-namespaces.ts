@@ -1,11 +1,14 @@
 import type { KvClient } from "../client/kv-client.ts";
 import type { KvKey } from "../command/read/list.ts";
-import { RELEASES_ROOT } from "./release-keys.ts";
+import { ReleaseKeys, RELEASES_ROOT } from "./release-keys.ts";
 
-/** Lists all namespaces that have a draft, a release or a policy, in tree order. */
-export async function listNamespaces(kv: KvClient): Promise<string[]> {
+/**
+ * Lists all namespaces that have a draft, a release or a policy, in tree order. With `prefix`, lists only that
+ * namespace and those below it, and needs permission only there.
+ */
+export async function listNamespaces(kv: KvClient, prefix: string = ""): Promise<string[]> {
   const found: string[] = [];
-  const waiting = [RELEASES_ROOT];
+  const waiting = [prefix === "" ? RELEASES_ROOT : new ReleaseKeys(prefix).root];
   for (let directory = waiting.pop(); directory !== undefined; directory = waiting.pop()) {
     const children = await childrenOf(kv, directory);
     const isNamespace = children.some(

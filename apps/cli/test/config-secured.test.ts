@@ -1,0 +1,106 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { connectSettings, type SettingsSchema } from "@dt/kv";
+import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
+import { startCluster, type Cluster } from "@dt/server";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { Authority } from "./certificates.kit.ts";
+import { dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
+
+const TOKEN = "a-token-that-is-long-enough-for-the-test";
+const SCHEMA: SettingsSchema<unknown> = {
+  "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) },
+};
+
+const authority = await Authority.create();
+const tls = { ca: authority.cert };
+const directory = sharedDirectory();
+let cluster: Cluster;
+
+function file(name: string, text: string): string {
+  const path = join(directory, name);
+  writeFileSync(path, text);
+  return path;
+}
+
+async function run(user: string, line: string): Promise<string> {
+  const login =
+    user === "ci"
+      ? { DT_TOKEN_FILE: file("token", TOKEN) }
+      : { DT_USER: user, DT_PASSWORD_FILE: file(`${user}.password`, user) };
+  const env = { DT_ENDPOINTS: cluster.endpoints, DT_TLS_CA: "ca.crt", ...login };
+  const { code, stdout, stderr } = await dt(line.split(" "), { cwd: directory, env });
+  return code === 0 ? stdout : stderr;
+}
+
+beforeAll(async () => {
+  const { cert, key } = await authority.issue("node");
+  const users = ["node", "root", "ann"].map(
+    async (name) => `${name} ${await makeScramSecret(name, { iterations: 4096 })}\n`,
+  );
+  cluster = await startCluster({
+    directory: join(directory, "cluster"),
+    nodeCount: 1,
+    settings: {
+      tls: {
+        certFile: file("node.crt", cert),
+        keyFile: file("node.key", key),
+        caFile: file("ca.crt", authority.cert),
+      },
+      auth: {
+        usersFile: file("users", (await Promise.all(users)).join("")),
+        tokensFile: file("tokens", `ci ${tokenDigest(TOKEN)}\n`),
+        self: { user: "node", passwordFile: file("node.password", "node") },
+        members: ["scram:node"],
+        admins: ["scram:root"],
+      },
+    },
+    connect: { tls, auth: scramCredentials("root", "root") },
+  });
+  for (const line of [
+    "grant team write config/team",
+    "grant editor read config/team/web",
+    "grant editor write config/team/web/draft",
+    "user token:ci --add team",
+    "user scram:ann --add editor",
+    "enable",
+  ]) {
+    await run("root", `auth ${line}`);
+  }
+}, 120_000);
+
+afterAll(() => cluster?.close());
+
+it("records the authenticated user, and lets only a publisher change the policy", async () => {
+  await run("ann", "config draft team/web port=1 --author bob");
+  expect(await run("ann", "kv get config/team/web/draft")).toContain('"author":"ann"');
+  expect(await run("ann", "config secret team/web port")).toContain("DT_KV_DENIED");
+  expect(await run("ci", "config secret team/web port")).toBe("port\n");
+  expect(await run("ci", "config publish team/web --author bob")).toContain("published release 1");
+  expect(await run("ann", "config history team/web")).toMatch(/ ci \(for bob\) +publish 1 /u);
+  expect(await run("ci", "config list team")).toMatch(/^team\/web +1 for all .* ci$/mu);
+  expect(await run("ci", "config delete team/web --yes")).toBe("deleted team/web\n");
+});
+
+it("opens settings with one call, and removes the instance when they are closed", async () => {
+  await run("ci", "config draft team/api port=1");
+  await run("ci", "config publish team/api");
+  const options = { tls, schema: SCHEMA, namespace: "team/api", timeoutMs: 60_000 };
+  const settings = await connectSettings(cluster.endpoints, {
+    ...options,
+    token: TOKEN,
+    instance: { id: "api-1" },
+  });
+  onTestFinished(() => settings.close());
+  expect([settings.current, settings.problem]).toEqual([{ port: 1 }, null]);
+  await expect.poll(() => run("ci", "config who team/api"), { timeout: 60_000 }).toContain("api-1");
+  await settings.close();
+  await expect
+    .poll(() => run("ci", "config who team/api"), { timeout: 20_000 })
+    .not.toContain("api-1");
+
+  await expect(connectSettings(cluster.endpoints, { ...options, user: "ann" })).rejects.toThrow(
+    "DT_KV_OPTIONS: user, password: pass both or neither",
+  );
+});
