@@ -55,6 +55,12 @@ export type CliFault =
     }
   /** Keys were modified during a rollback. `done` of `total` writes were applied. */
   | { readonly code: "DT_CLI_ROLLBACK"; readonly done: number; readonly total: number }
+  /** An assignment is stored, but the instances do not run it. `instances` describes each one that does not. */
+  | {
+      readonly code: "DT_CLI_ROLLOUT";
+      readonly reason: string;
+      readonly instances: readonly string[];
+    }
   /** Interrupted at a prompt. */
   | { readonly code: "DT_CLI_INTERRUPTED" }
   /** The directory is not a node's data directory. */
@@ -115,6 +121,8 @@ function describe(fault: CliFault): string {
       return `${fault.stored} messages are stored${fault.mayBeMore ? ", and possibly more" : ""}${fault.areFirst ? "" : ", not necessarily the first ones"}: ${fault.reason}`;
     case "DT_CLI_ROLLBACK":
       return `another client modified these keys during the rollback; ${fault.done === 0 ? "nothing was changed" : `${fault.done} of ${fault.total} writes were applied`}`;
+    case "DT_CLI_ROLLOUT":
+      return fault.instances.length === 0 ? fault.reason : lines(fault.reason, fault.instances);
     case "DT_CLI_INTERRUPTED":
       return "interrupted; nothing was changed";
     case "DT_CLI_NO_DATA":

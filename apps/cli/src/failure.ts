@@ -197,6 +197,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_KV_QUOTA: "delete keys, or ask an administrator to raise the quota: dt auth quota",
   DT_SERVER_RIGHTS_DENIED: "log in as one of the users in auth.admins",
   DT_KV_RELEASE_CONFLICT: "review the current state, then retry: dt config diff NAMESPACE",
+  DT_KV_RELEASE_INVALID: "nothing was changed; print the schema with dt config schema NAMESPACE",
   DT_KV_RELEASE_UNKNOWN: "list the releases: dt config history NAMESPACE",
   DT_KV_COMPACTED: "list the available revisions: dt kv history -r KEY",
   DT_KV_FUTURE_REVISION: "list the available revisions: dt kv history -r KEY",
@@ -217,6 +218,8 @@ const ADVICE: Readonly<Record<string, string>> = {
     "rerun the command when the cluster is available (dt cluster status); importing again is safe",
   DT_CLI_PRODUCE_BROKEN_OFF:
     "send only the remaining messages, to avoid duplicates. To see what is stored: dt mq tail TOPIC",
+  DT_CLI_ROLLOUT:
+    "nothing was undone: see dt config who NAMESPACE, or run dt config rollback NAMESPACE",
   DT_CLI_NO_DATA:
     "pass a directory that contains the file `identity`, such as .dt-data/node-1/data",
   DT_CLI_OTHER_HISTORY:
