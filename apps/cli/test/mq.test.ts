@@ -96,13 +96,21 @@ it("reports how many messages were stored when a later line is invalid", async (
   expect(stderr).toMatch(/^dt: DT_CLI_PRODUCE_BROKEN_OFF: 4500 messages are stored: .*line 4501 /u);
   const read = await dt(["consume", "part"]);
   expect(read.stdout.trim().split("\n")).toHaveLength(4500);
-  expect((await dt(produce, { stdin: "bad" })).code).toBe(CliExit.usage);
+  const first = await dt(produce, { stdin: " \nbad" });
+  expect(first.code).toBe(CliExit.usage);
+  expect(first.stderr).toMatch(/line 2 .*; no messages are stored/u);
 
-  // Messages after a rejected one may already be in flight.
-  const rejected = `{"value":"","partition":9}\n${lines}`;
-  expect((await dt(produce, { stdin: rejected })).stderr).toMatch(
-    /: \d+ messages are stored, not necessarily the first ones: DT_MQ_PARTITION_UNKNOWN: /u,
-  );
+  for (const [fields, reason] of [
+    [{ partition: 9 }, "DT_MQ_PARTITION_UNKNOWN"],
+    [{ key: "k".repeat(1 << 20) }, "DT_MQ_BATCH_TOO_LARGE"],
+  ] as const) {
+    const bad = JSON.stringify({ value: "", ...fields });
+    const stdin = `\uFEFF{"value":"a"}\r\n\r\n{"value":"b"}\r\n${bad}\r\n${lines}`;
+    expect((await dt(produce, { stdin })).stderr).toContain(
+      `: 2 messages are stored: line 4: ${reason}: `,
+    );
+  }
+  expect((await dt(["consume", "part", "--from", "4500"])).stdout).toBe("a\nb\na\nb\n");
 });
 
 it("alters, lists and deletes topics, and reports invalid requests", async () => {

@@ -24,6 +24,8 @@ export interface TailOptions extends ConnectOptions {
   readonly output: "raw" | "json";
 }
 
+const GAP_CHECK_MS = 100;
+
 /** Date.parse is too lenient: it reads latest-10 as a day in 2001. */
 const ISO_TIME =
   /^(\d{4}-\d\d(?:-\d\d)?)(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?)?$/u;
@@ -108,16 +110,22 @@ async function printMessages(
     return;
   }
   let left = count;
-  for await (const all of consumer.batches()) {
-    const messages = all
-      .filter(({ partition, offset }) => ends.length === 0 || offset < (ends[partition] ?? 0))
-      .slice(0, left);
-    left -= messages.length;
-    const bytes = messages.flatMap((message) => formatMessage(message, output));
-    await print(terminal.stdout, Buffer.concat(bytes));
-    if (left === 0 || isOver()) {
-      return;
+  // A compacted partition may end with a gap, which moves the position without a message.
+  const timer = setInterval(() => isOver() && consumer.close(), GAP_CHECK_MS);
+  try {
+    for await (const all of consumer.batches()) {
+      const messages = all
+        .filter(({ partition, offset }) => ends.length === 0 || offset < (ends[partition] ?? 0))
+        .slice(0, left);
+      left -= messages.length;
+      const bytes = messages.flatMap((message) => formatMessage(message, output));
+      await print(terminal.stdout, Buffer.concat(bytes));
+      if (left === 0 || isOver()) {
+        return;
+      }
     }
+  } finally {
+    clearInterval(timer);
   }
 }
 
@@ -134,7 +142,14 @@ async function consumeAsMember(
       "--group cannot be used with --partition or with an offset in --from; use dt mq seek to move a consumer group";
     throw usageError(message);
   }
-  const member = mq.group(group, topic, { from, onError: reportRetries(stderr) });
+  const member = mq.group(group, topic, {
+    from,
+    onError: reportRetries(stderr),
+    onSkipped: (skipped) =>
+      void stderr.write(
+        `offsets ${skipped.offset} to ${skipped.nextOffset - 1} of partition ${skipped.partition} were deleted before the group read them\n`,
+      ),
+  });
   // The `finally` block awaits the result.
   const close = (): void => void member.close().catch(() => {});
   const stop = new StopSignal();

@@ -11,6 +11,8 @@ import { isCallError } from "../failure.ts";
 import { formatJson } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
 import { print, type Terminal } from "../terminal.ts";
+import { parseMessage } from "./parse-message.ts";
+import { readLines } from "./read-lines.ts";
 
 export const INPUT_FORMATS = ["lines", "json", "whole"] as const;
 
@@ -32,7 +34,15 @@ const CHUNK = 1000;
 const CHUNKS = 4;
 /** Sends a partial chunk after this time, so that slow input is not held back. */
 const LINGER_MS = 20;
-const NEWLINE = 0x0a;
+/** Every topic accepts a message of this size. */
+const SMALL_BYTES = 512;
+/** Every topic accepts a timestamp that is this far in the future. */
+const SOON_MS = 1_800_000;
+
+/** A message, and the number of the input line that it came from. */
+export interface InputMessage extends Message {
+  readonly line?: number;
+}
 
 export function collectHeader(
   text: string,
@@ -108,7 +118,7 @@ function describe(runs: readonly StoredRun[], count: number): string {
 export async function sendAll(
   producer: Producer,
   topic: string,
-  source: Iterable<Message> | AsyncIterable<Message>,
+  source: Iterable<InputMessage> | AsyncIterable<InputMessage>,
   finish: (message: Message) => Message,
   progress: Progress,
 ): Promise<StoredRun[]> {
@@ -138,9 +148,28 @@ export async function sendAll(
     sending.push(sent);
     chunk = [];
   };
+  const settleAll = async (): Promise<void> => {
+    send();
+    while (sending.length > 0) {
+      await settleOne();
+    }
+  };
+  const isUntried = untriedCheck();
+  /** The line of a message that failed while no other was in flight. */
+  let failedLine: number | undefined;
   try {
-    for await (const message of source) {
-      chunk.push(finish(message));
+    for await (const { line, ...input } of source) {
+      const message = finish(input);
+      if (isUntried(message)) {
+        await settleAll();
+        if (failures.length === 0) {
+          chunk.push(message);
+          await settleAll();
+          failedLine = failures.length > 0 ? line : undefined;
+        }
+      } else {
+        chunk.push(message);
+      }
       lingering ??= setTimeout(send, LINGER_MS);
       if (chunk.length === CHUNK) {
         send();
@@ -172,21 +201,47 @@ export async function sendAll(
     const unknown = failures.find((error) => isCallError(error) && error.mayHaveExecuted);
     const cause = unknown ?? failures[0];
     if (stored === 0) {
-      throw cause;
+      throw cause instanceof CliError && cause.fault.code === "DT_CLI_USAGE"
+        ? new CliError(
+            { code: "DT_CLI_USAGE", message: `${cause.fault.message}; no messages are stored` },
+            { cause },
+          )
+        : cause;
     }
-    const reason = messageOf(cause);
+    const reason = (failedLine === undefined ? "" : `line ${failedLine}: `) + messageOf(cause);
     // If only the input was invalid, all earlier lines are stored.
-    const areFirst = failures.every((error) => error instanceof CliError);
+    const areFirst =
+      failedLine !== undefined || failures.every((error) => error instanceof CliError);
     const fault = { stored, areFirst, mayBeMore: unknown !== undefined, reason };
     throw new CliError({ code: "DT_CLI_PRODUCE_BROKEN_OFF", ...fault }, { cause });
   }
   return runs;
 }
 
+/**
+ * Returns a check for messages that the topic may reject although it has accepted the earlier ones: the first for a
+ * partition, the largest so far, and one from the future. They are sent alone, so that a rejection identifies its line.
+ */
+function untriedCheck(): (message: Message) => boolean {
+  const partitions = new Set<number | undefined>([undefined, 0]);
+  let largest = SMALL_BYTES;
+  return ({ key, value, headers = {}, partition, timestampMs = 0 }) => {
+    let bytes = 0;
+    for (const field of [key, value, ...Object.entries(headers).flat()]) {
+      bytes += Buffer.byteLength(field ?? "");
+    }
+    const isUntried =
+      bytes > largest || !partitions.has(partition) || timestampMs > Date.now() + SOON_MS;
+    largest = Math.max(largest, bytes);
+    partitions.add(partition);
+    return isUntried;
+  };
+}
+
 async function* readMessages(
   terminal: Terminal,
   { file, format }: ProduceOptions,
-): AsyncGenerator<Message> {
+): AsyncGenerator<InputMessage> {
   const isInput = file === undefined || file === "-";
   const stream: Readable = isInput ? terminal.stdin : createReadStream(resolve(terminal.cwd, file));
   try {
@@ -194,64 +249,13 @@ async function* readMessages(
       yield { value: await buffer(stream) };
       return;
     }
-    let number = 0;
-    for await (const line of linesOf(stream)) {
-      number++;
-      yield format === "lines" ? { value: line } : parseMessage(line, number);
+    for await (const line of readLines(stream, format === "json")) {
+      const message = format === "lines" ? { value: line.bytes } : parseMessage(line);
+      if (message !== null) {
+        yield { ...message, line: line.number };
+      }
     }
   } catch (error) {
     throw error instanceof CliError || isInput ? error : fileError(file, error);
   }
-}
-
-/** Yields the raw lines without their newline. The last line may have none. */
-async function* linesOf(stream: Readable): AsyncGenerator<Buffer> {
-  let rest = Buffer.alloc(0);
-  for await (const chunk of stream) {
-    let bytes = Buffer.concat([rest, chunk as Buffer]);
-    for (let at = bytes.indexOf(NEWLINE); at >= 0; at = bytes.indexOf(NEWLINE)) {
-      yield bytes.subarray(0, at);
-      bytes = bytes.subarray(at + 1);
-    }
-    rest = bytes;
-  }
-  if (rest.length > 0) {
-    yield rest;
-  }
-}
-
-const FIELDS = ["key", "headers", "partition", "timestampMs"];
-
-/** Parses the format of `dt mq consume -o json`, and ignores the fields that the log assigns. */
-function parseMessage(line: Buffer, number: number): Message {
-  try {
-    const parsed = JSON.parse(line.toString()) as Record<string, unknown>;
-    const { value, valueBase64, keyBase64, headersBase64 } = parsed;
-    const bytes = typeof valueBase64 === "string" ? fromBase64(valueBase64) : value;
-    const isValue = bytes === null || typeof bytes === "string" || Buffer.isBuffer(bytes);
-    if (!isValue) {
-      throw new TypeError('"value" must be a string or null');
-    }
-    const known: Partial<Message> = Object.fromEntries(
-      Object.entries(parsed).filter(([name]) => FIELDS.includes(name)),
-    );
-    const others = Object.entries((headersBase64 ?? {}) as Record<string, string>);
-    return {
-      ...known,
-      ...(typeof keyBase64 === "string" ? { key: fromBase64(keyBase64) } : {}),
-      value: bytes,
-      headers: {
-        ...known.headers,
-        ...Object.fromEntries(others.map(([name, text]) => [name, fromBase64(text)])),
-      },
-    };
-  } catch (cause) {
-    const reason = messageOf(cause);
-    const message = `line ${number} of the input is not a valid message: ${reason}`;
-    throw new CliError({ code: "DT_CLI_USAGE", message }, { cause });
-  }
-}
-
-function fromBase64(text: string): Buffer {
-  return Buffer.from(text, "base64");
 }
