@@ -314,13 +314,31 @@ describe("a member that releases a partition", () => {
     },
   );
 
+  it.each(["loop", "batches"])(
+    "resolves close() inside its %s without waiting for it",
+    async (style) => {
+      await send("charge");
+      const timers = vi.spyOn(globalThis, "setTimeout");
+      const member = join({ sessionTimeoutMs: 50_000 });
+      await STYLES[style]?.(member, async () => {
+        timers.mockClear();
+        const closing = member.close();
+        expect(timers.mock.calls.map(([, delayMs]) => delayMs)).toEqual([0]);
+        timers.mockRestore();
+        await closing;
+      });
+      await send("refund");
+      expect(await nextDelivery()).toBe("refund");
+    },
+  );
+
   it("can await close() inside a loop, and then close its client", async () => {
     await send("charge");
     const { member, closeClient } = joinClosable();
     const seen: string[] = [];
     for await (const message of member) {
       seen.push(message.text());
-      await closeAfter(member, 10_000);
+      await member.close();
       closeClient();
     }
     expect(seen).toEqual(["charge"]);

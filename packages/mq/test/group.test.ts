@@ -229,6 +229,46 @@ describe("a consumer group", () => {
     expect(last.member.positions()).toHaveLength(4);
   });
 
+  it.each([
+    ["has missed two successors", MqCommand.heartbeat, 2],
+    ["was evicted and rejoins after a successor", MqCommand.join, 1],
+  ])("fences a member that %s", async (_, heldCommand, successors) => {
+    await start();
+    const till = { ...QUICK, instanceId: "till" };
+    const gate = Promise.withResolvers<void>();
+    let isPaused = false;
+    let isHeld = false;
+    const channel: MqChannel = {
+      async call(command, ...rest) {
+        if (isPaused && command === heldCommand) {
+          isHeld = true;
+          await gate.promise;
+        }
+        return cluster.client.call(command, ...rest);
+      },
+    };
+    const old = new MqClient(channel, { groupId: 7 }).group("billing", "orders", till);
+    consumers.push(old);
+    const ended = old.run(() => {}).catch((error: unknown) => error);
+    await until(() => old.positions().length === 4);
+    isPaused = true;
+    if (heldCommand === MqCommand.join) {
+      const request = { group: "billing", memberId: old.memberId };
+      await cluster.client.call(MqCommand.leave, cluster.coordinator, encodeJson, request, () => 0);
+    }
+    await until(() => isHeld);
+    let newest: GroupConsumer | undefined;
+    for (let count = 0; count < successors; count++) {
+      await newest?.close();
+      const next = follow([], mq, till);
+      await until(() => next.positions().length === 4);
+      newest = next;
+    }
+    gate.resolve();
+    expect(await ended).toMatchObject({ code: "DT_MQ_MEMBER_FENCED" });
+    expect(newest?.positions()).toHaveLength(4);
+  });
+
   it.each([0, 1, 2, 3])(
     "keeps reading revoked partition %i if the new owner leaves before the handover",
     async (partition) => {

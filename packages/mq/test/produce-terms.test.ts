@@ -1,8 +1,9 @@
 import type { GroupEntry, RaftGroup, RaftServer } from "@dt/raft";
+import { RpcError, Status, type Handler } from "@dt/rpc";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { BatchField, readInt64, recordCount } from "../src/batch/layout.ts";
 import { EntryKind } from "../src/command/numbers.ts";
-import { MqClient } from "../src/index.ts";
+import { MqClient, MqCommand } from "../src/index.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUP_ID = 7;
@@ -61,6 +62,37 @@ it("appends a batch only in the term in which its sequence was checked, across l
   expect(next).toBe(sent);
   expect([...admitted.values()].some((terms) => terms.has(undefined))).toBe(false);
   expect(new Set(entries.map(({ term }) => term)).size).toBeGreaterThan(1);
+});
+
+it.each([
+  ["DT_SERVER_RIGHTS_DENIED", Status.denied],
+  ["DT_MQ_BATCH_TOO_LARGE", Status.tooLarge],
+])("reports an unknown outcome if the retry of a stored batch gets %s", async (code, status) => {
+  const cluster = await startMqCluster(1, [GROUP_ID]);
+  onTestFinished(() => cluster.close());
+  const table = (await cluster.leaderOf(GROUP_ID)).commands(GROUP_ID);
+  const produce = table.find(MqCommand.produce) as Handler;
+  let isFirst = true;
+  table.off(MqCommand.produce);
+  table.on(MqCommand.produce, (request, body, start, end) => {
+    if (isFirst) {
+      isFirst = false;
+      void produce(request, body, start, end);
+      request.connection.destroy(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
+    } else {
+      request.fail(status, code, "rejected");
+    }
+  });
+  const mq = new MqClient(cluster.client, { groupId: GROUP_ID });
+  await using producer = mq.producer();
+  await expect(producer.send("orders", "stored")).rejects.toMatchObject({
+    code: "DT_RAFT_OUTCOME_UNKNOWN",
+    mayHaveExecuted: true,
+  });
+  await expect(producer.send("orders", "not stored")).rejects.toMatchObject({
+    mayHaveExecuted: false,
+  });
+  expect(await mq.describe("orders")).toMatchObject([{ nextOffset: 1 }]);
 });
 
 async function leadingGroup(cluster: MqCluster): Promise<RaftGroup<unknown>> {

@@ -6,6 +6,7 @@ import {
   type JoinResponse,
   type SyncResponse,
 } from "./classic-group.ts";
+import { staticMemberId } from "./member-id.ts";
 
 const SESSION_MS = 10_000;
 const REBALANCE_MS = 30_000;
@@ -161,6 +162,13 @@ describe("a group", () => {
     expect(joined.get("old")?.error).toBe(ClassicError.fencedInstance);
     join("nobody", {}, false);
     expect(joined.get("nobody")?.error).toBe(ClassicError.unknownMember);
+  });
+
+  test("fences every earlier holder of an instance id", () => {
+    const ids = [1, 2, 3].map(() => staticMemberId("one"));
+    ids.forEach((id) => join(id, { instanceId: "one" }));
+    expect(heartbeat(ids[0] as string)).toBe(ClassicError.fencedInstance);
+    expect(heartbeat(staticMemberId("two"))).toBe(ClassicError.unknownMember);
   });
 
   test("responds to the last member's leave request after it is committed", () => {

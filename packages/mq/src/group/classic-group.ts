@@ -1,3 +1,5 @@
+import { isReplaced } from "./member-id.ts";
+
 /**
  * A member of a group that uses Kafka's classic rebalance protocol. All members join, one becomes
  * the leader and computes the assignment, and the others receive it. The assignment is opaque to
@@ -274,8 +276,8 @@ export class ClassicGroup {
 
   #errorOf(memberId: string, generation: number): ClassicError {
     if (!this.#members.has(memberId)) {
-      const others = [...this.#members.values()];
-      return others.some(({ member }) => member.replacedId === memberId)
+      const others = Array.from(this.#members.values(), ({ member }) => member);
+      return isReplaced(memberId, others)
         ? ClassicError.fencedInstance
         : ClassicError.unknownMember;
     }

@@ -1,6 +1,12 @@
 import { randomUUID } from "node:crypto";
-import { ClassicError, ClassicGroup, type ClassicGeneration } from "./classic-group.ts";
+import {
+  ClassicError,
+  ClassicGroup,
+  type ClassicGeneration,
+  type ClassicMember,
+} from "./classic-group.ts";
 import type { ClassicResponse, ClassicRequest } from "./classic-requests.ts";
+import { staticMemberId } from "./member-id.ts";
 
 export interface ClassicHandlerHost {
   /** The generation stored in the log. */
@@ -104,7 +110,7 @@ export class ClassicHandler {
     }
     const group = this.find(name) ?? this.#open(name);
     const isNew = member.memberId === "";
-    const memberId = isNew ? `${member.clientId || "member"}-${randomUUID()}` : member.memberId;
+    const memberId = isNew ? newMemberId(member) : member.memberId;
     if (isNew && needsId && member.instanceId === "") {
       this.#givenMs.set(memberId, performance.now());
       respond({ error: ClassicError.memberIdRequired, memberId, ...NOTHING });
@@ -125,4 +131,8 @@ export class ClassicHandler {
     this.#groups.set(name, group);
     return group;
   }
+}
+
+function newMemberId({ instanceId, clientId }: ClassicMember): string {
+  return instanceId === "" ? `${clientId || "member"}-${randomUUID()}` : staticMemberId(instanceId);
 }

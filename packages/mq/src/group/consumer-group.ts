@@ -1,5 +1,6 @@
 import { Assignment, namesIn, type PartitionName } from "./assign.ts";
 import type { ClassicGeneration } from "./classic-group.ts";
+import { isReplaced } from "./member-id.ts";
 import { matcherOf } from "./topic-names.ts";
 
 const FORGET_AFTER_MS = 7 * 24 * 3_600_000;
@@ -124,8 +125,7 @@ export class ConsumerGroup {
   /** Returns the error code for an id that is not a member. */
   whyOut(id: string): "DT_MQ_MEMBER_FENCED" | "DT_MQ_MEMBER_UNKNOWN" {
     const members = [...this.members.values(), ...(this.classic?.members ?? [])];
-    const isReplaced = members.some(({ replacedId }) => replacedId === id);
-    return isReplaced ? "DT_MQ_MEMBER_FENCED" : "DT_MQ_MEMBER_UNKNOWN";
+    return isReplaced(id, members) ? "DT_MQ_MEMBER_FENCED" : "DT_MQ_MEMBER_UNKNOWN";
   }
 
   ownerOf(name: PartitionName): string | null {

@@ -26,6 +26,7 @@ import {
   type DescribeRequest,
   type GroupDescription,
   type HeartbeatRequest,
+  type JoinRequest,
   type Shares,
 } from "./group-request.ts";
 import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-permissions.ts";
@@ -134,13 +135,15 @@ export class Coordinator {
         `mq ${name}`,
       );
     };
-    on("join", (request, { group, member }: GroupChange & { kind: "join" }) =>
-      this.#ifAllowed(request, group, member.topics, () => {
-        this.#touch(group, member.memberId);
-        const topics = this.#count([...member.topics, ...(this.#find(group)?.wantedNames ?? [])]);
-        this.#change(request, { kind: "join", group, member, topics }, () =>
-          request.reply(encodeJson, this.#sharesOf(group, member.memberId)),
-        );
+    on("join", (request, join: JoinRequest) =>
+      this.#ifAllowed(request, join.group, join.member.topics, () => {
+        if (join.member.instanceId === "") {
+          this.#join(request, join);
+        } else {
+          // A new leader may not have applied the current holder's join yet.
+          const ready = (): void => this.#join(request, join);
+          this.#group.read({ ready, fail: (error) => failRequest(request, error) });
+        }
       }),
     );
     on("heartbeat", (request, heartbeat: HeartbeatRequest) => {
@@ -297,6 +300,23 @@ export class Coordinator {
     ];
     this.#samples.set(known, { key, positions });
     return positions;
+  }
+
+  #join(request: IncomingRequest, { group, member, isRejoin }: JoinRequest): void {
+    const { memberId, instanceId } = member;
+    const known = this.#find(group);
+    const members = instanceId === "" ? [] : [...(known?.members.values() ?? [])];
+    const holder = members.find((each) => each.instanceId === instanceId) ?? member;
+    // A replaced member retries its join if the response was lost.
+    if (holder.memberId !== memberId && (isRejoin === true || holder.replacedId === memberId)) {
+      rejectRequest(request, "DT_MQ_MEMBER_FENCED");
+      return;
+    }
+    this.#touch(group, memberId);
+    const topics = this.#count([...member.topics, ...(known?.wantedNames ?? [])]);
+    this.#change(request, { kind: "join", group, member, topics }, () =>
+      request.reply(encodeJson, this.#sharesOf(group, memberId)),
+    );
   }
 
   #commit(request: IncomingRequest, message: GroupChange & { kind: "commit" }): void {

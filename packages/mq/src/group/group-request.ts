@@ -9,6 +9,13 @@ import type { GroupMember, GroupPosition } from "./consumer-group.ts";
  * members choose their own ids.
  */
 
+export interface JoinRequest {
+  readonly group: string;
+  readonly member: GroupMember;
+  /** The member was evicted, so it must not replace a newer holder of its instance id. Earlier versions ignore it. */
+  readonly isRejoin?: boolean;
+}
+
 export interface HeartbeatRequest {
   readonly group: string;
   readonly memberId: string;

@@ -2,6 +2,7 @@ import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
 import { FETCH_BYTES, isSeekTarget, resolveOptions } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
+import type { SkipCallbacks, SkippedMessages } from "./partition-position.ts";
 import type { UnreadableError } from "./read-messages.ts";
 
 /** Options of `MqClient.consumer`. */
@@ -25,15 +26,19 @@ export interface ConsumerOptions {
    * the error ends the loop.
    */
   readonly onUnreadable?: (error: UnreadableError) => void;
+  /**
+   * Called when retention or a trim has deleted the next messages. If it returns, the consumer continues with the oldest
+   * remaining message. Default: none, so DT_MQ_OFFSET_TRIMMED ends the loop.
+   */
+  readonly onSkipped?: (skipped: SkippedMessages) => void;
 }
 
-export interface ResolvedConsumerOptions {
+export interface ResolvedConsumerOptions extends SkipCallbacks {
   readonly from: SeekTarget | { readonly offset: number };
   /** Null means all partitions. */
   readonly partitions: readonly number[] | null;
   readonly fetchBytes: number;
   readonly onError: (error: unknown) => void;
-  readonly onUnreadable: ((error: UnreadableError) => void) | null;
 }
 
 const DEFAULTS: ResolvedConsumerOptions = {
@@ -42,6 +47,7 @@ const DEFAULTS: ResolvedConsumerOptions = {
   fetchBytes: 1 << 20,
   onError: warnOfOutage,
   onUnreadable: null,
+  onSkipped: null,
 };
 
 const RULES = {
@@ -50,6 +56,7 @@ const RULES = {
   fetchBytes: FETCH_BYTES,
   onError: is.func,
   onUnreadable: is.nullable(is.func),
+  onSkipped: is.nullable(is.func),
 };
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */

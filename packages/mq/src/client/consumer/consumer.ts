@@ -25,7 +25,7 @@ const REFRESH_MS = 30_000;
 
 /**
  * Reads topics from a position that the application chooses, without a consumer group. The messages of a partition
- * arrive in order and without gaps. Use a single loop to iterate over the consumer or its `batches`.
+ * arrive in order. Use a single loop to iterate over the consumer or its `batches`.
  */
 export class Consumer implements AsyncIterable<ReceivedMessage> {
   readonly #channel: MqChannel;
@@ -58,6 +58,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, this.#retry, {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
+      skipsDeleted: this.#options.onSkipped !== null,
       onGone: (position) => {
         this.#positions = this.#positions.filter((each) => each !== position);
         this.#fetcher.follow(this.#positions);
@@ -247,10 +248,10 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     for (let tried = 0; tried < length; tried++) {
       const position = this.#positions[this.#next % length] as PartitionPosition;
       this.#next = (this.#next + 1) % length;
-      if (position.isReady && !position.isPaused) {
-        const ready = position.take(this.#options.onUnreadable);
+      while (position.isReady && !position.isPaused) {
+        const ready = position.take(this.#options);
         this.#fetcher.schedule();
-        if (ready !== null) {
+        if (ready.length > 0) {
           return new ConsumerRun(position, ready);
         }
       }

@@ -25,11 +25,8 @@ export interface FetcherEvents {
   /** A partition has messages ready for delivery. */
   readonly onReady: () => void;
   readonly onFailed: (error: Error) => void;
-  /**
-   * The messages at a position were deleted. The callback moves the position to `startOffset`.
-   * Without it, the fetch fails.
-   */
-  onTrimmed?(position: PartitionPosition, startOffset: number): void;
+  /** Whether a position skips deleted messages. Otherwise the fetch fails with DT_MQ_OFFSET_TRIMMED. */
+  readonly skipsDeleted: boolean;
   /** The partition's topic was deleted. A new topic with the same name may exist. */
   onGone(position: PartitionPosition): void;
 }
@@ -104,7 +101,7 @@ export class Fetcher {
   /** Returns no positions while enough data is buffered. */
   #wantedOf(positions: readonly PartitionPosition[]): readonly PartitionPosition[] {
     const heldBytes = positions.reduce(
-      (sum, { isPaused, readyBytes }) => sum + (isPaused ? 0 : readyBytes),
+      (sum, { isPaused, isBusy, readyBytes }) => sum + (isPaused || isBusy ? 0 : readyBytes),
       0,
     );
     return heldBytes >= HELD_REQUESTS * this.#fetchBytes
@@ -190,8 +187,9 @@ export class Fetcher {
   #takePart(position: PartitionPosition, part: FetchedPart): void {
     const { topic, partition, fetchOffset: offset } = position;
     const { startOffset } = part;
-    if (part.outcome === PartOutcome.trimmed && this.#events.onTrimmed !== undefined) {
-      this.#events.onTrimmed(position, startOffset);
+    if (part.outcome === PartOutcome.trimmed && this.#events.skipsDeleted) {
+      position.skipTo(startOffset);
+      position.servedAt = ++this.#served;
       return;
     }
     if (part.outcome === PartOutcome.trimmed) {

@@ -16,10 +16,13 @@ import {
   encodeJson,
   type CommitReply,
   type GroupDescription,
+  type JoinRequest,
   type Shares,
 } from "../../group/group-request.ts";
+import { staticMemberId } from "../../group/member-id.ts";
 import type { ChannelCallOptions, MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
+import { ConcurrentRun, type RunHost } from "./concurrent-run.ts";
 import { Fetcher } from "./fetcher.ts";
 import {
   resolveGroupOptions,
@@ -28,6 +31,7 @@ import {
 } from "./group-options.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { GroupStart } from "./group-start.ts";
+import { isInLoop, markLoop } from "./loop-context.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
 import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
@@ -39,7 +43,7 @@ const NO_SHARES: Shares = { version: 0, held: [], revoked: [] };
 const RETRY_MS = 200;
 /** The response timeout, in addition to the long-poll time of a heartbeat. */
 const RESPONSE_MS = 10_000;
-/** How long `close()` waits for the body of a `for await` loop, which may itself be waiting for `close()`. */
+/** How long `close()` waits for the body of a `for await` loop, which may be waiting for the caller of `close()`. */
 const LOOP_WAIT_MS = 10_000;
 /** How long a closed member waits for the handlers of `run`. The coordinator waits as long for a rebalance. */
 const HANDLER_WAIT_MS = 60_000;
@@ -49,7 +53,10 @@ const handling = new AsyncLocalStorage<ReceivedMessage>();
 
 /** Options of `GroupConsumer.run`. */
 export interface RunOptions {
-  /** The number of messages processed concurrently. Messages with the same key are processed in order. Default 1. */
+  /**
+   * The number of messages processed concurrently, across all partitions and topics. The messages of a partition that have
+   * the same key are processed in order. One of several partitions never occupies all slots. Default 1.
+   */
   readonly concurrency?: number;
 }
 
@@ -67,7 +74,8 @@ export interface RejectedPosition {
  */
 export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly group: string;
-  #memberId: string = randomUUID();
+  #memberId: string;
+  #wasEvicted = false;
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;
   readonly #names: readonly string[];
@@ -79,7 +87,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly #startOffsets = new Map<number, number>();
   /** Aborted when a closing member has no more running handlers. This stops its heartbeats. */
   readonly #leaving = new AbortController();
-  /** The partition of each run of messages that the application holds, even if the member has dropped it since. */
+  /** The partitions of which the application holds messages, even if the member has dropped them since. */
   readonly #active: AssignedPartition[] = [];
   /** Calls of `run` in progress. */
   #runCalls = 0;
@@ -116,13 +124,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#topics = topics;
     this.#names = names;
     this.#options = resolveGroupOptions(group, names, options);
+    this.#memberId = this.#newMemberId();
     this.#start = new GroupStart(this.#options.from, names);
     const retry = new OutageRetry(this.#options.onError, this.#leaving.signal);
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
-      // The group's offset is older than the retention limit.
-      onTrimmed: (part, startOffset) => part.seek(startOffset),
+      skipsDeleted: true,
       onGone: ({ topic, partition }) => {
         this.#topics.forget(topic);
         this.#drop([partitionName(topic, partition)]);
@@ -151,21 +159,22 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   [Symbol.asyncIterator](): MessageIterator {
-    return new MessageIterator(this.#runs());
+    return markLoop(this, new MessageIterator(this.#runs()));
   }
 
   /**
    * Yields arrays of messages, each from one partition. This is the fastest way to read. An array
    * counts as processed when the loop requests the next one.
    */
-  async *batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
-    for await (const { part, messages } of this.#runs()) {
-      const last = messages.at(-1);
-      if (last !== undefined) {
-        part.hand(last.offset);
-        part.begin();
-        yield messages;
-        this.#finish(part, last);
+  batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
+    return markLoop(this, this.#batches());
+  }
+
+  async *#batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
+    for await (const run of this.#runs()) {
+      if (run.hand(0)) {
+        yield run.messages;
+        run.hand(run.messages.length);
       }
     }
   }
@@ -187,55 +196,57 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const { concurrency } = resolveOptions(options, { concurrency: 1 }, rules, { handler: handle });
     this.#runCalls++;
     try {
-      await this.#run(handle, concurrency);
+      await (concurrency < 2
+        ? this.#run(handle)
+        : this.#runConcurrently(handle, Math.floor(concurrency)));
     } finally {
       this.#runCalls--;
     }
   }
 
-  async #run(
+  async #run(handle: (message: ReceivedMessage) => Promise<void> | void): Promise<void> {
+    for await (const message of new MessageIterator(this.#runs())) {
+      try {
+        await this.#callHandler(handle, message);
+      } finally {
+        this.#releaseHandler(message);
+      }
+    }
+  }
+
+  async #runConcurrently(
     handle: (message: ReceivedMessage) => Promise<void> | void,
     concurrency: number,
   ): Promise<void> {
-    if (concurrency <= 1) {
-      for await (const message of this) {
-        try {
-          await this.#callHandler(handle, message);
-        } finally {
-          this.#releaseHandler(message);
-        }
+    const host: RunHost = {
+      parts: this.#parts,
+      acquire: () => this.#acquire(),
+      release: (part) => this.#release(part),
+      take: (part) => this.#takeMessages(part),
+      handle: (message) => this.#callHandler(handle, message),
+      onHandled: (message) => this.#releaseHandler(message),
+      onIdle: () => this.#notify(),
+    };
+    const run = new ConcurrentRun(host, concurrency);
+    this.open();
+    this.#fetcher.schedule();
+    for (;;) {
+      const woken = new Promise<void>((resolve) => (this.#wake = resolve));
+      if (this.#isClosed || this.#error !== null) {
+        run.stop();
       }
-      return;
+      run.poll();
+      if (run.isDone) {
+        break;
+      }
+      await woken;
     }
-    const lanes = Array.from({ length: concurrency }, () => Promise.resolve());
-    let failure: { readonly error: unknown } | null = null;
-    for await (const run of this.#runs()) {
-      const { part, messages } = run;
-      for (const message of messages) {
-        if (run.isOver || failure !== null) {
-          break;
-        }
-        part.hand(message.offset);
-        const at = laneOf(message, lanes.length);
-        const before = lanes[at] ?? Promise.resolve();
-        const done = before.then(async () => {
-          if (failure === null && !run.isOver) {
-            part.begin();
-            try {
-              await this.#callHandler(handle, message);
-              this.#finish(part, message);
-            } finally {
-              this.#releaseHandler(message);
-            }
-          }
-        });
-        lanes[at] = done.catch((error: unknown) => void (failure ??= { error }));
-      }
-      // The fetcher prefetches the next messages in the meantime.
-      await Promise.all(lanes);
-      if (failure !== null) {
-        throw (failure as { readonly error: unknown }).error;
-      }
+    await this.#awaitOwnClose();
+    if (run.failure !== null) {
+      throw run.failure.error;
+    }
+    if (!this.#isClosed) {
+      this.#throwError();
     }
   }
 
@@ -312,9 +323,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * take over immediately. A member with an `instanceId` does not leave, and keeps its partitions
    * if it returns within `sessionTimeoutMs`. Idempotent.
    *
-   * It does not wait for a handler of `run` that calls it, and waits at most 60 seconds for the others. If
-   * the body of a `for await` loop is still busy after 10 seconds, the promise resolves after a commit.
-   * The member then leaves when the body ends, or after another `sessionTimeoutMs`.
+   * It does not wait for a handler of `run` that calls it, and waits at most 60 seconds for the others. If the body of a
+   * `for await` loop calls it or is still busy after 10 seconds, the promise resolves after a commit.
+   * The member then leaves when the body ends.
    */
   close(): Promise<void> {
     this.#closed ??= this.#close();
@@ -332,10 +343,10 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return result;
   }
 
-  /** The caller may be the body of the loop, so this only commits if the body is still running after `LOOP_WAIT_MS`. */
+  /** Only commits if the body of the loop continues to run, because the body may be waiting for the result. */
   async #closeEarly(closed: Promise<void>): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, LOOP_WAIT_MS);
+    const timer = setTimeout(resolve, isInLoop(this) ? 0 : LOOP_WAIT_MS);
     await Promise.race([closed, promise]).finally(() => clearTimeout(timer));
     if (this.#leaving.signal.aborted) {
       return closed;
@@ -385,41 +396,40 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.open();
     this.#fetcher.schedule();
     while (!this.#isClosed) {
-      const part = this.#takeReady();
+      const part = this.#acquire();
       if (part !== null) {
-        const messages = part.take(this.#options.onUnreadable) ?? [];
-        const end = part.offset;
-        this.#fetcher.schedule();
-        this.#active.push(part);
         try {
-          yield new GroupRun(part, messages, this.#finish);
+          yield new GroupRun(part, this.#takeMessages(part));
         } finally {
-          part.takeBack(end);
-          if (part.isRevoked) {
-            this.#waiting?.abort();
-          }
-          this.#fetcher.schedule();
-          this.#active.splice(this.#active.indexOf(part), 1);
-          if (this.#active.length === 0) {
-            this.#onIdle?.();
-          }
-          if (this.#isLoopClosing) {
-            await this.#closed?.catch((error: unknown) => {
-              // The application may close its client as soon as `close()` has resolved.
-              if (!this.#hasClosedEarly || !isClientClosed(error)) {
-                throw error;
-              }
-            });
-          }
+          this.#release(part);
+          await this.#awaitOwnClose();
         }
       } else if (this.#error === null) {
         await new Promise<void>((resolve) => (this.#wake = resolve));
       } else {
-        const error = this.#error;
-        // A final error also ends every later loop.
-        this.#error = isFinal(error) ? error : null;
-        throw error;
+        this.#throwError();
       }
+    }
+  }
+
+  #throwError(): void {
+    const error = this.#error;
+    if (error !== null) {
+      // A final error also ends every later loop.
+      this.#error = isFinal(error) ? error : null;
+      throw error;
+    }
+  }
+
+  /** A loop whose body or handler has called `close()` ends when the member has left. */
+  async #awaitOwnClose(): Promise<void> {
+    if (this.#isLoopClosing) {
+      await this.#closed?.catch((error: unknown) => {
+        // The application may close its client as soon as `close()` has resolved.
+        if (!this.#hasClosedEarly || !isClientClosed(error)) {
+          throw error;
+        }
+      });
     }
   }
 
@@ -428,24 +438,44 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return [...this.#parts.values()].filter((part) => isChosen(part, choice));
   }
 
-  /** Picks partitions in round-robin order. */
-  #takeReady(): AssignedPartition | null {
+  /** Reserves the next partition with messages, in round-robin order. */
+  #acquire(): AssignedPartition | null {
     const parts = [...this.#parts.values()];
     for (let tried = 0; tried < parts.length; tried++) {
       const part = parts[this.#next++ % parts.length] as AssignedPartition;
-      if (part.isReady && !part.isRevoked && !part.isPaused) {
+      if (part.isReady && !part.isRevoked && !part.isPaused && this.#isFree(part.name)) {
+        this.#active.push(part);
         return part;
       }
     }
     return null;
   }
 
-  readonly #finish = (part: AssignedPartition, { offset }: ReceivedMessage): void => {
-    part.finish(offset);
-    if (part.isRevoked && !part.isBusy) {
+  #takeMessages(part: AssignedPartition): readonly ReceivedMessage[] {
+    this.#fetcher.schedule();
+    return part.take(this.#options);
+  }
+
+  #release(part: AssignedPartition): void {
+    part.takeBack();
+    this.#active.splice(this.#active.indexOf(part), 1);
+    this.#fetcher.schedule();
+    if (part.isRevoked) {
       this.#waiting?.abort();
     }
-  };
+    if (this.#active.length === 0) {
+      this.#onIdle?.();
+    }
+  }
+
+  /** Compares names, because handlers from an earlier assignment of the partition may still be running. */
+  readonly #isFree = (name: PartitionName): boolean =>
+    !this.#active.some((part) => part.name === name);
+
+  #newMemberId(): string {
+    const { instanceId } = this.#options;
+    return instanceId === "" ? randomUUID() : staticMemberId(instanceId);
+  }
 
   /** Maintains the membership and applies the group's assignments. */
   async #follow(): Promise<void> {
@@ -475,7 +505,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         if (isOut) {
           this.#isMember = false;
           // A commit that is still in flight must not be accepted if the member gets the same partition again.
-          this.#memberId = randomUUID();
+          this.#memberId = this.#newMemberId();
+          this.#wasEvicted = true;
         }
         if (!isOut) {
           this.#report(error);
@@ -504,7 +535,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const { memberId, group } = this;
     const topics = this.#names;
     const member = { memberId, instanceId, clientId, topics, sessionTimeoutMs, forgetAfterMs };
-    return this.#call(MqCommand.join, { group, member }, decodeJson<Shares>);
+    const request: JoinRequest = { group, member, isRejoin: this.#wasEvicted };
+    return this.#call(MqCommand.join, request, decodeJson<Shares>);
   }
 
   async #leave(): Promise<void> {
@@ -521,8 +553,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   async #heartbeat(): Promise<Shares> {
     const { group, memberId } = this;
     const { version, revoked } = this.#shares;
-    const isFree = (name: PartitionName): boolean =>
-      !this.#active.some((part) => part.name === name && part.isBusy);
+    const isFree = this.#isFree;
     const released = revoked.filter(isFree);
     await this.#commit(released.flatMap((name) => this.#parts.get(name) ?? []));
     this.#drop(released);
@@ -709,46 +740,27 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 }
 
+/** Messages that a loop processes one after the other. */
 class GroupRun implements MessageRun {
-  readonly part: AssignedPartition;
   readonly messages: readonly ReceivedMessage[];
+  readonly #part: AssignedPartition;
   readonly #era: number;
-  readonly #finish: (part: AssignedPartition, message: ReceivedMessage) => void;
-  #isOver = false;
 
-  constructor(
-    part: AssignedPartition,
-    messages: readonly ReceivedMessage[],
-    finish: (part: AssignedPartition, message: ReceivedMessage) => void,
-  ) {
-    this.part = part;
+  constructor(part: AssignedPartition, messages: readonly ReceivedMessage[]) {
     this.messages = messages;
+    this.#part = part;
     this.#era = part.era;
-    this.#finish = finish;
-  }
-
-  /**
-   * True once the partition was revoked or the application called `seek`. It stays true, so that
-   * skipped messages are redelivered in order.
-   */
-  get isOver(): boolean {
-    this.#isOver ||= this.part.isRevoked || this.part.era !== this.#era;
-    return this.#isOver;
   }
 
   hand(at: number): boolean {
-    const { part, messages } = this;
-    const before = messages[at - 1];
-    if (before !== undefined) {
-      this.#finish(part, before);
-    }
-    const message = messages[at];
-    if (message === undefined || this.isOver) {
+    const part = this.#part;
+    if (part.era !== this.#era) {
+      // The application has called `seek`.
       return false;
     }
-    part.hand(message.offset);
-    part.begin();
-    return true;
+    const message = this.messages[at];
+    part.doneOffset = message === undefined ? part.offset : message.offset;
+    return message !== undefined && !part.isRevoked;
   }
 }
 
@@ -771,13 +783,4 @@ function isFinal(error: unknown): error is Error {
 
 function isClientClosed(error: unknown): boolean {
   return error instanceof RaftError && error.code === "DT_RAFT_CLIENT_CLOSED";
-}
-
-/** Messages with the same key share a lane. Messages without a key are spread by offset. */
-function laneOf({ key, offset }: ReceivedMessage, count: number): number {
-  let hash = key === null ? offset : 7;
-  for (const byte of key ?? []) {
-    hash = (Math.imul(hash, 31) + byte) >>> 0;
-  }
-  return hash % count;
 }

@@ -2,6 +2,7 @@ import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
 import { FETCH_BYTES, isSeekTarget, resolveOptions, SHORT_STRING } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
+import type { SkippedMessages } from "./partition-position.ts";
 import type { UnreadableError } from "./read-messages.ts";
 
 /** Options of `MqClient.group`. */
@@ -36,6 +37,11 @@ export interface GroupConsumerOptions {
    * the error ends the loop.
    */
   readonly onUnreadable?: (error: UnreadableError) => void;
+  /**
+   * Called when retention or a trim has deleted the group's next messages. If it returns, the member continues with the
+   * oldest remaining message; an error thrown here ends its loop instead. Default: a process warning.
+   */
+  readonly onSkipped?: (skipped: SkippedMessages) => void;
 }
 
 export type ResolvedGroupOptions = Required<Omit<GroupConsumerOptions, "onUnreadable">> & {
@@ -52,6 +58,7 @@ const DEFAULTS: ResolvedGroupOptions = {
   fetchBytes: 1 << 20,
   onError: warnOfOutage,
   onUnreadable: null,
+  onSkipped: warnOfSkip,
 };
 
 const RULES = {
@@ -67,7 +74,15 @@ const RULES = {
   fetchBytes: FETCH_BYTES,
   onError: is.func,
   onUnreadable: is.nullable(is.func),
+  onSkipped: is.func,
 };
+
+function warnOfSkip({ topic, partition, offset, nextOffset }: SkippedMessages): void {
+  process.emitWarning(
+    `offsets ${offset} to ${nextOffset - 1} of partition ${partition} of topic ${JSON.stringify(topic)} were deleted before the consumer group read them`,
+    "MqWarning",
+  );
+}
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveGroupOptions(

@@ -1,10 +1,27 @@
 import { isUnreadable, type MessageReader, type UnreadableError } from "./read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./received-message.ts";
 
-/** Messages that were fetched together. */
+/** The offsets that retention or a trim deleted before a consumer read them. */
+export interface SkippedMessages {
+  readonly topic: string;
+  readonly partition: number;
+  /** The first offset that was skipped. */
+  readonly offset: number;
+  /** The offset at which the consumer continues. */
+  readonly nextOffset: number;
+}
+
+/** The callbacks for messages that cannot be delivered. */
+export interface SkipCallbacks {
+  readonly onUnreadable: ((error: UnreadableError) => void) | null;
+  readonly onSkipped: ((skipped: SkippedMessages) => void) | null;
+}
+
+/** Messages that were fetched together, or deleted messages if there is no reader. */
 interface ReadyRun {
-  readonly reader: MessageReader;
+  readonly reader: MessageReader | null;
   readonly bytes: number;
+  readonly endOffset: number;
 }
 
 /** A consumer's position in one partition. */
@@ -24,6 +41,8 @@ export class PartitionPosition implements MessageSource {
   /** The sequence number of the last response with messages. The partition that has waited longest is fetched first. */
   servedAt = 0;
   isPaused = false;
+  /** A concurrent run is handling its messages. It buffers one response, outside the limit that the partitions share. */
+  isBusy = false;
   /** The era of the request in flight, or -1 if there is none. */
   inFlightEra = -1;
   /** The last known leader, or 0 if unknown. */
@@ -40,7 +59,8 @@ export class PartitionPosition implements MessageSource {
   }
 
   get isWanted(): boolean {
-    return !this.isPaused && this.inFlightEra !== this.era && (!this.isReady || this.#isBehind);
+    const hasRoom = !this.isReady || (this.#isBehind && !this.isBusy);
+    return !this.isPaused && this.inFlightEra !== this.era && hasRoom;
   }
 
   get isReady(): boolean {
@@ -49,41 +69,57 @@ export class PartitionPosition implements MessageSource {
 
   /** Buffers one or more fetched messages. `nextOffset` is the end offset of the partition. */
   add(reader: MessageReader, bytes: number, nextOffset: number): void {
-    this.#ready.push({ reader, bytes });
+    this.#ready.push({ reader, bytes, endOffset: reader.endOffset });
     this.readyBytes += bytes;
     this.fetchOffset = reader.endOffset;
     this.#isBehind = this.fetchOffset < nextOffset;
   }
 
+  /** Continues at `startOffset` after the buffered messages, because the messages in between were deleted. */
+  skipTo(startOffset: number): void {
+    this.#ready.push({ reader: null, bytes: 0, endOffset: startOffset });
+    this.fetchOffset = startOffset;
+    this.#isBehind = false;
+  }
+
   /**
-   * Returns the next buffered run, or null if there is none. At a batch that cannot be read, it calls `onUnreadable`
-   * and seeks past the batch. Without `onUnreadable` it throws DT_MQ_CODEC.
+   * Returns the next buffered messages and advances `offset`. The result is empty for a gap, for deleted messages and for
+   * an unreadable batch. If a callback throws, or DT_MQ_CODEC has no callback, this throws and the position is unchanged.
    */
-  take(onUnreadable: ((error: UnreadableError) => void) | null): readonly ReceivedMessage[] | null {
+  take({ onUnreadable, onSkipped }: SkipCallbacks): readonly ReceivedMessage[] {
     const [run] = this.#ready;
     if (run === undefined) {
-      return null;
+      return [];
     }
-    let messages: readonly ReceivedMessage[];
-    try {
-      messages = run.reader.next();
-    } catch (error) {
-      if (onUnreadable === null || !isUnreadable(error)) {
-        throw error;
+    const { topic, partition, era } = this;
+    const { reader, endOffset } = run;
+    let messages: readonly ReceivedMessage[] = [];
+    let nextOffset = endOffset;
+    if (reader === null) {
+      onSkipped?.({ topic, partition, offset: this.offset, nextOffset });
+    } else {
+      try {
+        messages = reader.next();
+        nextOffset = (messages.at(-1)?.offset ?? this.offset - 1) + 1;
+      } catch (error) {
+        if (onUnreadable === null || !isUnreadable(error)) {
+          throw error;
+        }
+        onUnreadable(error);
+        reader.skip();
+        nextOffset = error.fault.nextOffset;
       }
-      onUnreadable(error);
-      this.seek(error.fault.nextOffset);
-      return null;
     }
-    if (run.reader.isDone) {
+    if (this.era !== era) {
+      // A callback has called `seek`.
+      return [];
+    }
+    const isDone = reader?.isDone ?? true;
+    if (isDone) {
       this.#ready.shift();
       this.readyBytes -= run.bytes;
     }
-    const last = messages.at(-1);
-    if (last === undefined) {
-      return null;
-    }
-    this.offset = last.offset + 1;
+    this.offset = isDone ? endOffset : nextOffset;
     return messages;
   }
 

@@ -35,7 +35,7 @@ export class MessageReader {
   #at = 0;
   #baseOffset = 0;
   #baseTimestamp = 0;
-  /** The position of the next record in a compressed batch, or -1 in an uncompressed one. */
+  /** The position of the next record in a compressed batch without gaps, whose deltas may be unchecked. Otherwise -1. */
   #packedAt = -1;
   /** The cursor is at a record that has not been returned yet. */
   #hasRecord = false;
@@ -52,7 +52,7 @@ export class MessageReader {
       if (end - at < BATCH_HEADER_BYTES || end > bytes.length) {
         throw new MqError({ code: "DT_MQ_BAD_REPLY" });
       }
-      endOffset = readInt64(bytes, at) + recordCount(bytes, at);
+      endOffset = readInt64(bytes, at) + offsetCount(bytes, at);
       at = end;
     }
     this.endOffset = endOffset;
@@ -106,15 +106,18 @@ export class MessageReader {
     const offset = readInt64(bytes, at);
     const count = recordCount(bytes, at);
     const codec = codecOf(bytes, at);
-    const start = offset + count <= this.#offset ? end : at + BATCH_HEADER_BYTES;
-    const isPacked = codec !== 0 && offset + count > this.#offset;
-    const plain = isPacked ? this.#unpack(codec, bytes.subarray(start, end), offset, count) : null;
+    const nextOffset = offset + offsetCount(bytes, at);
+    const start = count === 0 || nextOffset <= this.#offset ? end : at + BATCH_HEADER_BYTES;
+    const isPacked = codec !== 0 && count > 0 && nextOffset > this.#offset;
+    const plain = isPacked
+      ? this.#unpack(codec, bytes.subarray(start, end), count, offset, nextOffset)
+      : null;
     if (plain === null) {
       this.#cursor.reset(bytes, start, end);
     } else {
       this.#cursor.reset(plain, 0, plain.length);
     }
-    this.#packedAt = isPacked ? 0 : -1;
+    this.#packedAt = isPacked && offset + count === nextOffset ? 0 : -1;
     this.#baseOffset = offset;
     this.#baseTimestamp = readInt64(bytes, at + BatchField.baseTimestamp);
     this.#at = end;
@@ -122,7 +125,13 @@ export class MessageReader {
   }
 
   /** Earlier versions stored compressed batches without validating their records. */
-  #unpack(codec: number, packed: Buffer, offset: number, count: number): Buffer {
+  #unpack(
+    codec: number,
+    packed: Buffer,
+    count: number,
+    offset: number,
+    nextOffset: number,
+  ): Buffer {
     let reason = "returned records that do not match the header of the batch";
     let options: ErrorOptions = {};
     try {
@@ -138,13 +147,18 @@ export class MessageReader {
       options = { cause: error.cause };
     }
     const { topic, partition } = this.#source;
-    const position = { topic, partition, offset, nextOffset: offset + count };
+    const position = { topic, partition, offset, nextOffset };
     throw new MqError({ code: "DT_MQ_CODEC", codec, reason, ...position }, options);
   }
 }
 
 function endOf(bytes: Buffer, batch: number): number {
   return batch + BatchField.leaderEpoch + bytes.readInt32BE(batch + BatchField.length);
+}
+
+/** The number of offsets that a batch covers. After compaction, it has fewer records, or none. */
+function offsetCount(bytes: Buffer, batch: number): number {
+  return bytes.readInt32BE(batch + BatchField.lastOffsetDelta) + 1;
 }
 
 /** Counts the records up to the first malformed one. */

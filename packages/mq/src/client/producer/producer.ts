@@ -1,4 +1,5 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, and only the promise that the caller needs.
+import type { RpcError } from "@dt/rpc";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import type { Delivery, StoredRun } from "../../delivery.ts";
 import { MqError } from "../../errors.ts";
@@ -37,7 +38,7 @@ export class Producer {
       channel,
       options,
       buffers: new SendBuffers(maxBufferedBytes, () => this.#resume()),
-      callOptions: { idempotent, timeoutMs, toError: toMqError },
+      callOptions: { idempotent, timeoutMs, toError: toMqError, isEarlyRejection },
     };
     this.#refresh = setInterval(() => this.#refreshTopics(), REFRESH_MS).unref();
   }
@@ -145,6 +146,21 @@ export class Producer {
     this.#senders.forEach((sender) => sender.resume());
   }
 }
+
+/**
+ * The leader checks permissions, size limits and timestamps before it searches for a duplicate, and the result can
+ * change between attempts. Only the rejections below follow that search.
+ */
+function isEarlyRejection({ remoteCode }: RpcError): boolean {
+  return !AFTER_DEDUPLICATION.has(remoteCode);
+}
+
+const AFTER_DEDUPLICATION: ReadonlySet<string | null> = new Set([
+  "DT_MQ_BACKLOG_FULL",
+  "DT_MQ_NO_SPACE",
+  "DT_MQ_PRODUCER_UNKNOWN",
+  "DT_MQ_SEQUENCE_GAP",
+]);
 
 function checkTopic(topic: unknown): MqError | null {
   return typeof topic === "string"
