@@ -1,18 +1,19 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterAdmin } from "@dt/cluster";
-import { connect } from "@dt/mq";
+import { connect, type ConnectOptions } from "@dt/mq";
 import { startBroker } from "@dt/mq/broker";
 import { freePorts } from "@dt/raft/testing";
-import { Status } from "@dt/rpc";
+import { certificateCredentials, Status, tokenDigest } from "@dt/rpc";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer, type RunningServer } from "../src/start-server.ts";
+import { selfSignedCertificate } from "./certificate.ts";
 import { QUICK } from "./e2e/scratch.ts";
 import { TIMEOUT_MS } from "./e2e/wait-for.ts";
-import { scratch } from "./monitored-nodes.ts";
+import { scratch, startNodes } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
 
 const host = "127.0.0.1";
@@ -59,6 +60,33 @@ test("a server opens the directory of an embedded broker, and grows into a clust
   const first = billing[Symbol.asyncIterator]();
   expect((await first.next()).value).toMatchObject({ value: "apple" });
   await first.return();
+});
+
+test("connect logs in with a token or a client certificate", async () => {
+  const directory = scratch();
+  const token = "token-of-a-program-that-sends-orders";
+  const { cert, key } = await selfSignedCertificate();
+  const files = { tokens: `shop ${tokenDigest(token)}\n`, "node.crt": cert, "node.key": key };
+  Object.entries(files).forEach(([name, text]) => writeFileSync(join(directory, name), text));
+  const pem = { certFile: "node.crt", keyFile: "node.key", caFile: "node.crt" };
+  const sections = {
+    tls: { ...pem, clientCertificates: "optional" },
+    auth: { tokensFile: "tokens", certificates: true, admins: ["mtls:localhost"] },
+  };
+  const [node] = await startNodes(1, 1, sections, directory);
+  const login = (options: ConnectOptions) =>
+    connect(`${host}:${node?.port}`, { tls: { ca: cert }, ...SLOW, ...options });
+
+  await using admin = await login({ tls: { ca: cert, cert, key }, auth: certificateCredentials() });
+  await using shop = await login({ token });
+  await admin.createTopic("orders");
+  await expect(shop.createTopic("other")).rejects.toMatchObject({ status: Status.denied });
+  expect(await shop.topic("orders").send("apple")).toEqual({ partition: 0, offset: 0 });
+  for (const options of [{ token: "wrong" }, { auth: certificateCredentials() }, {}]) {
+    await expect(login(options)).rejects.toThrow(/auth/iu);
+  }
+  await expect(login({ token, tls: undefined })).rejects.toThrow(/tls/iu);
+  await expect(login({ token: 7 as never })).rejects.toThrow("token: 7 is not a string");
 });
 
 test("connect logs in over TLS, and only an administrator manages topics", async () => {

@@ -154,6 +154,20 @@ describe("a connection", () => {
     expect(await topic.send(4)).toMatchObject({ offset: 0 });
   });
 
+  test("resolves close() inside the loop of a typed topic without waiting for it", async () => {
+    await mq.createTopic("typed");
+    await mq.topic("typed").send(1);
+    const member = mq.topic("typed").group("billing");
+    const timers = vi.spyOn(globalThis, "setTimeout");
+    for await (const _ of member) {
+      timers.mockClear();
+      const closing = member.close();
+      expect(timers.mock.calls.map(([, delayMs]) => delayMs)).toEqual([0]);
+      await closing;
+    }
+    timers.mockRestore();
+  });
+
   test("ifNotExists waits for a concurrent creation", async () => {
     const create = async (): Promise<boolean> => {
       const isNew = await mq.createTopic("shared", { ifNotExists: true });

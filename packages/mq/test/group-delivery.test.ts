@@ -12,6 +12,7 @@ import {
   PartOutcome,
   type GroupConsumer,
   type GroupConsumerOptions,
+  type MemberPosition,
   type Message,
   type MqChannel,
   type ReceivedMessage,
@@ -172,7 +173,7 @@ describe("deleted messages", () => {
       await isTrimmed;
       expect(await committed(member)).toBeNull();
       gate.resolve();
-      await until(() => started.length === 2);
+      await until(() => member.positions()[0]?.offset === 4);
       expect([onSkipped.mock.calls, await committed(member)]).toEqual([[[skipped]], 4]);
     },
   );
@@ -203,6 +204,93 @@ describe("deleted messages", () => {
     });
     await consumer.run((message) => (events.push(message.text()), consumer.close()));
     expect(events).toEqual([skipped, "kept"]);
+  });
+});
+
+describe("assignment callbacks", () => {
+  function logging(name: string, options: GroupConsumerOptions = {}): GroupConsumerOptions {
+    const log = (event: string, positions: readonly MemberPosition[]): void => {
+      const names = positions.map(({ topic, offset }) => `${topic}@${offset}`).toSorted();
+      started.push(`${name} ${event} ${names.join()}`);
+    };
+    return {
+      ...options,
+      onAssigned: (positions) => (log("gets", positions), options.onAssigned?.(positions)),
+      onRevoked(positions, details) {
+        log(details.isLost ? "loses" : "gives", positions);
+        return options.onRevoked?.(positions, details);
+      },
+    };
+  }
+
+  /** Resolves after several heartbeats of a member with a short session. */
+  async function heartbeats(): Promise<void> {
+    const calls = vi.spyOn(cluster.client, "call");
+    await until(() => calls.mock.calls.filter(([each]) => each === MqCommand.heartbeat).length > 3);
+    calls.mockRestore();
+  }
+
+  beforeEach(
+    () => void (cluster.topics[0] = { name: "orders", groupIds: [7], maxBatchBytes: 1024 }),
+  );
+
+  it("hold delivery until onAssigned has resolved, which can seek", async () => {
+    await send("bills", "old", "new");
+    const onAssigned = () => gate.promise.then(() => member.seek({ offset: 1 }));
+    const member: GroupConsumer = join(
+      "bills",
+      logging("a", { onAssigned, sessionTimeoutMs: 1000 }),
+    );
+    void member.run(handle);
+    await heartbeats();
+    gate.resolve();
+    await until(() => started.includes("new"));
+    await member.close();
+    expect(started).toEqual(["a gets bills@0", "new", "a gives bills@2"]);
+  });
+
+  it.each(["moves", "stays"])(
+    "hold a partition until onRevoked has resolved (it %s)",
+    async (end) => {
+      await send("bills", "first");
+      const options = logging("a", { onRevoked: () => gate.promise, sessionTimeoutMs: 1500 });
+      void join(["orders", "bills"], options).run(handle, { concurrency: 2 });
+      await until(() => started.includes("first"));
+      const next = join("bills", logging("b"));
+      void next.run(handle);
+      await until(() => started.length === 3);
+      await send("bills", "second");
+      await (end === "stays" ? next.close() : null);
+      await heartbeats();
+      expect(started.splice(0)).toEqual(["a gets bills@0,orders@0", "first", "a gives bills@1"]);
+      gate.resolve();
+      await until(() => started.includes("second"));
+      expect(started).toEqual([`${end === "stays" ? "a" : "b"} gets bills@1`, "second"]);
+    },
+  );
+
+  it("report lost partitions, and can close the member", async () => {
+    const onRevoked = () => old.close();
+    const old: GroupConsumer = join("bills", logging("a", { instanceId: "till", onRevoked }));
+    const ended = old.run(handle).catch(() => {});
+    await until(() => started.length === 1);
+    join("bills", { instanceId: "till" }).open();
+    await ended;
+    await old.close();
+    expect(started).toEqual(["a gets bills@0", "a loses bills@0"]);
+  });
+
+  it("close the member without a commit if they throw", async () => {
+    await send("bills", "unsaved");
+    const fail = () => Promise.reject(new Error("no database"));
+    const first = mq.group("billing", "bills", { commitEveryMs: 0, onRevoked: fail });
+    void first.run(handle);
+    await until(() => started.length === 1);
+    await expect(first.close()).rejects.toThrow("no database");
+    await expect(join("bills", { onAssigned: fail }).run(handle)).rejects.toThrow("no database");
+    expect(started).toEqual(["unsaved"]);
+    void join("bills").run(handle);
+    await until(() => started.length === 2);
   });
 });
 

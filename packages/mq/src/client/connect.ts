@@ -7,13 +7,14 @@ import type { MqClientOptions } from "./client-options.ts";
 import { MqConnection } from "./mq-connection.ts";
 
 /** Options of `connect`. To log in, pass `user` and `password`, or `token`, or `auth`. */
-export interface ConnectOptions extends LoginOptions, Pick<MqClientOptions, "codecs"> {
+export interface ConnectOptions extends LoginOptions, Pick<MqClientOptions, "codecs" | "tracing"> {
   /** The timeout of a request in milliseconds, including retries. Producers have their own. Default 10,000. */
   readonly timeoutMs?: number | undefined;
 }
 
 const DEFAULTS: ConnectOptions = {
   codecs: [],
+  tracing: null,
   tls: undefined,
   user: undefined,
   password: undefined,
@@ -32,10 +33,10 @@ export async function connect(
   options: ConnectOptions = {},
 ): Promise<MqConnection> {
   const resolved = resolveOptions(options, DEFAULTS, {});
-  const { timeoutMs, codecs = [] } = resolved;
+  const { timeoutMs, codecs = [], tracing = null } = resolved;
   const raft = new RaftClient({ endpoints, timeoutMs, rpc: linkOptionsOf(resolved, checker) });
   try {
-    const connection = new MqConnection(raft, { codecs });
+    const connection = new MqConnection(raft, { codecs, tracing });
     await Promise.any(raft.endpoints().map((endpoint) => raft.connectTo(endpoint)));
     return connection;
   } catch (error) {

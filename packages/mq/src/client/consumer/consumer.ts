@@ -19,6 +19,7 @@ import { PartitionPosition } from "./partition-position.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import { toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
+import type { Tracer } from "../tracer.ts";
 
 /** How often the consumer checks for new partitions and topics. */
 const REFRESH_MS = 30_000;
@@ -35,6 +36,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   readonly #fetcher: Fetcher;
   readonly #closing = new AbortController();
   readonly #retry: OutageRetry;
+  readonly #tracer: Tracer | null;
   #positions: PartitionPosition[] = [];
   #opening: Promise<void> | null = null;
   /** The next position to deliver from, in round-robin order. */
@@ -49,7 +51,9 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     codecs: BatchCodecs,
     names: readonly string[],
     options: ConsumerOptions,
+    tracer: Tracer | null = null,
   ) {
+    this.#tracer = tracer;
     this.#channel = channel;
     this.#topics = topics;
     this.#names = names;
@@ -116,12 +120,13 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     options: Readonly<Record<string, never>> = {},
   ): Promise<void> {
     resolveOptions(options, {}, {}, { handler: handle });
+    const traced = this.#tracer?.wrap(MqCommand.fetch, handle) ?? handle;
     for await (const run of this.#runs()) {
       for (const message of run.messages) {
         if (run.isOver) {
           break;
         }
-        await handle(message);
+        await traced(message);
         run.count++;
       }
     }

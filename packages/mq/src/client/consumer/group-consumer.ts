@@ -29,7 +29,8 @@ import {
   type GroupConsumerOptions,
   type ResolvedGroupOptions,
 } from "./group-options.ts";
-import { AssignedPartition } from "./assigned-partition.ts";
+import { AssignedPartition, type MemberPosition } from "./assigned-partition.ts";
+import { AssignmentCallbacks } from "./assignment-callbacks.ts";
 import { GroupStart } from "./group-start.ts";
 import { isInLoop, markLoop } from "./loop-context.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
@@ -38,6 +39,7 @@ import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partit
 import type { ReceivedMessage } from "./received-message.ts";
 import { isDenied, isGone, toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
+import type { Tracer } from "../tracer.ts";
 
 const NO_SHARES: Shares = { version: 0, held: [], revoked: [] };
 const RETRY_MS = 200;
@@ -82,6 +84,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly #options: ResolvedGroupOptions;
   readonly #fetcher: Fetcher;
   readonly #start: GroupStart;
+  readonly #callbacks: AssignmentCallbacks;
+  readonly #tracer: Tracer | null;
   readonly #parts = new Map<PartitionName, AssignedPartition>();
   /** Start offsets that are not committed yet, by raft group. A retry after an outage must not find later ones. */
   readonly #startOffsets = new Map<number, number>();
@@ -98,6 +102,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   /** A call of `close()` may resolve before the member has left, so the loop waits for that. */
   #isLoopClosing = false;
   #hasClosedEarly = false;
+  /** The error of the callback that has closed the member. */
+  #closedBy: { readonly error: unknown } | null = null;
   #shares = NO_SHARES;
   #next = 0;
   #error: Error | null = null;
@@ -118,7 +124,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     group: string,
     names: readonly string[],
     options: GroupConsumerOptions,
+    tracer: Tracer | null = null,
   ) {
+    this.#tracer = tracer;
     this.group = group;
     this.#channel = channel;
     this.#topics = topics;
@@ -126,6 +134,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#options = resolveGroupOptions(group, names, options);
     this.#memberId = this.#newMemberId();
     this.#start = new GroupStart(this.#options.from, names);
+    this.#callbacks = new AssignmentCallbacks(this.#options, (parts) => this.#onCallback(parts));
     const retry = new OutageRetry(this.#options.onError, this.#leaving.signal);
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
       onReady: () => this.#notify(),
@@ -194,11 +203,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       ),
     };
     const { concurrency } = resolveOptions(options, { concurrency: 1 }, rules, { handler: handle });
+    const traced = this.#tracer?.wrap(MqCommand.fetch, handle) ?? handle;
     this.#runCalls++;
     try {
       await (concurrency < 2
-        ? this.#run(handle)
-        : this.#runConcurrently(handle, Math.floor(concurrency)));
+        ? this.#run(traced)
+        : this.#runConcurrently(traced, Math.floor(concurrency)));
     } finally {
       this.#runCalls--;
     }
@@ -245,9 +255,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     if (run.failure !== null) {
       throw run.failure.error;
     }
-    if (!this.#isClosed) {
-      this.#throwError();
-    }
+    this.#throwError();
   }
 
   #callHandler(
@@ -271,12 +279,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /** Returns the partitions assigned to this member, each with the offset of its first unprocessed message. */
-  positions(): { readonly topic: string; readonly partition: number; readonly offset: number }[] {
-    return Array.from(this.#parts.values(), ({ topic, partition, doneOffset }) => ({
-      topic,
-      partition,
-      offset: doneOffset,
-    }));
+  positions(): MemberPosition[] {
+    return Array.from(this.#parts.values(), (part) => part.progress());
   }
 
   /**
@@ -329,6 +333,11 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    */
   close(): Promise<void> {
     this.#closed ??= this.#close();
+    if (this.#callbacks.isCaller) {
+      // The member waits for the callback. A later call of `close()` gets the error.
+      this.#closed.catch(() => {});
+      return Promise.resolve();
+    }
     const message = handling.getStore();
     if (message !== undefined && this.#handlers.has(message)) {
       this.#isClosedByHandler = true;
@@ -362,16 +371,17 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     await Promise.resolve();
     this.#fetcher.close();
     this.#notify();
+    // A handler or callback may hang, and an iterator may never be advanced again.
+    const isInBody = this.#runCalls === 0 && !this.#isIdle;
+    const waitMs = isInBody ? LOOP_WAIT_MS + this.#options.sessionTimeoutMs : HANDLER_WAIT_MS;
+    const late = Promise.withResolvers<void>();
+    const timer = setTimeout(late.resolve, waitMs).unref();
     if (!this.#isIdle) {
-      // A handler may hang, and an iterator may never be advanced again.
-      const waitMs =
-        this.#runCalls > 0 ? HANDLER_WAIT_MS : LOOP_WAIT_MS + this.#options.sessionTimeoutMs;
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const timer = setTimeout(resolve, waitMs).unref();
-      this.#onIdle = resolve;
-      await promise;
-      clearTimeout(timer);
+      await Promise.race([late.promise, new Promise<void>((resolve) => (this.#onIdle = resolve))]);
     }
+    this.#callbacks.revoke([...this.#parts.values()], !this.#isIdle);
+    await Promise.race([late.promise, this.#callbacks.settled]);
+    clearTimeout(timer);
     this.#leaving.abort();
     this.#waiting?.abort();
     clearInterval(this.#commitTimer ?? undefined);
@@ -382,6 +392,22 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         await this.#leave();
       }
     }
+    if (this.#callbacks.failure !== this.#closedBy) {
+      throw this.#callbacks.failure?.error;
+    }
+  }
+
+  #onCallback(parts: readonly AssignedPartition[]): void {
+    if (this.#callbacks.failure !== null && !this.#isClosed) {
+      this.#closedBy = this.#callbacks.failure;
+      // The loop reports the callback's error, and a later call of `close()` reports this one.
+      this.close().catch(() => {});
+    }
+    if (parts.some(({ isRevoked }) => isRevoked)) {
+      this.#waiting?.abort();
+    }
+    this.#fetcher.schedule();
+    this.#notify();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -410,11 +436,15 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         this.#throwError();
       }
     }
+    this.#throwError();
   }
 
   #throwError(): void {
+    if (this.#closedBy !== null) {
+      throw this.#closedBy.error;
+    }
     const error = this.#error;
-    if (error !== null) {
+    if (error !== null && !this.#isClosed) {
       // A final error also ends every later loop.
       this.#error = isFinal(error) ? error : null;
       throw error;
@@ -443,7 +473,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const parts = [...this.#parts.values()];
     for (let tried = 0; tried < parts.length; tried++) {
       const part = parts[this.#next++ % parts.length] as AssignedPartition;
-      if (part.isReady && !part.isRevoked && !part.isPaused && this.#isFree(part.name)) {
+      const isHeld = part.isRevoked || part.isPaused || part.pendingCallbacks > 0;
+      if (part.isReady && !isHeld && this.#isFree(part.name)) {
         this.#active.push(part);
         return part;
       }
@@ -553,12 +584,11 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   async #heartbeat(): Promise<Shares> {
     const { group, memberId } = this;
     const { version, revoked } = this.#shares;
-    const isFree = this.#isFree;
-    const released = revoked.filter(isFree);
-    await this.#commit(released.flatMap((name) => this.#parts.get(name) ?? []));
+    const released = this.#releasable(revoked);
+    await this.#commit(this.#partsOf(released));
     this.#drop(released);
     // A handler may have ended during the commit, or the member may be leaving by now.
-    const isUrgent = this.#leaving.signal.aborted || revoked.some(isFree);
+    const isUrgent = this.#leaving.signal.aborted || this.#releasable(revoked).length > 0;
     const waitMs = isUrgent ? 0 : Math.floor(this.#options.sessionTimeoutMs / 3);
     this.#waiting = new AbortController();
     const { signal } = this.#waiting;
@@ -572,6 +602,17 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       }
       throw error;
     }
+  }
+
+  /** Starts `onRevoked` for the partitions whose handlers have ended. Returns those whose callbacks have ended too. */
+  #releasable(revoked: readonly PartitionName[]): PartitionName[] {
+    const free = revoked.filter(this.#isFree);
+    this.#callbacks.revoke(this.#partsOf(free), false);
+    return free.filter((name) => (this.#parts.get(name)?.pendingCallbacks ?? 0) === 0);
+  }
+
+  #partsOf(names: readonly PartitionName[]): AssignedPartition[] {
+    return names.flatMap((name) => this.#parts.get(name) ?? []);
   }
 
   async #take(shares: Shares): Promise<void> {
@@ -593,7 +634,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         this.#parts.set(part.name, part);
       }
     }
-    this.#fetcher.follow([...this.#parts.values()].filter(({ isRevoked }) => !isRevoked));
+    const reading = [...this.#parts.values()].filter(({ isRevoked }) => !isRevoked);
+    this.#callbacks.assign(reading);
+    this.#fetcher.follow(reading);
     this.#notify();
   }
 
@@ -679,13 +722,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   #drop(names: readonly PartitionName[]): void {
-    for (const name of names) {
-      const part = this.#parts.get(name);
-      if (part !== undefined) {
-        part.isRevoked = true;
-        this.#parts.delete(name);
-      }
+    const parts = this.#partsOf(names);
+    for (const part of parts) {
+      part.isRevoked = true;
+      this.#parts.delete(part.name);
     }
+    // This has no effect on the partitions that were released in a rebalance.
+    this.#callbacks.revoke(parts, true);
   }
 
   /** Resolves with the partitions whose commit was rejected. */

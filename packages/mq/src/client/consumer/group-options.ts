@@ -2,6 +2,7 @@ import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
 import { FETCH_BYTES, isSeekTarget, resolveOptions, SHORT_STRING } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
+import type { MemberPosition } from "./assigned-partition.ts";
 import type { SkippedMessages } from "./partition-position.ts";
 import type { UnreadableError } from "./read-messages.ts";
 
@@ -42,10 +43,26 @@ export interface GroupConsumerOptions {
    * oldest remaining message; an error thrown here ends its loop instead. Default: a process warning.
    */
   readonly onSkipped?: (skipped: SkippedMessages) => void;
+  /**
+   * Called with the partitions that the member has gained. Their delivery starts when it has resolved, so it can load
+   * state and call `seek`. An error closes the member and ends its loop. Default: none.
+   */
+  readonly onAssigned?: (partitions: readonly MemberPosition[]) => Promise<void> | void;
+  /**
+   * Called with the partitions that the member gives up in a rebalance or in `close()`, after their handlers have ended.
+   * The member commits and releases them when it has resolved. With `isLost`, another member may own them already, and
+   * their handlers may still be running. An error prevents the commit, and closes the member. Default: none.
+   */
+  readonly onRevoked?: (
+    partitions: readonly MemberPosition[],
+    details: { readonly isLost: boolean },
+  ) => Promise<void> | void;
 }
 
-export type ResolvedGroupOptions = Required<Omit<GroupConsumerOptions, "onUnreadable">> & {
-  readonly onUnreadable: ((error: UnreadableError) => void) | null;
+type Optional = "onUnreadable" | "onAssigned" | "onRevoked";
+
+export type ResolvedGroupOptions = Required<Omit<GroupConsumerOptions, Optional>> & {
+  readonly [K in Optional]: Required<GroupConsumerOptions>[K] | null;
 };
 
 const DEFAULTS: ResolvedGroupOptions = {
@@ -59,6 +76,8 @@ const DEFAULTS: ResolvedGroupOptions = {
   onError: warnOfOutage,
   onUnreadable: null,
   onSkipped: warnOfSkip,
+  onAssigned: null,
+  onRevoked: null,
 };
 
 const RULES = {
@@ -75,6 +94,8 @@ const RULES = {
   onError: is.func,
   onUnreadable: is.nullable(is.func),
   onSkipped: is.func,
+  onAssigned: is.nullable(is.func),
+  onRevoked: is.nullable(is.func),
 };
 
 function warnOfSkip({ topic, partition, offset, nextOffset }: SkippedMessages): void {

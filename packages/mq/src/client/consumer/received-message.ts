@@ -1,10 +1,18 @@
 // Hot path: per message. Bench: apps/bench mq.
+import { parseTraceparent } from "@dt/rpc";
 import { readHeaders, type RecordCursor } from "../../batch/record-cursor.ts";
 
 /** The partition that a message came from. */
 export interface MessageSource {
   readonly topic: string;
   readonly partition: number;
+}
+
+/** The spans of traced handlers. A field would cost memory in every message. */
+const spans = new WeakMap<ReceivedMessage, string>();
+
+export function setTraceparent(message: ReceivedMessage, traceparent: string): void {
+  spans.set(message, traceparent);
 }
 
 /**
@@ -71,6 +79,20 @@ export class ReceivedMessage {
       });
     }
     return headers;
+  }
+
+  /**
+   * The W3C traceparent of the handler's span, or else of the sender. Null if there is no valid one. To continue the
+   * trace, pass this message as the `parent` of a send or of an RPC call.
+   */
+  get traceparent(): string | null {
+    const header = this.#headerCount === 0 ? null : this.headers["traceparent"];
+    return spans.get(this) ?? (header ? parseTraceparent(header.toString()) : null);
+  }
+
+  /** Always 0: as the `parent` of an RPC call, a message sets no deadline. */
+  get deadlineMs(): number {
+    return 0;
   }
 
   /** Returns a plain object with the key, value and headers decoded as UTF-8. */

@@ -11,6 +11,8 @@ export interface Message extends RecordInput {
    * currently used for keyless messages.
    */
   readonly partition?: number | undefined;
+  /** The RPC request or received message whose trace this message continues. It sets the `traceparent` header. */
+  readonly parent?: { readonly traceparent: string | null } | undefined;
 }
 
 /** A message, or a string or bytes as shorthand for a message with that value. */
@@ -36,7 +38,8 @@ export function isBytesInput(input: unknown): input is BytesInput {
 }
 
 /** The copy shares nothing mutable with the caller. */
-export function copyMessage({ key, value, headers, timestampMs, partition }: Message): Message {
+export function copyMessage(message: Message): Message {
+  const { key, value, headers, timestampMs, partition, parent } = message;
   const copies = Object.entries(headers ?? {}).map(([name, bytes]) => [name, copyBytes(bytes)]);
   return {
     key: copyBytes(key),
@@ -44,6 +47,7 @@ export function copyMessage({ key, value, headers, timestampMs, partition }: Mes
     headers: headers === undefined ? undefined : Object.fromEntries(copies),
     timestampMs,
     partition,
+    parent: parent && { traceparent: parent.traceparent },
   };
 }
 
@@ -81,12 +85,13 @@ function findProblem(input: unknown): string | null {
       name !== "key" &&
       name !== "headers" &&
       name !== "partition" &&
-      name !== "timestampMs"
+      name !== "timestampMs" &&
+      name !== "parent"
     ) {
-      return `.${name}: unknown option; a message has value, key, headers, partition and timestampMs`;
+      return `.${name}: unknown option; a message has value, key, headers, partition, timestampMs and parent`;
     }
   }
-  const { key, value, headers, partition } = input as Record<keyof Message, unknown>;
+  const { key, value, headers, partition, parent } = input as Record<keyof Message, unknown>;
   if (value === undefined) {
     return ".value: is missing";
   }
@@ -98,6 +103,9 @@ function findProblem(input: unknown): string | null {
   }
   if (partition !== undefined && typeof partition !== "number") {
     return ".partition: is not a number";
+  }
+  if (parent !== undefined && !isParent(parent)) {
+    return ".parent: is not an object with a traceparent";
   }
   return headers === undefined ? null : findHeaderProblem(headers);
 }
@@ -113,6 +121,11 @@ function findHeaderProblem(headers: unknown): string | null {
     }
   }
   return null;
+}
+
+function isParent(parent: unknown): boolean {
+  const traceparent = (parent as Message["parent"] | null)?.traceparent;
+  return traceparent === null || typeof traceparent === "string";
 }
 
 function isField(input: unknown): boolean {

@@ -4,11 +4,12 @@ import type { BytesInput } from "../../batch/batch-writer.ts";
 import type { Delivery, StoredRun } from "../../delivery.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
-import { checkMessage, isBytesInput, type MessageInput } from "./message.ts";
+import { checkMessage, isBytesInput, type Message, type MessageInput } from "./message.ts";
 import type { BulkSend, Sender, SettleOne } from "./outgoing-batch.ts";
 import { SendBuffers, type ProducerParts, type ResolvedProducerOptions } from "./producer-parts.ts";
 import { toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
+import { withParent, type Tracer } from "../tracer.ts";
 import { rejectOne, TopicSender } from "./topic-sender.ts";
 
 /** How often the producer checks for new partitions. */
@@ -18,6 +19,7 @@ const REFRESH_MS = 60_000;
 export class Producer {
   readonly #topics: TopicCache;
   readonly #parts: ProducerParts;
+  readonly #tracer: Tracer | null;
   readonly #senders = new Map<string, TopicSender>();
   /** Caches the sender of the last topic, because most producers use only one. */
   #lastName = "";
@@ -31,7 +33,9 @@ export class Producer {
     channel: MqChannel,
     topics: TopicCache,
     options: ResolvedProducerOptions & { readonly timeoutMs: number },
+    tracer: Tracer | null = null,
   ) {
+    this.#tracer = tracer;
     const { idempotent, maxBufferedBytes, timeoutMs } = options;
     this.#topics = topics;
     this.#parts = {
@@ -53,6 +57,17 @@ export class Producer {
     if (error !== null) {
       return Promise.reject(error);
     }
+    return this.#tracer === null
+      ? this.#sendOne(topic, message)
+      : this.#sendTraced(this.#tracer, topic, message);
+  }
+
+  /** Separate, so that `send` allocates no closure context. */
+  #sendTraced(tracer: Tracer, topic: string, message: MessageInput): Promise<Delivery> {
+    return tracer.send(topic, [message], ([traced]) => this.#sendOne(topic, traced as Message));
+  }
+
+  #sendOne(topic: string, message: MessageInput): Promise<Delivery> {
     const promise = new Promise<Delivery>(capture);
     this.#add(topic, message, captured as SettleOne);
     return promise;
@@ -68,6 +83,12 @@ export class Producer {
     if (error !== null) {
       return Promise.reject(error);
     }
+    return this.#tracer === null
+      ? this.#sendMany(topic, messages)
+      : this.#tracer.send(topic, messages, (traced) => this.#sendMany(topic, traced));
+  }
+
+  #sendMany(topic: string, messages: readonly MessageInput[]): Promise<readonly StoredRun[]> {
     return new Promise((resolve, reject) => {
       const send = new ManyMessages(messages.length, resolve, reject);
       const nowMs = Date.now();
@@ -107,7 +128,7 @@ export class Producer {
       this.#last.add(this.#bare, sender, nowMs);
       this.#bare.value = null;
     } else {
-      this.#last.add(message, sender, nowMs);
+      this.#last.add(message.parent === undefined ? message : withParent(message), sender, nowMs);
     }
   }
 
