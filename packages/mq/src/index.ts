@@ -19,6 +19,8 @@ export type { BytesInput } from "./batch/batch-writer.ts";
 export type { Delivery, StoredRun } from "./delivery.ts";
 export type { Consumer } from "./client/consumer/consumer.ts";
 export type { PartitionChoice } from "./client/consumer/partition-choice.ts";
+export type { MemberPosition } from "./client/consumer/assigned-partition.ts";
+export type { SkippedMessages } from "./client/consumer/partition-position.ts";
 export type { ConsumerOptions } from "./client/consumer/consumer-options.ts";
 export type {
   GroupConsumer,

@@ -8,6 +8,8 @@ export interface ChannelCallOptions {
   readonly idempotent?: boolean | undefined;
   /** Converts a coded rejection into the error that the promise rejects with. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
+  /** Identifies the rejections that do not rule out that an earlier attempt of the call was executed. */
+  readonly isEarlyRejection?: ((error: RpcError) => boolean) | undefined;
 }
 
 /** Sends calls to the leader of a raft group. `RaftClient` from @dt/raft implements it. */

@@ -1,4 +1,5 @@
 import { is } from "@dt/codec/internal";
+import type { TracingOptions } from "@dt/rpc";
 import type { BatchCodec } from "../batch/compression.ts";
 import type { MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
@@ -9,13 +10,16 @@ export interface MqClientOptions {
   readonly groupId?: number;
   /** Compression codecs in addition to the built-in gzip and zstd. */
   readonly codecs?: readonly BatchCodec[];
+  /** Creates a span for each sent message and each call of a handler, with the hooks of `tracing` in @dt/rpc. Default: none. */
+  readonly tracing?: TracingOptions | null;
 }
 
-const DEFAULTS: Required<MqClientOptions> = { groupId: 1, codecs: [] };
+const DEFAULTS: Required<MqClientOptions> = { groupId: 1, codecs: [], tracing: null };
 
 const RULES = {
   groupId: is.integer(0, 0xffff_ffff),
   codecs: is.arrayOf(is.matching("{ id, name, compress, decompress } with an id of 1..4", isCodec)),
+  tracing: is.nullable(is.matching("{ onSpan, sample } with optional functions", isTracing)),
 };
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */
@@ -24,6 +28,12 @@ export function resolveClientOptions(
   input: MqClientOptions,
 ): Required<MqClientOptions> {
   return resolveOptions(input, DEFAULTS, RULES, { channel });
+}
+
+function isTracing(hooks: unknown): boolean {
+  const isHook = ([name, hook]: [string, unknown]): boolean =>
+    (name === "onSpan" || name === "sample") && (hook === undefined || typeof hook === "function");
+  return typeof hooks === "object" && Object.entries(hooks ?? {}).every(isHook);
 }
 
 /** A client that only reads or only writes needs one of the two functions. */

@@ -16,6 +16,7 @@ import { Producer } from "./producer/producer.ts";
 import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
 import { QueueJobs, type FoundJob } from "./queue-jobs.ts";
 import { TopicCache } from "./topic-cache.ts";
+import { Tracer } from "./tracer.ts";
 import { Worker } from "./worker/worker.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
 
@@ -26,14 +27,16 @@ export class MqClient {
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;
   readonly #codecs: BatchCodecs;
+  readonly #tracer: Tracer | null;
   readonly #jobs: QueueJobs;
 
   /** `channel` is a `RaftClient` from @dt/raft. Throws DT_MQ_OPTIONS. */
   constructor(channel: MqChannel, options: MqClientOptions = {}) {
-    const { groupId, codecs } = resolveClientOptions(channel, options);
+    const { groupId, codecs, tracing } = resolveClientOptions(channel, options);
     this.#channel = channel;
     this.#topics = new TopicCache(channel, groupId);
     this.#codecs = new BatchCodecs(codecs);
+    this.#tracer = tracing === null ? null : new Tracer(tracing);
     this.#jobs = new QueueJobs(channel, this.#topics, this.#codecs);
   }
 
@@ -45,13 +48,13 @@ export class MqClient {
   /** Creates a producer. Throws DT_MQ_OPTIONS. */
   producer(options: ProducerOptions = {}): Producer {
     const resolved = resolveProducerOptions(options, this.#codecs);
-    return new Producer(this.#channel, this.#topics, resolved);
+    return new Producer(this.#channel, this.#topics, resolved, this.#tracer);
   }
 
   /** Creates a consumer that reads one or more topics without a group. Throws DT_MQ_OPTIONS. */
   consumer(topics: string | readonly string[], options: ConsumerOptions = {}): Consumer {
     const names = [topics].flat();
-    return new Consumer(this.#channel, this.#topics, this.#codecs, names, options);
+    return new Consumer(this.#channel, this.#topics, this.#codecs, names, options, this.#tracer);
   }
 
   /** Creates a member of a consumer group. The members share the partitions of the topics. Throws DT_MQ_OPTIONS. */
@@ -61,7 +64,15 @@ export class MqClient {
     options: GroupConsumerOptions = {},
   ): GroupConsumer {
     const names = [topics].flat();
-    return new GroupConsumer(this.#channel, this.#topics, this.#codecs, group, names, options);
+    return new GroupConsumer(
+      this.#channel,
+      this.#topics,
+      this.#codecs,
+      group,
+      names,
+      options,
+      this.#tracer,
+    );
   }
 
   /**
@@ -70,7 +81,15 @@ export class MqClient {
    */
   worker(queue: string, topics: string | readonly string[], options: WorkerOptions = {}): Worker {
     const names = [topics].flat();
-    return new Worker(this.#channel, this.#topics, this.#codecs, queue, names, options);
+    return new Worker(
+      this.#channel,
+      this.#topics,
+      this.#codecs,
+      queue,
+      names,
+      options,
+      this.#tracer,
+    );
   }
 
   /** Returns the job counts of a topic's work queues, summed over all partitions. */

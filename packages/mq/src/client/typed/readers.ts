@@ -1,7 +1,8 @@
 import { is } from "@dt/codec/internal";
 import { checker } from "../../errors.ts";
 import type { Consumer } from "../consumer/consumer.ts";
-import type { GroupConsumer, RunOptions } from "../consumer/group-consumer.ts";
+import { GroupConsumer, type RunOptions } from "../consumer/group-consumer.ts";
+import { markLoop } from "../consumer/loop-context.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { Job } from "../worker/job.ts";
 import type { Worker } from "../worker/worker.ts";
@@ -9,7 +10,14 @@ import type { Worker } from "../worker/worker.ts";
 /** A received message with its decoded value. */
 export interface TypedMessage<T> extends Pick<
   ReceivedMessage,
-  "topic" | "partition" | "offset" | "timestampMs" | "key" | "headers"
+  | "topic"
+  | "partition"
+  | "offset"
+  | "timestampMs"
+  | "key"
+  | "headers"
+  | "traceparent"
+  | "deadlineMs"
 > {
   readonly value: T;
 }
@@ -37,7 +45,12 @@ export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
     this.#onError = onError;
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<TypedMessage<T>, void, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<TypedMessage<T>, void, void> {
+    const messages = this.#messages();
+    return this.raw instanceof GroupConsumer ? markLoop(this.raw, messages) : messages;
+  }
+
+  async *#messages(): AsyncGenerator<TypedMessage<T>, void, void> {
     for await (const message of this.raw) {
       const typed = await this.#read(message);
       if (typed !== null) {
@@ -112,8 +125,8 @@ export class TopicWorker<T> implements AsyncDisposable {
 }
 
 function withValue<T>(message: ReceivedMessage, value: T): TypedMessage<T> {
-  const { topic, partition, offset, timestampMs, key, headers } = message;
-  return { topic, partition, offset, timestampMs, key, headers, value };
+  const { topic, partition, offset, timestampMs, key, headers, traceparent, deadlineMs } = message;
+  return { topic, partition, offset, timestampMs, key, headers, traceparent, deadlineMs, value };
 }
 
 function warn(error: unknown): void {

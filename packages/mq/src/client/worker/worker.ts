@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { is } from "@dt/codec/internal";
 import type { BatchCodecs } from "../../batch/compression.ts";
+import { MqCommand } from "../../command/numbers.ts";
 import { MAX_TAKE, type GivenBytes, type SettledJob } from "../../command/work.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
@@ -13,6 +14,7 @@ import { Producer } from "../producer/producer.ts";
 import { resolveProducerOptions } from "../producer/producer-options.ts";
 import type { TopicCache } from "../topic-cache.ts";
 import { isGone } from "../to-mq-error.ts";
+import type { Tracer } from "../tracer.ts";
 import { WorkerPartition } from "./worker-partition.ts";
 import {
   resolveWorkerOptions,
@@ -84,6 +86,7 @@ export class Worker {
   readonly #tasks = new Set<Promise<void>>();
   readonly #closing = new AbortController();
   readonly #retry: OutageRetry;
+  readonly #tracer: Tracer | null;
   /** The number of free job slots. */
   #free = 0;
   /** Null until `run` is called. */
@@ -101,7 +104,9 @@ export class Worker {
     queue: string,
     names: readonly string[],
     options: WorkerOptions,
+    tracer: Tracer | null = null,
   ) {
+    this.#tracer = tracer;
     this.queue = queue;
     this.#channel = channel;
     this.#topics = topics;
@@ -131,7 +136,8 @@ export class Worker {
       plain: producerWith("none"),
       packed: producerWith(this.#codecs.names.includes("zstd") ? "zstd" : "gzip"),
     };
-    this.#handler = new JobHandler(handle, this.#options, producers, this.#topics, this.#retry);
+    const traced = this.#tracer?.wrap(MqCommand.take, handle) ?? handle;
+    this.#handler = new JobHandler(traced, this.#options, producers, this.#topics, this.#retry);
     this.#free = concurrency;
     this.#running = this.#run(producers);
     await this.#running;
