@@ -77,7 +77,7 @@ it.each([
   table.on(MqCommand.produce, (request, body, start, end) => {
     if (isFirst) {
       isFirst = false;
-      void produce(request, body, start, end);
+      produce(request, body, start, end);
       request.connection.destroy(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
     } else {
       request.fail(status, code, "rejected");

@@ -66,7 +66,8 @@ it("propagates a parent without hooks, and adds nothing to other messages", asyn
     "DT_MQ_OPTIONS",
   );
   using consumer = mq.consumer("plain", { from: "earliest" });
-  const { value: messages = [] } = await consumer.batches().next();
+  const first = await consumer.batches().next();
+  const messages = first.done === true ? [] : first.value;
   expect(messages.map((each) => [each.traceparent, Object.keys(each.headers).length])).toEqual([
     [parent.traceparent, 1],
     [null, 0],

@@ -196,8 +196,8 @@ it("delivers due, unfinished jobs to one worker at a time, whatever workers and 
       const open = messages.flatMap(({ isDone }, offset) => (isDone ? [] : [offset]));
       const queue = state.queues.all.get("mail");
       if (queue !== undefined) {
-        const [{ left: unread = 0, open: started = 0 } = {}] = state.queueSummaries();
-        expect(unread + started).toBe(open.length);
+        const summaries = state.queueSummaries();
+        expect(summaries.map((each) => each.left + each.open)).toEqual([open.length]);
         expect(firstUnfinished(queue)).toBeLessThanOrEqual(open[0] ?? Infinity);
       }
       // Eventually every unfinished job is delivered.

@@ -2,8 +2,6 @@ import { isUtf8 } from "node:buffer";
 import type { KvEntry, KvNode } from "@dt/kv";
 import { printable } from "../terminal.ts";
 
-export { printable };
-
 export const NODE_HEAD: readonly string[] = ["key", "value", "revision", "version", "updated"];
 
 /** Formats a node as a row for `NODE_HEAD`. */

@@ -17,7 +17,7 @@ export interface OpenJob {
 }
 
 /** The part of a change that requires `EXTENSION_LEVEL`. */
-export interface WorkExtension {
+interface WorkExtension {
   /** False until the first take, which sets the tags. */
   readonly hasWorker: boolean;
   /** The totals of the queue. */

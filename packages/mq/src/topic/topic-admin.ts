@@ -71,7 +71,11 @@ const PAGE_SIZE = 1000;
 const MAX_PARTITIONS = 10_000;
 const COORDINATOR_COUNT = 3;
 /** The errors of a partition that has no leader yet, or of a node that is busy starting groups. */
-const NOT_YET: readonly string[] = ["DT_RAFT_NO_LEADER", "DT_RAFT_GROUP_NOT_FOUND", "DT_RAFT_OUTCOME_UNKNOWN"];
+const NOT_YET: readonly string[] = [
+  "DT_RAFT_NO_LEADER",
+  "DT_RAFT_GROUP_NOT_FOUND",
+  "DT_RAFT_OUTCOME_UNKNOWN",
+];
 
 /**
  * Creates, alters and deletes the topics of a cluster. Every operation can be retried after an
