@@ -1,7 +1,7 @@
 import { nodeJson } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
+import { withStore, type ConnectOptions } from "../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { LastHeader } from "./last-header.ts";
@@ -17,8 +17,11 @@ export async function getKey(context: CliContext, key: string, options: GetOptio
   const { stale, rev: revision, output } = options;
   const last = new LastHeader();
   const { onHeader } = last;
-  const node = await withTreeToRead(context, options, (tree) =>
-    tree.get(key, { stale, revision, onHeader }),
+  const node = await withStore(
+    context,
+    options,
+    (tree) => tree.get(key, { stale, revision, onHeader }),
+    { isRead: true },
   );
   if (node === null) {
     throw new CliError({ code: "DT_CLI_NOT_FOUND", key });

@@ -136,6 +136,10 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     )
     .addOption(outputOption())
     .action((directory, options) => exportTree(context, directory, options));
+
+  for (const command of kv.commands) {
+    command.option("--store <name>", "config (default), etcd, or the group id of another store");
+  }
 }
 
 function withLockOptions(command: Command): Command {

@@ -2,7 +2,7 @@ import type { KvEntry, KvKey, ListOptions, KvPage } from "@dt/kv";
 import { nodeJson } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
+import { withStore, type ConnectOptions } from "../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { listPages } from "./list-pages.ts";
@@ -26,20 +26,20 @@ export async function listKeys(
   let count = 0;
   // Raw output has only the keys.
   if (options.keysOnly || output === "raw") {
-    const keys = await withTreeToRead(
+    const keys = await withStore(
       context,
       options,
       (tree) => listAll((page) => tree.listKeys(directory, page), request),
-      { isLong: true },
+      { isLong: true, isRead: true },
     );
     count = keys.length;
     await print(stdout, output === "json" ? formatJson(keys) : formatKeys(keys));
   } else {
-    const entries = await withTreeToRead(
+    const entries = await withStore(
       context,
       options,
       (tree) => listAll((page) => tree.list(directory, page), request),
-      { isLong: true },
+      { isLong: true, isRead: true },
     );
     const text =
       output === "json"

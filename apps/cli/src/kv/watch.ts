@@ -1,7 +1,7 @@
 import type { KvChange, KvEvent, WatchOptions } from "@dt/kv";
 import { nodeJson } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
+import { withLastingStore, type ConnectOptions } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
@@ -29,7 +29,7 @@ export async function watchKey(
     previous,
     recursive,
   } = options;
-  await withLastingTree(
+  await withLastingStore(
     context,
     options,
     async (tree) => {

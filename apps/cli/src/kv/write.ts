@@ -1,5 +1,5 @@
 import type { CliContext } from "../cli-context.ts";
-import { withTree, type WriteOptions } from "../client/connect.ts";
+import { withStore, withTree, type WriteOptions } from "../client/connect.ts";
 import { LastHeader } from "./last-header.ts";
 import { readValue, readInput } from "../input.ts";
 import type { KvHeader, CasExpectation } from "@dt/kv";
@@ -26,7 +26,7 @@ export async function casKey(
   const expected = expectationOf(options);
   const value = await readValue(context.terminal, argument, options.file);
   const last = new LastHeader();
-  const result = await withTree(context, options, (tree) => tree.cas(key, expected, value, last));
+  const result = await withStore(context, options, (tree) => tree.cas(key, expected, value, last));
   if (!result.isSwapped) {
     throw new CliError({ code: "DT_CLI_COMPARE_FAILED", key, modRevision: result.modRevision });
   }
@@ -65,7 +65,7 @@ export async function deleteKey(
   const { recursive, output } = options;
   const last = new LastHeader();
   const { onHeader } = last;
-  const revision = await withTree(context, options, (tree) =>
+  const revision = await withStore(context, options, (tree) =>
     tree.delete(key, { recursive, onHeader }),
   );
   if (revision === 0) {
@@ -87,7 +87,7 @@ export async function putKey(
 ): Promise<void> {
   const value = await readValue(context.terminal, argument, options.file);
   const last = new LastHeader();
-  const revision = await withTree(context, options, (tree) => tree.put(key, value, last));
+  const revision = await withStore(context, options, (tree) => tree.put(key, value, last));
   await printWrite(context, options.output, key, revision, last.header);
 }
 

@@ -3,6 +3,7 @@ import type { LocalTopics } from "@dt/mq/broker";
 import type { RaftClient, RaftServer } from "@dt/raft";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
+import type { LocalStores } from "../stores/local-stores.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { PeerEndpoints } from "./peer-endpoints.ts";
 
@@ -14,6 +15,7 @@ export interface EndpointNode {
   readonly client: () => RaftClient;
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;
+  readonly stores: LocalStores;
   readonly access: ClientAccess;
   readonly peers: PeerEndpoints;
   readonly logger: Logger;

@@ -2,22 +2,21 @@ import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
 import { addPlacedGroups, FLAT_KIND, DEFAULT_REPLICAS, retryUntil } from "@dt/cluster/internal";
 import { KvClient, KvError } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
-import * as z from "zod";
+import { ETCD_STORE_KEY, etcdGroupOf, type LocalStores } from "../stores/local-stores.ts";
 
-/** The cluster metadata key that names the group of the etcd store. */
-const METADATA_KEY = "etcd/store";
-const ENTRY = z.object({ group: z.int().min(2) });
 const BEGIN_MS = 10_000;
 const POLL_MS = 20;
 
 /** Finds the group of the etcd store, and creates it on first use. */
 export class EtcdGroup {
   readonly #client: () => RaftClient;
+  readonly #stores: LocalStores;
   #found: Promise<number> | null = null;
   /** 0 until it is known. */
   groupId = 0;
 
-  constructor(client: () => RaftClient) {
+  constructor(client: () => RaftClient, stores: LocalStores) {
+    this.#stores = stores;
     this.#client = client;
   }
 
@@ -34,11 +33,16 @@ export class EtcdGroup {
   }
 
   async #findOrCreate(): Promise<number> {
+    // The entry never changes, so a node can find the store without a quorum.
+    const local = this.#stores.etcdValue(ETCD_STORE_KEY);
+    if (local !== null) {
+      return etcdGroupOf(local);
+    }
     const raft = this.#client();
     const directory = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
-    const node = await directory.get(METADATA_KEY);
+    const node = await directory.get(ETCD_STORE_KEY);
     if (node?.kind === "value") {
-      return ENTRY.parse(JSON.parse(node.value.toString())).group;
+      return etcdGroupOf(node.value);
     }
     const cluster = new ClusterAdmin(raft);
     const [group = 0] = await addPlacedGroups(cluster, { kind: FLAT_KIND }, 1, DEFAULT_REPLICAS);
@@ -49,7 +53,7 @@ export class EtcdGroup {
       await cluster.groups.remove(group);
       throw error;
     }
-    const stored = await directory.cas(METADATA_KEY, { revision: 0 }, JSON.stringify({ group }));
+    const stored = await directory.cas(ETCD_STORE_KEY, { revision: 0 }, JSON.stringify({ group }));
     if (stored.isSwapped) {
       return group;
     }

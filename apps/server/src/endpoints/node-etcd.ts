@@ -41,7 +41,7 @@ export class NodeEtcd implements EtcdHost {
     this.#node = node;
     this.clusterId = node.config.clusterId;
     this.nodeId = node.raft.nodeId;
-    this.#group = new EtcdGroup(node.client);
+    this.#group = new EtcdGroup(node.client, node.stores);
     this.#status = new StoreStatus(node.raft, node.client);
     this.access = new EtcdLogins(node.access, node.client, this.#group);
     const guard = new HostGuard(namesOf(node.config), () => false);

@@ -4,7 +4,7 @@ import type { CliContext } from "../../cli-context.ts";
 import {
   withConnectOptions,
   withWriteOptions,
-  withTree,
+  withStore,
   type WriteOptions,
 } from "../../client/connect.ts";
 import { outputOption, formatJson, type OutputFormat } from "../../output.ts";
@@ -32,7 +32,7 @@ async function keepHistory(
     ...(age === undefined ? {} : { ageMs: age }),
     ...(bytes === undefined ? {} : { bytes }),
   };
-  const kept = await withTree(context, options, (tree) => tree.keepHistory(limits));
+  const kept = await withStore(context, options, (tree) => tree.keepHistory(limits));
   const [time, size] = [formatTime(kept.ageMs), formatBytes(kept.bytes)];
   const text =
     options.output === "json"

@@ -1,12 +1,12 @@
-import { KvError, type KvClient, type KvEvent, type KvWatch } from "@dt/kv";
+import { KvError, type KvEvent } from "@dt/kv";
 import { nodeJson } from "@dt/server";
+import type { Store, StoreWatch } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
-import { withLastingTree, type ConnectOptions } from "../../client/connect.ts";
+import { withLastingStore, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
 import { print } from "../../terminal.ts";
 import { keyName, shortText } from "../node-text.ts";
 import { currentRevision } from "./tree-state.ts";
-import { trimKey } from "../trim-key.ts";
 
 interface HistoryOptions extends ConnectOptions {
   readonly recursive: boolean;
@@ -25,10 +25,10 @@ export async function showHistory(
   options: HistoryOptions,
 ): Promise<void> {
   const { recursive, limit, output } = options;
-  const events = await withLastingTree(
+  const events = await withLastingStore(
     context,
     options,
-    (tree) => readHistory(tree, trimKey(key), recursive),
+    (tree) => readHistory(tree, key, recursive),
     { isRead: true },
   );
   const shown = events.toReversed().slice(0, limit);
@@ -40,7 +40,7 @@ export async function showHistory(
   );
 }
 
-async function readHistory(tree: KvClient, key: string, recursive: boolean): Promise<PastEvent[]> {
+async function readHistory(tree: Store, key: string, recursive: boolean): Promise<PastEvent[]> {
   const last = await currentRevision(tree, key);
   const events: PastEvent[] = [];
   const watch = await watchFromBegin(tree, key, recursive);
@@ -61,7 +61,7 @@ async function readHistory(tree: KvClient, key: string, recursive: boolean): Pro
   return events;
 }
 
-async function watchFromBegin(tree: KvClient, key: string, recursive: boolean): Promise<KvWatch> {
+async function watchFromBegin(tree: Store, key: string, recursive: boolean): Promise<StoreWatch> {
   for (let from = 1; ;) {
     try {
       return await tree.watch(key, { recursive, from, bookmarks: true });

@@ -1,4 +1,5 @@
 import type { KvClient, KvNode } from "@dt/kv";
+import type { Store } from "@dt/server/internal";
 import { LastHeader } from "../last-header.ts";
 import { listPages } from "../list-pages.ts";
 
@@ -9,11 +10,11 @@ export interface TreeState {
 }
 
 /** Returns the tree's revision. Needs read permission only on `key`. */
-export async function currentRevision(tree: KvClient, key: string): Promise<number> {
+export async function currentRevision(tree: Store, key: string): Promise<number> {
   const last = new LastHeader();
   await tree.get(key, last);
   // Older nodes do not report their revision in the header.
-  return last.header?.revision ?? (await tree.count("")).revision;
+  return last.header?.revision ?? (await tree.listKeys("", { limit: 1 })).revision;
 }
 
 /** `revision` defaults to the current revision. */

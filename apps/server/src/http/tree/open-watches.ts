@@ -1,13 +1,15 @@
 import type { FreshAcl, Caller } from "@dt/cluster/internal";
-import { KvError, type KvWatch } from "@dt/kv";
+import { KvError } from "@dt/kv";
+import type { StoreWatch } from "../../stores/store.ts";
 import { HttpError } from "../http-error.ts";
 
 /** An open watch, whose caller may lose the permission for it. */
 export interface ServedWatch {
+  readonly acl: FreshAcl;
   readonly caller: Caller;
   readonly key: string;
   readonly isPrefix: boolean;
-  readonly watch: KvWatch;
+  readonly watch: StoreWatch;
   /** Why the server closed the watch. */
   refusal: Error | null;
 }
@@ -38,9 +40,9 @@ export class OpenWatches {
   }
 
   /** Closes the watches whose callers have lost the read permission. */
-  review(acl: FreshAcl): void {
+  review(): void {
     for (const served of this.#watches) {
-      const { caller, key, isPrefix, watch } = served;
+      const { acl, caller, key, isPrefix, watch } = served;
       if (!acl.allows(caller, "read", key, isPrefix)) {
         this.#watches.delete(served);
         const reason = "the permission to watch this key was revoked";

@@ -2,6 +2,10 @@ import type { IncomingMessage } from "node:http";
 import type { FreshAcl, Caller, NodeClient } from "@dt/cluster/internal";
 import { KvError, MAX_VALUE_BYTES, type KvClient, type KvRight, type WatchOptions } from "@dt/kv";
 import type { Logger } from "pino";
+import type { StoreInfo } from "../../gen/stores.ts";
+import { asStore } from "../../stores/flat-store.ts";
+import type { LocalStores } from "../../stores/local-stores.ts";
+import { CONFIG_STORE, describeUnknownStore, type Store } from "../../stores/store.ts";
 import type { Login } from "../console/session-login.ts";
 import { HttpError } from "../http-error.ts";
 import { jsonExcess } from "../json-limits.ts";
@@ -15,6 +19,7 @@ import { grantLease, renewLease, revokeLease } from "./lease-routes.ts";
 import { nodeJson } from "./node-json.ts";
 import { OpenWatches } from "./open-watches.ts";
 import { withHeader, type OwnOptions } from "./response-header.ts";
+import { StoreClients } from "./store-clients.ts";
 import { parseBoundedTxn, txnJson } from "./txn-json.ts";
 import { permissionsFor } from "./txn-keys.ts";
 
@@ -60,35 +65,37 @@ const WATCHES_SHARE = 0.9;
 /** An entry of 2 MiB, with room for base64 and names. */
 const MAX_TXN_BYTES = 4 << 20;
 
-/** An authenticated caller and the ACL that applies to it. */
+/** An authenticated caller, the store that it selected, and the ACL of that store. */
 interface Admitted {
   readonly caller: Caller;
   readonly acl: FreshAcl;
+  readonly store: StoreInfo;
 }
 
 /** An authorized request for one key. */
 interface TreeCall extends Admitted {
-  readonly tree: KvClient;
+  readonly tree: Store;
   readonly own: OwnOptions;
   readonly key: string;
   readonly parameters: Parameters;
   readonly query: Query;
 }
 
-/** The HTTP API of the configuration tree. */
+/** The HTTP API of the key-value stores. The `store` parameter selects one; the default is the configuration tree. */
 export class TreeRoutes {
   readonly #login: Login;
-  readonly #client: NodeClient;
+  readonly #clients: StoreClients;
   readonly #logger: Logger;
   readonly #watches: OpenWatches;
   /** Null until the node has loaded the ACL. */
   #acl: FreshAcl | null = null;
+  #stores: LocalStores | null = null;
   #requests = 0;
 
   /** Watches may use only a share of `connections`. */
   constructor(login: Login, client: NodeClient, connections: number, logger: Logger) {
     this.#login = login;
-    this.#client = client;
+    this.#clients = new StoreClients(client);
     this.#watches = new OpenWatches(Math.floor(connections * WATCHES_SHARE));
     this.#logger = logger;
   }
@@ -112,21 +119,67 @@ export class TreeRoutes {
           DELETE: this.#admit((query, admitted) => this.#revoke(query, admitted)),
         },
       ],
+      ["/v1/stores", { GET: this.#admit((query) => this.#listStores(query)) }],
+      [
+        "/v1/history",
+        {
+          GET: this.#history("read", []),
+          PUT: this.#history("write", ["revisions", "ageMs", "bytes"]),
+        },
+      ],
       ["/v1/txn", { POST: this.#admit((query, admitted) => this.#txn(query, admitted)) }],
       ["/v1/watch/", { GET: this.#call("read", (call) => this.#watch(call)) }],
     ];
   }
 
   /** Starts serving requests. */
-  open(acl: FreshAcl): void {
+  open(acl: FreshAcl, stores: LocalStores): void {
+    this.#stores = stores;
     this.#acl = acl;
-    acl.guard.onChange.add(() => this.#watches.review(acl));
+    acl.guard.onChange.add(() => this.#watches.review());
   }
 
-  async #watch({ tree, key, parameters, query, caller, acl }: TreeCall): Promise<HttpResponse> {
+  async #listStores({ parameters }: Query): Promise<HttpResponse> {
+    new Parameters(parameters).finish();
+    return jsonResponse(200, { stores: this.#stores?.all });
+  }
+
+  /** Changes the limits in `names` that the request has. The history belongs to all keys of a store. */
+  #history(right: KvRight, names: readonly string[]): Handle {
+    return this.#admit(async (query, { caller, acl, store }) => {
+      const parameters = new Parameters(query.parameters);
+      const limits = Object.fromEntries(
+        names.map((name) => [name, parameters.integer(name) ?? undefined]),
+      );
+      parameters.finish();
+      await acl.renew();
+      acl.check(caller, right, "", true);
+      return withHeader(query, async (own) =>
+        jsonResponse(200, await this.#clients.of(store).keepHistory(limits, own)),
+      );
+    });
+  }
+
+  /** Returns the client for transactions and leases. */
+  #tree(store: StoreInfo): KvClient {
+    if (store.isFlat) {
+      throw new HttpError("DT_HTTP_REQUEST", "store: this request needs a tree, not a flat store");
+    }
+    return this.#clients.of(store);
+  }
+
+  async #watch({
+    tree,
+    key,
+    parameters,
+    query,
+    caller,
+    acl,
+    store,
+  }: TreeCall): Promise<HttpResponse> {
     const { request, signal } = query;
     const { options, fallback } = watchOptions(parameters, request.headers["last-event-id"]);
-    const isPrefix = options.prefix === true;
+    const isPrefix = options.prefix === true || (store.isFlat && options.recursive === true);
     if (isPrefix) {
       acl.check(caller, "read", key, true);
     }
@@ -137,7 +190,7 @@ export class TreeRoutes {
       }
       throw error;
     });
-    const served = { caller, key, isPrefix, watch, refusal: null };
+    const served = { acl, caller, key, isPrefix, watch, refusal: null };
     this.#watches.add(served, signal);
     return {
       status: 200,
@@ -165,17 +218,19 @@ export class TreeRoutes {
   }
 
   #lease(run: (tree: KvClient, query: Query, own: OwnOptions) => Promise<HttpResponse>): Handle {
-    return this.#admit((query) => withHeader(query, (own) => run(this.#client.tree, query, own)));
-  }
-
-  async #revoke(query: Query, { caller, acl }: Admitted): Promise<HttpResponse> {
-    await acl.renew();
-    return withHeader(query, (own) =>
-      revokeLease(this.#client.tree, query, own, (key) => acl.allows(caller, "write", key, false)),
+    return this.#admit((query, { store }) =>
+      withHeader(query, (own) => run(this.#tree(store), query, own)),
     );
   }
 
-  async #txn(query: Query, { caller, acl }: Admitted): Promise<HttpResponse> {
+  async #revoke(query: Query, { caller, acl, store }: Admitted): Promise<HttpResponse> {
+    await acl.renew();
+    return withHeader(query, (own) =>
+      revokeLease(this.#tree(store), query, own, (key) => acl.allows(caller, "write", key, false)),
+    );
+  }
+
+  async #txn(query: Query, { caller, acl, store }: Admitted): Promise<HttpResponse> {
     new Parameters(query.parameters).finish();
     const body = await readBody(query, MAX_TXN_BYTES, txnTooLarge);
     const excess = jsonExcess(body);
@@ -191,21 +246,23 @@ export class TreeRoutes {
       acl.check(caller, right, key, isPrefix);
     }
     return withHeader(query, async (own) =>
-      jsonResponse(200, txnJson(txn, await this.#client.tree.txn(txn, own))),
+      jsonResponse(200, txnJson(txn, await this.#tree(store).txn(txn, own))),
     );
   }
 
   /** Wraps a handler for the key in the path with a permission check. */
   #call(right: KvRight, run: (call: TreeCall) => Promise<HttpResponse>): Handle {
-    return this.#admit(async (query, { caller, acl }) => {
+    return this.#admit(async (query, { caller, acl, store }) => {
       const key = keyOf(query.rest);
       const parameters = new Parameters(query.parameters);
       // A stale read may use a stale ACL.
       const isStale = new Parameters(query.parameters).flag("stale");
       await (isStale ? acl.catchUp(caller) : acl.renew());
       acl.check(caller, right, key);
-      const { tree } = this.#client;
-      return withHeader(query, (own) => run({ tree, own, key, parameters, query, caller, acl }));
+      const tree = asStore(this.#clients.of(store), store);
+      return withHeader(query, (own) =>
+        run({ tree, own, key, parameters, query, caller, acl, store }),
+      );
     });
   }
 
@@ -223,7 +280,13 @@ export class TreeRoutes {
       }
       this.#requests++;
       try {
-        return await run(query, { caller, acl });
+        const name = new Parameters(query.parameters).text("store");
+        query.parameters.delete("store");
+        const store = name === null ? CONFIG_STORE : await this.#stores?.find(name);
+        if (store === undefined) {
+          throw new HttpError("DT_HTTP_STORE_ABSENT", describeUnknownStore(name ?? ""));
+        }
+        return await run(query, { caller, acl: acl.of(store.groupId), store });
       } finally {
         this.#requests--;
       }
@@ -281,7 +344,11 @@ async function deleteKey({ tree, own, key, parameters }: TreeCall): Promise<Http
   return jsonResponse(200, { key, revision: await tree.delete(key, { ...own, recursive }) });
 }
 
-async function listKeys({ tree, own, key, parameters }: TreeCall): Promise<HttpResponse> {
+async function listKeys(call: TreeCall): Promise<HttpResponse> {
+  const { tree, own, key, parameters, caller, acl, store } = call;
+  if (store.isFlat) {
+    acl.check(caller, "read", key, true);
+  }
   const isKeysOnly = parameters.flag("keysOnly");
   const options = {
     ...own,
