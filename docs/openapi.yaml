@@ -30,6 +30,7 @@ paths:
       operationId: getKey
       summary: Read a key.
       parameters:
+        - $ref: "#/components/parameters/store"
         - name: raw
           in: query
           description: Return only the value, as `application/octet-stream`.
@@ -56,6 +57,7 @@ paths:
       operationId: putKey
       summary: Store a value.
       parameters:
+        - $ref: "#/components/parameters/store"
         - name: ifRevision
           in: query
           description: Store only if the key has this `modRevision`. Use 0 to require that the key does not exist.
@@ -87,6 +89,7 @@ paths:
       operationId: deleteKey
       summary: Delete a key or an empty directory.
       parameters:
+        - $ref: "#/components/parameters/store"
         - name: recursive
           in: query
           description: Delete a directory and its contents atomically.
@@ -109,6 +112,7 @@ paths:
       operationId: listDirectory
       summary: List one page of a directory.
       parameters:
+        - $ref: "#/components/parameters/store"
         - name: recursive
           in: query
           description: Include all descendants. Each directory precedes its contents.
@@ -156,6 +160,7 @@ paths:
       operationId: grantLease
       summary: Grant a lease. Its keys are deleted when it expires.
       parameters:
+        - $ref: "#/components/parameters/store"
         - name: ttlMs
           in: query
           required: true
@@ -183,6 +188,8 @@ paths:
     put:
       operationId: renewLease
       summary: Renew a lease for its full time to live.
+      parameters:
+        - $ref: "#/components/parameters/store"
       responses:
         "200":
           description: The lease was renewed.
@@ -199,6 +206,8 @@ paths:
     delete:
       operationId: revokeLease
       summary: Revoke a lease and delete its keys.
+      parameters:
+        - $ref: "#/components/parameters/store"
       responses:
         "200":
           description: The lease was revoked.
@@ -214,6 +223,49 @@ paths:
                     description: The revision of the write that deleted the lease's keys, or 0 if it had none.
                     type: integer
         default: { $ref: "#/components/responses/Error" }
+  /v1/stores:
+    get:
+      operationId: listStores
+      summary: List the key-value stores that the node knows.
+      responses:
+        "200":
+          description: The stores, in the order of their group ids.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [stores]
+                properties:
+                  stores:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, groupId, isFlat]
+                      properties:
+                        name: { type: string }
+                        groupId: { type: integer }
+                        isFlat: { type: boolean }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/history:
+    get:
+      operationId: getHistoryLimits
+      summary: Read the history limits. Requires read permission on all keys of the store.
+      parameters:
+        - $ref: "#/components/parameters/store"
+      responses:
+        "200": { $ref: "#/components/responses/History" }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      operationId: setHistoryLimits
+      summary: Change the given history limits. Requires write permission on all keys of the store.
+      parameters:
+        - $ref: "#/components/parameters/store"
+        - { name: revisions, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: ageMs, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: bytes, in: query, schema: { type: integer, minimum: 0 } }
+      responses:
+        "200": { $ref: "#/components/responses/History" }
+        default: { $ref: "#/components/responses/Error" }
   /v1/txn:
     post:
       operationId: runTransaction
@@ -221,6 +273,8 @@ paths:
       description: |
         Runs `success` if all comparisons in `compare` hold, and `failure` otherwise. The operations are applied atomically,
         with one revision. See docs/reference/kv.md for details.
+      parameters:
+        - $ref: "#/components/parameters/store"
       requestBody:
         required: true
         content:
@@ -258,6 +312,7 @@ paths:
         the `Last-Event-ID` header, no event is lost or repeated. Before the node closes the stream, it sends an `end` event
         whose data is an `Error`.
       parameters:
+        - $ref: "#/components/parameters/store"
         - name: recursive
           in: query
           description: Watch the key as a directory, with all its descendants.
@@ -310,6 +365,11 @@ paths:
         default: { $ref: "#/components/responses/Error" }
 components:
   parameters:
+    store:
+      name: store
+      in: query
+      description: "`config`, `etcd` or a group id. Transactions and leases need a store that is not flat."
+      schema: { type: string, default: config }
     key:
       name: key
       in: path
@@ -333,6 +393,18 @@ components:
       description: Read from the receiving node without a quorum. The result may be out of date.
       schema: { type: boolean, default: false }
   responses:
+    History:
+      description: The store keeps the last `revisions` revisions and those of the last `ageMs`, up to `bytes`.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [oldestRevision, revisions, ageMs, bytes]
+            properties:
+              oldestRevision: { type: integer }
+              revisions: { type: integer }
+              ageMs: { type: integer }
+              bytes: { type: integer }
     Written:
       description: The write is committed.
       content:

@@ -14,6 +14,7 @@ import { NodeHttp } from "./http/node-http.ts";
 import { registeredKinds } from "./registered-kinds.ts";
 import { CertificateWatch } from "./security/certificate-watch.ts";
 import { Security } from "./security/security.ts";
+import { LocalStores } from "./stores/local-stores.ts";
 
 /** Dependencies that an application can replace when it embeds the server. */
 export interface ServerDeps {
@@ -60,7 +61,7 @@ export async function startServer(
   const http = given.http === null ? null : new NodeHttp(given.http, given, security, logger);
   const config = http?.monitor.measured(given) ?? given;
   const endpoints = new Endpoints();
-  let node: RunningNode<Broker> | null = null;
+  let node: RunningNode<Broker & { readonly stores: LocalStores }> | null = null;
   const close = async (): Promise<void> => {
     http?.monitor.stopping();
     await endpoints.close();
@@ -85,8 +86,9 @@ export async function startServer(
         setup(open) {
           const broker = addBroker(open);
           open.addKinds(registeredKinds(broker));
-          http?.open(new FreshAcl(open.guard, open.configGroup), open.underReplicated);
-          return broker;
+          const stores = new LocalStores(open);
+          http?.open(new FreshAcl(open.guard, open.configGroup), open.underReplicated, stores);
+          return { ...broker, stores };
         },
       },
       { ...deps, raft: http?.monitor.raftDeps },

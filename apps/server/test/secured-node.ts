@@ -12,6 +12,7 @@ import { selfSignedCertificate } from "./certificate.ts";
 export interface SecuredNode {
   readonly host: string;
   readonly port: number;
+  readonly httpPort: number;
   /** Empty without TLS. */
   readonly ca: string;
   readonly caFile: string;
@@ -45,6 +46,7 @@ export async function startSecured(
       members: ["scram:node"],
       admins: ["scram:root", "scram:node"],
     },
+    http: { api: true },
     [endpoint]: { listen: { host: "127.0.0.1", port }, advertise: { host: "localhost", port } },
   };
   const [node] = await startNodes(1, 1, sections, directory, atEnd);
@@ -64,5 +66,13 @@ export async function startSecured(
     ),
   );
   const caFile = join(directory, "node.crt");
-  return { host: "localhost", port, ca: hasTls ? cert : "", caFile, acl, connect };
+  return {
+    host: "localhost",
+    port,
+    httpPort: node?.httpPort ?? 0,
+    ca: hasTls ? cert : "",
+    caFile,
+    acl,
+    connect,
+  };
 }

@@ -1,7 +1,7 @@
-import { KvClient, type ChannelCallOptions, type KvChannel } from "@dt/kv";
+import type { ChannelCallOptions, KvChannel, KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import type { Decode, Encode } from "@dt/rpc";
-import { CONFIG_GROUP_ID } from "@dt/server";
+import type { Store } from "@dt/server/internal";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
@@ -9,12 +9,15 @@ import { adviceOn, isCallError } from "../failure.ts";
 import { CallFailure } from "./call-failure.ts";
 import { ConnectionProbe } from "./connection-probe.ts";
 import { resolveSecurity, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
+import { openStore, openTree, type Open } from "./open-store.ts";
 import { TimeLimit, within } from "./time-limit.ts";
 import { positiveInteger } from "../arguments.ts";
 
 export interface ConnectOptions extends SecurityFlags {
   readonly endpoints?: string;
   readonly timeout: number;
+  /** The name or group id of a key-value store. Default: the configuration tree. */
+  readonly store?: string;
 }
 
 /** Options of commands that write to the tree. */
@@ -135,23 +138,31 @@ function isReachable(node: { readonly isReachable: boolean }): boolean {
   return node.isReachable;
 }
 
-export function withTree<T>(
+/** Runs `use` with the store that the options select. */
+type WithStore<S> = <T>(
   context: CliContext,
   options: WriteOptions,
-  use: (tree: KvClient) => Promise<T>,
-  style: CallStyle = {},
-): Promise<T> {
-  const session = options.exactlyOnce === true;
-  return withClient(
-    context,
-    options,
-    (client, _endpoints, time) => {
-      const channel = new TimedChannel(client, time, style.isLong === true);
-      return use(new KvClient(channel, { groupId: CONFIG_GROUP_ID, session }));
-    },
-    { ...style, failsOnRejection: true },
-  );
+  use: (store: S) => Promise<T>,
+  style?: CallStyle,
+) => Promise<T>;
+
+function withOpened<S>(open: Open<S>, isLasting: boolean): WithStore<S> {
+  return (context, options, use, style = {}) =>
+    withClient(
+      context,
+      options,
+      async (client, _endpoints, time) => {
+        const channel = isLasting ? client : new TimedChannel(client, time, style.isLong === true);
+        const own = isLasting ? { timeoutMs: options.timeout } : { session: options.exactlyOnce };
+        return use(await open(client, options.store, channel, own));
+      },
+      { ...style, failsOnRejection: true },
+    );
 }
+
+export const withTree: WithStore<KvClient> = withOpened(openTree, false);
+/** Like `withTree`, for commands that also work on a flat store. */
+export const withStore: WithStore<Store> = withOpened(openStore, false);
 
 /** Like `withTree`, for read-only commands. */
 export function withTreeToRead<T>(
@@ -164,16 +175,8 @@ export function withTreeToRead<T>(
 }
 
 /** Like `withTree`, for commands that run until they are stopped. The timeout applies to each call. */
-export function withLastingTree<T>(
-  context: CliContext,
-  options: ConnectOptions,
-  use: (tree: KvClient) => Promise<T>,
-  style: CallStyle = {},
-): Promise<T> {
-  const treeOptions = { groupId: CONFIG_GROUP_ID, timeoutMs: options.timeout };
-  const useClient = (client: RaftClient): Promise<T> => use(new KvClient(client, treeOptions));
-  return withClient(context, options, useClient, { ...style, failsOnRejection: true });
-}
+export const withLastingTree: WithStore<KvClient> = withOpened(openTree, true);
+export const withLastingStore: WithStore<Store> = withOpened(openStore, true);
 
 /** Gives each call the command's remaining time. */
 class TimedChannel implements KvChannel {

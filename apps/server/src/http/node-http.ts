@@ -6,6 +6,7 @@ import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
 import type { Security } from "../security/security.ts";
+import type { LocalStores } from "../stores/local-stores.ts";
 import { Admission } from "./console/admission.ts";
 import { clusterRoutes } from "./console/cluster/cluster-routes.ts";
 import { ConfigRoutes } from "./console/config/config-routes.ts";
@@ -85,9 +86,13 @@ export class NodeHttp {
   }
 
   /** Starts serving the tree, once the ACL is loaded. */
-  open(acl: FreshAcl, underReplicated: MetricSources["underReplicated"]): void {
+  open(
+    acl: FreshAcl,
+    underReplicated: MetricSources["underReplicated"],
+    stores: LocalStores,
+  ): void {
     this.#underReplicated = underReplicated;
-    this.#tree?.open(acl);
+    this.#tree?.open(acl, stores);
     this.#admission.open(acl);
   }
 

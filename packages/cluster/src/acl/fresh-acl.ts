@@ -14,10 +14,21 @@ const RETRY_MS = 50;
 export class FreshAcl {
   readonly guard: AclGuard;
   readonly #group: Pick<RaftGroup, "read" | "freshness">;
+  readonly #storeId: number;
 
-  constructor(guard: AclGuard, group: Pick<RaftGroup, "read" | "freshness">) {
+  constructor(
+    guard: AclGuard,
+    group: Pick<RaftGroup, "read" | "freshness">,
+    storeId: number = CONFIG_GROUP_ID,
+  ) {
     this.guard = guard;
     this.#group = group;
+    this.#storeId = storeId;
+  }
+
+  /** Returns the same ACL for the keys of another group than the config group. */
+  of(groupId: number): FreshAcl {
+    return new FreshAcl(this.guard, this.#group, groupId);
   }
 
   /** Resolves once every revocation before the call is in effect on this node. Rejects like a read of the group. */
@@ -53,8 +64,6 @@ export class FreshAcl {
 
   /** Uses this node's replica of the ACL, which may be stale. */
   allows(caller: Caller, right: KvRight, key: string, isPrefix: boolean): boolean {
-    return (
-      !this.guard.isOn || this.guard.allowsCaller(caller, right, CONFIG_GROUP_ID, key, isPrefix)
-    );
+    return !this.guard.isOn || this.guard.allowsCaller(caller, right, this.#storeId, key, isPrefix);
   }
 }
