@@ -11,6 +11,7 @@ pmOnFail: ignore
 # These packages work without their install scripts.
 allowBuilds:
   "@bufbuild/buf": false
+  classic-level: false
   msgpackr-extract: false
   pnpm: false
   protobufjs: false
@@ -28,6 +29,7 @@ catalog:
   "@types/node": 26.6.6
   ajv: 8.20.0
   bullmq: 6.9.0
+  classic-level: 3.0.0
   cli-progress: 3.12.0
   # For tests that build the first release.
   cli-table3: 0.6.5
