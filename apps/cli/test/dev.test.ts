@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
+import { freePorts } from "@dt/raft/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { dt, DtProcess } from "./run-dt.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
@@ -100,6 +101,44 @@ describe("dt dev", () => {
 
     expect(await dev.stop("SIGINT")).toBe(0);
     expect(dev.alive).toEqual([]);
+  });
+
+  it("opens Kafka and etcd ports on every node, and isolates and delays zones", async () => {
+    const cwd = scratchDirectory();
+    const [port, kafka, etcd] = await freePorts(3);
+    const flags = `--zones 2 --port ${port} --kafka-port ${kafka} --etcd-port ${etcd}`;
+    const dev = await Dev.start(cwd, flags.split(" "));
+    const printed = (name: string) =>
+      new RegExp(`^${name} clients connect to (.*)$`, "mu")
+        .exec(dev.process.stdout)?.[1]
+        ?.split(",") ?? [];
+    expect(new Set([...printed("Kafka"), ...printed("etcd")]).size).toBe(6);
+    for (const address of printed("etcd")) {
+      const body = JSON.stringify({ key: btoa("k"), value: btoa("v") });
+      expect((await fetch(`http://${address}/v3/kv/put`, { method: "POST", body })).status).toBe(
+        200,
+      );
+    }
+    for (const address of printed("Kafka")) {
+      const socket = connect(Number(address.split(":")[1]), "127.0.0.1");
+      // ApiVersions with correlation id 7.
+      socket.write(Buffer.from("0000000a0012000000000007ffff", "hex"));
+      const [response] = (await once(socket, "data")) as [Buffer];
+      socket.destroy();
+      expect(response.readInt32BE(4)).toBe(7);
+    }
+
+    const run = (line: string) => dt(["dev", ...line.split(" ")], { cwd });
+    expect((await run("delay soon")).code).toBe(2);
+    expect((await run("isolate c")).stderr).toContain("the zones are: a, b");
+    await run("delay 40");
+    await run("isolate b");
+    expect((await run("status")).stdout).toMatch(/ a\ncut: 1-2\ncut: 2-3\n.* 40 ms longer\n$/u);
+    expect(await dev.stop("SIGINT")).toBe(0);
+
+    const again = await Dev.start(cwd);
+    expect(again.process.stdout.match(/zone \w/gu)).toEqual(["zone a", "zone b", "zone a"]);
+    expect(await again.stop("SIGINT")).toBe(0);
   });
 
   it("accepts commands on stdin and from another terminal", async () => {

@@ -10,7 +10,8 @@ export type { GroupKind } from "./registered-kinds.ts";
 
 // For applications that run a local cluster.
 export { prepareCluster, startCluster } from "./local-cluster/start-cluster.ts";
-export type { ClusterOptions, NodeSettings } from "./local-cluster/start-cluster.ts";
+export type { NodeSettings } from "./local-cluster/node-config.ts";
+export type { ClusterOptions } from "./local-cluster/start-cluster.ts";
 export { Cluster } from "./local-cluster/local-cluster.ts";
 export { ClusterNode } from "./local-cluster/cluster-node.ts";
 export { readClusterFile } from "./local-cluster/cluster-file.ts";

@@ -6,7 +6,7 @@ import { joinCluster } from "./bootstrap/join-cluster.ts";
 import { resolveNodeIdentity } from "./bootstrap/node-identity.ts";
 import { loadConfig } from "./config/load-config.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { applyLinkCuts } from "./local-cluster/apply-link-cuts.ts";
+import { applyLinkFaults } from "./local-cluster/link-faults.ts";
 import { parseServerCommand, USAGE } from "./process/arguments.ts";
 import { isLaunched, leaveLauncher, notifyLauncher } from "./process/launcher.ts";
 import { createRootLogger } from "./process/log-output.ts";
@@ -68,7 +68,7 @@ async function serve(config: ServerConfig, logger: Logger, deps: ServerDeps): Pr
   });
   const reload = new ReloadSignal(logger);
   if (isLaunched()) {
-    applyLinkCuts();
+    applyLinkFaults();
   }
   const isOver = new AbortController();
   try {

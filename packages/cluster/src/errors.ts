@@ -58,6 +58,11 @@ export type ServerFault =
   | { readonly code: "DT_SERVER_RUNNING"; readonly directory: string; readonly address: string }
   /** A local cluster has no such node. */
   | {
+      readonly code: "DT_SERVER_NO_ZONE";
+      readonly zone: string;
+      readonly known: readonly string[];
+    }
+  | {
       readonly code: "DT_SERVER_NO_NODE";
       readonly nodeId: number;
       readonly known: readonly number[];
@@ -162,6 +167,8 @@ function describe(fault: ServerFault, cause: unknown): string {
       return `${fault.directory} holds a cluster of ${fault.found} nodes, not ${fault.wanted}`;
     case "DT_SERVER_RUNNING":
       return `the cluster in ${fault.directory} is already running: a node responds at ${fault.address}`;
+    case "DT_SERVER_NO_ZONE":
+      return `no node is in zone ${fault.zone}; the zones are: ${fault.known.join(", ") || "none"}`;
     case "DT_SERVER_NO_NODE":
       return `node ${fault.nodeId} does not exist; the nodes are ${fault.known.join(", ")}`;
     case "DT_SERVER_CLUSTER_FILE":

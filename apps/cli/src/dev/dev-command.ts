@@ -31,6 +31,15 @@ export function registerDevCommand(program: Command, context: CliContext): void 
       `first port; ports in use are skipped (default: the previous ports, otherwise ${DEFAULT_BASE_PORT})`,
       port,
     )
+    .option(
+      "--zones <n>",
+      "spread the nodes over zones a, b, c and so on (default: as in the existing data)",
+      nodeCount,
+    )
+    .option("--kafka", "open a Kafka port on every node, from 9092")
+    .option("--kafka-port <base>", "open the Kafka ports from this one", port)
+    .option("--etcd", "open an etcd port on every node, from 2379")
+    .option("--etcd-port <base>", "open the etcd ports from this one", port)
     .action((words: readonly string[], options: DevOptions) =>
       words.length === 0 ? runDev(context, options) : sendToDev(context, words, options),
     );

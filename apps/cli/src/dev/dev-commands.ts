@@ -4,32 +4,36 @@ import { parseNodeId } from "../arguments.ts";
 import { formatTable } from "../output.ts";
 
 interface DevCommand {
-  /** Names of the arguments, which are node ids. Those in brackets are optional. */
-  readonly nodes: string;
+  /** Names of the arguments. ID is a node id. Those in brackets are optional. */
+  readonly usage: string;
   readonly purpose: string;
-  run(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<string> | string;
+  run(
+    cluster: Cluster,
+    nodes: readonly ClusterNode[],
+    words: readonly string[],
+  ): Promise<string> | string;
 }
 
 const STOP_MS = 15_000;
 
 const COMMANDS: Readonly<Record<string, DevCommand>> = {
   status: {
-    nodes: "",
+    usage: "",
     purpose: "list the processes and the cut links",
     run: describeNodes,
   },
   stop: {
-    nodes: "ID",
+    usage: "ID",
     purpose: "stop a node gracefully",
     run: async (_, [node]) => `node ${node?.nodeId} ${describeEnd(await node?.stop(STOP_MS))}`,
   },
   kill: {
-    nodes: "ID",
+    usage: "ID",
     purpose: "kill a node's process",
     run: async (_, [node]) => `node ${node?.nodeId} ${describeEnd(await node?.kill())}`,
   },
   start: {
-    nodes: "ID",
+    usage: "ID",
     purpose: "start a stopped node",
     run: async (_, [node]) => {
       await node?.start();
@@ -37,7 +41,7 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
     },
   },
   restart: {
-    nodes: "ID",
+    usage: "ID",
     purpose: "stop a node and start it again",
     run: async (_, [node]) => {
       await node?.restart();
@@ -45,7 +49,7 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
     },
   },
   pause: {
-    nodes: "ID",
+    usage: "ID",
     purpose: "suspend a node's process",
     run: (_, [node]) => {
       node?.pause();
@@ -53,7 +57,7 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
     },
   },
   resume: {
-    nodes: "ID",
+    usage: "ID",
     purpose: "resume a paused node",
     run: (_, [node]) => {
       node?.resume();
@@ -61,7 +65,7 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
     },
   },
   add: {
-    nodes: "",
+    usage: "",
     purpose: "start a new node and add it to the cluster",
     run: async (cluster) => {
       const node = await cluster.addNode();
@@ -69,7 +73,7 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
     },
   },
   remove: {
-    nodes: "ID",
+    usage: "ID",
     purpose: "move a node's groups to the other nodes and remove it permanently",
     run: async (cluster, [node]) => {
       await cluster.removeNode(node?.nodeId ?? 0);
@@ -77,15 +81,37 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
     },
   },
   cut: {
-    nodes: "ID ID",
+    usage: "ID ID",
     purpose: "block all traffic between two nodes",
     run: (cluster, [one, other]) => {
       cluster.cut(one?.nodeId ?? 0, other?.nodeId ?? 0);
       return `nodes ${one?.nodeId} and ${other?.nodeId} are cut off from each other`;
     },
   },
+  isolate: {
+    usage: "ZONE",
+    purpose: "block all traffic between a zone and the other zones",
+    run: (cluster, _, [zone = ""]) => {
+      cluster.cutZone(zone);
+      return `zone ${zone} is cut off`;
+    },
+  },
+  delay: {
+    usage: "MS",
+    purpose: "set the round-trip time between zones; 0 removes the delay",
+    run: (cluster, _, [text = ""]) => {
+      if (!/^\d+(?:ms)?$/u.test(text)) {
+        throw usageError(`${text} is not a number of milliseconds`);
+      }
+      if (cluster.nodes.every(({ zone }) => zone === null)) {
+        throw usageError("the cluster has no zones; start it with --zones");
+      }
+      cluster.delayZones(Number.parseInt(text, 10));
+      return describeDelay(cluster);
+    },
+  },
   heal: {
-    nodes: "[ID] [ID]",
+    usage: "[ID] [ID]",
     purpose: "restore cut links; without ids, all of them",
     run: (cluster, [one, other]) => {
       cluster.heal(one?.nodeId, other?.nodeId);
@@ -120,17 +146,18 @@ export class DevCommands {
         `unknown command ${name}; the commands are ${Object.keys(COMMANDS).join(", ")}`,
       );
     }
-    const wanted = command.nodes.split(" ").filter((each) => each !== "");
+    const wanted = command.usage.split(" ").filter((each) => each !== "");
     const least = wanted.filter((each) => !each.startsWith("[")).length;
     if (words.length < least || words.length > wanted.length) {
       throw usageError(`${[name, ...wanted].join(" ")}: ${command.purpose}`);
     }
-    const nodes = words.map((word) => this.#cluster.node(parseNodeId(word)));
+    const ids = command.usage.includes("ID") ? words : [];
+    const nodes = ids.map((word) => this.#cluster.node(parseNodeId(word)));
     const isEnd = ["stop", "kill", "restart", "remove"].includes(name);
     const ending = isEnd ? nodes : [];
     ending.forEach((node) => this.#ending.add(node));
     try {
-      return `${await command.run(this.#cluster, nodes)}\n`;
+      return `${await command.run(this.#cluster, nodes, words)}\n`;
     } finally {
       // The process's exit has been reported by then.
       setImmediate(() => ending.forEach((node) => this.#ending.delete(node)));
@@ -139,7 +166,7 @@ export class DevCommands {
 }
 
 export const DEV_HELP: string = Object.entries(COMMANDS)
-  .map(([name, { nodes, purpose }]) => `  ${`${name} ${nodes}`.padEnd(18)}${purpose}\n`)
+  .map(([name, { usage, purpose }]) => `  ${`${name} ${usage}`.padEnd(18)}${purpose}\n`)
   .join("");
 
 async function describeNodes(cluster: Cluster): Promise<string> {
@@ -150,10 +177,17 @@ async function describeNodes(cluster: Cluster): Promise<string> {
     node.isRunning ? node.pid : "-",
     node.isPaused ? "paused" : node.isRunning ? "runs" : "stopped",
     node === leader ? "*" : "",
+    ...(node.zone === null ? [] : [node.zone]),
   ]);
   const cuts = cluster.cuts.map(([one, other]) => `\ncut: ${one}-${other}`);
-  const table = formatTable(["node", "address", "pid", "state", "leader"], rows);
-  return table.trimEnd() + cuts.join("");
+  const zone = cluster.nodes.some((node) => node.zone !== null) ? ["zone"] : [];
+  const table = formatTable(["node", "address", "pid", "state", "leader", ...zone], rows);
+  const delay = cluster.zoneDelayMs > 0 ? `\n${describeDelay(cluster)}` : "";
+  return table.trimEnd() + cuts.join("") + delay;
+}
+
+function describeDelay({ zoneDelayMs }: Cluster): string {
+  return `a round trip between zones takes ${zoneDelayMs} ms longer`;
 }
 
 function describeEnd(exit: Awaited<ReturnType<ClusterNode["kill"]>> | undefined): string {

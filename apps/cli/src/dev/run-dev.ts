@@ -24,6 +24,11 @@ export interface DevOptions {
   readonly nodes?: number;
   readonly data: string;
   readonly port?: number;
+  readonly zones?: number;
+  readonly kafka?: boolean;
+  readonly kafkaPort?: number;
+  readonly etcd?: boolean;
+  readonly etcdPort?: number;
 }
 
 /** Runs a local cluster until a signal arrives or all its processes have exited. */
@@ -48,6 +53,9 @@ export async function runDev({ terminal }: CliContext, options: DevOptions): Pro
     cluster = await startCluster({
       directory,
       http: true,
+      kafka: options.kafkaPort ?? options.kafka,
+      etcd: options.etcdPort ?? options.etcd,
+      zones: options.zones,
       signal: stop.signal,
       onExit,
       ...nodesAndPorts(directory, options),
@@ -141,13 +149,16 @@ function nodesAndPorts(
 function describeCluster(terminal: Terminal, cluster: Cluster, options: DevOptions): string {
   const nodes = cluster.nodes.map(
     (node) =>
-      `node ${node.nodeId}  ${formatAddress(node)}  pid ${node.pid}  http ${node.httpPort}  ${relative(terminal.cwd, node.logFile)}\n`,
+      `node ${node.nodeId}  ${formatAddress(node)}  pid ${node.pid}  http ${node.httpPort}  ${node.zone === null ? "" : `zone ${node.zone}  `}${relative(terminal.cwd, node.logFile)}\n`,
   );
   const isDefault = options.data === DEFAULT_DATA_DIR;
   const where = isDefault ? "" : ` --endpoints ${cluster.endpoints}`;
+  const ports = Object.entries({ Kafka: cluster.kafkaEndpoints, etcd: cluster.etcdEndpoints })
+    .filter(([, endpoints]) => endpoints !== "")
+    .map(([name, endpoints]) => `${name} clients connect to ${endpoints}\n`);
   const [first] = cluster.nodes;
   return `${nodes.join("")}
-The console is at http://127.0.0.1:${first?.httpPort}/
+${ports.join("")}The console is at http://127.0.0.1:${first?.httpPort}/
 The cluster serves. Its data is in ${relative(terminal.cwd, cluster.directory) || "."}. Press Ctrl-C to stop it. Try this in another terminal:
 
   npx dt kv put app/db/host 10.0.0.5${where}

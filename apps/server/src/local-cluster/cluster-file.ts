@@ -19,6 +19,8 @@ const SCHEMA = z.object({
       }),
     )
     .min(1),
+  /** The number of zones, if the nodes have any. */
+  zones: z.int().min(1).optional(),
   /** The highest node id ever used, because ids are never reused. Default: the highest in `nodes`. */
   lastNodeId: z.int().min(1).optional(),
 });

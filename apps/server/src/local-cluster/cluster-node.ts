@@ -1,13 +1,16 @@
 import { join } from "node:path";
 import type { HostPort, NodeExit } from "@dt/cluster";
-import type { CutMessage } from "./apply-link-cuts.ts";
+import type { CutMessage, LinkFaults } from "./link-faults.ts";
 import { NodeProcess } from "./node-process.ts";
 
 export interface ClusterNodeOptions {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
-  readonly httpPort?: number;
+  readonly httpPort?: number | undefined;
+  readonly kafkaPort?: number | undefined;
+  readonly etcdPort?: number | undefined;
+  readonly zone?: string | undefined;
   /** The node's subdirectory of the cluster's directory. */
   readonly directory: string;
   readonly nodeFlags: readonly string[];
@@ -22,6 +25,12 @@ export class ClusterNode implements HostPort {
   readonly port: number;
   /** Null if the node has no HTTP port. */
   readonly httpPort: number | null;
+  /** Null unless the cluster was started with `kafka`. */
+  readonly kafkaPort: number | null;
+  /** Null unless the cluster was started with `etcd`. */
+  readonly etcdPort: number | null;
+  /** Null unless the cluster has `zones`. */
+  readonly zone: string | null;
   readonly configFile: string;
   readonly logFile: string;
   /** The data directory, as `dt log` expects it. */
@@ -31,7 +40,7 @@ export class ClusterNode implements HostPort {
   readonly #onExit: (node: ClusterNode, exit: NodeExit) => void;
   #process: NodeProcess | null = null;
   #isPaused = false;
-  #cutPorts: readonly number[] = [];
+  #faults: LinkFaults | null = null;
 
   constructor(options: ClusterNodeOptions) {
     const { directory } = options;
@@ -39,6 +48,9 @@ export class ClusterNode implements HostPort {
     this.host = options.host;
     this.port = options.port;
     this.httpPort = options.httpPort ?? null;
+    this.kafkaPort = options.kafkaPort ?? null;
+    this.etcdPort = options.etcdPort ?? null;
+    this.zone = options.zone ?? null;
     this.configFile = join(directory, "server.yaml");
     this.logFile = join(directory, "server.log");
     this.dataDir = join(directory, "data");
@@ -85,9 +97,7 @@ export class ClusterNode implements HostPort {
     });
     this.#process = started;
     this.#isPaused = false;
-    if (this.#cutPorts.length > 0) {
-      this.#sendCuts(started);
-    }
+    this.#sendFaults();
     void started.exited.then((exit) => this.#onExit(this, exit));
     await started.listening;
   }
@@ -111,17 +121,19 @@ export class ClusterNode implements HostPort {
     this.#isPaused = false;
   }
 
-  /** Holds back the node's traffic to these ports, also after a restart. */
-  cutFrom(ports: readonly number[]): void {
-    this.#cutPorts = ports;
-    if (this.isRunning && this.#process !== null) {
-      this.#sendCuts(this.#process);
-    }
+  /** Holds back the node's traffic to `ports`, and delays its traffic to `delay.ports`, also after a restart. */
+  cutFrom(
+    ports: readonly number[],
+    delay: { readonly ports: readonly number[]; readonly ms: number } = { ports: [], ms: 0 },
+  ): void {
+    this.#faults = { ports, delay };
+    this.#sendFaults();
   }
 
-  #sendCuts(process: NodeProcess): void {
-    const cut: CutMessage = { type: "cut", ports: this.#cutPorts };
-    process.send(cut);
+  #sendFaults(): void {
+    if (this.isRunning && this.#faults !== null) {
+      this.send({ type: "cut", ...this.#faults } satisfies CutMessage);
+    }
   }
 
   /** Sends a signal and waits for the process to exit. */

@@ -1,7 +1,9 @@
 import type { ClusterNode } from "./cluster-node.ts";
 
-/** The cut links of a local cluster. */
+/** The cut and delayed links of a local cluster. */
 export class CutLinks {
+  /** The added round-trip time between nodes in different zones. */
+  roundTripMs = 0;
   readonly #links = new Map<string, readonly [one: number, other: number]>();
 
   get pairs(): readonly (readonly [one: number, other: number])[] {
@@ -24,13 +26,18 @@ export class CutLinks {
     }
   }
 
-  /** Sends each node the ports to which it must hold back traffic. */
+  /** Sends each node the ports to which it must hold back or delay traffic. */
   notify(nodes: readonly ClusterNode[]): void {
     for (const node of nodes) {
       const others = nodes.filter(({ nodeId }) => this.#links.has(nameOf(node.nodeId, nodeId)));
-      node.cutFrom(others.map(({ port }) => port));
+      const remote = nodes.filter(({ zone }) => zone !== node.zone);
+      node.cutFrom(others.map(portOf), { ports: remote.map(portOf), ms: this.roundTripMs / 2 });
     }
   }
+}
+
+function portOf({ port }: ClusterNode): number {
+  return port;
 }
 
 function nameOf(one: number, other: number): string {

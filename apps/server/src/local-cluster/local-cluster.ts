@@ -16,6 +16,7 @@ export interface NodeAddress {
 
 export const HOST = "127.0.0.1";
 const STOP_TIMEOUT_MS = 15_000;
+const MAX_ROUND_TRIP_MS = 10_000;
 
 /** A cluster of server processes on this machine. Create one with `startCluster` or `prepareCluster`. */
 export class Cluster {
@@ -68,6 +69,7 @@ export class Cluster {
     const port = await findFreePort(HOST, Math.max(...taken) + 1, taken);
     const node = await this.#makeNode({ nodeId, host: HOST, port });
     this.#nodes.push(node);
+    this.#cuts.notify(this.#nodes);
     await node.start();
     return node;
   }
@@ -122,6 +124,36 @@ export class Cluster {
     this.#cuts.notify(this.#nodes);
   }
 
+  /** Cuts all links between a zone and the other zones. Throws DT_SERVER_NO_ZONE. */
+  cutZone(zone: string): void {
+    const inside = this.#nodes.filter((node) => node.zone === zone);
+    if (inside.length === 0) {
+      const known = [...new Set(this.#nodes.flatMap((node) => node.zone ?? []))];
+      throw new ServerError({ code: "DT_SERVER_NO_ZONE", zone, known });
+    }
+    for (const other of this.#nodes.filter((node) => node.zone !== zone)) {
+      inside.forEach((node) => this.#cuts.add(node, other));
+    }
+    this.#cuts.notify(this.#nodes);
+  }
+
+  /**
+   * Adds a round-trip time to the links between zones, and 0 removes it. Raft messages and forwarded requests take half
+   * of it. Responses to forwarded requests and client connections are not delayed. Throws DT_SERVER_OPTION.
+   */
+  delayZones(roundTripMs: number): void {
+    if (roundTripMs !== 0) {
+      checkOption("roundTripMs", roundTripMs, MAX_ROUND_TRIP_MS);
+    }
+    this.#cuts.roundTripMs = roundTripMs;
+    this.#cuts.notify(this.#nodes);
+  }
+
+  /** The round-trip time that `delayZones` has set. */
+  get zoneDelayMs(): number {
+    return this.#cuts.roundTripMs;
+  }
+
   /** Restores one link, all links of one node, or, without arguments, all links. The held traffic is delivered. */
   heal(one?: number, other?: number): void {
     this.#cuts.end(one, other);
@@ -154,6 +186,22 @@ export class Cluster {
   /** The addresses of all nodes, in the format of `--endpoints`. */
   get endpoints(): string {
     return this.nodes.map(formatAddress).join(",");
+  }
+
+  /** The Kafka ports of all nodes, in the format of `bootstrap.servers`. Empty without `kafka`. */
+  get kafkaEndpoints(): string {
+    return this.#endpointsAt("kafkaPort");
+  }
+
+  /** The etcd ports of all nodes, in the format of `etcdctl --endpoints`. Empty without `etcd`. */
+  get etcdEndpoints(): string {
+    return this.#endpointsAt("etcdPort");
+  }
+
+  #endpointsAt(key: "kafkaPort" | "etcdPort"): string {
+    return this.nodes
+      .flatMap(({ host, [key]: port }) => (port === null ? [] : formatAddress({ host, port })))
+      .join(",");
   }
 
   /** Starts all stopped nodes, and resolves when they listen. */
@@ -197,6 +245,13 @@ export class Cluster {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+}
+
+/** Throws DT_SERVER_OPTION unless the value is undefined or an integer from 1 to `max`. */
+export function checkOption(option: string, value: number | undefined, max: number): void {
+  if (value !== undefined && (!Number.isInteger(value) || value < 1 || value > max)) {
+    throw new ServerError({ code: "DT_SERVER_OPTION", option, value, max });
   }
 }
 

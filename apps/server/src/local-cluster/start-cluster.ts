@@ -1,12 +1,12 @@
 import { randomBytes, randomInt } from "node:crypto";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { formatAddress, ExitCode, ServerError, type NodeExit } from "@dt/cluster";
-import { stringify } from "yaml";
 import { readClusterFile, writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
 import { ClusterNode } from "./cluster-node.ts";
 import { findFreePort } from "./free-port.ts";
-import { Cluster, HOST, type NodeAddress } from "./local-cluster.ts";
+import { checkOption, Cluster, HOST, type NodeAddress } from "./local-cluster.ts";
+import { writeNodeConfig, type NodeSettings } from "./node-config.ts";
 import { isClusterAt, type ConnectOptions } from "./serving.ts";
 
 /** Options of `startCluster` and `prepareCluster`. */
@@ -24,6 +24,12 @@ export interface ClusterOptions {
   readonly settings?: NodeSettings;
   /** Gives every node an HTTP port (`httpPort`) with probes, metrics, the tree API and the console. Default false. */
   readonly http?: boolean;
+  /** Gives every node a Kafka port (`kafkaPort`): the first free ports from 9092, or from this number. Default false. */
+  readonly kafka?: boolean | number | undefined;
+  /** Gives every node an etcd port (`etcdPort`): the first free ports from 2379, or from this number. Default false. */
+  readonly etcd?: boolean | number | undefined;
+  /** Assigns the nodes in turn to this many zones, named `a`, `b` and so on. Default: as in the existing cluster, otherwise none. */
+  readonly zones?: number | undefined;
   /** The `tls` and `auth` options of @dt/rpc that are needed to connect to nodes with these `settings`. */
   readonly connect?: ConnectOptions;
   /** Node flags for every server process. */
@@ -38,22 +44,6 @@ export interface ClusterOptions {
   readonly onExit?: (node: ClusterNode, exit: NodeExit) => void;
 }
 
-/** Sections of the server configuration that are written to the file of every node. */
-export interface NodeSettings {
-  readonly raft?: Readonly<Record<string, number | boolean>>;
-  readonly storage?: Readonly<Record<string, number | string>>;
-  readonly snapshot?: Readonly<Record<string, number>>;
-  readonly compare?: { readonly everySeconds: number };
-  readonly limits?: Readonly<Record<string, number>>;
-  readonly log?: { readonly level: string };
-  readonly stop?: { readonly timeoutMs: number };
-  /** Only for a single-node cluster, because all nodes would use the same port. */
-  readonly kafka?: { readonly listen: { readonly port: number } };
-  readonly etcd?: { readonly listen: { readonly port: number } };
-  readonly tls?: Readonly<Record<string, string>>;
-  readonly auth?: Readonly<Record<string, string | boolean | readonly string[] | object>>;
-}
-
 const DEFAULT_NODE_COUNT = 3;
 /** Maximum number of processes on one machine. */
 const MAX_NODE_COUNT = 99;
@@ -63,6 +53,8 @@ const RANDOM_PORTS = { from: 12_000, to: 30_000 } as const;
 const PORT_ATTEMPTS = 3;
 /** Offset from a node's port to its preferred HTTP port. */
 const HTTP_DISTANCE = 100;
+const STANDARD_PORTS = { kafka: 9092, etcd: 2379 } as const;
+const ZONE_NAMES = "abcdefghijklmnopqrstuvwxyz";
 
 /**
  * Starts a local cluster, and resolves when it is ready. Rejects with a `ServerError` or the reason
@@ -99,14 +91,11 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
   const directory = resolve(options.directory);
   const before = readClusterFile(directory);
   const wanted = options.nodeCount ?? before?.nodes.length ?? DEFAULT_NODE_COUNT;
-  if (!Number.isInteger(wanted) || wanted < 1 || wanted > MAX_NODE_COUNT) {
-    throw new ServerError({
-      code: "DT_SERVER_OPTION",
-      option: "nodeCount",
-      value: wanted,
-      max: MAX_NODE_COUNT,
-    });
-  }
+  checkOption("nodeCount", wanted, MAX_NODE_COUNT);
+  checkOption("zones", options.zones, Math.min(wanted, ZONE_NAMES.length));
+  const zones = options.zones ?? before?.zones;
+  const kafkaFrom = firstPort("kafka", options);
+  const etcdFrom = firstPort("etcd", options);
   if (before !== null) {
     await checkReuse(directory, before, wanted, options.connect);
   }
@@ -115,42 +104,49 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
   const description: ClusterDescription = {
     ...before,
     clusterId,
+    ...(zones === undefined ? {} : { zones }),
     nodes: ports.map((port, index) => {
       const known = before?.nodes[index] ?? { nodeId: index + 1 };
       return { ...known, host: HOST, port };
     }),
   };
-  const makeNode = (address: NodeAddress): ClusterNode =>
-    new ClusterNode({
+  const taken = new Set(ports);
+  const takePort = async (from: number | undefined): Promise<number | undefined> => {
+    if (from === undefined) {
+      return undefined;
+    }
+    const port = await findFreePort(HOST, from, taken);
+    taken.add(port);
+    return port;
+  };
+  const makeNode = async (address: NodeAddress): Promise<ClusterNode> => {
+    taken.add(address.port);
+    return new ClusterNode({
       ...address,
+      httpPort: await takePort(options.http === true ? address.port + HTTP_DISTANCE : undefined),
+      kafkaPort: await takePort(kafkaFrom),
+      etcdPort: await takePort(etcdFrom),
+      zone: zones === undefined ? undefined : ZONE_NAMES[(address.nodeId - 1) % zones],
       directory: join(directory, `node-${address.nodeId}`),
       nodeFlags: options.nodeFlags ?? [],
       program: options.program,
       onExit: options.onExit ?? ignoreExit,
     });
-  const taken = new Set(ports);
-  const withHttp = async (address: NodeAddress): Promise<NodeAddress> => {
-    if (options.http !== true) {
-      return address;
-    }
-    const httpPort = await findFreePort(HOST, address.port + HTTP_DISTANCE, taken);
-    taken.add(httpPort);
-    return { ...address, httpPort };
   };
   const nodes: ClusterNode[] = [];
   for (const address of description.nodes) {
-    nodes.push(makeNode(await withHttp(address)));
+    nodes.push(await makeNode(address));
   }
   const settings = options.settings ?? {};
   mkdirSync(directory, { recursive: true });
   for (const node of nodes) {
-    writeNodeConfig(node, nodeSections(node, description), settings);
+    writeNodeConfig(node, description, settings);
   }
   writeClusterFile(directory, description);
   const { readyTimeoutMs = READY_TIMEOUT_MS, connect } = options;
   const makeJoining = async (address: NodeAddress): Promise<ClusterNode> => {
-    const node = makeNode(await withHttp(address));
-    writeNodeConfig(node, joinSections(node, clusterId), settings);
+    const node = await makeNode(address);
+    writeNodeConfig(node, description, settings);
     return node;
   };
   return new Cluster(
@@ -162,6 +158,15 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
     makeJoining,
     description,
   );
+}
+
+function firstPort(name: "kafka" | "etcd", options: ClusterOptions): number | undefined {
+  const value = options[name];
+  if (typeof value === "boolean") {
+    return value ? STANDARD_PORTS[name] : undefined;
+  }
+  checkOption(name, value, 0xffff);
+  return value;
 }
 
 function ignoreExit(): void {
@@ -207,37 +212,6 @@ async function choosePorts(
     next = last === undefined ? port + 1 : next;
   }
   return [...ports];
-}
-
-/** Nodes that were added later learn the members from the cluster. */
-function nodeSections(node: ClusterNode, { clusterId, nodes }: ClusterDescription): object {
-  const { nodeId } = node;
-  const initialMembers = nodes.filter(({ joins = false }) => !joins);
-  if (!initialMembers.some((each) => each.nodeId === nodeId)) {
-    return joinSections(node, clusterId);
-  }
-  const members = initialMembers.map(({ nodeId: id, host, port }) => ({ id, host, port }));
-  return { cluster: { id: clusterId, members }, node: { id: nodeId } };
-}
-
-/** Returns the sections for a joining node. */
-function joinSections({ nodeId, host, port }: ClusterNode, clusterId: string): object {
-  return {
-    cluster: { id: clusterId, join: true },
-    node: { id: nodeId },
-    listen: { host, port },
-  };
-}
-
-function writeNodeConfig(node: ClusterNode, sections: object, settings: NodeSettings): void {
-  const { httpPort } = node;
-  const http =
-    httpPort === null ? {} : { http: { listen: { port: httpPort }, api: true, console: true } };
-  mkdirSync(join(node.configFile, ".."), { recursive: true });
-  writeFileSync(
-    node.configFile,
-    stringify({ ...sections, dataDir: "./data", ...http, ...settings }),
-  );
 }
 
 /** Another process took a port after it was found to be free. */
