@@ -12,6 +12,7 @@ test("exports these names and no others", () => {
     "GroupAdmin",
     "PERMISSIONS",
     "ServerError",
+    "failureDomains",
     "formatAddress",
     "mayUse",
     "parseAddress",

@@ -4,6 +4,8 @@ import { parseAddress, type ConfigProblem } from "@dt/cluster";
 /** Values that override the file. A flag takes precedence over its environment variable. */
 export interface Overrides {
   readonly nodeId?: string | undefined;
+  readonly zone?: string | undefined;
+  readonly machine?: string | undefined;
   readonly dataDir?: string | undefined;
   readonly listen?: string | undefined;
   readonly logLevel?: string | undefined;
@@ -19,6 +21,8 @@ interface Override {
 
 const NAMES = {
   nodeId: { path: "node.id", flag: "--node-id", variable: "DT_NODE_ID" },
+  zone: { path: "node.zone", flag: "--zone", variable: "DT_ZONE" },
+  machine: { path: "node.machine", flag: "--machine", variable: "DT_MACHINE" },
   dataDir: { path: "dataDir", flag: "--data-dir", variable: "DT_DATA_DIR" },
   listen: { path: "listen", flag: "--listen", variable: "DT_LISTEN" },
   logLevel: { path: "log.level", flag: "--log-level", variable: "DT_LOG_LEVEL" },
@@ -32,6 +36,8 @@ const NAMES = {
 /** Variables that identify one node. Child processes must not inherit them. */
 export const NODE_VARIABLES: readonly string[] = [
   NAMES.nodeId.variable,
+  NAMES.zone.variable,
+  NAMES.machine.variable,
   NAMES.dataDir.variable,
   NAMES.listen.variable,
 ];

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import type { ConfigProblem } from "@dt/cluster";
+import { labelsOf } from "@dt/cluster/internal";
 import type * as z from "zod";
 import { Security } from "../security/security.ts";
 import {
@@ -87,6 +88,7 @@ function complete(
   return Object.freeze({
     clusterId: cluster.id,
     nodeId: node.id === AUTO ? 0 : node.id,
+    ...labelsOf(node),
     members: Object.freeze(members),
     dataDir: resolve(baseDir, dataDir),
     listen: Object.freeze({ host, port }),

@@ -1,3 +1,4 @@
+import { LABEL } from "@dt/cluster/internal";
 import type { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
 import * as z from "zod";
 
@@ -34,6 +35,13 @@ const name = z
     /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/u,
     "1 to 63 letters, digits, dots, dashes, underscores",
   );
+/** An empty label, such as an unset substitution, means none. YAML reads `zone: 1` as a number. */
+const label = z
+  .preprocess(
+    (value) => (value === "" ? undefined : Number.isInteger(value) ? String(value) : value),
+    LABEL.optional(),
+  )
+  .optional();
 const host = z.string().min(1, "empty").regex(/^\S*$/u, "a host without white space");
 const hostName = z.string().regex(/^[^\s:/]+$/u, "a host name without a port");
 const port = integer(1, MAX_PORT);
@@ -133,7 +141,11 @@ export const SECTIONS = {
     members: z.array(MEMBER).default([]),
     join: boolean().default(false),
   }),
-  node: z.strictObject({ id: z.union([z.literal(AUTO), integer(1, MAX_NODE_ID)]) }),
+  node: z.strictObject({
+    id: z.union([z.literal(AUTO), integer(1, MAX_NODE_ID)]),
+    zone: label,
+    machine: label,
+  }),
   dataDir: z.string().min(1, "empty"),
   listen: z.strictObject({ host, port }).optional(),
   advertise: z.strictObject({ host, port }).optional(),

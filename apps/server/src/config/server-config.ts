@@ -1,4 +1,4 @@
-import type { HostPort } from "@dt/cluster";
+import type { HostPort, NodeLabels } from "@dt/cluster";
 import type { Member, ResolvedGroupOptions } from "@dt/raft";
 import type { ResolvedFileLogOptions } from "@dt/raft-log-file";
 import type { SecurityConfig } from "../security/security-config.ts";
@@ -28,7 +28,7 @@ export interface EndpointConfig {
 }
 
 /** The validated and complete configuration of a server process. */
-export interface ServerConfig {
+export interface ServerConfig extends NodeLabels {
   readonly clusterId: string;
   /** 0 if the id must be determined at startup: see bootstrap/node-identity.ts. */
   readonly nodeId: number;

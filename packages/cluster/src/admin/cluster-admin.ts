@@ -354,11 +354,12 @@ export class ClusterAdmin {
     try {
       const groups = await this.groups.list({ stale });
       // A witness record is created before its group, so it must be read after the groups.
-      const [withoutWitness, wantedReplicas] = await Promise.all([
+      const [withoutWitness, wantedReplicas, topology] = await Promise.all([
         this.groups.withoutWitness(groups, { stale }),
         this.groups.wantedReplicas(groups, { stale }),
+        this.groups.topology({ stale }),
       ]);
-      return { groups, withoutWitness, wantedReplicas };
+      return { groups, withoutWitness, wantedReplicas, topology };
     } catch (error) {
       if (errorCode(error) === NO_METADATA) {
         return NOTHING_LISTED;

@@ -8,6 +8,7 @@ import {
   describeUnderReplication,
   REPLICAS_WITH_WITNESS,
 } from "../metadata/wanted-replicas.ts";
+import { labelsOf, NO_TOPOLOGY, type NodeLabels, type Topology } from "../zones/labels.ts";
 import {
   followedIn,
   NO_RECORD_SPARE,
@@ -49,6 +50,8 @@ export interface GroupRow {
   readonly lacksRecord: boolean;
   /** 0 if no leader is known. */
   readonly leaderId: number;
+  /** The preferred leader zones, best first: the group's own, or else the cluster's. Absent if there are none. */
+  readonly leaderZones?: readonly string[];
   readonly nodes: readonly GroupOnNode[];
   /** The health of the group. */
   readonly outlook: GroupHealth;
@@ -60,7 +63,7 @@ export interface GroupRow {
 }
 
 /** The status of one node. */
-export interface NodeRow {
+export interface NodeRow extends NodeLabels {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
@@ -105,6 +108,7 @@ export interface Listed {
   readonly withoutWitness: ReadonlySet<number>;
   /** See `GroupAdmin.wantedReplicas`. */
   readonly wantedReplicas: ReadonlyMap<number, number>;
+  readonly topology?: Topology;
 }
 
 /** Combines the cluster metadata with the reports of the nodes. */
@@ -113,10 +117,16 @@ export function buildClusterStatus(
   listed: Listed,
   responses: readonly NodeResponse[],
 ): ClusterStatus {
-  const config = firstRow(first, responses);
+  const { nodes: stored, leaderZones } = listed.topology ?? NO_TOPOLOGY;
+  const config = { ...firstRow(first, responses), ...(leaderZones.length > 0 && { leaderZones }) };
   const groups = [config, ...otherRows(listed, responses, config)];
   const { members = [], voters = [] } = first.configuration ?? {};
-  return { groups, nodes: members.map((member) => nodeRow(member, voters, groups, responses)) };
+  return {
+    groups,
+    nodes: members.map((member) =>
+      nodeRow(member, voters, groups, responses, stored.get(member.nodeId)),
+    ),
+  };
 }
 
 function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]): GroupRow {
@@ -212,6 +222,7 @@ function rowOf(
   const isShort = replicas < wanted && health.spare >= 0;
   const wantsWitness =
     entry?.wantsWitness === true && !hasWitness && members.length === REPLICAS_WITH_WITNESS;
+  const leaderZones = entry?.leaderZones ?? config.leaderZones;
   const advice =
     health.advice ||
     (isShort ? describeUnderReplication(replicas, wanted) : "") ||
@@ -230,6 +241,7 @@ function rowOf(
     ...(wantsWitness && { wantsWitness }),
     lacksRecord,
     leaderId,
+    ...(leaderZones && { leaderZones }),
     nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),
     outlook: { ...health, advice: entry?.state === "wanted" ? advice : "" },
     problems: found
@@ -243,12 +255,14 @@ function nodeRow(
   voters: readonly number[],
   groups: readonly GroupRow[],
   responses: readonly NodeResponse[],
+  stored: NodeLabels | undefined,
 ): NodeRow {
   const { report, reason } = responses.find((each) => each.nodeId === nodeId) ?? SILENT;
   return {
     nodeId,
     host,
     port,
+    ...labelsOf(report ?? stored),
     role: voters.includes(nodeId) ? "voter" : "observer",
     reason,
     isDrained: report?.isDrained === true,

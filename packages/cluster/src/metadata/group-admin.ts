@@ -6,6 +6,7 @@ import { ServerError } from "../errors.ts";
 import { retryUntil } from "../retry-until.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
+import { decodeTopology, TOPOLOGY, type Topology } from "../zones/labels.ts";
 import {
   checkGroupEntry,
   decodeGroupEntry,
@@ -122,6 +123,11 @@ export class GroupAdmin {
   ): Promise<ReadonlyMap<number, number>> {
     const topics = listed.some(needsTopicCount) ? await this.#valuesIn(TOPICS, stale) : [];
     return wantedReplicas(listed, topicCounts(topics));
+  }
+
+  /** Returns the stored labels and the cluster's leader zones. See `list` for `stale`. @internal */
+  async topology({ stale = false }: Pick<ReadOptions, "stale"> = {}): Promise<Topology> {
+    return decodeTopology(await this.#valuesIn(TOPOLOGY, stale));
   }
 
   async #valuesIn(parent: string, stale: ReadOptions["stale"] = false): Promise<StoredValue[]> {

@@ -1,6 +1,7 @@
 import { RaftError, resolveGroupOptions, type GroupOptions } from "@dt/raft";
 import * as z from "zod";
 import { ServerError } from "../errors.ts";
+import { LEADER_ZONES } from "../zones/labels.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
 
 /** The parent key of the groups in the cluster metadata: `groups/<id>`. */
@@ -34,6 +35,8 @@ const ENTRY = z
     wantsWitness: z.boolean().optional(),
     /** The last witness that the group removed. Its id cannot be reused. */
     retiredWitness: z.int().min(1).max(MAX_ID).optional(),
+    /** The preferred leader zones, best first. Default: those of the cluster. */
+    leaderZones: LEADER_ZONES.optional(),
     /** Options of `@dt/raft` for this group. They override those of the kind and the node. */
     options: z.record(z.string(), z.union([z.number(), z.boolean()])).default({}),
     /** `removed` makes the nodes delete the group's data. */

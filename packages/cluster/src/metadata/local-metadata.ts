@@ -1,8 +1,10 @@
 import { changedValuesIn, valuesIn, type KvStateMachine } from "@dt/kv";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
+import { domainsOf, type FailureDomain } from "../admin/fault-tolerance.ts";
 import { ServerError } from "../errors.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { SeenEntry } from "../groups/next-step.ts";
+import { decodeTopology, NO_TOPOLOGY, TOPOLOGY, type Topology } from "../zones/labels.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
 import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
@@ -32,6 +34,8 @@ export class LocalMetadata implements MetadataSource {
   #seenRevision = -1;
   /** Null after `#entries` has changed. */
   #wanted: ReadonlyMap<number, number> | null = null;
+  #topology = NO_TOPOLOGY;
+  #topologyRevision = -1;
   #seenConfiguration: Configuration | null = null;
 
   constructor(group: Pick<RaftGroup, "read" | "configuration">, stateMachine: KvStateMachine) {
@@ -102,6 +106,31 @@ export class LocalMetadata implements MetadataSource {
         return replicas < wantedReplicas ? [{ groupId, replicas, wantedReplicas }] : [];
       })
       .toSorted((a, b) => a.groupId - b.groupId);
+  }
+
+  topology(): Topology {
+    if (this.revision !== this.#topologyRevision) {
+      const values = valuesIn(this.#stateMachine.directory, TOPOLOGY);
+      this.#topology = decodeTopology(
+        Array.from(values, (each) => ({ key: each.key, value: each.copyValue() })),
+      );
+      this.#topologyRevision = this.revision;
+    }
+    return this.#topology;
+  }
+
+  /** The effect of losing each zone and machine, if all groups have their wanted members and all other nodes are up. */
+  failureDomains(): FailureDomain[] {
+    const { members, voters } = this.#group.configuration;
+    const { nodes } = this.topology();
+    const groups = [{ groupId: CONFIG_GROUP_ID, voters, hasWitness: false }];
+    for (const [groupId, { entry }] of this.entries()) {
+      if (!(entry instanceof ServerError) && entry.state === "wanted") {
+        groups.push({ groupId, voters: entry.members, hasWitness: entry.witness !== undefined });
+      }
+    }
+    const labels = new Map(members.map(({ nodeId }) => [nodeId, nodes.get(nodeId) ?? {}]));
+    return domainsOf(groups, labels, new Set(labels.keys()));
   }
 
   /** Decodes only what has changed. */

@@ -15,9 +15,11 @@ import type { AclGuard } from "../acl/acl-guard.ts";
 import type { AdminPolicy } from "../acl/acl-service.ts";
 import type { DenialLog } from "../acl/denial-log.ts";
 import type { HostPort } from "../address.ts";
+import type { FailureDomain } from "../admin/fault-tolerance.ts";
 import type { ReplicaCheck } from "../consistency/replica-check.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { GroupKind, KindSource } from "../groups/group-kinds.ts";
+import type { NodeLabels } from "../zones/labels.ts";
 import type { NodeClient, NodeCredentials } from "./node-client.ts";
 
 /** The TLS settings, authentication and privileged identities of a node. */
@@ -36,7 +38,7 @@ export interface NodeLogger extends Logger {
 }
 
 /** Options of `startNode`. `S` is the result of `setup`. */
-export interface NodeOptions<S = undefined> {
+export interface NodeOptions<S = undefined> extends NodeLabels {
   /** Nodes and data directories of another cluster are rejected. */
   readonly clusterId: string;
   readonly nodeId: number;
@@ -101,6 +103,10 @@ export interface OpenNode extends StartingNode {
   readonly configState: KvStateMachine;
   /** Returns all under-replicated groups of the cluster. */
   readonly underReplicated: () => UnderReplicatedGroup[];
+  /** Returns the labels of any node, according to this node's copy of the cluster metadata. */
+  readonly labelsOf: (nodeId: number) => NodeLabels;
+  /** Like the function `failureDomains`, but assumes that all other nodes are up. Sends no request. */
+  readonly failureDomains: () => FailureDomain[];
 }
 
 /** A node that is accepting connections. */

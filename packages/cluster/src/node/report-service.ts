@@ -12,11 +12,15 @@ import {
 } from "../gen/groups.ts";
 import type { GroupKinds } from "../groups/group-kinds.ts";
 import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
+import type { Announcer } from "../zones/announcer.ts";
+import type { NodeLabels } from "../zones/labels.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import type { Drain } from "./drain.ts";
 
 interface ReportSources {
   readonly nodeId: number;
+  readonly labels: NodeLabels;
+  readonly announcer: Announcer;
   readonly reconciler: GroupReconciler;
   readonly kinds: GroupKinds;
   readonly drain: Drain;
@@ -28,10 +32,21 @@ interface ReportSources {
 /** Adds the commands with which administrators get a node's report, drain the node and force a takeover. */
 export function addReportService(
   table: CommandTable,
-  { nodeId, reconciler, kinds, drain, check, space, underReplicated }: ReportSources,
-): void {
-  const report = async ({ firstGroupId = 0 }: ReportRequest): Promise<NodeReport> => ({
+  {
     nodeId,
+    labels,
+    announcer,
+    reconciler,
+    kinds,
+    drain,
+    check,
+    space,
+    underReplicated,
+  }: ReportSources,
+): void {
+  const report = (firstGroupId: number): NodeReport => ({
+    nodeId,
+    ...labels,
     revision: reconciler.revision,
     kinds: kinds.names,
     groups: reconciler.reports(firstGroupId).map(toReported),
@@ -41,13 +56,19 @@ export function addReportService(
     underReplicated: firstGroupId === 0 ? underReplicated() : [],
   });
   const service = {
-    report,
+    report: async ({ firstGroupId = 0, caller }: ReportRequest) => {
+      if (caller !== undefined) {
+        await announcer.store(caller);
+      }
+      return report(firstGroupId);
+    },
     drain: async ({ ends }: DrainRequest) => {
       if (ends) {
         drain.end();
       } else {
         drain.begin();
       }
+      void announcer.announce();
       return {};
     },
     takeOver: async ({ groupId }: TakeOverRequest) => {

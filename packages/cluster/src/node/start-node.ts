@@ -30,6 +30,8 @@ import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
+import { Announcer } from "../zones/announcer.ts";
+import { encodeNodeEntry, labelsOf } from "../zones/labels.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import { Drain } from "./drain.ts";
 import { groupOptionsOn } from "./group-limits.ts";
@@ -107,9 +109,11 @@ const INVALID_OPTIONS = "invalid options";
 
 type Settings = ReturnType<typeof resolve>;
 
-/** Fills in the defaults. Throws for invalid group or storage options, and for a kind whose name is taken. */
+/** Fills in the defaults. Throws for invalid labels, group or storage options, and for a kind whose name is taken. */
 function resolve(options: NodeOptions<unknown>) {
   const { clusterId, nodeId, members, listen, advertise, logger = SILENT, rpc = {} } = options;
+  const labels = labelsOf(options);
+  encodeNodeEntry(labels);
   const kinds = new GroupKinds();
   kinds.add(new Map(Object.entries(options.kinds ?? {})));
   return {
@@ -120,6 +124,7 @@ function resolve(options: NodeOptions<unknown>) {
       ...(listen && { listen }),
       ...(advertise && { advertise }),
     },
+    labels,
     kinds,
     logger,
     rpc,
@@ -139,6 +144,7 @@ class NodeHost {
   readonly #deps: NodeDeps;
   readonly #space: DiskGuard;
   #reconciler: GroupReconciler | null = null;
+  #announcer: Announcer | null = null;
   #closing: Promise<void> | null = null;
 
   constructor(settings: Settings, directory: DataDirectory, deps: NodeDeps) {
@@ -190,7 +196,7 @@ class NodeHost {
   async openConfigGroup(): Promise<OpenNode> {
     const { node } = this;
     const { raft, directory, client, guard, check } = node;
-    const { identity, storage, security, kinds, logger, onFailed } = this.#settings;
+    const { identity, labels, storage, security, kinds, logger, onFailed } = this.#settings;
     const { nodeId, members } = identity;
     const space = this.#space;
     const stateMachine = new KvStateMachine();
@@ -246,10 +252,35 @@ class NodeHost {
     const underReplicated = (): UnderReplicatedGroup[] =>
       source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
     const drain = new Drain(raft);
-    addReportService(commands, { nodeId, reconciler, kinds, drain, check, space, underReplicated });
+    const announcer = new Announcer({
+      configGroup: group,
+      client,
+      own: () => ({ ...labels, isDrained: drain.isOn }),
+      topology: () => source.topology(),
+      logger,
+    });
+    this.#announcer = announcer;
+    addReportService(commands, {
+      nodeId,
+      labels,
+      announcer,
+      reconciler,
+      kinds,
+      drain,
+      check,
+      space,
+      underReplicated,
+    });
     addWitnessService(commands, group, stateMachine);
     addAclService(commands, { group, acl, security, logger: node.loggerFor("audit") });
-    return { ...node, configGroup: group, configState: stateMachine, underReplicated };
+    return {
+      ...node,
+      configGroup: group,
+      configState: stateMachine,
+      underReplicated,
+      labelsOf: (id) => labelsOf(id === nodeId ? labels : source.topology().nodes.get(id)),
+      failureDomains: () => source.failureDomains(),
+    };
   }
 
   /** Starts the other groups and listens. Resolves with the port. */
@@ -276,6 +307,7 @@ class NodeHost {
   async #close(): Promise<void> {
     const { raft, directory, client, check } = this.node;
     this.#reconciler?.stop();
+    this.#announcer?.close();
     check.close();
     await this.#space.close();
     // Other nodes take over leadership first, so that no client waits for an election.
