@@ -9,7 +9,13 @@ export {
   type ClusterAdminOptions,
 } from "./admin/cluster-admin.ts";
 export type { ClusterStatus, GroupRow, NodeRow } from "./admin/cluster-status.ts";
-export { riskOfAbsence, riskOfDeparture, type Risk } from "./admin/fault-tolerance.ts";
+export {
+  failureDomains,
+  riskOfAbsence,
+  riskOfDeparture,
+  type FailureDomain,
+  type Risk,
+} from "./admin/fault-tolerance.ts";
 export type { TakeOverPlan } from "./admin/forced-takeover.ts";
 export type { GroupHealth } from "./admin/group-health.ts";
 export { BACKUP_COMMANDS } from "./backup/backup-service.ts";
@@ -47,3 +53,4 @@ export {
   type Placement,
   type PlacementStrategy,
 } from "./placement/placement.ts";
+export type { LabelsByNode, NodeLabels } from "./zones/labels.ts";

@@ -54,3 +54,4 @@ export { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./node/group-limits.ts";
 export { NodeClient, ENDPOINTS_ROLE } from "./node/node-client.ts";
 export { retryUntil } from "./retry-until.ts";
 export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";
+export { LABEL, labelsOf } from "./zones/labels.ts";

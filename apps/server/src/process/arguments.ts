@@ -21,6 +21,8 @@ Runs one node until it receives SIGTERM or SIGINT.
   --config FILE      configuration file in YAML
   --check            check the configuration and exit
   --node-id ID       overrides node.id (also DT_NODE_ID)
+  --zone NAME        overrides node.zone (also DT_ZONE)
+  --machine NAME     overrides node.machine (also DT_MACHINE)
   --data-dir DIR     overrides dataDir (also DT_DATA_DIR)
   --listen HOST:PORT overrides listen (also DT_LISTEN)
   --log-level LEVEL  overrides log.level (also DT_LOG_LEVEL)
@@ -35,6 +37,8 @@ const OPTIONS = {
   config: { type: "string" },
   check: { type: "boolean" },
   "node-id": { type: "string" },
+  zone: { type: "string" },
+  machine: { type: "string" },
   "data-dir": { type: "string" },
   listen: { type: "string" },
   "log-level": { type: "string" },
@@ -61,6 +65,8 @@ export function parseServerCommand(argv: readonly string[]): ServerCommand {
     isCheck: values.check === true,
     flags: {
       nodeId: values["node-id"],
+      zone: values.zone,
+      machine: values.machine,
       dataDir: values["data-dir"],
       listen: values.listen,
       logLevel: values["log-level"],
