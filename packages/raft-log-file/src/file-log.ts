@@ -177,6 +177,15 @@ export class FileLog implements RaftLog {
     this.#parts?.head.allow(beforeIndex);
   }
 
+  /**
+   * Starts a new segment with the next write, so that `dropHead` can drop all entries before it. From then on the log keeps
+   * no files for later segments, because it may never fill them. @internal
+   */
+  roll(): void {
+    this.#parts?.writer.roll();
+    this.#parts?.head.stopReuse();
+  }
+
   /** Closes the log. Also waits for a removal in progress. */
   close(): Promise<void> {
     this.#closing ??= this.#close();

@@ -24,6 +24,8 @@ export interface GroupParts<R = unknown> {
   commands?(table: CommandTable, group: RaftGroup<R>): void;
   /** Same as the `onLeading` option of `addGroup` in `@dt/raft`. */
   onLeading?(term: number | null): void;
+  /** Receives the log before the replica starts. @internal */
+  onLog?(log: { roll(): void }): void;
   /** Called after a running node has stopped this replica, because the group has moved or was removed. */
   onStopped?(): void;
   /** These override the group options of the node. The options of the group's entry override these. */

@@ -76,6 +76,7 @@ export class HostedGroups {
     requireFreeFiles(this.#data.path, this.#starting);
     const onRecovery = logRecovery(this.#logger, groupId);
     const log = this.#data.log(groupId, { ...storage, onRecovery });
+    made.onLog?.(log);
     const snapshots = this.#data.snapshots(groupId);
     this.#starting++;
     try {

@@ -59,6 +59,8 @@ export class SegmentFiller {
   #hasSpare = false;
   /** The caller has taken the next segment, which still has its temporary name. */
   #isTaken = false;
+  /** False if each segment starts as an empty file. */
+  #isPreparing = true;
   #isRunning = false;
   #isClosed = false;
   #failure: Error | null = null;
@@ -113,14 +115,23 @@ export class SegmentFiller {
       return null;
     }
     this.#next = null;
+    if (!this.#isPreparing && (next.isRecycled || next.filledBytes > 0)) {
+      this.release(next).catch(() => {}); // It holds no entries, and the new file replaces it.
+      this.wantNext();
+      return null;
+    }
     this.#isNextWanted = false;
     this.#isTaken = true;
     return next;
   }
 
+  stopPreparing(): void {
+    this.#isPreparing = false;
+  }
+
   /** Whether a deleted segment should be passed to `recycle`. At most one is kept. */
   get wantsSpare(): boolean {
-    return !this.#hasSpare && !this.#isClosed;
+    return this.#isPreparing && !this.#hasSpare && !this.#isClosed;
   }
 
   /** Records that a reusable file durably exists under the spare name. */
@@ -196,6 +207,9 @@ export class SegmentFiller {
 
   /** Zero until an eighth of the current segment is used, and the full size from five eighths on. */
   #nextGoal(): number {
+    if (!this.#isPreparing) {
+      return 0;
+    }
     const eighth = this.#segmentBytes / 8;
     return Math.min(this.#segmentBytes, Math.max(0, (this.#usedBytes - eighth) * 2));
   }

@@ -33,6 +33,8 @@ export class SegmentWriter implements FlushListener {
   readonly #filler: SegmentFiller;
   readonly #next: NextSegment;
   #current: CurrentSegment;
+  /** A segment that takes no more records. */
+  #rolled: Segment | null = null;
   #flushed: FlushListener | null = null;
   /** Waiting for the filler to provide a file or to finish a zero-fill. */
   #isWaiting = false;
@@ -70,7 +72,9 @@ export class SegmentWriter implements FlushListener {
   get roomBytes(): number {
     const { header, endOffset } = this.target;
     const isOther = header.isSynced !== this.#isSynced;
-    return isOther ? 0 : header.segmentBytes - endOffset - FRAME_BYTES;
+    return isOther || this.target === this.#rolled
+      ? 0
+      : header.segmentBytes - endOffset - FRAME_BYTES;
   }
 
   /** The record bytes that fit into allocated space. */
@@ -93,8 +97,17 @@ export class SegmentWriter implements FlushListener {
     this.#next.begin(sequence, firstIndex, prevTerm, prevChain, isBase, recordBytes);
   }
 
+  /** See `FileLog.roll`. */
+  roll(): void {
+    const { segment } = this.#current;
+    this.#rolled = segment.isEmpty ? null : segment;
+    this.#filler.stopPreparing();
+  }
+
   /** Cancels `begin`. */
   abandon(): void {
+    // On a full disk, the current segment may still have allocated space.
+    this.#rolled = null;
     this.#next.abandon();
   }
 

@@ -71,6 +71,7 @@ export class HeadDropper {
   #running: Promise<void> | null = null;
   /** The disk is full, so files are not kept for reuse. */
   #isFull = false;
+  #mayReuse = true;
   #timer: NodeJS.Timeout | null = null;
   #isClosed = false;
 
@@ -90,6 +91,10 @@ export class HeadDropper {
   makeSpace(): void {
     this.#isFull = true;
     this.poke();
+  }
+
+  stopReuse(): void {
+    this.#mayReuse = false;
   }
 
   /** Checks whether any segment can be dropped or removed now. */
@@ -173,7 +178,8 @@ export class HeadDropper {
 
   #delayMs({ segment }: DroppedSegment): number {
     const { retention, wantsSpare } = this.#context;
-    const mayWait = !this.#isFull && this.#dropped.length <= MAX_REUSED && !wantsSpare(segment);
+    const mayWait =
+      this.#mayReuse && !this.#isFull && this.#dropped.length <= MAX_REUSED && !wantsSpare(segment);
     return retention.dropDelayMs * (mayWait ? 1 + REUSE_DELAYS : 1);
   }
 
