@@ -49,6 +49,8 @@ export function addBackupService(table: CommandTable, parts: BackupParts): void 
 }
 
 async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerator<BackupPart> {
+  // Read this before the snapshot is taken. A later value could exclude entries that the snapshot refers to.
+  const first = firstRetainedOf(parts);
   const opening = open(parts);
   // Awaited below. This avoids an unhandled rejection if the caller cancels first.
   opening.catch(() => {});
@@ -61,7 +63,7 @@ async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerat
       }
       yield KEEPALIVE;
     }
-    yield* backupParts(parts, reader, withLog);
+    yield* backupParts(parts, reader, withLog, first);
   } catch (error) {
     throw explained(error);
   } finally {
@@ -77,20 +79,28 @@ export async function* backupParts(
   source: BackupSource,
   reader: SnapshotReader,
   withLog: boolean,
+  firstRetained: number = firstRetainedOf(source),
 ): AsyncGenerator<BackupPart> {
   if (withLog) {
-    yield* logBefore(source, reader.meta.index);
+    yield* logBefore(source, firstRetained, reader.meta.index);
   }
   yield* contentOf(reader, reader.meta.index, source.identity());
+}
+
+function firstRetainedOf({ group }: BackupSource): number {
+  return group.stateMachine.firstRetainedIndex?.() ?? Infinity;
 }
 
 /**
  * Yields the log of a group that keeps its data there: the snapshot that the log starts at (unless the log starts
  * at index 1), the entries, and the snapshots in between. Later compaction needs those snapshots.
  */
-async function* logBefore(parts: BackupSource, endIndex: number): AsyncGenerator<BackupPart> {
+async function* logBefore(
+  parts: BackupSource,
+  first: number,
+  endIndex: number,
+): AsyncGenerator<BackupPart> {
   const { group, identity, snapshots } = parts;
-  const first = group.stateMachine.firstRetainedIndex?.() ?? Infinity;
   if (first > endIndex) {
     return;
   }
