@@ -5,15 +5,16 @@ import {
   type PartitionSummary,
 } from "@dt/mq";
 import { TopicAdmin, type ListedTopic } from "@dt/server";
+import { definedFields } from "@dt/codec/internal";
 import { describeUnderReplication } from "@dt/cluster/internal";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminOptions } from "../cluster/admin.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
-import { formatBytes, formatTime, parseBytes, parseTime } from "../amount.ts";
+import { formatBytes, formatTime, parseBytes, parsePause, parseTime } from "../amount.ts";
 import { usageError } from "../cli-error.ts";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 
@@ -27,6 +28,9 @@ interface SettingFlags extends TopicCommandOptions {
   readonly retention?: number | null;
   readonly retentionBytes?: number | null;
   readonly maxBatchBytes?: number | null;
+  readonly cleanup?: PartitionOptions["cleanup"];
+  readonly tombstoneRetention?: number;
+  readonly minCompactionLag?: number;
 }
 
 export function registerTopicCommands(mq: Command, context: CliContext): void {
@@ -62,6 +66,13 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     .action((name: string, options: TopicCommandOptions & { partition: number; before: number }) =>
       trimTopic(context, name, options),
     );
+  command("compact")
+    .argument("<topic>", "topic name")
+    .description("compact a topic now, and wait until it is done")
+    .action(async (name: string, options: TopicCommandOptions) => {
+      await withTopics(context, options, false, (topics) => topics.compact(name));
+      await describeTopic(context, name, options);
+    });
   command("delete")
     .argument("<topic>", "topic name")
     .option("--yes", "skip the confirmation", false)
@@ -88,7 +99,27 @@ function withSettings(command: Command): Command {
       "how much to keep in each partition, such as 10GiB",
       parseBytes,
     )
-    .option("--max-batch-bytes <size>", "maximum size of a batch", parseBytes);
+    .option("--max-batch-bytes <size>", "maximum size of a batch", parseBytes)
+    .addOption(
+      new Option(
+        "--cleanup <policy>",
+        "delete applies retention; compact keeps the latest message of each key",
+      ).choices(["delete", "compact", "compact,delete"]),
+    )
+    .option(
+      "--tombstone-retention <time>",
+      "how long compaction keeps a message with a null value; default: 1d",
+      parseTimeOrZero,
+    )
+    .option(
+      "--min-compaction-lag <time>",
+      "how long compaction ignores a new message; default: 0",
+      parseTimeOrZero,
+    );
+}
+
+function parseTimeOrZero(text: string): number {
+  return /^0(?:ms|[smhd])?$/u.test(text) ? 0 : parsePause(text);
 }
 
 function withTopics<T>(
@@ -112,6 +143,11 @@ function settingsOf(flags: SettingFlags): Partial<PartitionOptions> {
     ...(retention === undefined ? {} : { retentionMs: retention }),
     ...(retentionBytes === undefined ? {} : { retentionBytes }),
     ...(maxBatchBytes === undefined || maxBatchBytes === null ? {} : { maxBatchBytes }),
+    ...definedFields({
+      cleanup: flags.cleanup,
+      tombstoneRetentionMs: flags.tombstoneRetention,
+      minCompactionLagMs: flags.minCompactionLag,
+    }),
   };
 }
 
@@ -166,8 +202,10 @@ async function printTopics(
       return [name, "?", "?", "?", "?", entry.message];
     }
     const { groups, replicas, options, state } = entry;
-    const { retentionMs, retentionBytes } = resolvePartitionOptions(options);
-    const kept = [formatTime(retentionMs), formatBytes(retentionBytes)];
+    const { cleanup, retentionMs, retentionBytes } = resolvePartitionOptions(options);
+    const time = `${cleanup === "delete" ? "" : "compact,"}${formatTime(retentionMs)}`;
+    const kept =
+      cleanup === "compact" ? [cleanup, formatBytes(null)] : [time, formatBytes(retentionBytes)];
     return [name, groups.length, replicas, ...kept, state];
   });
   await print(terminal.stdout, formatTable(HEAD, rows));
@@ -199,14 +237,16 @@ async function describeTopic(
     await print(stdout, formatJson({ name, ...entry, wantedReplicas, partitions }));
     return;
   }
-  const rows = summaries.map(({ startOffset, nextOffset, bytes }: PartitionSummary, at) => [
-    at,
-    entry.groups[at] ?? 0,
-    startOffset,
-    nextOffset,
-    nextOffset - startOffset,
-    bytes,
-  ]);
+  const rows = summaries.map(
+    ({ startOffset, nextOffset, bytes, messages }: PartitionSummary, at) => [
+      at,
+      entry.groups[at] ?? 0,
+      startOffset,
+      nextOffset,
+      messages ?? nextOffset - startOffset,
+      bytes,
+    ],
+  );
   const head = ["partition", "group", "first", "next", "messages", "bytes"];
   await print(stdout, formatTable(head, rows));
 }

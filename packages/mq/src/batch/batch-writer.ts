@@ -196,7 +196,7 @@ function writeField(
   }
 }
 
-function zigzagLength(value: number): number {
+export function zigzagLength(value: number): number {
   const coded = value < 0 ? -value * 2 - 1 : value * 2;
   let length = 1;
   for (let rest = coded; rest >= 128; rest = Math.floor(rest / 128)) {

@@ -21,6 +21,8 @@ const MAX_HIGH = 0x1f_ffff;
 interface BatchFacts {
   /** False for a compressed batch, whose records are not read. */
   hasHeaders: boolean;
+  /** Whether a record has no key. Also false for a compressed batch. */
+  lacksKey?: boolean;
 }
 
 const cursor = new RecordCursor(MAX_HEADERS);
@@ -37,6 +39,7 @@ export function checkBatch(
   facts: BatchFacts = { hasHeaders: false },
 ): RejectionCode | null {
   facts.hasHeaders = false;
+  facts.lacksKey = false;
   if (
     end - start <= BATCH_HEADER_BYTES ||
     buf.readInt32BE(start + BatchField.length) !== end - start - BatchField.leaderEpoch
@@ -89,6 +92,7 @@ function checkRecords(
       maxDelta = cursor.timestampDelta;
     }
     facts.hasHeaders ||= cursor.headerCount > 0;
+    facts.lacksKey ||= cursor.keyStart < 0;
     found++;
   }
   if (cursor.isTorn) {

@@ -25,7 +25,8 @@ const PARTITION_OPTIONS = {
 export function addBroker(node: OpenNode): Broker {
   const { maxEntryBytes } = node.groupOptions(PARTITION_OPTIONS);
   const topics = new LocalTopics(node.configState, maxEntryBytes);
-  const reserve = new SpaceReserve(node.directory.path, node.loggerFor("topics"));
+  const logger = node.loggerFor("topics");
+  const reserve = new SpaceReserve(node.directory.path, logger);
   const partitions = new PartitionHost(() => !reserve.isTouched);
   addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
   const coordinator: GroupKind = (_, __, { guard }) => ({
@@ -33,7 +34,19 @@ export function addBroker(node: OpenNode): Broker {
     options: COORDINATOR_OPTIONS,
   });
   const partition: GroupKind = (groupId, _, { guard }): GroupParts => {
-    const parts = partitions.parts(() => topics.optionsOf(groupId));
+    let log: { roll(): void } | null = null;
+    const parts = partitions.parts(() => topics.optionsOf(groupId), {
+      confirmOptions: () =>
+        new Promise((resolve, reject) => {
+          node.configGroup.read({ ready: resolve, fail: reject }, true);
+        }),
+      rollLog: () => log?.roll(),
+      onError: (error) =>
+        logger.warn(
+          { groupId, topic: topics.nameOf(groupId), err: error },
+          "partition cleanup failed and will be retried",
+        ),
+    });
     return {
       ...parts,
       commands: (table, group: Parameters<typeof parts.commands>[1]) => {
@@ -42,6 +55,7 @@ export function addBroker(node: OpenNode): Broker {
           guardTopic(table, guard, topics);
         }
       },
+      onLog: (opened) => void (log = opened),
       onStopped: () => partitions.forgetStopped(groupId),
       options: PARTITION_OPTIONS,
     };

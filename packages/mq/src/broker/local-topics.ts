@@ -3,7 +3,12 @@ import { TOPICS } from "@dt/cluster/internal";
 import { changedValuesIn, valuesIn, type KvStateMachine } from "@dt/kv";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
-import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "../server/partition-options.ts";
+import {
+  CHUNK_OVERHEAD_BYTES,
+  DEFAULT_PARTITION_OPTIONS,
+  isCompacted,
+  type PartitionOptions,
+} from "../server/partition-options.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
 import { COORDINATORS, decodeCoordinators } from "../topic/coordinators.ts";
 import { decodeTopicEntry, optionsOfTopic } from "../topic/topic-entry.ts";
@@ -13,6 +18,9 @@ interface KnownTopic {
   readonly info: TopicInfo;
   readonly options: PartitionOptions;
 }
+
+/** This node's metadata may lag behind its partitions. They delete nothing until their settings are known. */
+const UNKNOWN_TOPIC: PartitionOptions = { ...DEFAULT_PARTITION_OPTIONS, retentionMs: null };
 
 /** The topics in this node's replica of the cluster metadata. Reading them sends no message. */
 export class LocalTopics implements TopicSource {
@@ -70,7 +78,7 @@ export class LocalTopics implements TopicSource {
   /** Returns the options of the partition with this raft group id. */
   optionsOf(groupId: number): PartitionOptions {
     this.#refresh();
-    return this.#byGroup.get(groupId)?.options ?? DEFAULT_PARTITION_OPTIONS;
+    return this.#byGroup.get(groupId)?.options ?? UNKNOWN_TOPIC;
   }
 
   /** Refreshes the cache, decoding only the entries that changed. */
@@ -123,7 +131,8 @@ function toKnown(
     return null;
   }
   const wanted = optionsOfTopic(entry);
-  const maxBatchBytes = Math.min(wanted.maxBatchBytes, maxEntryBytes);
+  const overheadBytes = isCompacted(wanted) ? CHUNK_OVERHEAD_BYTES : 0;
+  const maxBatchBytes = Math.min(wanted.maxBatchBytes, maxEntryBytes - overheadBytes);
   const options = { ...wanted, maxBatchBytes };
   return { revision, options, info: { name, groupIds: entry.groups, maxBatchBytes } };
 }

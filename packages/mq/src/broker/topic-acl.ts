@@ -11,6 +11,7 @@ import type { LocalTopics } from "./local-topics.ts";
 const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Permission])[] = [
   [MqCommand.produce, "write"],
   [MqCommand.trim, "admin"],
+  [MqCommand.compact, "admin"],
   [MqCommand.fetch, "read"],
   [MqCommand.find, "read"],
   [MqCommand.describe, "read"],

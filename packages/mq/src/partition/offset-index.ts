@@ -36,10 +36,15 @@ export class OffsetIndex {
     this.#spacingBytes = spacingBytes;
   }
 
-  /** Whether the next log entry, which follows `bytes` bytes of batches, should be indexed. */
-  isDue(bytes: number): boolean {
+  /**
+   * Whether the next log entry, which follows `bytes` bytes of batches, should be indexed. The first one after
+   * `compactionIndex` is, so that readers can skip the entries of compaction.
+   */
+  isDue(bytes: number, compactionIndex: number = 0): boolean {
     const last = this.#entries.at(-1);
-    return last === undefined || bytes - last.bytes >= this.#spacingBytes;
+    return (
+      last === undefined || bytes - last.bytes >= this.#spacingBytes || last.index < compactionIndex
+    );
   }
 
   add(entry: OffsetIndexEntry): void {

@@ -1,6 +1,7 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { messageOf } from "@dt/codec/internal";
 import { MqError } from "../errors.ts";
+import { CompactedLog } from "./compacted-log.ts";
 import type { OffsetIndexEntry, OffsetIndex } from "./offset-index.ts";
 import type { KnownProducer, StoredBatch, ProducerTable } from "./producer-table.ts";
 import { readQueues, writeQueues } from "./queue-snapshot.ts";
@@ -11,6 +12,7 @@ interface StoredPartition {
   readonly marks: OffsetIndex;
   readonly producers: ProducerTable;
   readonly queues: WorkQueues;
+  compacted: CompactedLog;
   startOffset: number;
   nextOffset: number;
   bytes: number;
@@ -21,6 +23,8 @@ interface StoredPartition {
 
 /** The first byte of a snapshot. A new format requires a feature level. */
 const VERSION = 1;
+/** Adds the index of compacted messages at the end. Only a partition that compaction has written to uses it. */
+const COMPACTED_VERSION = 2;
 
 /**
  * Layout: `u8 version`, start offset, next offset, bytes, message timestamp, append timestamp,
@@ -29,7 +33,8 @@ const VERSION = 1;
  */
 export function encodePartition(state: StoredPartition): Buffer {
   const out = new ByteWriter(4096);
-  out.u8(VERSION);
+  const isCompacted = state.compacted.lastIndex > 0;
+  out.u8(isCompacted ? COMPACTED_VERSION : VERSION);
   out.varint(state.startOffset);
   out.varint(state.nextOffset);
   out.varint(state.bytes);
@@ -60,6 +65,9 @@ export function encodePartition(state: StoredPartition): Buffer {
     }
   }
   writeQueues(out, state.queues.all);
+  if (isCompacted) {
+    state.compacted.write(out);
+  }
   return out.buf.subarray(0, out.pos);
 }
 
@@ -70,7 +78,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
   const input = new ByteReader().attach(bytes, 0, bytes.length);
   try {
     const version = input.u8();
-    if (version !== VERSION) {
+    if (version !== VERSION && version !== COMPACTED_VERSION) {
       throw new RangeError(`unsupported snapshot version ${version}`);
     }
     const startOffset = input.varint();
@@ -83,6 +91,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
     const entries = readIndexEntries(input);
     const producers = readProducers(input);
     const queues = readQueues(input);
+    const compacted = version === VERSION ? new CompactedLog() : CompactedLog.read(input);
     input.expectEnd();
     const counts = {
       startOffset,
@@ -93,6 +102,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
       retainedIndex,
     };
     Object.assign(state, counts);
+    state.compacted = compacted;
     state.marks.restore(entries, spacingBytes);
     state.producers.restore(producers);
     state.queues.restore(queues);

@@ -2,8 +2,9 @@
 import { readUint64 } from "@dt/codec";
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
-import { EntryKind } from "../command/numbers.ts";
+import { COMPACTION_LEVEL, EntryKind } from "../command/numbers.ts";
 import type { QueueSummary } from "../command/work.ts";
+import { CompactedLog } from "./compacted-log.ts";
 import { OffsetIndex } from "./offset-index.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
 import { ProducerTable } from "./producer-table.ts";
@@ -16,12 +17,14 @@ const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 /**
  * The state machine of a partition. It holds only metadata, because the messages stay in the log.
  * The result of a batch entry is its first offset, and that of a trim is the new start offset. A
- * work queue entry results in 1 if it took effect, else 0.
+ * work queue entry or a chunk results in 1 if it took effect, else 0.
  */
 export class PartitionState implements StateMachine<number> {
   readonly marks: OffsetIndex = new OffsetIndex();
   readonly producers: ProducerTable = new ProducerTable();
   readonly queues: WorkQueues = new WorkQueues();
+  /** @internal */
+  compacted: CompactedLog = new CompactedLog();
   /** The offset of the oldest available message. */
   startOffset = 0;
   /** The offset that the next message will get. */
@@ -36,6 +39,8 @@ export class PartitionState implements StateMachine<number> {
   retainedIndex = 1;
   /** Called after entries were applied or a snapshot was restored. It must only schedule work. */
   onChange: (() => void) | null = null;
+  /** Called for each checkpoint entry. It must only schedule work. @internal */
+  onCheckpoint: ((step: number) => void) | null = null;
   readonly #hasSpace: () => boolean;
 
   /** `hasSpace` returns whether this node has disk space for more messages. Default: always true. */
@@ -56,13 +61,25 @@ export class PartitionState implements StateMachine<number> {
     this.onChange?.();
   }
 
-  accepts(bizType: number): boolean {
-    return KINDS.has(bizType);
+  accepts(bizType: number, level: number = COMPACTION_LEVEL): boolean {
+    const isCompaction = bizType === EntryKind.chunk || bizType === EntryKind.checkpoint;
+    return isCompaction ? level >= COMPACTION_LEVEL : KINDS.has(bizType);
+  }
+
+  /** The first offset that is neither deleted nor compacted. `marks` indexes the messages from there on. */
+  get dirtyOffset(): number {
+    return Math.max(this.startOffset, this.compacted.endOffset);
+  }
+
+  /** The number of available messages. It is approximate if some are compacted. */
+  get messageCount(): number {
+    const { startOffset, dirtyOffset, nextOffset } = this;
+    return Math.min(this.compacted.count, dirtyOffset - startOffset) + nextOffset - dirtyOffset;
   }
 
   /** The approximate size of the available messages. */
   get retainedBytes(): number {
-    return this.bytes - (this.marks.all[0]?.bytes ?? this.bytes);
+    return this.compacted.bytes + this.bytes - (this.marks.all[0]?.bytes ?? this.bytes);
   }
 
   queueSummaries(): QueueSummary[] {
@@ -106,7 +123,7 @@ export class PartitionState implements StateMachine<number> {
     const { buf, start, end, index, timestampMs: stampMs } = entries;
     const offset = this.nextOffset;
     const count = recordCount(buf, start);
-    if (this.marks.isDue(this.bytes)) {
+    if (this.marks.isDue(this.bytes, this.compacted.lastIndex)) {
       const { bytes, timestampMs } = this;
       this.marks.add({ offset, index, bytes, timestampMs, stampMs });
     }
@@ -124,10 +141,20 @@ export class PartitionState implements StateMachine<number> {
     return offset;
   }
 
-  #change({ bizType, buf, start, end, index }: EntryCursor): number {
+  #change(entry: EntryCursor): number {
+    const { bizType, buf, start, end, index } = entry;
     switch (bizType) {
+      case EntryKind.chunk:
+        return Number(this.#addChunk(entry));
+      case EntryKind.checkpoint:
+        this.compacted.lastIndex = index;
+        this.onCheckpoint?.(buf.readUInt8(start));
+        return 1;
       case EntryKind.work:
-        return Number(this.queues.change(decodeWorkChange(buf, start, end), this.startOffset));
+        return Number(
+          this.compacted.endOffset === 0 &&
+            this.queues.change(decodeWorkChange(buf, start, end), this.startOffset),
+        );
       case EntryKind.deleteQueue:
         return Number(this.queues.delete(buf.toString("utf8", start, end)));
       default:
@@ -135,15 +162,28 @@ export class PartitionState implements StateMachine<number> {
     }
   }
 
+  /** Work queues rely on consecutive offsets, so a partition never has both queues and chunks. */
+  #addChunk(entry: EntryCursor): boolean {
+    if (this.queues.all.size > 0) {
+      return false;
+    }
+    this.compacted.add(entry);
+    this.#trim(this.startOffset, entry.index);
+    return true;
+  }
+
   /** The start offset never decreases and never exceeds the next offset. */
   #trim(offset: number, index: number): number {
     this.startOffset = Math.min(Math.max(offset, this.startOffset), this.nextOffset);
-    if (this.startOffset === this.nextOffset) {
+    this.compacted.trim(this.startOffset);
+    const { firstIndex } = this.compacted;
+    if (this.dirtyOffset === this.nextOffset) {
       this.marks.clear();
-      this.retainedIndex = index;
+      this.retainedIndex = Math.min(firstIndex, index);
     } else {
-      this.marks.trim(this.startOffset);
-      this.retainedIndex = Math.max(this.retainedIndex, this.marks.all[0]?.index ?? 1);
+      this.marks.trim(this.dirtyOffset);
+      const needed = Math.min(firstIndex, this.marks.all[0]?.index ?? 1);
+      this.retainedIndex = Math.max(this.retainedIndex, needed);
     }
     this.queues.trim(this.startOffset);
     return this.startOffset;

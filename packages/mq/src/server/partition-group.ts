@@ -1,4 +1,20 @@
-import type { GroupEntries, LeaderHint, Proposal, ReadWaiter } from "@dt/raft";
+import type {
+  GroupEntries,
+  LeaderHint,
+  Proposal,
+  ReadWaiter,
+  ResolvedGroupOptions,
+} from "@dt/raft";
+
+/** What a compacted partition uses of its node. */
+export interface PartitionHooks {
+  /** Resolves when the partition's options are up to date. */
+  confirmOptions?(): Promise<void>;
+  /** Starts a new log segment. */
+  rollLog?(): void;
+  /** Reports a failure of background work. */
+  onError?(error: unknown): void;
+}
 
 /** What a partition requires of its raft group. `RaftGroup` from @dt/raft implements it. */
 export interface PartitionGroup {
@@ -8,6 +24,8 @@ export interface PartitionGroup {
   readonly stopped: unknown;
   /** True if this node or a follower is too low on disk space for more messages. */
   readonly lacksSpace: boolean;
+  readonly options?: Pick<ResolvedGroupOptions, "maxEntryBytes" | "snapshotKeep" | "tickMs">;
+  takeSnapshot?(): Promise<unknown>;
   propose(
     bizType: number,
     payload: Buffer,

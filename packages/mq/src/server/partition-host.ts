@@ -1,7 +1,7 @@
 import type { CommandTable } from "@dt/rpc";
 import { PartitionState } from "../partition/partition-state.ts";
 import { Partition } from "./partition.ts";
-import type { PartitionGroup } from "./partition-group.ts";
+import type { PartitionGroup, PartitionHooks } from "./partition-group.ts";
 import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "./partition-options.ts";
 import { RaftError } from "@dt/raft";
 import { MqCommand } from "../command/numbers.ts";
@@ -70,7 +70,10 @@ export class PartitionHost {
   }
 
   /** Call once per start of a partition's raft group. `options` is called on every use, so the options may change. */
-  parts(options: () => PartitionOptions = () => DEFAULT_PARTITION_OPTIONS): PartitionParts {
+  parts(
+    options: () => PartitionOptions = () => DEFAULT_PARTITION_OPTIONS,
+    hooks: PartitionHooks = {},
+  ): PartitionParts {
     const stateMachine = new PartitionState(this.#hasSpace);
     let partition: Partition | null = null;
     return {
@@ -80,7 +83,7 @@ export class PartitionHost {
         if (this.#partitions.size >= this.#sweepAt) {
           this.forgetStopped();
         }
-        partition = new Partition(group, stateMachine, options);
+        partition = new Partition(group, stateMachine, options, hooks);
         this.#partitions.set(group.groupId, partition);
         partition.addCommands(table, this.#find);
       },

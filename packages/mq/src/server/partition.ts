@@ -8,19 +8,30 @@ import { readFind, type SeekTarget } from "../command/find.ts";
 import { EntryKind, MqCommand } from "../command/numbers.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
+import { MqError } from "../errors.ts";
+import { CompactedReader } from "./compaction/compacted-reader.ts";
+import { Compactor } from "./compaction/compactor.ts";
 import { FetchCall, type FindPartition } from "./fetch/fetch-call.ts";
 import { OffsetProposal } from "./offset-proposal.ts";
-import type { PartitionGroup } from "./partition-group.ts";
-import type { PartitionOptions } from "./partition-options.ts";
+import type { PartitionGroup, PartitionHooks } from "./partition-group.ts";
+import { isCompacted, type PartitionOptions } from "./partition-options.ts";
 import { PartitionReader, type ReadBatches } from "./fetch/partition-reader.ts";
 import { ProduceHandler } from "./produce/produce-handler.ts";
-import { rejectRequest } from "../rejection.ts";
+import { isRejectionCode, rejectRequest } from "../rejection.ts";
 import { retainedOffset } from "./retention.ts";
 import { PlaceholderQueue } from "./work/placeholder-queue.ts";
 import { WorkQueueHandler } from "./work/work-handler.ts";
 
-/** The interval between retention checks. */
+/** The interval between retention and compaction checks. */
 const RETENTION_MS = 10_000;
+/** The commands that create a work queue or read its jobs. */
+const JOB_COMMANDS = [
+  MqCommand.take,
+  MqCommand.settle,
+  MqCommand.awaitWork,
+  MqCommand.findJob,
+  MqCommand.cancelJob,
+];
 
 /** The local replica of a partition, created when its raft group opens. */
 export class Partition {
@@ -29,7 +40,9 @@ export class Partition {
   /** Callbacks waiting for new messages or a change of leadership. Each is called once. */
   readonly waiters = new Set<() => void>();
   readonly #group: PartitionGroup;
-  readonly #reader: PartitionReader;
+  readonly #reader: CompactedReader;
+  readonly #compactor: Compactor;
+  readonly #hooks: PartitionHooks;
   readonly #producer: ProduceHandler;
   readonly #work: WorkQueueHandler;
   readonly #placeholder: PlaceholderQueue;
@@ -39,15 +52,23 @@ export class Partition {
   #retention: NodeJS.Timeout | null = null;
   #isWaking = false;
 
-  constructor(group: PartitionGroup, state: PartitionState, options: () => PartitionOptions) {
+  constructor(
+    group: PartitionGroup,
+    state: PartitionState,
+    options: () => PartitionOptions,
+    hooks: PartitionHooks = {},
+  ) {
     this.state = state;
     this.nodeId = group.nodeId;
     this.#group = group;
     this.#options = options;
-    this.#reader = new PartitionReader(group, state);
+    this.#hooks = hooks;
+    const reader = new PartitionReader(group, state);
+    this.#reader = new CompactedReader(group, state, reader);
+    this.#compactor = new Compactor(group, state, this.#reader, options, hooks);
     this.#placeholder = new PlaceholderQueue(group, state, options);
     this.#producer = new ProduceHandler(group, state, options, this.#placeholder);
-    this.#work = new WorkQueueHandler(this, group, this.#reader);
+    this.#work = new WorkQueueHandler(this, group, reader);
     state.onChange = () => this.#wake();
   }
 
@@ -64,9 +85,10 @@ export class Partition {
   onLeading(term: number | null): void {
     this.#isLeading = term !== null;
     this.#producer.onLeading(term);
+    this.#compactor.onLeading(term);
     this.#wake();
     clearInterval(this.#retention ?? undefined);
-    this.#retention = term !== null ? setInterval(this.#retain, RETENTION_MS).unref() : null;
+    this.#retention = term !== null ? setInterval(this.#cleanUp, RETENTION_MS).unref() : null;
   }
 
   /** Handles `produce` for a caller in this process. */
@@ -95,6 +117,7 @@ export class Partition {
   /** Registers the client commands. `find` looks up the other partitions on this node. */
   addCommands(table: CommandTable, find: FindPartition): void {
     this.#work.addCommands(table);
+    this.#guardJobs(table);
     table
       .on(MqCommand.produce, (request, body, start, end) =>
         this.#producer.produce(new OffsetProposal(request), body, start, end),
@@ -117,14 +140,21 @@ export class Partition {
       })
       .on(MqCommand.describe, (request) => {
         const ready = (): void => {
-          const { startOffset, nextOffset, retainedBytes: bytes } = this.state;
-          request.reply(encodeSummary, { startOffset, nextOffset, bytes });
+          const { startOffset, nextOffset, retainedBytes: bytes, messageCount } = this.state;
+          const gaps = messageCount < nextOffset - startOffset ? { messages: messageCount } : {};
+          request.reply(encodeSummary, { startOffset, nextOffset, bytes, ...gaps });
         };
         this.#group.read({ ready, fail: (error) => failRequest(request, error) });
       })
+      .on(MqCommand.compact, (request, body, start, end) => {
+        if (isOffset(body, start, end)) {
+          this.#compact(request, readUint64(body, start));
+        } else {
+          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
+        }
+      })
       .on(MqCommand.trim, (request, body, start, end) => {
-        // Larger values are not safe integers.
-        if (end - start !== 8 || body.readUInt16BE(start) >= 32) {
+        if (!isOffset(body, start, end)) {
           rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else if (readUint64(body, start) > this.state.nextOffset) {
           rejectRequest(request, "DT_MQ_OFFSET_AHEAD");
@@ -133,6 +163,51 @@ export class Partition {
         }
       });
   }
+
+  /** Compaction would remove waiting jobs. Queues that predate the cleanup policy keep working, and block compaction. */
+  #guardJobs(table: CommandTable): void {
+    for (const command of JOB_COMMANDS) {
+      const handler = table.find(command);
+      table.off(command);
+      table.on(command, (request, body, start, end) => {
+        const { compacted, queues } = this.state;
+        const isExcluded =
+          queues.all.size === 0 && (compacted.endOffset > 0 || isCompacted(this.#options()));
+        return isExcluded
+          ? rejectRequest(request, "DT_MQ_CLEANUP_POLICY")
+          : handler?.(request, body, start, end);
+      });
+    }
+  }
+
+  #compact(request: IncomingRequest, since: number): void {
+    if (this.#isLeading) {
+      this.#compactor.poll(since).then(
+        (index) => request.reply(encodeOffset, index),
+        (error: unknown) => failWith(request, error),
+      );
+    } else {
+      this.whenLeading(
+        () => this.#compact(request, since),
+        (error) => failRequest(request, error),
+      );
+    }
+  }
+
+  readonly #cleanUp = (): void => {
+    const { state } = this;
+    const hooks = this.#hooks;
+    if (this.#compactor.isScanning) {
+      return;
+    }
+    if (state.compacted.endOffset === 0 || hooks.confirmOptions === undefined) {
+      this.#retain();
+    } else if (retainedOffset(state, this.#options(), Date.now()) > state.startOffset) {
+      // This node may still have the settings from before the topic became a compacted one.
+      hooks.confirmOptions().then(this.#retain, (error: unknown) => hooks.onError?.(error));
+    }
+    this.#compactor.check();
+  };
 
   /**
    * Applies retention. The local clock only triggers the check. The decision uses log timestamps, which follow the
@@ -183,11 +258,7 @@ export class Partition {
             : nextOffset;
       request.reply(encodeOffset, offset);
     } catch (error) {
-      if (error instanceof RaftError) {
-        failRequest(request, error);
-      } else {
-        request.reject(error);
-      }
+      failWith(request, error);
     }
   }
 
@@ -202,5 +273,20 @@ export class Partition {
         woken.forEach((run) => run());
       });
     }
+  }
+}
+
+/** Whether the body is one u64 that is a safe integer. */
+function isOffset(body: Buffer, start: number, end: number): boolean {
+  return end - start === 8 && body.readUInt16BE(start) < 32;
+}
+
+function failWith(request: IncomingRequest, error: unknown): void {
+  if (error instanceof RaftError) {
+    failRequest(request, error);
+  } else if (error instanceof MqError && isRejectionCode(error.code)) {
+    rejectRequest(request, error.code);
+  } else {
+    request.reject(error);
   }
 }

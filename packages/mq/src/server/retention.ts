@@ -60,9 +60,12 @@ export function isBacklogFull(
 /** Messages before this offset are beyond a retention limit. The sparse index rounds it down. */
 function expiredOffset(
   state: PartitionState,
-  { retentionMs, retentionBytes }: PartitionOptions,
+  { cleanup, retentionMs, retentionBytes }: PartitionOptions,
   nowMs: number,
 ): number {
+  if (cleanup === "compact") {
+    return 0;
+  }
   const oldestMs = retentionMs === null ? -Infinity : nowMs - retentionMs;
   const mostBytes = retentionBytes ?? Infinity;
   if (state.stampMs < oldestMs) {
@@ -71,5 +74,17 @@ function expiredOffset(
   const last = state.marks.all.findLast(
     ({ bytes, stampMs }) => stampMs < oldestMs || state.bytes - bytes >= mostBytes,
   );
-  return last?.offset ?? 0;
+  if (last !== undefined && last.offset >= state.compacted.endOffset) {
+    return last.offset;
+  }
+  let offset = 0;
+  let leftBytes = state.retainedBytes;
+  for (const { endOffset, bytes, stampMs } of state.compacted.chunks) {
+    leftBytes -= bytes;
+    if (stampMs >= oldestMs && leftBytes < mostBytes) {
+      break;
+    }
+    offset = endOffset;
+  }
+  return offset;
 }

@@ -15,13 +15,28 @@ import {
 } from "@dt/cluster/internal";
 import { KvClient, type KvNode } from "@dt/kv";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
+import { RpcError } from "@dt/rpc";
 import { decodeSummary, type PartitionSummary } from "../command/describe.ts";
-import { MqCommand } from "../command/numbers.ts";
+import { COMPACTION_LEVEL, MqCommand } from "../command/numbers.ts";
 import { decodeOffset, encodeOffset } from "../command/offset.ts";
+import type { QueueSummary } from "../command/work.ts";
+import { toMqError } from "../client/to-mq-error.ts";
+import { decodeJson } from "../group/group-request.ts";
 import { MqError } from "../errors.ts";
-import type { PartitionOptions } from "../server/partition-options.ts";
+import { rejectionReason } from "../rejection.ts";
+import {
+  COMPACTION_DEFAULTS,
+  isCompacted,
+  type PartitionOptions,
+} from "../server/partition-options.ts";
 import { COORDINATORS, encodeCoordinators } from "./coordinators.ts";
-import { checkTopicEntry, decodeTopicEntry, topicKey, type TopicEntry } from "./topic-entry.ts";
+import {
+  checkTopicEntry,
+  decodeTopicEntry,
+  optionsOfTopic,
+  topicKey,
+  type TopicEntry,
+} from "./topic-entry.ts";
 
 /** A topic in the cluster metadata. */
 export interface ListedTopic {
@@ -164,6 +179,42 @@ export class TopicAdmin {
     return status.configuration?.members ?? [];
   }
 
+  /**
+   * A node of an earlier version would apply the default retention to a compacted topic. Every node is a member of the
+   * config group, so that group's feature level excludes such nodes.
+   */
+  async #requireLevel(name: string, { options }: TopicEntry): Promise<void> {
+    const setting = Object.keys(COMPACTION_DEFAULTS).find((each) => each in options);
+    if (setting === undefined) {
+      return;
+    }
+    const admin = new RaftAdmin(this.#raft, CONFIG_GROUP_ID);
+    const { level } = await admin.status({ timeoutMs: this.#timeoutMs });
+    // The first release reports no level.
+    if (!(level >= COMPACTION_LEVEL)) {
+      throw invalid(name, `options.${setting}: ${rejectionReason("DT_MQ_LEVEL")}`);
+    }
+  }
+
+  async #requireNoQueues(name: string, { groups }: TopicEntry): Promise<void> {
+    for (const groupId of groups) {
+      const [first] = await this.#raft.call(
+        MqCommand.queues,
+        groupId,
+        () => {},
+        null,
+        decodeJson<QueueSummary[]>,
+        { idempotent: true },
+      );
+      if (first !== undefined) {
+        throw invalid(
+          name,
+          `options.cleanup: a compacted topic cannot have work queues; delete the queue ${JSON.stringify(first.queue)} first`,
+        );
+      }
+    }
+  }
+
   /** Returns the entry as stored. */
   async #get(name: string): Promise<KnownTopic> {
     const listed = await this.#find(name);
@@ -188,6 +239,7 @@ export class TopicAdmin {
       state: "creating",
     });
     checkCounts(name, partitions, size, nodes.length);
+    await this.#requireLevel(name, entry);
     const before = await this.#find(name);
     if (before !== null && !isRemoving(before)) {
       throw new MqError({ code: "DT_MQ_TOPIC_EXISTS", topic: name });
@@ -281,12 +333,16 @@ export class TopicAdmin {
     if (missing < 0) {
       throw invalid(name, `partitions: cannot be reduced below the current ${entry.groups.length}`);
     }
-    checkTopicEntry(name, {
+    const wanted = checkTopicEntry(name, {
       ...entry,
       replicas: wantedReplicas,
       options: { ...entry.options, ...definedFields(options) },
     });
     checkCounts(name, partitions ?? 1, entry.replicas, Infinity);
+    await this.#requireLevel(name, wanted);
+    if (isCompacted(optionsOfTopic(wanted)) && !isCompacted(optionsOfTopic(entry))) {
+      await this.#requireNoQueues(name, entry);
+    }
     if (replicas !== undefined) {
       const problem = problemOfReplicas(replicas, (await this.#nodes()).length);
       if (problem !== null) {
@@ -372,6 +428,34 @@ export class TopicAdmin {
     return this.#raft.call(MqCommand.trim, groupId, encodeOffset, offset, decodeOffset, {
       idempotent: true,
     });
+  }
+
+  /**
+   * Compacts the partitions of a compacted topic now, one at a time, and resolves when all are done. The topic's lag and
+   * tombstone retention apply.
+   */
+  async compact(name: string): Promise<void> {
+    const { entry } = await this.#get(name);
+    if (!isCompacted(optionsOfTopic(entry))) {
+      throw invalid(name, "options.cleanup: a topic with the policy delete cannot be compacted");
+    }
+    try {
+      for (const groupId of entry.groups) {
+        let since = 0;
+        do {
+          since = await this.#raft.call(
+            MqCommand.compact,
+            groupId,
+            encodeOffset,
+            since,
+            decodeOffset,
+            { idempotent: true },
+          );
+        } while (since > 0);
+      }
+    } catch (error) {
+      throw error instanceof RpcError ? toMqError(error) : error;
+    }
   }
 
   /** Returns the offsets and size of each partition, as reported by its leader. */

@@ -1,7 +1,11 @@
 import { TOPICS } from "@dt/cluster/internal";
 import * as z from "zod";
 import { MqError } from "../errors.ts";
-import { resolvePartitionOptions, type PartitionOptions } from "../server/partition-options.ts";
+import {
+  COMPACTION_DEFAULTS,
+  resolvePartitionOptions,
+  type PartitionOptions,
+} from "../server/partition-options.ts";
 
 /** Kafka's naming rule, so that its clients can address every topic. */
 const NAME = /^[A-Za-z0-9._-]{1,249}$/u;
@@ -12,7 +16,7 @@ const ENTRY = z.looseObject({
   /** The replica count at the last create or alter. The entries of the groups hold the current and desired counts. */
   replicas: z.int().min(1),
   /** The topic settings, defined in server/partition-options.ts. Omitted ones have their defaults. */
-  options: z.record(z.string(), z.union([z.number(), z.null()])).default({}),
+  options: z.record(z.string(), z.union([z.number(), z.string(), z.null()])).default({}),
   /** A topic has no partitions while it is created or removed. The caller that does so may have been interrupted. */
   state: z.enum(["creating", "ready", "removing"]),
 });
@@ -44,6 +48,12 @@ export function checkTopicEntry(name: string, value: unknown): TopicEntry {
   }
   if (!result.success || problems.length > 0) {
     throw new MqError({ code: "DT_MQ_TOPIC_INVALID", topic: name, problems });
+  }
+  // Earlier versions reject an entry with settings that they do not know.
+  for (const [setting, byDefault] of Object.entries(COMPACTION_DEFAULTS)) {
+    if (result.data.options[setting] === byDefault) {
+      delete result.data.options[setting];
+    }
   }
   return result.data;
 }

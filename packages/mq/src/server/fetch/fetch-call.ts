@@ -121,8 +121,10 @@ export class FetchCall implements CancelTarget {
     offset: number,
     maxBytes: number,
   ): Promise<FoundBatches> {
-    const { marks, bytes } = partition.state;
-    const expected = Math.min(maxBytes, bytes - (marks.atOffset(offset)?.bytes ?? 0));
+    const { marks, bytes, compacted } = partition.state;
+    const expected =
+      compacted.at(offset)?.bytes ??
+      Math.min(maxBytes, bytes - (marks.atOffset(offset)?.bytes ?? 0));
     if (this.#found.length === 0) {
       await reserve("rpc", expected);
     } else if (this.#heldBytes >= MAX_HELD_BYTES || !memoryBudget.tryReserve("rpc", expected)) {

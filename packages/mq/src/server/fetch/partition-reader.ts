@@ -1,10 +1,11 @@
 // Hot path: per fetched batch. Bench: apps/bench mq.
-import type { GroupEntries } from "@dt/raft";
+import { RaftError, type GroupEntries } from "@dt/raft";
 import { memoryBudget } from "@dt/rpc";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
-import type { FoundBatch, FoundBatches } from "../../command/fetch.ts";
+import type { FoundBatches } from "../../command/fetch.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
+import type { StampedBatch } from "../compaction/stored-records.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import { reserve } from "../resources.ts";
 import { visitRecords } from "../unpack.ts";
@@ -18,6 +19,7 @@ interface ReadPosition {
 
 /** The result of a read. */
 export interface ReadBatches extends FoundBatches {
+  readonly batches: readonly StampedBatch[];
   /** The memory held until `release`. It includes log entries that the read has skipped. */
   readonly heldBytes: number;
 }
@@ -30,8 +32,10 @@ interface Piece extends ReadBatches {
 /** Cached positions let sequential consumers skip the search. */
 const MAX_POSITIONS = 256;
 const SEARCH_BYTES = 1 << 20;
+/** A read ends early when it holds this much of the entries between its batches. */
+const MAX_SKIPPED_BYTES = 4 << 20;
 
-/** Reads the batches of a partition from its raft log. */
+/** Reads the producers' batches from a partition's raft log. `CompactedReader` adds the compacted messages. */
 export class PartitionReader {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
@@ -54,10 +58,16 @@ export class PartitionReader {
    * least one batch unless the offset is at the end. Rejects like the group's `entries`.
    */
   async read(offset: number, maxBytes: number): Promise<ReadBatches> {
+    if (offset < this.#state.compacted.endOffset && offset >= this.#state.startOffset) {
+      const cause = new Error(`offset ${offset} is compacted`);
+      throw new RaftError({ code: "DT_RAFT_NOT_READY" }, { cause });
+    }
     const isSequential = this.#positions.has(offset);
+    // Compaction may remove the index entry while this waits.
+    const position = this.#positionOf(offset);
     const piece =
       (await this.#ahead.take(offset, maxBytes)) ??
-      (await this.#collect(this.#positionOf(offset), offset, maxBytes));
+      (await this.#collect(position, offset, maxBytes));
     const { batches, next, heldBytes } = piece;
     if (next !== null && batches.length > 0) {
       this.#remember(next);
@@ -78,7 +88,7 @@ export class PartitionReader {
    * is none. A batch that cannot be read counts as one message.
    */
   async find(timestampMs: number): Promise<number> {
-    const { marks, startOffset } = this.#state;
+    const { marks, dirtyOffset: startOffset } = this.#state;
     const indexEntry = marks.beforeTime(timestampMs);
     let position: ReadPosition | null = indexEntry;
     while (position !== null && position.offset < this.#state.nextOffset) {
@@ -97,7 +107,7 @@ export class PartitionReader {
           }
           next += count;
         }
-        position = { index: read.nextIndex, offset: next };
+        position = this.#skipAhead({ index: read.nextIndex, offset: next });
       } finally {
         read?.release();
         memoryBudget.release("responses", SEARCH_BYTES);
@@ -107,7 +117,7 @@ export class PartitionReader {
   }
 
   async #collect(from: ReadPosition | null, offset: number, maxBytes: number): Promise<Piece> {
-    const batches: FoundBatch[] = [];
+    const batches: StampedBatch[] = [];
     const releases: (() => void)[] = [];
     let bytes = 0;
     let heldBytes = 0;
@@ -119,36 +129,46 @@ export class PartitionReader {
         isSearch ? SEARCH_BYTES : maxBytes - bytes,
       );
       const { entries, nextIndex } = read;
-      releases.push(() => read.release());
       if (nextIndex === position.index) {
+        read.release();
         break;
       }
       let next = position.offset;
-      for (const { bizType, payload, term } of entries) {
-        heldBytes += payload.length;
+      let readBytes = 0;
+      const countBefore = batches.length;
+      for (const { bizType, payload, term, timestampMs: stampMs } of entries) {
+        readBytes += payload.length;
         const count = bizType === EntryKind.batch ? recordCount(payload, 0) : 0;
         if (count > 0 && next + count > offset) {
-          batches.push({ offset: next, term, bytes: payload });
+          batches.push({ offset: next, term, bytes: payload, firstStampMs: stampMs, stampMs });
           bytes += payload.length;
         }
         next += count;
       }
-      position = { index: nextIndex, offset: next };
+      if (batches.length === countBefore) {
+        read.release();
+      } else {
+        releases.push(() => read.release());
+        heldBytes += readBytes;
+      }
+      position = this.#skipAhead({ index: nextIndex, offset: next });
+      if (heldBytes - bytes >= MAX_SKIPPED_BYTES) {
+        break;
+      }
     }
     const release = (): void => releases.forEach((each) => each());
     return { batches, heldBytes, next: position, release };
   }
 
-  /**
-   * Uses the later of the cached position and the index entry, because the log may have been
-   * compacted past the earlier one.
-   */
   #positionOf(offset: number): ReadPosition | null {
     const position = this.#positions.get(offset);
-    const indexEntry = this.#state.marks.atOffset(offset);
-    return position === undefined || (indexEntry !== null && indexEntry.index > position.index)
-      ? indexEntry
-      : position;
+    return position === undefined ? this.#state.marks.atOffset(offset) : this.#skipAhead(position);
+  }
+
+  /** Prefers a later index entry for the same offset. The log entries in between hold no batch, and may have been dropped. */
+  #skipAhead(position: ReadPosition): ReadPosition {
+    const indexEntry = this.#state.marks.atOffset(position.offset);
+    return indexEntry !== null && indexEntry.index > position.index ? indexEntry : position;
   }
 
   #remember(position: ReadPosition): void {

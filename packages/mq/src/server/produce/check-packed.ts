@@ -25,10 +25,13 @@ const ZSTD_ID = 4;
  * Validates the records of a compressed batch that has passed `checkBatch`. Resolves with a rejection code, or with the latest
  * due time of its delayed jobs, 0 for none. Corrects the batch's max timestamp in place, because seeking by time relies on it.
  */
-export async function checkPacked(batch: Buffer): Promise<RejectionCode | number> {
+export async function checkPacked(
+  batch: Buffer,
+  needsKeys: boolean = false,
+): Promise<RejectionCode | number> {
   if (codecOf(batch, 0) === ZSTD_ID && builtInDecompress(ZSTD_ID) === undefined) {
     // Node.js before 22.15 has no zstd. The producers and consumers of such a broker may still have it.
-    return 0;
+    return needsKeys ? "DT_MQ_BATCH_NOT_SUPPORTED" : 0;
   }
   const unpacked = await unpack(batch);
   if (typeof unpacked === "string") {
@@ -37,14 +40,19 @@ export async function checkPacked(batch: Buffer): Promise<RejectionCode | number
   const { records, release } = unpacked;
   let maxDelta = -Infinity;
   let dueMs = 0;
+  let lacksKey = false;
   const slices = checkRecords(batch, records, (cursor) => {
     maxDelta = Math.max(maxDelta, cursor.timestampDelta);
+    lacksKey ||= cursor.keyStart < 0;
     dueMs = Math.max(dueMs, readDueMs(cursor));
   });
   const rejection = await runPaced(slices, records.length).finally(release);
   const latestMs = readInt64(batch, BatchField.baseTimestamp) + maxDelta;
   if (rejection !== null || latestMs < 0) {
     return rejection ?? "DT_MQ_BATCH_MALFORMED";
+  }
+  if (needsKeys && lacksKey) {
+    return "DT_MQ_KEY_REQUIRED";
   }
   if (latestMs > Date.now() + MAX_AHEAD_MS) {
     return "DT_MQ_TIMESTAMP_AHEAD";

@@ -11,7 +11,7 @@ import type { RejectionCode } from "../../rejection.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
 import { checkPacked } from "./check-packed.ts";
 import type { PartitionGroup } from "../partition-group.ts";
-import type { PartitionOptions } from "../partition-options.ts";
+import { isCompacted, type PartitionOptions } from "../partition-options.ts";
 import { isBacklogFull } from "../retention.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import type { PlaceholderQueue } from "../work/placeholder-queue.ts";
@@ -38,7 +38,7 @@ export class ProduceHandler {
   #term = 0;
   #isBacklogFull = false;
   /** Describes the batch that was checked last. */
-  readonly #facts = { hasHeaders: false };
+  readonly #facts = { hasHeaders: false, lacksKey: false };
   /** In order of arrival. The first one is being processed. */
   readonly #queue = new Set<QueuedBatch>();
 
@@ -98,7 +98,7 @@ export class ProduceHandler {
       try {
         // Only the leader decompresses, and it may lose its leadership meanwhile.
         await this.#whenLeading();
-        const dueMs = queued.dueMs ?? (await checkPacked(batch));
+        const dueMs = queued.dueMs ?? (await checkPacked(batch, isCompacted(this.#options())));
         if (typeof dueMs === "string") {
           waiter.reject(dueMs);
         } else {
@@ -169,7 +169,11 @@ export class ProduceHandler {
     dueMs: number,
     proposal: Proposal<number>,
   ): void {
-    if (dueMs > 0 && this.#state.queues.active(this.#state.startOffset).length === 0) {
+    if (
+      dueMs > 0 &&
+      !isCompacted(this.#options()) &&
+      this.#state.queues.active(this.#state.startOffset).length === 0
+    ) {
       this.#placeholder.hold(dueMs);
     }
     this.#group.propose(EntryKind.batch, body, start, end, proposal);
@@ -187,10 +191,14 @@ export class ProduceHandler {
   };
 
   #check(body: Buffer, start: number, end: number): RejectionCode | null {
-    if (end - start > this.#options().maxBatchBytes) {
+    const options = this.#options();
+    if (end - start > options.maxBatchBytes) {
       return "DT_MQ_BATCH_TOO_LARGE";
     }
     const rejection = checkBatch(body, start, end, this.#facts);
+    if (rejection === null && this.#facts.lacksKey && isCompacted(options)) {
+      return "DT_MQ_KEY_REQUIRED";
+    }
     return rejection === null && maxTimestamp(body, start) > Date.now() + MAX_AHEAD_MS
       ? "DT_MQ_TIMESTAMP_AHEAD"
       : rejection;

@@ -1,0 +1,166 @@
+import { memoryBudget } from "@dt/rpc";
+import { encodeChunk } from "../../partition/compacted-log.ts";
+import type { PartitionState } from "../../partition/partition-state.ts";
+import { reserve } from "../resources.ts";
+import type { CompactedReader } from "./compacted-reader.ts";
+import { BYTES_PER_KEY, KeyMap } from "./key-map.ts";
+import { SparseBatch } from "./sparse-batch.ts";
+
+/** Bounds the bitmap. Further messages are left to the next pass. */
+const MAX_DIRTY_MESSAGES = 2 ** 27;
+
+export interface PassOptions {
+  /** Messages that were appended later are left as they are. */
+  readonly appendedByMs: number;
+  /** Tombstones that were first compacted by then are removed. */
+  readonly expiredByMs: number;
+  /** Retention deletes whole chunks, so the append times in one chunk are at most this far apart. */
+  readonly chunkSpanMs: number;
+  /** The uncompressed size of a chunk with several records. */
+  readonly chunkBytes: number;
+  readonly maxKeys: number;
+  /** Called before each slice of work. It throws to cancel the pass. */
+  check(): void;
+  /** Resolves when the chunk entry has been applied. `survivingBytes` estimates the size of all chunks of the pass. */
+  write(payload: Buffer, survivingBytes: number): Promise<unknown>;
+}
+
+/**
+ * One compaction of a partition. It maps the keys of the dirty messages, those after the last chunk, and marks every
+ * message that they supersede. It repeats both steps if the keys exceed the map, and then copies the survivors once.
+ *
+ * It can stop after any chunk. Chunks are written in offset order, so a tombstone outlives the values that it deletes.
+ */
+export class CompactionPass {
+  /** When the first message that was too recent for this pass was appended, or 0. */
+  deferredStampMs = 0;
+  readonly #state: PartitionState;
+  readonly #reader: CompactedReader;
+  readonly #options: PassOptions;
+  readonly #startOffset: number;
+  readonly #dirtyOffset: number;
+  #endOffset: number;
+
+  constructor(state: PartitionState, reader: CompactedReader, options: PassOptions) {
+    this.#state = state;
+    this.#reader = reader;
+    this.#options = options;
+    this.#startOffset = state.startOffset;
+    this.#dirtyOffset = state.dirtyOffset;
+    this.#endOffset = Math.min(state.nextOffset, state.dirtyOffset + MAX_DIRTY_MESSAGES);
+  }
+
+  async run(): Promise<void> {
+    const { compacted } = this.#state;
+    const { maxKeys, chunkBytes, expiredByMs } = this.#options;
+    const dirtyCount = this.#endOffset - this.#dirtyOffset;
+    const keyCount = Math.min(dirtyCount, maxKeys);
+    const bitmapBytes = Math.ceil((compacted.count + dirtyCount) / 8);
+    const heldBytes = keyCount * BYTES_PER_KEY + bitmapBytes + 3 * chunkBytes;
+    await reserve("responses", heldBytes);
+    try {
+      const keys = new KeyMap(keyCount);
+      // One bit for each message, by its position in a scan from the start.
+      const superseded = new Uint8Array(bitmapBytes);
+      let survivingBytes = compacted.bytes;
+      for (let offset = this.#dirtyOffset; offset < this.#endOffset;) {
+        const mappedEnd = await this.#map(keys, offset);
+        if (mappedEnd > offset) {
+          survivingBytes = await this.#mark(keys, superseded, mappedEnd);
+        }
+        offset = mappedEnd;
+      }
+      if (this.#endOffset > this.#dirtyOffset || compacted.hasTombstones(expiredByMs)) {
+        await this.#copy(superseded, survivingBytes);
+      }
+    } finally {
+      memoryBudget.release("responses", heldBytes);
+    }
+  }
+
+  /** Maps each key to its last offset, relative to the first dirty one. Returns the first offset that is not mapped. */
+  async #map(keys: KeyMap, fromOffset: number): Promise<number> {
+    keys.clear();
+    for await (const records of this.#reader.scan(fromOffset, this.#endOffset)) {
+      this.#options.check();
+      while (records.next()) {
+        const { key, offset, batch } = records;
+        if (batch.stampMs > this.#options.appendedByMs) {
+          this.deferredStampMs = batch.stampMs;
+          this.#endOffset = offset;
+          return offset;
+        }
+        if (key !== null && !keys.set(key, offset - this.#dirtyOffset)) {
+          return offset;
+        }
+      }
+    }
+    return this.#endOffset;
+  }
+
+  /** Returns the size of the unmarked messages before `endOffset`. */
+  async #mark(keys: KeyMap, superseded: Uint8Array, endOffset: number): Promise<number> {
+    let bytes = 0;
+    let position = 0;
+    for await (const records of this.#reader.scan(this.#startOffset, endOffset)) {
+      this.#options.check();
+      for (; records.next(); position++) {
+        if (!hasBit(superseded, position)) {
+          const { key } = records;
+          const last = key === null ? -1 : keys.get(key);
+          if (last >= 0 && this.#dirtyOffset + last > records.offset) {
+            setBit(superseded, position);
+          } else {
+            bytes += records.byteLength;
+          }
+        }
+      }
+    }
+    return bytes;
+  }
+
+  async #copy(superseded: Uint8Array, survivingBytes: number): Promise<void> {
+    const options = this.#options;
+    const expiredOffset = this.#state.compacted.tombstoneEnd(options.expiredByMs);
+    // The last message stays even if it is an expired tombstone, because a chunk ends with a record.
+    const keptOffset = Math.min(expiredOffset, this.#endOffset - 1);
+    let fromOffset = this.#startOffset;
+    const write = async (full: SparseBatch): Promise<void> => {
+      const { firstStampMs, stampMs, tombstoneEnd } = full;
+      const header = { fromOffset, firstStampMs, stampMs, tombstoneEnd, expiredOffset };
+      await options.write(encodeChunk(header, await full.sealPacked()), survivingBytes);
+      fromOffset = full.endOffset;
+    };
+    let chunk: SparseBatch | undefined;
+    let position = 0;
+    for await (const records of this.#reader.scan(this.#startOffset, this.#endOffset)) {
+      options.check();
+      for (; records.next(); position++) {
+        if (hasBit(superseded, position) || (records.isTombstone && records.offset < keptOffset)) {
+          continue;
+        }
+        chunk ??= new SparseBatch(records);
+        const { stampMs } = records.batch;
+        const isLate =
+          stampMs > chunk.stampMs && stampMs - chunk.firstStampMs > options.chunkSpanMs;
+        if (chunk.endOffset > 0 && (isLate || !chunk.hasRoom(records, options.chunkBytes))) {
+          await write(chunk);
+          chunk = new SparseBatch(records);
+        }
+        chunk.add(records);
+      }
+    }
+    if (chunk !== undefined) {
+      await write(chunk);
+    }
+  }
+}
+
+function hasBit(bits: Uint8Array, position: number): boolean {
+  return ((bits[Math.floor(position / 8)] as number) & (1 << (position & 7))) !== 0;
+}
+
+function setBit(bits: Uint8Array, position: number): void {
+  const at = Math.floor(position / 8);
+  bits[at] = (bits[at] as number) | (1 << (position & 7));
+}

@@ -1,0 +1,244 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { RaftError } from "@dt/raft";
+import { memoryBudget } from "@dt/rpc";
+import { COMPACTION_LEVEL, EntryKind } from "../../command/numbers.ts";
+import { MqError } from "../../errors.ts";
+import type { PartitionState } from "../../partition/partition-state.ts";
+import { rejectionReason, type RejectionCode } from "../../rejection.ts";
+import type { PartitionGroup, PartitionHooks } from "../partition-group.ts";
+import {
+  CHUNK_OVERHEAD_BYTES,
+  COMPACTION_DEFAULTS,
+  isCompacted,
+  type PartitionOptions,
+} from "../partition-options.ts";
+import type { CompactedReader } from "./compacted-reader.ts";
+import { CompactionPass } from "./compaction-pass.ts";
+import { BYTES_PER_KEY } from "./key-map.ts";
+import { isCompactionDue } from "./schedule.ts";
+
+/** Below the default fetch size of Kafka clients. */
+const CHUNK_BYTES = 512 << 10;
+const MAX_MAP_BYTES = 48 << 20;
+/** On a nearly full disk, a pass may use this much of the reserve if it frees more. */
+const MAX_RESERVE_BYTES = 16 << 20;
+/** Passes share one checkpoint until they have left this much garbage in the log. */
+const CHECKPOINT_BYTES = 256 << 10;
+/** An estimate of the log space that a pass and each of its messages take apart from the messages' bytes. */
+const ENTRY_BYTES = 256;
+const RETRY_MS = 60_000;
+const POLL_MS = 250;
+
+/** The payload of a checkpoint entry. It tells each replica what to do locally. */
+const Step = { roll: 0, snapshot: 1 } as const;
+/** A trim to offset 0 changes nothing. It puts a current timestamp into the log, and carries the commit index. */
+const NO_TRIM: Buffer = Buffer.alloc(8);
+
+/** One pass runs at a time in a process, which bounds their memory and disk traffic. */
+let lastPass: Promise<unknown> = Promise.resolve();
+
+/** Schedules and runs the compaction of a partition on its leader. See `CompactedLog` for the design. */
+export class Compactor {
+  /** A trim could cancel the pass that is running, so retention waits for it. */
+  isScanning = false;
+  readonly #group: PartitionGroup;
+  readonly #state: PartitionState;
+  readonly #reader: CompactedReader;
+  readonly #options: () => Required<PartitionOptions>;
+  readonly #hooks: PartitionHooks;
+  /** 0 unless this node is the leader. */
+  #term = 0;
+  #running: Promise<void> | null = null;
+  /** The last run: the log index at its start, and its error or null. */
+  #last: { readonly index: number; readonly error: unknown } = { index: 0, error: null };
+  #retryAtMs = 0;
+  #deferredStampMs = 0;
+  #garbageBytes = Infinity;
+  #snapshot: Promise<unknown> | undefined;
+
+  constructor(
+    group: PartitionGroup,
+    state: PartitionState,
+    reader: CompactedReader,
+    options: () => PartitionOptions,
+    hooks: PartitionHooks,
+  ) {
+    this.#group = group;
+    this.#state = state;
+    this.#reader = reader;
+    this.#options = () => ({ ...COMPACTION_DEFAULTS, ...options() });
+    this.#hooks = hooks;
+    state.onCheckpoint = (step) => queueMicrotask(() => this.#onCheckpoint(step));
+  }
+
+  onLeading(term: number | null): void {
+    this.#term = term ?? 0;
+  }
+
+  /** Starts a pass if one is due. */
+  check(): void {
+    if (
+      this.#running === null &&
+      isCompacted(this.#options()) &&
+      performance.now() >= this.#retryAtMs &&
+      isCompactionDue(this.#state, this.#options(), this.#deferredStampMs, Date.now())
+    ) {
+      this.#running = this.#run();
+    }
+  }
+
+  /**
+   * Handles `MqCommand.compact`. Resolves with 0 if a pass that started after log index `since` has finished, or else with
+   * the index for the next poll. The first request passes 0.
+   */
+  async poll(since: number): Promise<number> {
+    const index = since === 0 ? await this.#propose(EntryKind.trim, NO_TRIM, this.#term) : since;
+    if (this.#last.index <= index) {
+      this.#garbageBytes = this.#running === null ? Infinity : this.#garbageBytes;
+      this.#running ??= this.#run();
+      await Promise.race([this.#running, sleep(POLL_MS, null, { ref: false })]);
+    }
+    const { index: started, error } = this.#last;
+    if (started <= index) {
+      return index;
+    }
+    if (error !== null) {
+      // A retry of the request starts another pass.
+      this.#last = { index: 0, error: null };
+      throw error;
+    }
+    return 0;
+  }
+
+  async #run(): Promise<void> {
+    const term = this.#term;
+    let index = 0;
+    try {
+      index = await this.#propose(EntryKind.trim, NO_TRIM, term);
+      await this.#hooks.confirmOptions?.();
+      this.#require(term);
+      await this.#checkpoint(term);
+      const pass = lastPass.then(() => this.#pass(term));
+      // This run reports the error.
+      lastPass = pass.catch(() => {});
+      await pass;
+      this.#last = { index, error: null };
+    } catch (error) {
+      this.#last = { index, error };
+      if (term === this.#term) {
+        this.#retryAtMs = performance.now() + RETRY_MS;
+        this.#report(error);
+      }
+    } finally {
+      this.#running = null;
+    }
+  }
+
+  /**
+   * A replica drops only whole segments, and only before the oldest snapshot that it keeps. A new segment and new snapshots
+   * let it drop all that precedes the pass. A replica that takes them late frees that space after the next pass.
+   */
+  async #checkpoint(term: number): Promise<void> {
+    const { retainedBytes, nextOffset, dirtyOffset } = this.#state;
+    this.#garbageBytes += retainedBytes + (1 + nextOffset - dirtyOffset) * ENTRY_BYTES;
+    if (this.#garbageBytes < CHECKPOINT_BYTES) {
+      return;
+    }
+    const { snapshotKeep = 0, tickMs = 0 } = this.#group.options ?? {};
+    for (let at = 0; at <= snapshotKeep; at++) {
+      await this.#propose(
+        EntryKind.checkpoint,
+        Buffer.of(at === 0 ? Step.roll : Step.snapshot),
+        term,
+      );
+      await this.#propose(EntryKind.trim, NO_TRIM, term);
+      await this.#snapshot;
+      await sleep(2 * tickMs, null, { ref: false });
+    }
+    this.#garbageBytes = 0;
+  }
+
+  #onCheckpoint(step: number): void {
+    if (step === Step.roll) {
+      this.#hooks.rollLog?.();
+    } else {
+      this.#snapshot = this.#group.takeSnapshot?.().catch((error: unknown) => this.#report(error));
+    }
+  }
+
+  async #pass(term: number): Promise<void> {
+    const group = this.#group;
+    this.isScanning = true;
+    try {
+      await this.#propose(EntryKind.trim, NO_TRIM, term);
+      const { lastStampMs } = group.status();
+      const { cleanup, retentionMs, minCompactionLagMs, tombstoneRetentionMs } = this.#options();
+      const mapBytes = Math.min(MAX_MAP_BYTES, memoryBudget.limitBytes / 8);
+      const reserveBytes = Math.min(MAX_RESERVE_BYTES, this.#state.retainedBytes / 2);
+      const pass = new CompactionPass(this.#state, this.#reader, {
+        appendedByMs: lastStampMs - minCompactionLagMs,
+        expiredByMs: lastStampMs - tombstoneRetentionMs,
+        chunkSpanMs: cleanup === "compact" ? Infinity : (retentionMs ?? Infinity) / 8,
+        chunkBytes: Math.min(
+          CHUNK_BYTES,
+          (group.options?.maxEntryBytes ?? Infinity) - CHUNK_OVERHEAD_BYTES,
+        ),
+        maxKeys: Math.max(1024, Math.floor(mapBytes / BYTES_PER_KEY)),
+        check: () => this.#requireTerm(term),
+        write: (payload, survivingBytes) => {
+          this.#require(term);
+          if (group.lacksSpace && survivingBytes > reserveBytes) {
+            throw rejected("DT_MQ_NO_SPACE");
+          }
+          return this.#propose(EntryKind.chunk, payload, term);
+        },
+      });
+      await pass.run();
+      this.#deferredStampMs = pass.deferredStampMs;
+    } finally {
+      this.isScanning = false;
+    }
+  }
+
+  /** Throws unless this node may compact the partition. */
+  #require(term: number): void {
+    this.#requireTerm(term);
+    if (!isCompacted(this.#options()) || this.#state.queues.all.size > 0) {
+      throw rejected("DT_MQ_CLEANUP_POLICY");
+    }
+    if ((this.#group.status().level ?? 0) < COMPACTION_LEVEL) {
+      throw rejected("DT_MQ_LEVEL");
+    }
+  }
+
+  #requireTerm(term: number): void {
+    if (term !== this.#term) {
+      const cause = new Error("leadership changed during compaction");
+      throw new RaftError({ code: "DT_RAFT_NOT_READY" }, { cause });
+    }
+  }
+
+  /** Resolves with the entry's index. Another leader may have changed the chunks, so a pass is tied to its term. */
+  #propose(kind: number, payload: Buffer, onlyInTerm: number): Promise<number> {
+    return new Promise((resolve, reject) => {
+      this.#group.propose(kind, payload, 0, payload.length, {
+        onlyInTerm,
+        succeed: (result, index) =>
+          kind === EntryKind.chunk && result === 0
+            ? reject(rejected("DT_MQ_CLEANUP_POLICY"))
+            : resolve(index),
+        fail: reject,
+      });
+    });
+  }
+
+  #report(error: unknown): void {
+    if (this.#group.stopped === null) {
+      this.#hooks.onError?.(error);
+    }
+  }
+}
+
+function rejected(code: RejectionCode): MqError {
+  return new MqError({ code, reason: rejectionReason(code) });
+}
