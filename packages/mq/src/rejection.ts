@@ -20,6 +20,14 @@ const REJECTIONS = {
     Status.tooLarge,
     "the record batch exceeds the topic's maxBatchBytes, or 64 MiB after decompression",
   ],
+  DT_MQ_KEY_REQUIRED: [
+    Status.invalid,
+    "the topic is compacted, and a message in the batch has no key",
+  ],
+  DT_MQ_CLEANUP_POLICY: [
+    Status.denied,
+    "work queues require a topic without compaction, and compaction requires a compacted topic without work queues",
+  ],
   DT_MQ_TIMESTAMP_AHEAD: [Status.invalid, "the timestamp is more than an hour in the future"],
   DT_MQ_PRODUCER_FENCED: [
     Status.denied,

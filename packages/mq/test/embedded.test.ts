@@ -145,6 +145,9 @@ describe("a connection", () => {
         retentionMs: null,
         retentionBytes: null,
         maxBatchBytes: 4096,
+        cleanup: "delete",
+        tombstoneRetentionMs: 86_400_000,
+        minCompactionLagMs: 0,
       },
     ]);
     expect(await topic.send(2, { partition: 1 })).toMatchObject({ partition: 1, offset: 0 });

@@ -54,7 +54,7 @@ export function nameGroup(groupId: number, entry: GroupEntry | undefined): Named
 export function messagesOf(topic: string, state: PartitionState): LeftOutMessages {
   return {
     topic,
-    messages: state.nextOffset - state.startOffset,
+    messages: state.messageCount,
     pendingJobs: state
       .queueSummaries()
       .map(({ queue, left, open }) => ({ queue, jobs: left + open })),

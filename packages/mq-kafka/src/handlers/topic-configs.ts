@@ -19,7 +19,7 @@ export const OPTIONS: Readonly<Record<string, keyof PartitionOptions>> = {
 export function readTopicConfigs(
   configs: readonly TopicConfig[],
 ): Partial<PartitionOptions> | string {
-  const options: Partial<Record<keyof PartitionOptions, number | null>> = {};
+  const options: Partial<Record<keyof PartitionOptions, unknown>> = {};
   for (const { name, value } of configs) {
     const option = Object.hasOwn(OPTIONS, name) ? OPTIONS[name] : undefined;
     if (name === "cleanup.policy" && value !== null && value !== "delete") {
@@ -51,7 +51,7 @@ export function changeTopicConfigs(
   changes: readonly ConfigChange[],
 ): Partial<PartitionOptions> | string {
   const isWhole = changes.every(({ operation }) => operation === undefined);
-  const defaults: Partial<Record<keyof PartitionOptions, number | null>> = {};
+  const defaults: Partial<Record<keyof PartitionOptions, unknown>> = {};
   for (const { name, operation = Operation.set } of changes) {
     const option = Object.hasOwn(OPTIONS, name) ? OPTIONS[name] : undefined;
     if (option === undefined && name !== "cleanup.policy") {

@@ -40,6 +40,7 @@ export const ErrorCode = {
   groupInUse: 68,
   unknownGroup: 69,
   fencedInstance: 82,
+  invalidRecord: 87,
 } as const;
 export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 
@@ -51,6 +52,7 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
   DT_MQ_BATCH_NOT_SUPPORTED: ErrorCode.unsupportedFormat,
   DT_MQ_BATCH_TOO_LARGE: ErrorCode.messageTooLarge,
   DT_MQ_NO_SPACE: ErrorCode.storageError,
+  DT_MQ_KEY_REQUIRED: ErrorCode.invalidRecord,
   DT_MQ_TIMESTAMP_AHEAD: ErrorCode.invalidTimestamp,
   DT_MQ_PRODUCER_FENCED: ErrorCode.oldEpoch,
   DT_MQ_PRODUCER_UNKNOWN: ErrorCode.unknownProducer,

@@ -25,7 +25,7 @@ export interface CreateTopicOptions extends TopicSettings {
 }
 
 /** A topic and its effective settings. */
-export interface TopicDescription extends PartitionOptions {
+export interface TopicDescription extends Required<PartitionOptions> {
   readonly name: string;
   readonly partitions: number;
   /** The lowest current replica count of any partition. */
@@ -39,6 +39,9 @@ const SETTINGS: Record<keyof TopicSettings, undefined> = {
   retentionMs: undefined,
   retentionBytes: undefined,
   maxBatchBytes: undefined,
+  cleanup: undefined,
+  tombstoneRetentionMs: undefined,
+  minCompactionLagMs: undefined,
 };
 
 /**

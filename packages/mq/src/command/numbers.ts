@@ -13,6 +13,7 @@ export const MqCommand = {
   deleteQueue: 106,
   findJob: 107,
   cancelJob: 108,
+  compact: 111,
   coordinators: 112,
   join: 113,
   heartbeat: 114,
@@ -23,8 +24,19 @@ export const MqCommand = {
   deleteGroup: 119,
 } as const;
 
+/** The feature level that compacted topics require. */
+export const COMPACTION_LEVEL = 2;
+
 /**
- * The payload of a log entry: a producer's batch, a new start offset, a `WorkChange`, or the name of a work queue
- * to delete. A new kind, or a new meaning of one, requires a feature level: see CONTRIBUTING.md.
+ * The payload of a log entry: a producer's batch, a new start offset, a `WorkChange`, the name of a work queue to delete,
+ * a chunk of compacted messages, or a step that prepares the log for compaction.
+ * A new kind, or a new meaning of one, requires a feature level: see CONTRIBUTING.md.
  */
-export const EntryKind = { batch: 1, trim: 2, work: 3, deleteQueue: 4 } as const;
+export const EntryKind = {
+  batch: 1,
+  trim: 2,
+  work: 3,
+  deleteQueue: 4,
+  chunk: 6,
+  checkpoint: 7,
+} as const;
