@@ -84,6 +84,8 @@ export interface TopicChange {
 /** The most entries that one list request returns. */
 const PAGE_SIZE = 1000;
 const MAX_PARTITIONS = 10_000;
+/** A new cluster raises its feature level shortly after its first election. */
+const LEVEL_WAIT_MS = 5000;
 const COORDINATOR_COUNT = 3;
 /** The errors of a partition that has no leader yet, or of a node that is busy starting groups. */
 const NOT_YET: readonly string[] = [
@@ -189,7 +191,10 @@ export class TopicAdmin {
       return;
     }
     const admin = new RaftAdmin(this.#raft, CONFIG_GROUP_ID);
-    const { level } = await admin.status({ timeoutMs: this.#timeoutMs });
+    const { level } = await retryUntil(() => admin.status({ timeoutMs: this.#timeoutMs }), {
+      timeoutMs: Math.min(LEVEL_WAIT_MS, this.#timeoutMs / 2),
+      isDone: (status) => status.level >= COMPACTION_LEVEL,
+    });
     // The first release reports no level.
     if (!(level >= COMPACTION_LEVEL)) {
       throw invalid(name, `options.${setting}: ${rejectionReason("DT_MQ_LEVEL")}`);

@@ -50,7 +50,7 @@ export class Compactor {
   #term = 0;
   #running: Promise<void> | null = null;
   /** The last run: the log index at its start, and its error or null. */
-  #last: { readonly index: number; readonly error: unknown } = { index: 0, error: null };
+  #last: { readonly index: number; readonly error: Error | null } = { index: 0, error: null };
   #retryAtMs = 0;
   #deferredStampMs = 0;
   #garbageBytes = Infinity;
@@ -124,7 +124,7 @@ export class Compactor {
       await pass;
       this.#last = { index, error: null };
     } catch (error) {
-      this.#last = { index, error };
+      this.#last = { index, error: error as Error };
       if (term === this.#term) {
         this.#retryAtMs = performance.now() + RETRY_MS;
         this.#report(error);
