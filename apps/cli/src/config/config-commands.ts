@@ -1,3 +1,5 @@
+import { constants } from "node:os";
+import { RELEASE_FORMATS, VARIABLE_PREFIX } from "@dt/server/internal";
 import { Argument, InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
@@ -5,6 +7,8 @@ import { outputOption } from "../output.ts";
 import { assignCanary, rollBackRelease } from "./assign-commands.ts";
 import { diffReleases } from "./diff-command.ts";
 import { changeDraft } from "./draft-command.ts";
+import { execWithRelease } from "./exec-command.ts";
+import { exportRelease } from "./export-command.ts";
 import { showReleases, showWho } from "./show-commands.ts";
 import { publishRelease } from "./publish-command.ts";
 import { deleteNamespace, showNamespaces, showValues } from "./namespace-commands.ts";
@@ -12,10 +16,14 @@ import { changeSchema, changeSecrets } from "./policy-commands.ts";
 import { promoteRelease } from "./promote-command.ts";
 import { parsePause } from "../amount.ts";
 import { positiveInteger } from "../arguments.ts";
+import { GRACE_MS } from "../running-command.ts";
+import { SOURCE_FORMATS } from "../tree/source-format.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");
 const REVEAL = new Option("--reveal", "show secret values").default(false);
 const WAIT_MS = 60_000;
+const RELOAD_MS = 30_000;
+const MIN_UPTIME_MS = 1000;
 
 /** Registers the commands for settings that are edited as a draft and published together. */
 export function registerConfigCommands(program: Command, context: CliContext): void {
@@ -42,6 +50,37 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addOption(outputOption())
     .action((namespace, key, options) => showValues(context, namespace, key, options));
 
+  withDelivery(withConnectOptions(config.command("export")))
+    .description("print a release or write it to a file, once or on every change")
+    .addArgument(NAMESPACE)
+    .argument("[reload...]", "with --watch: a command to run after the file changes, after --")
+    .option("--watch", "keep the file at --out up to date")
+    .addOption(timeOption("--reload-timeout", "time limit of the reload command", RELOAD_MS))
+    .addOption(
+      new Option("--release <n>", "release number; default: the release outside any canary")
+        .argParser(positiveInteger)
+        .conflicts(["watch", "id", "label", "address"]),
+    )
+    .addOption(REVEAL)
+    .action((namespace, reload, options) => exportRelease(context, namespace, reload, options));
+
+  withDelivery(withConnectOptions(config.command("exec")))
+    .description(
+      "run a command with the settings as environment variables, and restart it on a release",
+    )
+    .addArgument(NAMESPACE)
+    .argument("[command...]", "the command and its arguments, after --")
+    .option("--signal <name>", "send this signal, such as HUP, instead of restarting", signalName)
+    .addOption(timeOption("--kill-timeout", "time from SIGTERM to SIGKILL in a restart", GRACE_MS))
+    .addOption(
+      timeOption(
+        "--min-uptime",
+        "reject a release if the restarted command fails within this time",
+        MIN_UPTIME_MS,
+      ),
+    )
+    .action((namespace, command, options) => execWithRelease(context, namespace, command, options));
+
   withAuthor(withConnectOptions(config.command("draft")))
     .description("edit or print the draft of the next release")
     .addArgument(NAMESPACE)
@@ -66,6 +105,16 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .description("publish the draft as a release, to all instances or to some")
     .addArgument(NAMESPACE)
     .option("--from <path>", "publish this document, or all documents in this directory")
+    .addOption(
+      new Option("--format <format>", "format of the documents; default: by file name").choices(
+        SOURCE_FORMATS,
+      ),
+    )
+    .option(
+      "--key-separator <text>",
+      "split the names in .properties and .env files at this text",
+      nonEmpty,
+    )
     .action((namespace, options) => publishRelease(context, namespace, options));
 
   withTarget(withNote(withConnectOptions(config.command("promote"))))
@@ -118,7 +167,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
   withConnectOptions(config.command("schema"))
     .description("set the JSON Schema that releases must satisfy; without a file, print it")
     .addArgument(NAMESPACE)
-    .argument("[file]", "a JSON file; - for stdin")
+    .argument("[file]", "a JSON or YAML file; - for stdin")
     .option("--remove", "remove the schema", false)
     .addOption(outputOption())
     .action((namespace, file, options) => changeSchema(context, namespace, file, options));
@@ -129,6 +178,49 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .option("--yes", "skip the confirmation", false)
     .addOption(outputOption())
     .action((namespace, options) => deleteNamespace(context, namespace, options));
+}
+
+/** Adds the options of the commands that deliver a release to an application. */
+function withDelivery(command: Command): Command {
+  return command
+    .option("--out <file>", "write the release to this file, atomically")
+    .addOption(
+      new Option(
+        "--format <format>",
+        "default: by the name of the file, or yaml without one",
+      ).choices(RELEASE_FORMATS),
+    )
+    .addOption(
+      new Option("--mode <octal>", "permissions of the file")
+        .argParser(fileMode)
+        .default(0o600, "600"),
+    )
+    .option(
+      "--prefix <text>",
+      "start each variable name with this, such as APP_",
+      variablePrefix,
+      "",
+    )
+    .option("--id <id>", "id of this instance; default: the host name", nonEmpty)
+    .option("--label <name=value>", "a label of this instance", appendPair, {})
+    .option(
+      "--address <address>",
+      "an address of this instance, instead of the machine's",
+      append,
+      [],
+    )
+    .option(
+      "--cache <file>",
+      "local copy for starting during an outage; default: in ~/.local/state/dt",
+      nonEmpty,
+    )
+    .option("--no-cache", "keep no local copy");
+}
+
+function timeOption(name: string, description: string, defaultMs: number): Option {
+  return new Option(`${name} <time>`, description)
+    .argParser(parsePause)
+    .default(defaultMs, `${defaultMs / 1000}s`);
 }
 
 function withAuthor(command: Command): Command {
@@ -177,6 +269,35 @@ function appendPair(
     ...Object.entries(pairs),
     [text.slice(0, at), text.slice(at + 1)],
   ]) as Readonly<Record<string, string>>;
+}
+
+function nonEmpty(text: string): string {
+  if (text === "") {
+    throw new InvalidArgumentError("Expected at least one character.");
+  }
+  return text;
+}
+
+function fileMode(text: string): number {
+  if (!/^0?[0-7]{3}$/u.test(text)) {
+    throw new InvalidArgumentError("Expected three octal digits, such as 640.");
+  }
+  return Number.parseInt(text, 8);
+}
+
+function variablePrefix(text: string): string {
+  if (!VARIABLE_PREFIX.test(text)) {
+    throw new InvalidArgumentError("Expected the start of a variable name, such as APP_.");
+  }
+  return text;
+}
+
+function signalName(text: string): string {
+  const name = text.toUpperCase().replace(/^(?:SIG)?/u, "SIG");
+  if (!(name in constants.signals)) {
+    throw new InvalidArgumentError("Expected the name of a signal, such as HUP.");
+  }
+  return name;
 }
 
 function percent(text: string): number {

@@ -6,6 +6,10 @@ import { readInput } from "../input.ts";
 import { trimKey } from "../kv/trim-key.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
+import { readTree } from "../tree/read-tree.ts";
+import { startReading } from "../tree/reading.ts";
+import { formatOfFile } from "../tree/source-format.ts";
+import { writeTree } from "../tree/write-tree.ts";
 import { listNames } from "./preview-text.ts";
 import { isWithin } from "./release-text.ts";
 import { changeReleases, readReleases } from "./with-releases.ts";
@@ -75,13 +79,15 @@ export async function changeSchema(
 }
 
 async function readSchema(terminal: Terminal, file: string): Promise<object> {
-  const text = new TextDecoder().decode(await readInput(terminal, file));
-  let schema: unknown;
-  try {
-    schema = JSON.parse(text);
-  } catch (error) {
-    throw fileError(file, error);
+  const reading = startReading([], {});
+  const { problems } = reading;
+  const format = formatOfFile(file) === "yaml" ? "yaml" : "json";
+  const tree = readTree(await readInput(terminal, file), format, reading);
+  const text = writeTree(tree ?? null, "json", problems);
+  if (problems.length > 0) {
+    throw fileError(file, problems.map(({ message }) => message).join("; "));
   }
+  const schema: unknown = JSON.parse(text);
   if (!isRecord(schema)) {
     throw fileError(file, "a schema must be a JSON object");
   }

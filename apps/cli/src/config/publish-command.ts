@@ -1,9 +1,10 @@
 import type { CanaryTarget, Preview, PublishProposal, Releases, ReleaseState } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print, printable, type Terminal } from "../terminal.ts";
+import type { SourceOptions } from "../tree/read-documents.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
 import { readDocuments } from "./documents.ts";
 import { audiencesJson, printPreview } from "./preview-text.ts";
@@ -31,10 +32,14 @@ export interface PublishOptions extends NoteOptions, TargetOptions {}
 export async function publishRelease(
   context: CliContext,
   namespace: string,
-  options: PublishOptions & { readonly from?: string },
+  options: PublishOptions & SourceOptions & { readonly from?: string },
 ): Promise<void> {
   const { from } = options;
-  const values = from === undefined ? undefined : await readDocuments(context.terminal, from);
+  if (from === undefined && (options.format ?? options.keySeparator) !== undefined) {
+    throw usageError("--format and --key-separator need --from");
+  }
+  const values =
+    from === undefined ? undefined : await readDocuments(context.terminal, from, options);
   await publishValues(context, namespace, options, () => Promise.resolve({ values }));
 }
 

@@ -181,7 +181,7 @@ export class HttpPort {
       "Cache-Control": "no-store",
       "X-Content-Type-Options": "nosniff",
       ...headers,
-      ...(body instanceof Uint8Array ? { "Content-Length": body.length } : {}),
+      ...(body instanceof Uint8Array && status !== 304 ? { "Content-Length": body.length } : {}),
     });
     if (request.method === "HEAD") {
       response.end();

@@ -7,6 +7,7 @@ import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
 import type { Security } from "../security/security.ts";
 import type { LocalStores } from "../stores/local-stores.ts";
+import { ReleaseRoutes } from "./config/release-routes.ts";
 import { Admission } from "./console/admission.ts";
 import { clusterRoutes } from "./console/cluster/cluster-routes.ts";
 import { ConfigRoutes } from "./console/config/config-routes.ts";
@@ -33,8 +34,9 @@ export class NodeHttp {
   readonly #sessions: SessionLogin;
   readonly #config: ServerConfig;
   readonly #logger: Logger;
-  /** Both are null until `listen`. */
+  /** These are null until `listen`. */
   #port: HttpPort | null = null;
+  #releases: ReleaseRoutes | null = null;
   #tree: TreeRoutes | null = null;
   readonly #admission: Admission;
   /** Empty until the config group is open. */
@@ -61,10 +63,11 @@ export class NodeHttp {
       this.#logger,
     ];
     this.#tree = new TreeRoutes(this.#sessions, client, http.maxConnections, logger);
+    this.#releases = new ReleaseRoutes(this.#admission, client, this.#tree.watches, logger);
     this.#port = new HttpPort({
       routes: new Map([
         ...this.monitor.routes,
-        ...(http.api || http.console ? this.#tree.routes : []),
+        ...(http.api || http.console ? [...this.#tree.routes, ...this.#releases.routes] : []),
         ...(http.console ? this.#consoleRoutes(config, client) : []),
       ]),
       guard: new HostGuard(namesOf(http, config), (name) => isCertified(security, name)),
@@ -108,6 +111,7 @@ export class NodeHttp {
 
   async close(): Promise<void> {
     this.monitor.close();
+    this.#releases?.close();
     await this.#port?.close();
   }
 

@@ -39,6 +39,12 @@ export class Parameters {
     return text;
   }
 
+  /** Returns all values of a parameter that may be repeated. */
+  texts(name: string): string[] {
+    this.#unknown.delete(name);
+    return this.#given.getAll(name);
+  }
+
   /** Rejects unknown parameters. Call it after all parameters have been read. */
   finish(): void {
     const [first] = this.#unknown;

@@ -9,7 +9,7 @@ import { ReleaseKeys } from "./release-keys.ts";
 import { toRecord } from "./release-records.ts";
 
 /** An instance that crashes stays listed for this long. */
-const TTL_MS = 30_000;
+export const RECORD_TTL_MS = 30_000;
 const RETRY_MS = 3000;
 
 /** The release that an instance runs, and why it does not run its assigned release. */
@@ -90,7 +90,7 @@ export class InstanceRecord {
 
   async #hold(): Promise<HeldLease> {
     if (this.#lease === null || this.#lease.signal.aborted) {
-      this.#lease = await this.#kv.leases.hold(TTL_MS);
+      this.#lease = await this.#kv.leases.hold(RECORD_TTL_MS);
       this.#lease.signal.addEventListener("abort", this.#renew, { once: true });
     }
     return this.#lease;

@@ -33,14 +33,14 @@ export async function violationsOf(values: StoredValues, schema: object): Promis
 }
 
 /**
- * Converts the values of a release to the object that an application receives. If the values satisfy the JSON Schema,
+ * Converts the values of a release to a document, with a bigint for each large integer. If the values satisfy the JSON Schema,
  * it decides whether a value such as `8080` is a number or a string.
  */
 export async function toDocument(
   values: StoredValues,
   schema: object | null = null,
 ): Promise<unknown> {
-  const document = new SettingsDocument([values]);
+  const document = new SettingsDocument([values], true);
   const result = schema === null ? null : await interpret(await compile(schema), document);
   return result === null || result.issues !== undefined ? document.toObject() : result.value;
 }
@@ -57,11 +57,28 @@ async function compile(schema: object): Promise<SettingsSchema<unknown>> {
   const validate = (value: unknown) =>
     orUnusable(
       () =>
-        runInNewContext("isValid(value)", { isValid, value }, { timeout: TIMEOUT_MS }) as boolean,
+        runInNewContext(
+          "isValid(value)",
+          { isValid, value: withoutBigints(value) },
+          { timeout: TIMEOUT_MS },
+        ) as boolean,
     )
       ? { value }
       : { issues: (isValid.errors ?? []).map(toIssue) };
   return { "~standard": { version: 1, vendor: "ajv", validate } };
+}
+
+/** The validator does not accept a bigint as an integer. */
+function withoutBigints(value: unknown): unknown {
+  if (Array.isArray(value)) {
+    return value.map(withoutBigints);
+  }
+  if (isRecord(value) && !Buffer.isBuffer(value)) {
+    return Object.fromEntries(
+      Object.entries(value).map(([name, child]) => [name, withoutBigints(child)]),
+    );
+  }
+  return typeof value === "bigint" ? Number(value) : value;
 }
 
 function orUnusable<T>(run: () => T): T {

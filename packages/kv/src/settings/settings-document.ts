@@ -11,6 +11,12 @@ type Branch = Map<string, Branch | Leaf>;
 
 const LIST_ITEM = /^@\d+$/u;
 const NUMBER = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/u;
+const LONG_INTEGER = /^-?[1-9]\d{15,300}$/u;
+const NOT_FINITE: ReadonlyMap<string, number> = new Map([
+  [".inf", Infinity],
+  ["-.inf", -Infinity],
+  [".nan", Number.NaN],
+]);
 const ESCAPE = /%([0-9A-F]{2})/gu;
 
 /**
@@ -21,10 +27,11 @@ const ESCAPE = /%([0-9A-F]{2})/gu;
 export class SettingsDocument {
   readonly #root: Branch | Leaf;
 
-  constructor(layers: readonly StoredValues[]) {
+  /** With `isExact`, values are read for writing a file: see `readExactLeaf`. */
+  constructor(layers: readonly StoredValues[], isExact: boolean = false) {
     this.#root = layers
       .filter(({ size }) => size > 0)
-      .map(toBranch)
+      .map((values) => toBranch(values, isExact ? readExactLeaf : readLeaf))
       .reduce(overlay, new Map());
   }
 
@@ -34,7 +41,7 @@ export class SettingsDocument {
   }
 }
 
-function toBranch(values: StoredValues): Branch | Leaf {
+function toBranch(values: StoredValues, read: (bytes: Buffer) => Leaf): Branch | Leaf {
   const root: Branch = new Map();
   for (const [key, value] of values) {
     const segments = key.split("/");
@@ -43,7 +50,7 @@ function toBranch(values: StoredValues): Branch | Leaf {
     if (value === null) {
       branchAt(branch, name);
     } else {
-      branch.set(name, readLeaf(value));
+      branch.set(name, read(value));
     }
   }
   return root;
@@ -138,6 +145,25 @@ function readLeaf(bytes: Buffer): Leaf {
     default:
       return { value: unquote(text), other: text };
   }
+}
+
+/** Like `readLeaf`, but large integers and infinities are numbers, and quotes that an import did not add are kept. */
+function readExactLeaf(bytes: Buffer): Leaf {
+  const leaf = readLeaf(bytes);
+  if (Buffer.isBuffer(leaf.value)) {
+    return leaf;
+  }
+  const text = bytes.toString("utf8");
+  if (LONG_INTEGER.test(text) && !Number.isSafeInteger(Number(text))) {
+    return { value: BigInt(text), other: text };
+  }
+  if (typeof leaf.value !== "string" || leaf.value === text) {
+    return NOT_FINITE.has(text) ? { value: NOT_FINITE.get(text), other: text } : leaf;
+  }
+  const inner = leaf.value;
+  const needsQuotes =
+    inner === "-0" || unquote(inner) !== inner || readExactLeaf(Buffer.from(inner)).value !== inner;
+  return needsQuotes ? leaf : { value: text, other: inner };
 }
 
 /** An ambiguous string is stored in quotes. */

@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import { open, readFile, rename, rm } from "node:fs/promises";
+import { ignore } from "@dt/codec/internal";
 import { KvError } from "../errors.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 
@@ -13,6 +14,8 @@ export interface KeptSettings {
   readonly releases: readonly number[];
   /** The secret keys of all namespaces. */
   readonly secrets: readonly string[];
+  /** The JSON Schema of each namespace, or null. */
+  readonly schemas: readonly (object | null)[];
 }
 
 interface FileContent {
@@ -23,8 +26,9 @@ interface FileContent {
   /** Keys with their values in base64. */
   readonly layers: readonly (readonly (readonly [key: string, value: string | null])[])[];
   readonly releases: readonly number[];
-  /** Earlier versions omit it. */
+  /** Earlier versions omit these two. */
   readonly secrets?: readonly string[];
+  readonly schemas?: readonly (object | null)[];
 }
 
 /**
@@ -66,12 +70,19 @@ export class SettingsFile {
       this.isForeign = true;
       throw this.#failure("the file belongs to other namespaces or was written by a newer version");
     }
-    const { revision, savedMs, layers, releases, secrets = [] } = content;
-    return { revision, savedMs, releases, secrets, layers: layers.map(decodeLayer) };
+    const { revision, savedMs, layers, releases, secrets = [], schemas = [] } = content;
+    return { revision, savedMs, releases, secrets, schemas, layers: layers.map(decodeLayer) };
   }
 
   /** Replaces the file atomically. Only its owner can read it. */
-  async write({ revision, savedMs, layers, releases, secrets }: KeptSettings): Promise<void> {
+  async write({
+    revision,
+    savedMs,
+    layers,
+    releases,
+    secrets,
+    schemas,
+  }: KeptSettings): Promise<void> {
     const content: FileContent = {
       format: 1,
       namespaces: this.#namespaces,
@@ -80,6 +91,7 @@ export class SettingsFile {
       layers: layers.map(encodeLayer),
       releases,
       secrets,
+      schemas,
     };
     const body = JSON.stringify(content);
     const next = `${this.#path}.${randomBytes(6).toString("hex")}`;
@@ -94,7 +106,8 @@ export class SettingsFile {
       await rename(next, this.#path);
       this.isForeign = false;
     } catch (cause) {
-      await rm(next, { force: true });
+      // The cleanup can fail for the same reason, which is reported below.
+      await rm(next, { force: true }).catch(ignore);
       throw this.#failure("the file cannot be written", cause);
     }
   }

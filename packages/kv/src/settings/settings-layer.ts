@@ -17,8 +17,9 @@ export interface LayerState {
   readonly values: StoredValues;
   /** 0 if there is no release, or if keys are followed directly. */
   readonly release: number;
-  /** The secret keys at the time of the assignment. */
+  /** The secret keys and the JSON Schema at the time of the assignment. */
   readonly secrets: readonly string[];
+  readonly schema: object | null;
   /** The namespace does not exist. An empty directory exists, and so does a namespace with a release for other instances. */
   readonly isMissing: boolean;
 }
@@ -92,7 +93,7 @@ export async function* followKeys(
         values.set(name, node.kind === "value" ? node.value : null);
       }
     }
-    yield { revision: change.revision, values, release: 0, secrets: [], isMissing };
+    yield { revision: change.revision, values, release: 0, secrets: [], schema: null, isMissing };
   }
 }
 
@@ -119,16 +120,13 @@ export async function* followPublished(
       createRevision = node?.createRevision ?? 0;
     }
     const values: StoredValues = release?.values ?? new Map();
-    const secrets = await releases.policy(anywhere).then(
-      (policy) => policy.secrets,
-      (error: unknown) => {
-        if (!(error instanceof KvError && error.code === "DT_KV_RELEASE_DAMAGED")) {
-          throw error;
-        }
-        // An unreadable policy must not stop releases. Treat every key as secret.
-        return [...values.keys()];
-      },
-    );
-    yield { revision, values, release: number, secrets, isMissing: node === null };
+    const { secrets, schema } = await releases.policy(anywhere).catch((error: unknown) => {
+      if (!(error instanceof KvError && error.code === "DT_KV_RELEASE_DAMAGED")) {
+        throw error;
+      }
+      // An unreadable policy must not stop releases. Treat every key as secret.
+      return { secrets: [...values.keys()], schema: null };
+    });
+    yield { revision, values, release: number, secrets, schema, isMissing: node === null };
   }
 }

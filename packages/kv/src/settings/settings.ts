@@ -32,9 +32,9 @@ const RULES = {
 };
 
 /** The values of each namespace, and the releases that they come from. */
-type Content = Pick<KeptSettings, "layers" | "releases" | "secrets">;
+export type SettingsContent = Pick<KeptSettings, "layers" | "releases" | "secrets" | "schemas">;
 
-const NO_CONTENT: Content = { layers: [], releases: [], secrets: [] };
+const NO_CONTENT: SettingsContent = { layers: [], releases: [], secrets: [], schemas: [] };
 
 /** The origin of the current settings. */
 export type SettingsSource = "server" | "file" | "defaults";
@@ -59,6 +59,7 @@ export async function openSettings<T>(
 export class Settings<T> {
   readonly #kv: KvClient;
   readonly #options: SettingsOptions<T>;
+  readonly #check: (content: SettingsContent) => Promise<T>;
   readonly #namespaces: readonly string[];
   readonly #layers: readonly SettingsLayer[];
   /** Report the running release of each namespace. Empty without `releases`. */
@@ -85,7 +86,12 @@ export class Settings<T> {
   /** The last message that `onProblem` received. It is not repeated while the problem lasts. */
   #reported = "";
 
-  constructor(kv: KvClient, options: SettingsOptions<T>) {
+  /** `check` replaces the validation. It is for `dt config`, and can change in any release. */
+  constructor(
+    kv: KvClient,
+    options: SettingsOptions<T>,
+    check?: (content: SettingsContent) => Promise<T>,
+  ) {
     checker.check(options, RULES);
     const { file, namespace, releases = false } = options;
     const namespaces = typeof namespace === "string" ? [namespace] : namespace;
@@ -93,6 +99,8 @@ export class Settings<T> {
     const instance = thisInstance(options.instance);
     const { signal } = this.#closing;
     this.#kv = kv;
+    this.#check =
+      check ?? (({ layers, secrets }) => checkSettings(options.schema, layers, secrets));
     this.#options = options;
     this.#namespaces = namespaces;
     this.#file = file === undefined ? null : new SettingsFile(file, namespaces);
@@ -149,7 +157,7 @@ export class Settings<T> {
   }
 
   /** Stops following the server, and waits briefly until the instance's records are deleted. */
-  protected async leave(): Promise<void> {
+  async leave(): Promise<void> {
     this.#closing.abort();
     const removed = Promise.all(this.#records.map((record) => record.removed()));
     await Promise.race([removed, pause(LEAVE_MS, null, { ref: false })]);
@@ -166,9 +174,10 @@ export class Settings<T> {
     }
     const waiting = new AbortController();
     const timeoutMs = Math.min(this.#options.timeoutMs ?? TIMEOUT_MS, MAX_TIMER_MS);
-    const late = pause(timeoutMs, undefined, { signal: waiting.signal }).catch(ignore);
+    const signal = AbortSignal.any([waiting.signal, this.#closing.signal]);
+    const late = pause(timeoutMs, undefined, { signal }).catch(ignore);
     // Unlike a watch, a failed read names its cause, such as a rejected login.
-    const probe = this.#probe(timeoutMs, waiting.signal);
+    const probe = this.#probe(timeoutMs, signal);
     const outage = await Promise.race([this.#seen.promise, late.then(() => probe)]);
     waiting.abort();
     if (this.#current === null) {
@@ -237,11 +246,12 @@ export class Settings<T> {
     const missing = this.#namespaces.filter((_, i) => states[i]?.isMissing);
     const kept = missing.length > 0 && this.#current === null ? await this.#readFile() : null;
     const last = kept ?? this.#content;
-    const content: Content = {
+    const content: SettingsContent = {
       layers: states.map(({ isMissing, values }, i) => (isMissing && last.layers[i]) || values),
       releases: states.map(
         ({ isMissing, release }, i) => (isMissing && last.releases[i]) || release,
       ),
+      schemas: states.map(({ isMissing, schema }, i) => (isMissing && last.schemas[i]) || schema),
       secrets: [
         ...new Set(
           states.flatMap(({ isMissing, secrets }) => (isMissing ? last.secrets : secrets)),
@@ -298,14 +308,17 @@ export class Settings<T> {
     return new KvError({ ...fault, problems: [...notes, ...fault.problems] }, { cause: problem });
   }
 
-  #check({ layers, secrets }: Content): Promise<T> {
-    return checkSettings(this.#options.schema, layers, secrets);
-  }
-
   /** Falls back when the server's settings are invalid or unavailable. */
   async #useLocal(outage: KvError | null): Promise<void> {
-    const cause = this.problem ?? outage;
     const kept = await this.#readFile();
+    if (this.#isLoading) {
+      // The server has responded in time, and only the validation is slow.
+      await this.#seen.promise;
+    }
+    if (this.#current !== null) {
+      return;
+    }
+    const cause = this.problem ?? outage;
     if (kept === null && cause?.code === "DT_KV_SETTINGS_INVALID") {
       throw cause;
     }
@@ -341,7 +354,7 @@ export class Settings<T> {
     return this.#kept;
   }
 
-  #take(value: T, source: SettingsSource, content: Content): void {
+  #take(value: T, source: SettingsSource, content: SettingsContent): void {
     const before = this.#current;
     this.#current = { value };
     this.#source = source;

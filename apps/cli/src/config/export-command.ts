@@ -1,0 +1,136 @@
+import { isSecret, resolveRelease, thisInstance } from "@dt/kv";
+import { writeRelease } from "@dt/server/internal";
+import { formatTime } from "../amount.ts";
+import type { CliContext } from "../cli-context.ts";
+import { usageError } from "../cli-error.ts";
+import { RunningCommand } from "../running-command.ts";
+import { StopSignal } from "../stop-signal.ts";
+import { print, printable, warn, type Terminal } from "../terminal.ts";
+import {
+  followRelease,
+  instanceOf,
+  type FollowOptions,
+  type LoadedRelease,
+} from "./follow-release.ts";
+import { readRelease } from "./namespace-commands.ts";
+import { ReleaseFile, type FileOptions } from "./release-file.ts";
+import { checkExists, readReleases } from "./with-releases.ts";
+
+interface ExportOptions extends FollowOptions, FileOptions {
+  readonly release?: number;
+  readonly reveal: boolean;
+  readonly watch?: boolean;
+  readonly reloadTimeout: number;
+}
+
+/** Prints a release or writes it to a file. With `--watch`, keeps the file current and runs `reload` after each change. */
+export async function exportRelease(
+  context: CliContext,
+  namespace: string,
+  reload: readonly string[],
+  options: ExportOptions,
+): Promise<void> {
+  const { terminal } = context;
+  const { out, prefix } = options;
+  const file =
+    out === undefined || out === "-" ? null : new ReleaseFile(terminal.cwd, out, options);
+  const format = file?.format ?? options.format ?? "yaml";
+  if (prefix !== "" && format !== "env") {
+    throw usageError("--prefix applies only to --format env");
+  }
+  if (options.watch === true) {
+    if (file === null) {
+      throw usageError("--watch needs --out FILE");
+    }
+    await watch(context, namespace, file, reload, options);
+    return;
+  }
+  if (reload.length > 0 || typeof options.cache === "string") {
+    throw usageError("a reload command and --cache need --watch");
+  }
+  const { secrets, ...loaded } = await readOnce(context, namespace, options);
+  if (file !== null) {
+    await file.write(loaded);
+    noteWritten(terminal, loaded, options);
+  } else if (!options.reveal && [...loaded.values.keys()].some((key) => isSecret(key, secrets))) {
+    throw usageError("the release has secret values: pass --out FILE, or --reveal to print them");
+  } else {
+    await print(
+      terminal.stdout,
+      await writeRelease(loaded.values, loaded.schema, { format, prefix }),
+    );
+  }
+}
+
+function readOnce(
+  context: CliContext,
+  namespace: string,
+  options: ExportOptions,
+): Promise<LoadedRelease & { readonly secrets: readonly string[] }> {
+  const instance = instanceOf(options);
+  return readReleases(context, namespace, options, async (releases, seen) => {
+    checkExists(namespace, seen);
+    const due =
+      seen.current === null || Object.keys(instance).length === 0
+        ? 0
+        : resolveRelease(releases.namespace, seen.current, thisInstance(instance));
+    return {
+      ...seen.policy,
+      ...(await readRelease(context.terminal, releases, seen, due || options.release)),
+    };
+  });
+}
+
+async function watch(
+  context: CliContext,
+  namespace: string,
+  file: ReleaseFile,
+  reload: readonly string[],
+  options: ExportOptions,
+): Promise<void> {
+  const { terminal } = context;
+  const apply = async (loaded: LoadedRelease): Promise<void> => {
+    const restore = await file.write(loaded);
+    if (restore !== null && reload.length > 0) {
+      try {
+        await runReload(terminal, reload, options.reloadTimeout);
+      } catch (error) {
+        await restore();
+        throw error;
+      }
+    }
+    noteWritten(terminal, loaded, options);
+  };
+  const stop = new StopSignal();
+  await followRelease(context, namespace, options, apply, stop.requested).finally(() =>
+    stop.release(),
+  );
+}
+
+async function runReload(
+  terminal: Terminal,
+  command: readonly string[],
+  timeoutMs: number,
+): Promise<void> {
+  const running = new RunningCommand(command, {}, terminal);
+  let isLate = false;
+  const timer = setTimeout(() => {
+    isLate = true;
+    running.stop();
+  }, timeoutMs);
+  const code = await running.exit.finally(() => clearTimeout(timer));
+  if (isLate || code !== 0) {
+    const what = isLate
+      ? `did not finish within ${formatTime(timeoutMs)}`
+      : `exited with code ${code}`;
+    throw new Error(`the reload command ${what}`);
+  }
+}
+
+function noteWritten(
+  { stderr }: Terminal,
+  { release }: LoadedRelease,
+  { out = "" }: FileOptions,
+): void {
+  warn(stderr, `dt: ${printable(out)} has release ${release}\n`);
+}

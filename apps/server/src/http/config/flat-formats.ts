@@ -1,0 +1,113 @@
+import {
+  isScalar,
+  leavesOf,
+  unicodeEscape,
+  unwritable,
+  type Document,
+  type Leaf,
+  type Path,
+} from "./document.ts";
+
+/** A valid prefix for the names of environment variables. */
+export const VARIABLE_PREFIX: RegExp = /^(?:[A-Za-z_]\w{0,63})?$/u;
+
+/** A shell evaluates these variables, or they decide which code runs. */
+const RESERVED =
+  /^(?:PATH|IFS|PS[0-4]|PROMPT_COMMAND|SHELLOPTS|BASH(?:OPTS|PID|_\w+)|S?RANDOM|SECONDS|OPTIND|HISTCMD|MAILCHECK|LD_(?:PRELOAD|AUDIT|LIBRARY_PATH)|DYLD_\w+)$/u;
+
+const PROPERTY_ESCAPES: Readonly<Record<string, string>> = {
+  "\n": "\\n",
+  "\r": "\\r",
+  "\t": "\\t",
+};
+
+/** Returns the environment variables of a document: `db/host` is `DB_HOST`. Throws DT_KV_SETTINGS_INVALID. */
+export function variablesOf(document: Document, prefix: string): [string, string][] {
+  return flatten(document, (path) => variableName(path, prefix)).map(([name, { path, value }]) => {
+    const text = textOf(value);
+    if (text.includes("\0")) {
+      throw unwritable(path, "an environment variable cannot contain a NUL character");
+    }
+    return [name, text];
+  });
+}
+
+function variableName(path: Path, prefix: string): string {
+  const joined = path.join("_");
+  if (!/^\p{ASCII}+$/u.test(joined)) {
+    throw unwritable(path, "an environment variable needs a non-empty ASCII name");
+  }
+  const name = (prefix + joined.toUpperCase().replace(/\W/gu, "_")).replace(/^\d/u, "_$&");
+  if (RESERVED.test(name)) {
+    throw unwritable(path, `the variable ${name} is reserved; rename the key, or set a prefix`);
+  }
+  return name;
+}
+
+/** Writes assignments that a POSIX shell reads without expanding anything. */
+export function writeEnv(document: Document, prefix: string): string {
+  return variablesOf(document, prefix)
+    .map(([name, text]) => `${name}=${shellQuote(text)}\n`)
+    .join("");
+}
+
+/** Dotenv libraries cannot read the usual `'\''`, so a value with an apostrophe gets double quotes. */
+function shellQuote(text: string): string {
+  if (/^[\w@%+:,./-]*$/u.test(text)) {
+    return text;
+  }
+  return text.includes("'") ? `"${text.replace(/["$\\`]/gu, "\\$&")}"` : `'${text}'`;
+}
+
+/** Flattens a document as Spring Boot flattens YAML: `db.hosts[0]`, with an empty string for null and for an empty list. */
+export function propertiesOf(document: Document): [string, string | number | boolean][] {
+  return flatten(document, propertyName).map(([name, { value }]) => {
+    if (typeof value === "boolean" || (typeof value === "number" && Number.isFinite(value))) {
+      return [name, value];
+    }
+    return [name, value === null || !isScalar(value) ? "" : textOf(value)];
+  });
+}
+
+function propertyName(path: Path): string {
+  return path
+    .map((name) => (typeof name === "number" ? `[${name}]` : name))
+    .reduce((head, name) => (name.startsWith("[") ? head + name : `${head}.${name}`));
+}
+
+/** Writes only ASCII, so Java reads the file correctly as Latin-1 and as UTF-8. */
+export function writeProperties(document: Document): string {
+  const escape = (text: string, special: RegExp): string =>
+    text
+      .replace(special, "\\$&")
+      .replace(
+        /[^ -~]/gu,
+        (found) => PROPERTY_ESCAPES[found] ?? found.split("").map(unicodeEscape).join(""),
+      );
+  return propertiesOf(document)
+    .map(([name, value]) => `${escape(name, /[\\ =:#!]/gu)}=${escape(String(value), /^ |\\/gu)}\n`)
+    .join("");
+}
+
+/** Names each leaf except empty maps. Throws if two leaves get the same name. */
+function flatten(document: Document, nameOf: (path: Path) => string): [string, Leaf][] {
+  const named = new Map<string, Leaf>();
+  for (const leaf of leavesOf(document)) {
+    if (isScalar(leaf.value) || Array.isArray(leaf.value)) {
+      const name = nameOf(leaf.path);
+      const other = named.get(name);
+      if (other !== undefined) {
+        throw unwritable(leaf.path, `this key and ${other.path.join("/")} both become ${name}`);
+      }
+      named.set(name, leaf);
+    }
+  }
+  return [...named];
+}
+
+function textOf(value: Document): string {
+  if (Buffer.isBuffer(value)) {
+    return value.toString("base64");
+  }
+  return isScalar(value) ? String(value) : "[]";
+}

@@ -1,0 +1,112 @@
+import { createHash } from "node:crypto";
+import { ignore } from "@dt/codec/internal";
+import { KvError, Releases, type DueRelease, type KvClient } from "@dt/kv";
+import { memoryBudget } from "@dt/rpc";
+import { HttpError } from "../http-error.ts";
+import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
+
+const MAX_BYTES = 16 << 20;
+/** The estimated size of an entry without its key and body. */
+const ENTRY_BYTES = 4096;
+
+/** A release in one format. The ETag starts with the release number, and is equal on all nodes. */
+export interface WrittenRelease {
+  readonly body: Buffer;
+  readonly etag: string;
+}
+
+/** An error means that the format cannot represent the release. */
+type Entry = WrittenRelease | HttpError;
+
+/** Formats a release once for all its instances. The entries count against the memory budget. */
+export class ReleaseCache {
+  /** The least recently used entry is first. */
+  readonly #entries = new Map<string, Entry>();
+  readonly #loading = new Map<string, Promise<Entry>>();
+  /** Releases are loaded one at a time, which bounds the memory for decoding them. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #bytes = 0;
+  #maxBytes = MAX_BYTES;
+
+  async get(
+    tree: KvClient,
+    namespace: string,
+    due: DueRelease,
+    style: ReleaseStyle,
+  ): Promise<Entry> {
+    const key = JSON.stringify([namespace, due, style]);
+    const entry = this.#entries.get(key);
+    if (entry !== undefined) {
+      this.#entries.delete(key);
+      this.#entries.set(key, entry);
+      return entry;
+    }
+    let loading = this.#loading.get(key);
+    if (loading === undefined) {
+      loading = this.#queue
+        .then(async () => this.#add(key, await load(new Releases(tree, namespace), due, style)))
+        .finally(() => this.#loading.delete(key));
+      this.#loading.set(key, loading);
+      // The callers get the error.
+      this.#queue = loading.then(ignore, ignore);
+    }
+    return loading;
+  }
+
+  /** Called by the budget while it is exhausted. */
+  onPressure(): void {
+    this.#shrink(0);
+  }
+
+  close(): void {
+    this.#maxBytes = 0;
+    this.#shrink(0);
+  }
+
+  #add(key: string, entry: Entry): Entry {
+    const bytes = sizeOf(key, entry);
+    if (memoryBudget.tryReserve("responses", bytes)) {
+      memoryBudget.addHolder(this);
+      this.#entries.set(key, entry);
+      this.#bytes += bytes;
+      this.#shrink(this.#maxBytes);
+    }
+    return entry;
+  }
+
+  #shrink(maxBytes: number): void {
+    for (const [key, entry] of this.#entries) {
+      if (this.#bytes <= maxBytes) {
+        return;
+      }
+      this.#entries.delete(key);
+      this.#bytes -= sizeOf(key, entry);
+      memoryBudget.release("responses", sizeOf(key, entry));
+    }
+    memoryBudget.removeHolder(this);
+  }
+}
+
+function sizeOf(key: string, entry: Entry): number {
+  return (
+    ENTRY_BYTES + key.length + (entry instanceof HttpError ? entry.message : entry.body).length
+  );
+}
+
+async function load(releases: Releases, due: DueRelease, style: ReleaseStyle): Promise<Entry> {
+  // These reads need no quorum, so an outage does not block the queue.
+  const anywhere = { stale: true, minRevision: Math.max(due.revision, due.policyRevision) };
+  const { schema } = await releases.policy(anywhere);
+  const { values, release } = await releases.release(due.release, anywhere);
+  try {
+    const body = Buffer.from(await writeRelease(values, schema, style));
+    const hash = createHash("sha256").update(body).digest("hex");
+    return { body, etag: `"${release}-${hash.slice(0, 16)}"` };
+  } catch (error) {
+    if (error instanceof KvError && "problems" in error.fault) {
+      const what = `release ${release} of ${releases.namespace} cannot be written as ${style.format}`;
+      return new HttpError("DT_HTTP_FORMAT", `${what}: ${error.fault.problems.join("; ")}`);
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,64 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { toDocument, type StoredValues } from "@dt/kv";
+import { unwritable, type Document } from "./document.ts";
+import { propertiesOf, variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
+import { writeJson, writeToml, writeYaml } from "./nested-formats.ts";
+
+export const RELEASE_FORMATS = ["json", "yaml", "toml", "env", "properties"] as const;
+export type ReleaseFormat = (typeof RELEASE_FORMATS)[number];
+
+export interface ReleaseStyle {
+  /** `spring` is a JSON object of properties. */
+  readonly format: ReleaseFormat | "spring";
+  /** Starts the name of each environment variable. */
+  readonly prefix: string;
+}
+
+/** Indentation grows with the square of the depth. */
+const MAX_DEPTH = 32;
+
+/**
+ * Writes a release for the HTTP API and for `dt config`. In formats with types, the JSON Schema decides between
+ * a string and a number. Rejects with DT_KV_SETTINGS_INVALID if the format cannot represent the release.
+ */
+export async function writeRelease(
+  values: StoredValues,
+  schema: object | null,
+  { format, prefix }: ReleaseStyle,
+): Promise<string> {
+  switch (format) {
+    case "json":
+      return writeJson(await documentOf(values, schema));
+    case "yaml":
+      return writeYaml(await documentOf(values, schema));
+    case "toml":
+      return writeToml(await documentOf(values, schema));
+    case "env":
+      return writeEnv(await documentOf(values, null), prefix);
+    case "properties":
+      return writeProperties(await documentOf(values, null));
+    case "spring":
+      return JSON.stringify(Object.fromEntries(propertiesOf(await documentOf(values, schema))));
+  }
+}
+
+/** Returns the variables of the `env` format. Rejects like `writeRelease`. */
+export async function releaseVariables(
+  values: StoredValues,
+  prefix: string,
+): Promise<[string, string][]> {
+  return variablesOf(await documentOf(values, null), prefix);
+}
+
+/** Decoding, converting and writing a release each get their own turn of the event loop. */
+async function documentOf(values: StoredValues, schema: object | null): Promise<Document> {
+  await nextTurn();
+  for (const key of values.keys()) {
+    if (key.length > 2 * MAX_DEPTH && key.split("/").length > MAX_DEPTH) {
+      throw unwritable([key], `the key has more than ${MAX_DEPTH} levels`);
+    }
+  }
+  const document = await toDocument(values, schema);
+  await nextTurn();
+  return document as Document;
+}
