@@ -9,7 +9,7 @@ info:
     A key is a path of names separated by slashes. It follows the operation in the URL, as in `/v1/kv/app/db/host`. A slash
     between names can also be written as `%2F`.
 
-    Successful responses, except watches, identify the serving member in the headers `Dt-Cluster-Id` (percent-encoded),
+    Successful responses, except watches and releases, identify the serving member in the headers `Dt-Cluster-Id` (percent-encoded),
     `Dt-Member-Id`, `Dt-Store-Revision` (the member's latest revision) and `Dt-Raft-Term`.
   license:
     name: Apache-2.0
@@ -362,6 +362,88 @@ paths:
                     required: [oldestRevision]
                     properties:
                       oldestRevision: { type: integer }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/config/{namespace}:
+    get:
+      operationId: getRelease
+      summary: Read the release that an instance should run.
+      parameters:
+        - name: namespace
+          in: path
+          required: true
+          description: The namespace, which may contain slashes.
+          schema: { type: string }
+        - name: format
+          in: query
+          description: The format of the response.
+          schema: { type: string, enum: [json, yaml, toml, env, properties], default: json }
+        - name: prefix
+          in: query
+          description: With `env`, the start of each variable name.
+          schema: { type: string }
+        - name: id
+          in: query
+          description: The id of the instance. With it, the instance appears in `dt config who`.
+          schema: { type: string }
+        - name: address
+          in: query
+          description: The addresses of the instance. The default is the connection's.
+          schema: { type: array, items: { type: string } }
+        - name: label
+          in: query
+          description: The labels of the instance, each as `NAME=VALUE`.
+          schema: { type: array, items: { type: string } }
+        - name: waitMs
+          in: query
+          description: How long to wait while `If-None-Match` is current.
+          schema: { type: integer, minimum: 0, maximum: 600000, default: 0 }
+        - name: problem
+          in: query
+          description: Why the instance rejects the release in `If-None-Match`.
+          schema: { type: string }
+        - name: If-None-Match
+          in: header
+          description: The `ETag` of the last response.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The values of the release.
+          headers:
+            ETag: { schema: { type: string } }
+            Dt-Release: { schema: { type: integer } }
+          content:
+            application/json: {}
+            application/yaml: {}
+            application/toml: {}
+            text/plain: {}
+        "304":
+          description: The release is unchanged.
+        default: { $ref: "#/components/responses/Error" }
+  /v1/spring/{application}/{profiles}:
+    get:
+      operationId: getSpringEnvironment
+      summary: Read releases as a Spring Cloud Config environment.
+      description: A third path segment is Spring's label, which names a parent directory of the namespaces.
+      parameters:
+        - name: application
+          in: path
+          required: true
+          description: Namespaces, separated by commas.
+          schema: { type: string }
+        - name: profiles
+          in: path
+          required: true
+          description: Profiles, separated by commas.
+          schema: { type: string }
+        - name: Dt-Instance
+          in: header
+          description: The `id`, `address` and `label` of the instance, as a query string.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The property sources, with the highest precedence first.
+          content:
+            application/json: {}
         default: { $ref: "#/components/responses/Error" }
 components:
   parameters:

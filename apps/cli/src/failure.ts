@@ -124,7 +124,9 @@ function exitOfCall(error: unknown, code: string, isRead: boolean): CliExit {
   if (code === "DT_KV_RELEASE_CONFLICT") {
     return CliExit.compareFailed;
   }
-  return UNAVAILABLE.has(code) ? CliExit.unavailable : CliExit.failed;
+  return UNAVAILABLE.has(code) || code === "DT_KV_SETTINGS_LOCAL"
+    ? CliExit.unavailable
+    : CliExit.failed;
 }
 
 function exitOfCli(fault: CliFault): CliExit {

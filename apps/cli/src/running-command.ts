@@ -77,6 +77,11 @@ export class RunningCommand {
     }
   }
 
+  /** Sends a signal to the command's first process only. */
+  signal(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+
   /** Sends SIGTERM, and SIGKILL after `graceMs`. Await `exit` for the result. */
   stop(graceMs: number = GRACE_MS): void {
     if (!this.#isTerminated) {

@@ -46,8 +46,9 @@ describe("the command line reference", () => {
     expect(listed.toSorted()).toEqual([...new Set(commands)].toSorted());
   });
 
-  it("names the only kv or config command without JSON output", async () => {
-    const text = "all `dt kv` and `dt config` commands except `dt kv lock`";
+  it("names the only kv and config commands without JSON output", async () => {
+    const text =
+      "all `dt kv` and `dt config` commands except `dt kv lock`, `dt config export` and `dt config exec`";
     expect(PAGE).toContain(text);
     const groups = (await program()).commands.filter((each) =>
       ["kv", "config"].includes(each.name()),
@@ -58,8 +59,8 @@ describe("the command line reference", () => {
         const output = options.find(({ long }) => long === "--output");
         return output?.short !== "-o" || output.argChoices?.includes("json") !== true;
       });
-    // `dt kv lock` passes its command's output through.
-    expect(others.map((command) => command.name())).toEqual(["lock"]);
+    // `lock` and `exec` pass their command's output through, and `export` has `--format`.
+    expect(others.map((command) => command.name())).toEqual(["lock", "export", "exec"]);
   });
 
   it("has a README whose examples parse", async () => {

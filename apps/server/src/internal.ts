@@ -4,3 +4,10 @@ export { serverEnvironment } from "./process/node-flags.ts";
 export type { StoreInfo } from "./gen/stores.ts";
 export { asStore } from "./stores/flat-store.ts";
 export { describeUnknownStore, findStore, type Store, type StoreWatch } from "./stores/store.ts";
+export { VARIABLE_PREFIX } from "./http/config/flat-formats.ts";
+export {
+  RELEASE_FORMATS,
+  releaseVariables,
+  writeRelease,
+  type ReleaseFormat,
+} from "./http/config/release-formats.ts";

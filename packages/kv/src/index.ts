@@ -32,6 +32,12 @@ export { toDocument } from "./releases/json-schema.ts";
 export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
 export { resolveRelease } from "./releases/canary-rule.ts";
 export type { Assignment, CanaryRule, CanaryTarget, Instance } from "./releases/canary-rule.ts";
+/** @internal */
+export { thisInstance } from "./releases/canary-rule.ts";
+/** @internal */
+export { PollingInstance, type DueRelease } from "./releases/polling-instance.ts";
+/** @internal */
+export type { SettingsContent } from "./settings/settings.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { Releases } from "./releases/releases.ts";
 export type {

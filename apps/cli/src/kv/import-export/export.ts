@@ -60,7 +60,9 @@ export async function exportTree(
     await print(terminal.stdout, text);
     return;
   }
-  const file = await save(resolve(terminal.cwd, directory), `tree.${format}`, text);
+  // Releases may contain secrets.
+  const mode = /^(?:$|config(?:$|\/))/u.test(prefix) ? 0o600 : 0o666;
+  const file = await save(resolve(terminal.cwd, directory), `tree.${format}`, text, mode);
   const leaves = countLeaves(tree);
   const result = isJson ? formatJson({ file, leaves }) : `${leaves} leaves written to ${file}\n`;
   await print(terminal.stdout, result);
@@ -135,7 +137,7 @@ async function listAll(
 }
 
 /** Writes the file atomically, and keeps the permissions of the file that it replaces. */
-async function save(directory: string, name: string, text: string): Promise<string> {
+async function save(directory: string, name: string, text: string, mode: number): Promise<string> {
   const file = join(directory, name);
   const temporary = `${file}.tmp`;
   try {
@@ -145,7 +147,7 @@ async function save(directory: string, name: string, text: string): Promise<stri
       await writeFile(temporary, "");
       await chmod(temporary, before.mode);
     }
-    await writeFile(temporary, text);
+    await writeFile(temporary, text, { mode });
     await rename(temporary, file);
   } catch (error) {
     throw fileError(file, error);

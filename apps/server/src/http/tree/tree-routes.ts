@@ -100,6 +100,10 @@ export class TreeRoutes {
     this.#logger = logger;
   }
 
+  get watches(): OpenWatches {
+    return this.#watches;
+  }
+
   get routes(): [string, Route][] {
     return [
       [
