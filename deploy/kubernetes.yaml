@@ -67,6 +67,13 @@ spec:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          # DoNotSchedule enforces the spread, but requires every host to have a zone label.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: dt }
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -82,6 +89,13 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            # Empty before Kubernetes 1.35, which copies this label from the host.
+            - name: DT_ZONE
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+            - name: DT_MACHINE
+              valueFrom:
+                fieldRef: { fieldPath: spec.nodeName }
           ports:
             - { name: dt, containerPort: 7001 }
             - { name: http, containerPort: 9101 }

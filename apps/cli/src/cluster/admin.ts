@@ -5,7 +5,8 @@ import {
   type ClusterStatus,
   type Risk,
 } from "@dt/server";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
+import { positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
@@ -24,6 +25,22 @@ export interface ConfirmOptions extends AdminCommandOptions {
 /** A command of `dt cluster` that prints a table or JSON. */
 export function adminCommand(cluster: Command, name: string): Command {
   return withConnectOptions(cluster.command(name)).addOption(outputOption());
+}
+
+export interface GroupChoice {
+  readonly group?: readonly number[];
+  readonly topic?: string;
+}
+
+/** Adds the options of `GroupChoice`. */
+export function withGroupChoice(command: Command): Command {
+  return command
+    .addOption(
+      new Option("--group <ids>", "group ids, separated by commas")
+        .argParser((text) => text.split(",").map((id) => positiveInteger(id.trim())))
+        .conflicts("topic"),
+    )
+    .option("--topic <name>", "all partitions of this topic");
 }
 
 /** Runs `use` with a `ClusterAdmin`, and prints its steps to stderr. */

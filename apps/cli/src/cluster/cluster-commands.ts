@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { registerTopCommand } from "../top/top-command.ts";
 import { registerGroupCommands } from "./groups-command.ts";
+import { registerLeaderZonesCommand } from "./leader-zones-command.ts";
 import { registerMemberCommands } from "./members-command.ts";
 import { registerNodeCommands } from "./nodes-command.ts";
 import { registerWitnessCommands } from "./witness-commands.ts";
@@ -19,6 +20,7 @@ export function registerClusterCommands(program: Command, context: CliContext): 
   registerMemberCommands(cluster, context);
   registerGroupCommands(cluster, context);
   registerReplicasCommand(cluster, context);
+  registerLeaderZonesCommand(cluster, context);
   registerWitnessCommands(cluster, context);
   registerTopCommand(program, context);
 }

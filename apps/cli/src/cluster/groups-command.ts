@@ -1,3 +1,4 @@
+import { failureDomains } from "@dt/cluster";
 import {
   ServerError,
   type ClusterAdmin,
@@ -20,6 +21,7 @@ import {
 import { parseNodeId, positiveInteger } from "../arguments.ts";
 import { usageError } from "../cli-error.ts";
 import { requireConfirmation } from "../prompt.ts";
+import { describeDomains, warnOfPlacement } from "./zone-report.ts";
 
 interface AddOptions extends AdminCommandOptions {
   readonly kind: string;
@@ -67,8 +69,18 @@ function parseNodeIds(text: string): readonly number[] {
 }
 
 async function showGroups(context: CliContext, options: AdminCommandOptions): Promise<void> {
-  const { groups } = await lookAnyway(context, options);
-  await printRows(context, options, groups);
+  const clusterStatus = await lookAnyway(context, options);
+  const domains = failureDomains(clusterStatus).map(({ kind, name, stopped }) => ({
+    domain: { kind, name },
+    stopped: new Set(stopped),
+  }));
+  const groups = clusterStatus.groups.map((row) => {
+    const dependsOn = domains
+      .filter(({ stopped }) => stopped.has(row.groupId))
+      .map(({ domain }) => domain);
+    return domains.length === 0 ? row : { ...row, dependsOn };
+  });
+  await printRows(context, options, groups, describeDomains(clusterStatus));
   if (groups.some(({ problems, outlook }) => problems.length > 0 || isUnavailable(outlook))) {
     context.exitCode ||= CliExit.failed;
   }
@@ -88,7 +100,9 @@ async function addGroup(context: CliContext, options: AddOptions): Promise<void>
       there ?? (await admin.groups.add({ groupId: id, kind, members, hasWitness }));
     const rowIn = ({ groups }: { readonly groups: readonly GroupRow[] }) =>
       groups.find((each) => each.groupId === groupId) ?? null;
-    return rowIn(await admin.until((clusterStatus) => isServing(rowIn(clusterStatus))));
+    const clusterStatus = await admin.until((now) => isServing(rowIn(now)));
+    warnOfPlacement(context, clusterStatus, [groupId]);
+    return rowIn(clusterStatus);
   });
   if (row !== null) {
     await printRows(context, options, [row]);
@@ -188,14 +202,16 @@ export async function printRows(
   { terminal }: CliContext,
   { output }: AdminCommandOptions,
   rows: readonly GroupRow[],
+  footer: string = "",
 ): Promise<void> {
   if (output === "json") {
     await print(terminal.stdout, formatJson(rows));
     return;
   }
+  const hasZones = rows.some(({ leaderZones }) => leaderZones !== undefined);
   const table = formatTable(
-    HEAD,
-    rows.map(({ groupId, kind, state, members, leaderId, outlook, nodes }) => [
+    hasZones ? [...HEAD, "leader zones"] : HEAD,
+    rows.map(({ groupId, kind, state, members, leaderId, outlook, nodes, leaderZones }) => [
       groupId,
       kind || "?",
       state,
@@ -205,9 +221,10 @@ export async function printRows(
       outlook.lag,
       outlook.spare < 0 ? "unavailable" : outlook.spare,
       describeNodes(nodes),
+      ...(hasZones ? [leaderZones?.join(",") ?? "-"] : []),
     ]),
   );
-  await print(terminal.stdout, table + rows.map(describeProblems).join(""));
+  await print(terminal.stdout, table + rows.map(describeProblems).join("") + footer);
 }
 
 /** `running 1,2  failed 3` */

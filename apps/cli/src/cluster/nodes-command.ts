@@ -11,6 +11,7 @@ import {
 } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
+import { usageError } from "../cli-error.ts";
 import { describeFailure, nameCall } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
@@ -25,9 +26,11 @@ import {
 import { withClient } from "../client/connect.ts";
 import { parseMember, parseNodeId, positiveInteger } from "../arguments.ts";
 import { adviceOnLate } from "./members-command.ts";
+import { describeDomains, warnOfPlacement } from "./zone-report.ts";
 
 interface DrainOptions extends ConfirmOptions {
   readonly end: boolean;
+  readonly zone?: string;
 }
 
 interface BalanceOptions extends AdminCommandOptions {
@@ -53,9 +56,10 @@ export function registerNodeCommands(cluster: Command, context: CliContext): voi
     );
   adminCommand(cluster, "drain")
     .argument("[id]", "node id; default: the first node in --endpoints", parseNodeId)
+    .option("--zone <name>", "drain all nodes of this zone")
     .option("--end", "end the drain, so that the node can lead again", false)
     .option("--yes", "skip the confirmation", false)
-    .description("transfer all leaderships away from a node until it restarts")
+    .description("transfer all leaderships away from a node or zone until it restarts")
     .action((nodeId: number | undefined, options: DrainOptions) =>
       drainNode(context, nodeId ?? null, options),
     );
@@ -98,18 +102,33 @@ async function drainNode(
   given: number | null,
   options: DrainOptions,
 ): Promise<void> {
+  const { zone, end } = options;
+  if (zone !== undefined && given !== null) {
+    throw usageError("pass either a node id or --zone");
+  }
   const clusterStatus = await withClient(
     context,
     options,
     async (raft, { addresses }, time) => {
+      const admin = new ClusterAdmin(raft, { timeoutMs: options.timeout });
+      const confirm = async (
+        what: string,
+        isDrained: (node: NodeRow) => boolean,
+      ): Promise<void> => {
+        if (!end) {
+          const now = await admin.look();
+          const ids = now.nodes.filter(isDrained).map(({ nodeId }) => nodeId);
+          await warn(context, `while ${what} is stopped`, riskOfAbsence(now, ids), options.yes);
+        }
+      };
+      if (zone !== undefined) {
+        await confirm(`zone ${zone}`, (node) => node.zone === zone);
+        return admin.drainZone(zone, end);
+      }
       const [first] = addresses as [HostPort, ...HostPort[]];
       const nodeId = given ?? (await raft.status(first, time.leftMs())).nodeId;
-      const admin = new ClusterAdmin(raft, { timeoutMs: options.timeout });
-      if (!options.end) {
-        const risk = riskOfAbsence(await admin.look(), nodeId);
-        await warn(context, `while node ${nodeId} is stopped`, risk, options.yes);
-      }
-      return admin.drain(nodeId, options.end);
+      await confirm(`node ${nodeId}`, (node) => node.nodeId === nodeId);
+      return admin.drain(nodeId, end);
     },
     { failsOnRejection: true },
   );
@@ -118,9 +137,13 @@ async function drainNode(
 
 async function balance(context: CliContext, options: BalanceOptions): Promise<void> {
   const { dryRun: isTrial, leaders: leadersOnly, output } = options;
-  const moves = await withAdmin(context, options, isTrial, (admin) =>
-    admin.balance({ isTrial, leadersOnly }),
-  );
+  const moves = await withAdmin(context, options, isTrial, async (admin) => {
+    const made = await admin.balance({ isTrial, leadersOnly });
+    if (!isTrial || made.length === 0) {
+      warnOfPlacement(context, await admin.look());
+    }
+    return made;
+  });
   const rows = moves.map(({ groupId, members, leaderId }) => [
     groupId,
     members.join(","),
@@ -150,8 +173,12 @@ const HEAD = ["node", "address", "role", "state", "groups", "leads"];
 async function printNodes(
   { terminal }: CliContext,
   { output }: AdminCommandOptions,
-  { nodes }: ClusterStatus,
+  clusterStatus: ClusterStatus,
 ): Promise<void> {
+  const { nodes } = clusterStatus;
+  const labels = (["zone", "machine"] as const).filter((label) =>
+    nodes.some((node) => label in node),
+  );
   const rows = nodes.map((node) => [
     node.nodeId,
     formatAddress(node),
@@ -159,8 +186,14 @@ async function printNodes(
     stateOf(node),
     node.groups,
     node.leads,
+    ...labels.map((label) => node[label] ?? "-"),
   ]);
-  await print(terminal.stdout, output === "json" ? formatJson(nodes) : formatTable(HEAD, rows));
+  await print(
+    terminal.stdout,
+    output === "json"
+      ? formatJson(nodes)
+      : formatTable([...HEAD, ...labels], rows) + describeDomains(clusterStatus),
+  );
 }
 
 function stateOf({ reason, isDrained }: NodeRow): string {

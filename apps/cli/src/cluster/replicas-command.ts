@@ -1,26 +1,25 @@
 import { ClusterAdmin, TopicAdmin } from "@dt/server";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { adminCommand, adminOptions, warn, type ConfirmOptions } from "./admin.ts";
+import {
+  adminCommand,
+  adminOptions,
+  warn,
+  withGroupChoice,
+  type ConfirmOptions,
+  type GroupChoice,
+} from "./admin.ts";
 import { withClient } from "../client/connect.ts";
 import { printRows } from "./groups-command.ts";
 import { usageError } from "../cli-error.ts";
 import { positiveInteger } from "../arguments.ts";
+import { warnOfPlacement } from "./zone-report.ts";
 
-interface ReplicasOptions extends ConfirmOptions {
-  readonly group?: readonly number[];
-  readonly topic?: string;
-}
+type ReplicasOptions = ConfirmOptions & GroupChoice;
 
 export function registerReplicasCommand(cluster: Command, context: CliContext): void {
-  adminCommand(cluster, "set-replicas")
+  withGroupChoice(adminCommand(cluster, "set-replicas"))
     .argument("<count>", "the desired number of replicas", positiveInteger)
-    .addOption(
-      new Option("--group <ids>", "group ids, separated by commas")
-        .argParser((text) => text.split(",").map((id) => positiveInteger(id.trim())))
-        .conflicts("topic"),
-    )
-    .option("--topic <name>", "all partitions of this topic")
     .option("--yes", "skip the confirmation", false)
     .description("change the replica count of groups or of a topic; rerun to resume")
     .action((count: number, options: ReplicasOptions) => setReplicas(context, count, options));
@@ -51,6 +50,7 @@ async function setReplicas(
       await (topic === undefined
         ? admin.setReplicas(ids, count)
         : topics.alter(topic, { replicas: count }));
+      warnOfPlacement(context, await admin.look(), ids);
       return readRows();
     },
     { failsOnRejection: true },

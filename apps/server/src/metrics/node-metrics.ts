@@ -1,3 +1,4 @@
+import type { FailureDomain } from "@dt/cluster";
 import { DiskSpace, type UnderReplicatedGroup, type ReplicaCheck } from "@dt/cluster/internal";
 import type { RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
@@ -77,6 +78,7 @@ export interface MetricSources {
   readonly validities: () => readonly CertificateValidity[];
   readonly check: Pick<ReplicaCheck, "differences">;
   readonly underReplicated: () => readonly UnderReplicatedGroup[];
+  readonly failureDomains: () => readonly FailureDomain[];
 }
 
 /**
@@ -102,6 +104,14 @@ export class NodeMetrics {
     return [
       ...raftMetrics({ groups, transport: raft.transport, check }, meter),
       ...replicaMetrics(underReplicated()),
+      gauge(
+        "dt_cluster_groups_at_risk",
+        "Groups whose placement does not survive the loss of a zone or machine.",
+        sources.failureDomains().map(({ kind, name, stopped }) => ({
+          labels: { domain: kind, name },
+          value: stopped.length,
+        })),
+      ),
       ...this.#queue.collect(groups),
       ...log,
       ...rpc,

@@ -26,6 +26,18 @@ export function notAMember(nodeId: number): RaftError {
   return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
 }
 
+/** Throws DT_RAFT_MEMBERS_INVALID if the zone has no node, which usually means a misspelled name. */
+export function nodesInZone({ nodes }: ClusterStatus, zone: string): NodeRow[] {
+  const found = nodes.filter((node) => node.zone !== undefined && node.zone === zone);
+  if (found.length === 0) {
+    const known = [...new Set(nodes.flatMap((node) => node.zone ?? []))].join(", ");
+    const hint = known === "" ? "set node.zone on the nodes" : `the zones are ${known}`;
+    const problems = [`no node is in zone ${JSON.stringify(zone)}: ${hint}`];
+    throw new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
+  }
+  return found;
+}
+
 export function idsOfPresent({ nodes }: ClusterStatus): number[] {
   const away = nodes.filter(({ reason, isDrained }) => reason !== "" || isDrained);
   if (away.length > 0) {

@@ -10,11 +10,13 @@ import { toPlaced } from "../placement/placed-groups.ts";
 import { placeEvenly, type Placement, type PlacementStrategy } from "../placement/placement.ts";
 import { planReplicas, planWidening, type Resize } from "../placement/resize-plan.ts";
 import { retryUntil } from "../retry-until.ts";
+import { labelsByNode } from "../zones/labels.ts";
 import {
   assertReplaced,
   idsOfPresent,
   isReachable,
   isKnown,
+  nodesInZone,
   notAMember,
   pending,
 } from "./admin-errors.ts";
@@ -178,21 +180,28 @@ export class ClusterAdmin {
     return this.look();
   }
 
-  /** Chooses the least loaded nodes for a new group. */
+  /** Chooses the nodes for a new group: by default the least loaded ones in different zones. */
   async choose(size: number): Promise<readonly number[]> {
     const { nodes, groups } = await this.look();
     const reachable = nodes.filter(isReachable);
     // A node that is down does not reduce the size of a group. Adding the group reports that node.
     const ids = (reachable.length < size ? nodes : reachable).map(({ nodeId }) => nodeId);
-    const wanted = { groupId: 0, members: [], leaderId: 0, size };
+    const wanted = {
+      groupId: 0,
+      members: [],
+      leaderId: 0,
+      size,
+      leaderZones: groups[0]?.leaderZones,
+    };
     // Existing groups are not rebalanced.
     const others = toPlaced(groups).map((group) => ({ ...group, isFixed: true }));
-    return this.#placing([wanted, ...others], ids, new Map())?.members ?? [];
+    return this.#placing([wanted, ...others], ids, new Map(), labelsByNode(nodes))?.members ?? [];
   }
 
   /**
    * Removes a node from the cluster and from all groups. `successor`, a new or an existing node, replaces it in
-   * each group. If `successor` is null, the remaining nodes take over its replicas. `timeoutMs` limits the time
+   * each group, unless that would put replicas in one zone or on one machine needlessly.
+   * If `successor` is null, the remaining nodes take over its replicas. `timeoutMs` limits the time
    * without progress. Rejects with DT_RAFT_MEMBERS_INVALID or DT_SERVER_GROUP_PENDING.
    */
   async replaceNode(nodeId: number, successor: Member | null): Promise<void> {
@@ -285,7 +294,7 @@ export class ClusterAdmin {
     for (;;) {
       const ids = idsOfPresent(clusterStatus);
       const groups = placed.map((group) => (leadersOnly ? { ...group, isFixed: true } : group));
-      const next = this.#placing(groups, ids, new Map());
+      const next = this.#placing(groups, ids, new Map(), labelsByNode(clusterStatus.nodes));
       const text = JSON.stringify(next);
       // A move that did not last is not repeated.
       if (next === null || done.has(text)) {
@@ -313,12 +322,54 @@ export class ClusterAdmin {
     if (node === undefined) {
       throw notAMember(nodeId);
     }
-    const service = await nodeService(this.#raft, node, this.#timeoutMs);
-    await service.drain({ ends });
+    return this.#drain([node], ends);
+  }
+
+  /** Like `drain`, for the reachable nodes of a zone. Rejects with DT_RAFT_MEMBERS_INVALID for a zone without nodes. */
+  async drainZone(zone: string, ends: boolean = false): Promise<ClusterStatus> {
+    return this.#drain(nodesInZone(await this.look(), zone).filter(isReachable), ends);
+  }
+
+  async #drain(nodes: readonly NodeRow[], ends: boolean): Promise<ClusterStatus> {
+    await Promise.all(
+      nodes.map(async (node) => {
+        const service = await nodeService(this.#raft, node, this.#timeoutMs);
+        await service.drain({ ends });
+      }),
+    );
+    const isDrained = (id: number): boolean => nodes.some(({ nodeId }) => nodeId === id);
     return this.until(
       ({ groups }) =>
-        ends || !groups.some(({ leaderId, voters }) => leaderId === nodeId && voters.length > 1),
+        ends ||
+        !groups.some(({ leaderId, voters }) => isDrained(leaderId) && !voters.every(isDrained)),
     );
+  }
+
+  /**
+   * Sets the preferred leader zones, best first, of some groups or else of the cluster. An empty list removes the setting.
+   * Leadership then moves automatically, and replicas move at the next `balance`. Rejects before any change with
+   * DT_RAFT_MEMBERS_INVALID for a zone without nodes, DT_SERVER_GROUP_UNKNOWN or DT_SERVER_GROUP_INVALID.
+   */
+  async setLeaderZones(
+    zones: readonly string[],
+    groupIds?: readonly number[],
+  ): Promise<ClusterStatus> {
+    const clusterStatus = await this.look();
+    zones.forEach((zone) => nodesInZone(clusterStatus, zone));
+    const rows = rowsById(clusterStatus);
+    for (const groupId of groupIds ?? []) {
+      if (rows.get(groupId)?.state !== "wanted") {
+        throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
+      }
+      if (groupId === CONFIG_GROUP_ID) {
+        const problems = ["the config group uses the leader zones of the cluster"];
+        throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems });
+      }
+    }
+    await (groupIds === undefined
+      ? this.groups.storeLeaderZones(zones)
+      : Promise.all(groupIds.map((id) => this.groups.change(id, { leaderZones: zones }))));
+    return this.look();
   }
 
   /**

@@ -2,6 +2,8 @@ import type { Member, RaftClient } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import type { GroupAdmin } from "../metadata/group-admin.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
+import { Spread } from "../placement/spread.ts";
+import { labelsByNode } from "../zones/labels.ts";
 import { pending } from "./admin-errors.ts";
 import { hasVoters, type ClusterStatus, type GroupRow, type NodeRow } from "./cluster-status.ts";
 import { askNodes, nodeService } from "./node-reports.ts";
@@ -119,13 +121,14 @@ export async function takeOver(
   return admin.until((now) => hasVoters(rowIn(now), members));
 }
 
-/** The eligible replacement with the fewest groups, or null. */
+/** The eligible replacement with the best spread and then the fewest groups, or null. */
 function nextReplica({ nodes }: ClusterStatus, { survivor, givenUp }: TakeOverPlan): number | null {
   const free = nodes.filter(
     ({ nodeId, reason }) =>
       reason === "" && nodeId !== survivor.nodeId && !givenUp.includes(nodeId),
   );
-  return free.toSorted((a, b) => a.groups - b.groups)[0]?.nodeId ?? null;
+  const ids = free.toSorted((a, b) => a.groups - b.groups).map(({ nodeId }) => nodeId);
+  return new Spread(labelsByNode(nodes)).choose(1, ids, [survivor.nodeId])[0] ?? null;
 }
 
 function rejection(groupId: number, problem: string): ServerError {

@@ -6,7 +6,14 @@ import { ServerError } from "../errors.ts";
 import { retryUntil } from "../retry-until.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
-import { decodeTopology, TOPOLOGY, type Topology } from "../zones/labels.ts";
+import {
+  decodeTopology,
+  labelsByNode,
+  LEADER_ZONES_KEY,
+  TOPOLOGY,
+  type LabelsByNode,
+  type Topology,
+} from "../zones/labels.ts";
 import {
   checkGroupEntry,
   decodeGroupEntry,
@@ -42,6 +49,8 @@ export interface NewGroup {
   readonly topic?: string | undefined;
   /** Use two members and a witness instead of three members. Default: false. */
   readonly hasWitness?: boolean | undefined;
+  /** The preferred leader zones, best first. Default: those of the cluster. */
+  readonly leaderZones?: readonly string[] | undefined;
 }
 
 /** The properties of a group that can be changed while it runs. */
@@ -55,6 +64,8 @@ export interface GroupChange {
   readonly replicas?: number;
   /** Replaces all options of the entry. Omitted options fall back to those of the kind and the node. */
   readonly options?: GroupOptions;
+  /** The preferred leader zones, best first. An empty list selects those of the cluster. */
+  readonly leaderZones?: readonly string[];
 }
 
 /** Options of `GroupAdmin` and `ClusterAdmin`. */
@@ -128,6 +139,13 @@ export class GroupAdmin {
   /** Returns the stored labels and the cluster's leader zones. See `list` for `stale`. @internal */
   async topology({ stale = false }: Pick<ReadOptions, "stale"> = {}): Promise<Topology> {
     return decodeTopology(await this.#valuesIn(TOPOLOGY, stale));
+  }
+
+  /** See `ClusterAdmin.setLeaderZones`. @internal */
+  async storeLeaderZones(zones: readonly string[]): Promise<void> {
+    await whenSupported(this.#timeoutMs, () =>
+      this.#tree.put(LEADER_ZONES_KEY, JSON.stringify(zones)),
+    );
   }
 
   async #valuesIn(parent: string, stale: ReadOptions["stale"] = false): Promise<StoredValue[]> {
@@ -257,7 +275,7 @@ export class GroupAdmin {
   async addPlanned(
     plan: (
       listed: readonly ListedGroup[],
-      reachable: readonly number[],
+      reachable: LabelsByNode,
       voters: readonly number[],
     ) => readonly NewGroup[],
   ): Promise<ListedGroup[]> {
@@ -274,7 +292,9 @@ export class GroupAdmin {
       Math.min(timeoutMs, RESPONSE_MS),
       firstId,
     );
-    const reachable = responses.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId));
+    const reachable = labelsByNode(
+      responses.flatMap(({ nodeId, report }) => (report === null ? [] : { ...report, nodeId })),
+    );
     const groups = plan(listed, reachable, voters);
     // A group that another caller has added since the list is no obstacle: its id is skipped below.
     const taken = new Set<number>();
@@ -527,7 +547,15 @@ function idAfter(listed: readonly ListedGroup[]): number {
 /** `previous` is the removed incarnation that had this id, or null. */
 function newEntry(
   groupId: number,
-  { kind, members, replicas = members.length, options = {}, topic, hasWitness = false }: NewGroup,
+  {
+    kind,
+    members,
+    replicas = members.length,
+    options = {},
+    topic,
+    leaderZones,
+    hasWitness = false,
+  }: NewGroup,
   previous: number | null,
 ): GroupEntry {
   return checkGroupEntry(groupId, {
@@ -541,6 +569,7 @@ function newEntry(
     incarnation: Math.max(Date.now(), (previous ?? 0) + 1),
     ...(previous === null ? {} : { previous }),
     ...(topic === undefined ? {} : { topic }),
+    ...(leaderZones && { leaderZones }),
     ...(hasWitness ? { witness: FIRST_WITNESS } : {}),
   });
 }

@@ -36,7 +36,9 @@ const ENTRY = z
     /** The last witness that the group removed. Its id cannot be reused. */
     retiredWitness: z.int().min(1).max(MAX_ID).optional(),
     /** The preferred leader zones, best first. Default: those of the cluster. */
-    leaderZones: LEADER_ZONES.optional(),
+    leaderZones: LEADER_ZONES.transform((zones) =>
+      zones.length > 0 ? zones : undefined,
+    ).optional(),
     /** Options of `@dt/raft` for this group. They override those of the kind and the node. */
     options: z.record(z.string(), z.union([z.number(), z.boolean()])).default({}),
     /** `removed` makes the nodes delete the group's data. */

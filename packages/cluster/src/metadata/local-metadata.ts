@@ -4,6 +4,7 @@ import { domainsOf, type FailureDomain } from "../admin/fault-tolerance.ts";
 import { ServerError } from "../errors.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { SeenEntry } from "../groups/next-step.ts";
+import { Spread } from "../placement/spread.ts";
 import { decodeTopology, NO_TOPOLOGY, TOPOLOGY, type Topology } from "../zones/labels.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
@@ -117,6 +118,19 @@ export class LocalMetadata implements MetadataSource {
       this.#topologyRevision = this.revision;
     }
     return this.#topology;
+  }
+
+  /** See `RaftServerConfig.leaderPriority`. A drained node has the lowest priority. */
+  leaderPriority(nodeId: number, groupId: number): number {
+    const { nodes, leaderZones } = this.topology();
+    if (nodes.size === 0) {
+      return 0;
+    }
+    const entry = this.entries().get(groupId)?.entry;
+    const own = entry instanceof ServerError ? undefined : entry?.leaderZones;
+    return nodes.get(nodeId)?.isDrained === true
+      ? -Infinity
+      : -new Spread(nodes, own ?? leaderZones).rank(nodeId);
   }
 
   /** The effect of losing each zone and machine, if all groups have their wanted members and all other nodes are up. */

@@ -1,4 +1,4 @@
-import type { RaftGroup, RaftServer } from "@dt/raft";
+import type { LeaderPriority, RaftGroup, RaftServer } from "@dt/raft";
 
 /** The interval between checks. The node may be elected again at any time. */
 const POLL_MS = 1000;
@@ -6,12 +6,14 @@ const POLL_MS = 1000;
 /** Transfers the leadership of all groups away from a node before maintenance. A restart ends the drain. */
 export class Drain {
   readonly #raft: Pick<RaftServer, "groups" | "nodeId">;
+  readonly #priority: LeaderPriority;
   readonly #leaving = new Set<number>();
   #timer: NodeJS.Timeout | null = null;
   /** The round-robin position of each group. Leadership may come back from a node that is also drained. */
   readonly #turns = new Map<number, number>();
 
-  constructor(raft: Pick<RaftServer, "groups" | "nodeId">) {
+  constructor(raft: Pick<RaftServer, "groups" | "nodeId">, priority: LeaderPriority) {
+    this.#priority = priority;
     this.#raft = raft;
   }
 
@@ -38,24 +40,35 @@ export class Drain {
     }
   }
 
-  /** Picks an up-to-date voter round-robin, so that no single node inherits all the load. */
-  #successor(group: RaftGroup<never>): number {
-    const { progress, lastIndex } = group.status();
-    const { voters, witnesses = [] } = group.configuration;
-    const canLead = (id: number): boolean => voters.includes(id) && !witnesses.includes(id);
-    const ready = progress.filter(
-      ({ nodeId, matchIndex }) => matchIndex === lastIndex && canLead(nodeId),
-    );
+  /**
+   * Picks an up-to-date voter of the highest priority round-robin, so that no single node inherits all the load. Returns 0
+   * to let the group choose, and null if only drained nodes could take over.
+   */
+  #successor(group: RaftGroup<never>): number | null {
     const { groupId } = group;
+    const { lastIndex } = group.status();
+    const priorityOf = ({ nodeId }: { nodeId: number }): number => this.#priority(nodeId, groupId);
+    const others = group.successors();
+    const eligible = others.filter((each) => priorityOf(each) > -Infinity);
+    const current = eligible.filter(({ matchIndex }) => matchIndex === lastIndex);
+    const highest = Math.max(...current.map(priorityOf));
+    const ready = current.filter((each) => priorityOf(each) === highest);
     const turn = this.#turns.get(groupId) ?? this.#turns.size;
     this.#turns.set(groupId, turn + 1);
+    if (ready.length === 0 && eligible.length < others.length) {
+      // The group would choose the nearest node, which is drained too.
+      return eligible.toSorted((a, b) => b.matchIndex - a.matchIndex)[0]?.nodeId ?? null;
+    }
     return ready[turn % Math.max(1, ready.length)]?.nodeId ?? 0;
   }
 
   async #leave(group: RaftGroup<never>): Promise<void> {
     this.#leaving.add(group.groupId);
     try {
-      await group.transferLeadership(this.#successor(group));
+      const to = this.#successor(group);
+      if (to !== null) {
+        await group.transferLeadership(to);
+      }
     } catch {
       // No node can take over now. The next check retries.
     } finally {

@@ -144,6 +144,7 @@ class NodeHost {
   readonly #deps: NodeDeps;
   readonly #space: DiskGuard;
   #reconciler: GroupReconciler | null = null;
+  #metadata: LocalMetadata | null = null;
   #announcer: Announcer | null = null;
   #closing: Promise<void> | null = null;
 
@@ -156,6 +157,8 @@ class NodeHost {
     const raft = new RaftServer(
       {
         ...identity,
+        zone: settings.labels.zone,
+        leaderPriority: (id, groupId) => this.#metadata?.leaderPriority(id, groupId) ?? 0,
         stores: directory.peers,
         rpcServer: { ...rpc, ...security.serverOptions },
         rpcClient: { maxFrameBytes, ...security.clientOptions },
@@ -227,6 +230,7 @@ class NodeHost {
     addDirectoryCommands(commands, group, stateMachine);
     addBackupService(commands, { group, snapshots, identity: () => directory.identity });
     const source = new LocalMetadata(group, stateMachine);
+    this.#metadata = source;
     addLocateCommand(raft.rpc.commands, (groupId) => source.locate(groupId));
     const groupsLogger = node.loggerFor("groups");
     const shared = {
@@ -251,7 +255,7 @@ class NodeHost {
     onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());
     const underReplicated = (): UnderReplicatedGroup[] =>
       source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
-    const drain = new Drain(raft);
+    const drain = new Drain(raft, (id, groupId) => source.leaderPriority(id, groupId));
     const announcer = new Announcer({
       configGroup: group,
       client,

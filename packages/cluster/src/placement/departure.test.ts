@@ -3,6 +3,7 @@ import type { ClusterStatus, GroupRow, NodeRow } from "../admin/cluster-status.t
 import { riskOfAbsence, riskOfDeparture } from "../admin/fault-tolerance.ts";
 import { nextDeparture } from "./departure.ts";
 import { placeEvenly } from "./placement.ts";
+import { planReplicas } from "./resize-plan.ts";
 
 function node(nodeId: number, more: Partial<NodeRow> = {}): NodeRow {
   const nodeAddress = { nodeId, host: "10.0.0.1", port: 7000 + nodeId };
@@ -125,4 +126,18 @@ it("reports that a degraded group is unavailable without the node that has the o
   const groups = [group(1, [1, 2, 3]), { ...pair, outlook: { ...pair.outlook, aloneMs: 5 } }];
   expect(riskOfAbsence({ nodes, groups }, 1)).toEqual({ stopped: [6], fragile: [1] });
   expect(riskOfAbsence({ nodes, groups }, 2)).toEqual({ stopped: [], fragile: [1] });
+});
+
+it("keeps a group in different zones when a node is replaced or the group is resized", () => {
+  const nodes = ["a", "b", "c", "a", "b"].map((zone, at) =>
+    node(at + 1, { zone, role: at === 1 ? "observer" : "voter" }),
+  );
+  const groups = [group(7, [1, 2, 3]), group(8, [2, 3])];
+  expect(next({ nodes, groups }, four)).toMatchObject({
+    moves: [{ members: [1, 3, 5] }, { members: [3, 4] }],
+  });
+  const resized = (members: readonly number[], count: number) =>
+    planReplicas({ nodes, groups }, [group(9, members)], count, placeEvenly)[0]?.members;
+  expect(resized([1, 2], 3)).toEqual([1, 2, 3]);
+  expect(resized([1, 3, 4], 2)).toEqual([3, 4]);
 });

@@ -2,8 +2,10 @@ import type { Member, MemberTarget } from "@dt/raft";
 import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
 import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { labelsByNode } from "../zones/labels.ts";
 import { toPlaced } from "./placed-groups.ts";
 import type { PlacementStrategy } from "./placement.ts";
+import { Spread } from "./spread.ts";
 
 /** One step in removing a node from its cluster. */
 export type DepartureStep =
@@ -23,8 +25,9 @@ interface GroupMove {
 export const MOVES = 16;
 
 /**
- * The next step of removing a node from its cluster, or null when it is gone. `successor` replaces it in every group;
- * without one, its groups are spread over the other nodes. The step depends only on the current status, so an interrupted
+ * The next step of removing a node from its cluster, or null when it is gone. `successor` replaces it in every group,
+ * unless that worsens the group's spread and another node is better. Without one, its groups are spread over the other nodes.
+ * The step depends only on the current status, so an interrupted
  * caller can resume. The node is removed from the config group only after it has left its other groups.
  */
 export function nextDeparture(
@@ -92,16 +95,27 @@ function movesOf(
     .filter((each) => each.nodeId !== nodeId && each.reason === "")
     .map((each) => each.nodeId);
   let placed = toPlaced(clusterStatus.groups).map((group) => ({ ...group, isFixed: true }));
-  return moving.map(({ groupId, members }) => {
+  const labels = labelsByNode(clusterStatus.nodes);
+  const spread = new Spread(labels);
+  return moving.map(({ groupId, members, leaderZones }) => {
     const rest = members.filter((id) => id !== nodeId);
     let next: readonly number[];
-    if (successor !== null && !rest.includes(successor.nodeId)) {
+    const [best = successor?.nodeId ?? nodeId] = spread.choose(1, ids, rest);
+    const fits = (id: number): boolean =>
+      !rest.includes(id) &&
+      spread.cost(id, rest) <= Math.max(spread.cost(nodeId, rest), spread.cost(best, rest));
+    if (successor !== null && fits(successor.nodeId)) {
       next = [...rest, successor.nodeId];
     } else {
-      const own = { groupId, members, leaderId: 0, size: members.length };
+      const own = { groupId, members, leaderId: 0, size: members.length, leaderZones };
       const others = placed.filter((group) => group.groupId !== groupId);
       // An unreachable member stays. Otherwise it would be replaced instead of the node that leaves.
-      const placement = placing([own, ...others], [...new Set([...ids, ...rest])], new Map());
+      const placement = placing(
+        [own, ...others],
+        [...new Set([...ids, ...rest])],
+        new Map(),
+        labels,
+      );
       // If no node is available, the group shrinks.
       const isPlaced = placement?.groupId === groupId && !placement.members.includes(nodeId);
       next = isPlaced ? placement.members : rest;

@@ -6,10 +6,11 @@ import type { PlacedGroup } from "./placement.ts";
 export function toPlaced(groups: readonly GroupRow[]): PlacedGroup[] {
   return groups
     .filter(({ state }) => state !== "removed")
-    .map(({ groupId, state, members, leaderId }) => ({
+    .map(({ groupId, state, members, leaderId, leaderZones }) => ({
       groupId,
       members,
       leaderId,
+      ...(leaderZones && { leaderZones }),
       // `planWidening` adds missing replicas, because that may also change the witness.
       size: members.length,
       isFixed: groupId === CONFIG_GROUP_ID || state === "unknown",

@@ -1,6 +1,8 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import type { LabelsByNode } from "../zones/labels.ts";
 import { placeEvenly, placeTogether, type PlacedGroup } from "./placement.ts";
+import { Spread } from "./spread.ts";
 
 const NO_LOADS: ReadonlyMap<number, number> = new Map();
 
@@ -9,11 +11,12 @@ function settle(
   start: readonly PlacedGroup[],
   nodes: readonly number[],
   loads: ReadonlyMap<number, number> = NO_LOADS,
+  labels?: LabelsByNode,
 ): { groups: readonly PlacedGroup[]; moved: number[] } {
   let groups = start;
   const moved: number[] = [];
   for (;;) {
-    const step = placeEvenly(groups, nodes, loads);
+    const step = placeEvenly(groups, nodes, loads, labels);
     if (step === null) {
       return { groups, moved };
     }
@@ -97,4 +100,47 @@ it("spreads the partitions of a topic, even if one node is empty", () => {
   expect(placeTogether(3, 1, [], there, [1, 2, 3])).toEqual([[3], [1], [2]]);
   // The topic's existing partitions count.
   expect(placeTogether(2, 1, [2], there, [1, 2, 3])).toEqual([[3], [2]]);
+});
+
+it("spreads new and existing groups over zones and machines, and leads them from the leader zone", () => {
+  const label = fc.record({
+    zone: fc.constantFrom("a", "b", "c", "d"),
+    machine: fc.constantFrom("x", "y"),
+  });
+  fc.assert(
+    fc.property(
+      fc.array(label, { minLength: 3, maxLength: 9 }),
+      fc.constantFrom(2, 3),
+      (all, size) => {
+        const labels = new Map(all.map((each, at) => [at + 1, each]));
+        const nodes = [...labels.keys()];
+        const zonesOf = (ids: readonly number[]) => new Set(ids.map((id) => labels.get(id)?.zone));
+        const machinesOf = (ids: readonly number[]) =>
+          new Set(ids.map((id) => JSON.stringify(labels.get(id))));
+        const start = [2, 3, 4, 5].map((groupId) => ({
+          ...empty(groupId),
+          size,
+          leaderZones: ["b"],
+          ...(groupId > 3 && { members: nodes.slice(0, size), leaderId: 1 }),
+        }));
+        const { groups } = settle(start, nodes, NO_LOADS, labels);
+        const partitions = placeTogether(4, size, [], groups, nodes, new Spread(labels, ["b"]));
+        for (const members of [...groups.map((group) => group.members), ...partitions]) {
+          expect(zonesOf(members).size).toBe(Math.min(size, zonesOf(nodes).size));
+          expect(machinesOf(members).size).toBe(Math.min(size, machinesOf(nodes).size));
+          expect(zonesOf(members).has("b")).toBe(zonesOf(nodes).has("b"));
+        }
+        expect(groups.every(({ leaderId }) => labels.get(leaderId)?.zone === "b")).toBe(
+          zonesOf(nodes).has("b"),
+        );
+      },
+    ),
+    { seed: 1, numRuns: 100 },
+  );
+});
+
+it("keeps pairs out of a site that is not a leader zone", () => {
+  const labels = new Map(["a", "b", "c", "a", "b"].map((zone, at) => [at + 1, { zone }]));
+  const pairs = placeTogether(4, 2, [], [], [...labels.keys()], new Spread(labels, ["a", "b"]));
+  expect(pairs.join(" ")).toBe("1,2 4,5 1,2 4,5");
 });

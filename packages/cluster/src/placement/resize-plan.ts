@@ -3,8 +3,10 @@ import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
+import { labelsByNode, type LabelsByNode } from "../zones/labels.ts";
 import { toPlaced } from "./placed-groups.ts";
 import type { PlacedGroup, Placement, PlacementStrategy } from "./placement.ts";
+import { Spread } from "./spread.ts";
 
 /** The members that a group gets for its wanted replica count. */
 export interface Resize extends Placement {
@@ -53,6 +55,7 @@ function needsWitness(size: number, wantedReplicas: number, hasWitness: boolean)
 /** Chooses members group by group. Each choice counts toward the load of the nodes for the next one. */
 class Planner {
   readonly #placing: PlacementStrategy;
+  readonly #labels: LabelsByNode;
   readonly #nodes: ReadonlySet<number>;
   /** The nodes that may get a replica. */
   readonly #available: readonly number[];
@@ -60,6 +63,7 @@ class Planner {
 
   constructor({ nodes, groups }: ClusterStatus, placing: PlacementStrategy) {
     this.#placing = placing;
+    this.#labels = labelsByNode(nodes);
     this.#nodes = new Set(nodes.map(({ nodeId }) => nodeId));
     this.#available = nodes
       .filter((node) => isReachable(node) && !node.isDrained)
@@ -86,14 +90,18 @@ class Planner {
     return { groupId, members, leaderId, wantedReplicas, hasWitness };
   }
 
-  #grow({ groupId, leaderId }: GroupRow, present: readonly number[], size: number): number[] {
+  #grow(
+    { groupId, leaderId, leaderZones }: GroupRow,
+    present: readonly number[],
+    size: number,
+  ): number[] {
     let members = [...present];
     // A member that is down keeps its replica.
     const nodes = [...new Set([...this.#available, ...present])];
     while (members.length < Math.min(size, nodes.length)) {
       const others = [...this.#placed.values()].filter((each) => each.groupId !== groupId);
-      const own = { groupId, members, leaderId, size };
-      const next = this.#placing([own, ...others], nodes, new Map());
+      const own = { groupId, members, leaderId, size, leaderZones };
+      const next = this.#placing([own, ...others], nodes, new Map(), this.#labels);
       if (next?.groupId !== groupId || next.members.length <= members.length) {
         break;
       }
@@ -102,17 +110,31 @@ class Planner {
     return members;
   }
 
-  /** Keeps the leader, then voters that are available, then the nodes with the fewest groups. */
-  #shrink({ leaderId, voters }: GroupRow, present: readonly number[], size: number): number[] {
+  /** Keeps available voters first. Among them it keeps the best spread, then the leader, then the nodes with the fewest groups. */
+  #shrink(
+    { leaderId, voters, leaderZones }: GroupRow,
+    present: readonly number[],
+    size: number,
+  ): number[] {
     const placed = [...this.#placed.values()];
     const ranked = present.map((id) => ({
       id,
       rank: id === leaderId ? 0 : voters.includes(id) && this.#available.includes(id) ? 1 : 2,
       load: placed.filter(({ members }) => members.includes(id)).length,
     }));
-    return ranked
-      .toSorted((a, b) => a.rank - b.rank || a.load - b.load)
-      .slice(0, size)
-      .map(({ id }) => id);
+    const sorted = ranked.toSorted((a, b) => a.rank - b.rank || a.load - b.load);
+    const spread = new Spread(this.#labels, leaderZones);
+    const kept = spread.choose(
+      size,
+      sorted.filter(({ rank }) => rank < 2).map(({ id }) => id),
+    );
+    return [
+      ...kept,
+      ...spread.choose(
+        size - kept.length,
+        sorted.map(({ id }) => id),
+        kept,
+      ),
+    ];
   }
 }

@@ -22,8 +22,9 @@ import { CallRouter } from "./call/call-router.ts";
 import { ClientCall } from "./call/client-call.ts";
 import { EndpointNames } from "./discovery/endpoint-names.ts";
 import { GroupStreams } from "./stream/group-streams.ts";
-import type { Endpoint, LinkOptions } from "./discovery/link.ts";
+import type { Endpoint, Link, LinkOptions } from "./discovery/link.ts";
 import { Links } from "./discovery/links.ts";
+import { LocalReplicas } from "./discovery/local-replicas.ts";
 import { MemberWatch } from "./discovery/member-watch.ts";
 import { SessionCalls } from "./session/session-calls.ts";
 import type {
@@ -39,6 +40,7 @@ import type { GivenMethod } from "./stream/stream-method.ts";
 const ALL_GROUPS: ReadonlySet<number> = new Set();
 const REFRESH_MS = 5000;
 const LOCATE_MS = 1000;
+const LOCAL_STATUS_MS = 2000;
 const MAX_WAITING_CALLS = 500_000;
 /** The frame size that the response to a batch of calls may need. */
 const GATHERED_FRAME_BYTES = 128 << 10;
@@ -58,6 +60,11 @@ export interface RaftClientOptions {
    * with DT_RPC_FLOW_CONTROL. Default 500,000, which takes about 270 MB with small keys and values.
    */
   readonly maxWaitingCalls?: number | undefined;
+  /**
+   * The client's zone. Calls and streams with `anyMember` go to a healthy replica or observer in it. They go to other
+   * members while the client knows none, which includes its first calls. Default: none.
+   */
+  readonly zone?: string | undefined;
   /** Connection options; see `@dt/rpc`. */
   readonly rpc?: LinkOptions | undefined;
 }
@@ -68,6 +75,8 @@ export interface RaftClientOptions {
  * executed is retried only if it is idempotent or runs in a session.
  */
 export class RaftClient {
+  /** The `zone` option. An empty string counts as none. */
+  readonly zone: string | undefined;
   readonly #timeoutMs: number;
   readonly #hasLargeFrames: boolean;
   readonly #links: Links;
@@ -85,9 +94,23 @@ export class RaftClient {
     this.#names = new EndpointNames(this.#links, options.rpc?.lookup, (link) =>
       this.#router.leave(link),
     );
+    this.zone = options.zone === "" ? undefined : options.zone;
+    const refreshMs = options.refreshMs ?? REFRESH_MS;
+    const askStatus = async (
+      { endpoint }: Link,
+      groupIds: ReadonlySet<number>,
+    ): Promise<StatusReply> => {
+      const reply = await this.#statusOf(endpoint, groupIds, LOCAL_STATUS_MS);
+      this.#watch.note(reply);
+      return reply;
+    };
     this.#router = new CallRouter(
       this.#links,
       {
+        local:
+          this.zone === undefined
+            ? null
+            : new LocalReplicas(this.zone, this.#links, askStatus, refreshMs),
         onStatus: (reply) => this.#watch.note(reply),
         onSilent: (link) => void this.#names.check(link),
         onSearch: () => void this.#names.spread(),
@@ -96,7 +119,7 @@ export class RaftClient {
       },
       options.maxWaitingCalls ?? MAX_WAITING_CALLS,
     );
-    this.#streams = new GroupStreams(this.#router);
+    this.#streams = new GroupStreams(this.#router, this.zone !== undefined);
     this.#sessions = new SessionCalls(this.#timeoutMs, {
       routeOf: (groupId) => this.#router.routeOf(groupId),
       open: (groupId) =>
@@ -114,7 +137,7 @@ export class RaftClient {
         learned: () => this.#links.learned(),
         status: (endpoint, groupIds) => this.#statusOf(endpoint, groupIds, this.#timeoutMs),
       },
-      options.refreshMs ?? REFRESH_MS,
+      refreshMs,
     );
   }
 
@@ -281,6 +304,11 @@ export class RaftClient {
     return client;
   }
 
+  /** Returns the id of the node in the client's zone that serves the group's `anyMember` calls, or 0 if there is none. */
+  localReplica(groupId: number): number {
+    return this.#router.localReplica(groupId)?.client.connection?.peer.nodeId ?? 0;
+  }
+
   /** Returns the known nodes, both configured and discovered. */
   endpoints(): Endpoint[] {
     return this.#links.all().map((link) => link.endpoint);
@@ -351,6 +379,7 @@ const RULES = {
   refreshMs: is.optional(
     is.matching(`within 1..${MAX_TIMER_MS}`, (ms: number) => ms >= 1 && ms <= MAX_TIMER_MS),
   ),
+  zone: is.optional(is.string),
   maxWaitingCalls: is.optional(is.integer(1)),
 };
 

@@ -84,7 +84,10 @@ export class Fetcher {
     if (this.#closing.signal.aborted) {
       return;
     }
-    const byNode = Map.groupBy(this.#positions, (position) => position.nodeId);
+    // Local replicas have negative keys, because their requests differ from those for the same node as a leader.
+    const byNode = Map.groupBy(this.#positions, ({ nodeId, groupId }) =>
+      nodeId === 0 ? 0 : -this.#localReplica(groupId) || nodeId,
+    );
     for (const [nodeId, all] of byNode) {
       const positions = this.#wantedOf(all);
       if (positions.length === 0) {
@@ -97,6 +100,10 @@ export class Fetcher {
       }
     }
   };
+
+  #localReplica(groupId: number): number {
+    return this.#channel.localReplica?.(groupId) ?? 0;
+  }
 
   /** Returns no positions while enough data is buffered. */
   #wantedOf(positions: readonly PartitionPosition[]): readonly PartitionPosition[] {
@@ -118,7 +125,8 @@ export class Fetcher {
     const end = (): void => positions.forEach((each, at) => each.endRequest(eras[at] as number));
     try {
       const parts = positions.map((each) => ({ groupId: each.groupId, offset: each.fetchOffset }));
-      const request = { maxBytes: this.#fetchBytes, waitMs: waitForMs, parts };
+      const replica = this.#localReplica(groupId) !== 0;
+      const request = { maxBytes: this.#fetchBytes, waitMs: waitForMs, parts, replica };
       const fetched = await this.#channel.call(
         MqCommand.fetch,
         groupId,
@@ -127,6 +135,7 @@ export class Fetcher {
         decodeFetchReply,
         {
           idempotent: true,
+          anyMember: replica,
           timeoutMs: waitForMs + RESPONSE_MS,
           signal: this.#closing.signal,
           toError: toMqError,

@@ -28,7 +28,10 @@ export interface CallOptions {
    * is retried like an idempotent call. Costs one call to open the session and 36 bytes per call. Default false.
    */
   readonly session?: boolean | undefined;
-  /** Allows any member to respond, not only the leader. Such calls go round-robin to the connected members. */
+  /**
+   * Allows any member to respond, not only the leader. Such calls go to a member in the client's `zone`, or else
+   * round-robin to the connected members.
+   */
   readonly anyMember?: boolean | undefined;
   /**
    * Converts a service's coded rejection to the error that the call rejects with. The second

@@ -17,6 +17,7 @@ import { LeaderSearch } from "../discovery/leader-search.ts";
 import { LeaderWatch } from "../discovery/leader-watch.ts";
 import type { Endpoint, Link } from "../discovery/link.ts";
 import type { Links } from "../discovery/links.ts";
+import type { LocalReplicas } from "../discovery/local-replicas.ts";
 import { isLate, isResponseDropped, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
 
 /** Maximum number of consecutive NOT_LEADER redirects that a call follows before it waits for a leader search. */
@@ -24,6 +25,8 @@ const MAX_HOPS = 3;
 
 /** The router's access to node discovery. */
 export interface NodeKnowledge {
+  /** Null for a client without a zone. */
+  readonly local: LocalReplicas | null;
   /** A node reported its status during a leader search. */
   onStatus(reply: StatusReply): void;
   /** A connected node is not responding. */
@@ -112,11 +115,18 @@ export class CallRouter implements CallOwner {
     }
   }
 
-  /** Sends the call to the next connected member, or to the leader if none is connected. */
+  /** A healthy replica in the client's zone, or null. */
+  localReplica(groupId: number): Link | null {
+    return this.#isClosed ? null : (this.#nodes.local?.pick(groupId) ?? null);
+  }
+
+  /** Sends the call to a local replica or the next connected member, or to the leader if none is connected. */
   dispatchToAny(call: ClientCall): void {
     const members = this.#nodes.membersOf(call.route.groupId);
     const isOver = this.#isClosed || !(call.timeoutMs > 0);
-    const link = isOver ? null : this.#links.nextConnected(members);
+    const link = isOver
+      ? null
+      : (this.localReplica(call.route.groupId) ?? this.#links.nextConnected(members));
     if (link === null) {
       this.dispatch(call);
     } else {
@@ -135,6 +145,7 @@ export class CallRouter implements CallOwner {
       return;
     }
     if (error.status === Status.notLeader) {
+      this.#avoid(call, link);
       this.#followHint(call, link, error);
       return;
     }
@@ -154,6 +165,7 @@ export class CallRouter implements CallOwner {
     if (route.leader === link) {
       route.leader = null;
     }
+    this.#avoid(call, link);
     if (isHanging) {
       call.lateLink = link;
     }
@@ -163,6 +175,12 @@ export class CallRouter implements CallOwner {
       return;
     }
     this.#awaitLeader(call);
+  }
+
+  #avoid({ route, options }: ClientCall, link: Link | null): void {
+    if (link !== null && options?.anyMember === true) {
+      this.#nodes.local?.avoid(route.groupId, link);
+    }
   }
 
   onRoom(route: GroupRoute): void {
@@ -183,7 +201,9 @@ export class CallRouter implements CallOwner {
 
   /** Finds a node for a stream: the leader, or the next connected member. */
   seek(seeker: NodeSeeker): void {
-    const found = seeker.takesAnyMember ? this.#anyMember(seeker) : seeker.route.leader;
+    const found = seeker.takesAnyMember
+      ? (this.localReplica(seeker.route.groupId) ?? this.#anyMember(seeker))
+      : seeker.route.leader;
     if (this.#isClosed) {
       seeker.onNoNode({ code: "DT_RAFT_CLIENT_CLOSED" });
     } else if (found === null) {
@@ -207,6 +227,7 @@ export class CallRouter implements CallOwner {
 
   /** Handles a stream that the node ended or that lost its connection. Returns whether the leader is still known. */
   onStreamBroken(route: GroupRoute, link: Link, error: RpcError): boolean {
+    this.#nodes.local?.avoid(route.groupId, link);
     if (error.status === Status.notLeader) {
       this.#takeHint(route, link, error);
     } else if (route.leader === link) {

@@ -17,6 +17,7 @@ interface Started {
 function started(timeoutMs: number): Started {
   const links = new Links(NOBODY, {});
   const nodes = {
+    local: null,
     onStatus: () => {},
     onSilent: () => {},
     onSearch: () => {},

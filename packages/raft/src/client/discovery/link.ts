@@ -16,6 +16,8 @@ export class Link {
   readonly client: RpcClient;
   /** The number of responses received, used to detect an unresponsive node. */
   responses = 0;
+  /** Whether the node has reported the client's zone. */
+  isLocal = false;
 
   /** `serverName` is the host name to verify the certificate against when the endpoint is one of its IP addresses. */
   constructor(endpoint: Endpoint, options: LinkOptions, serverName: string | null = null) {

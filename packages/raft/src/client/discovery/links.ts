@@ -97,6 +97,7 @@ export class Links {
 
   /**
    * Returns the next connected node in round-robin order, or null. Prefers `members`, and then nodes other than `last`.
+   * A node in the client's zone counts like `last`, because a healthy one would have been chosen before.
    */
   nextConnected(members: ReadonlySet<string> | null = null, last: Link | null = null): Link | null {
     const links = this.all();
@@ -109,7 +110,8 @@ export class Links {
       const at = (this.#last + i) % links.length;
       const link = links[at];
       if (link?.client.isConnected === true) {
-        const rank = (members?.has(link.name) === true ? 2 : 0) + (link === last ? 0 : 1);
+        const rank =
+          (members?.has(link.name) === true ? 2 : 0) + (link === last || link.isLocal ? 0 : 1);
         if (rank > bestRank) {
           [best, bestRank, bestAt] = [link, rank, at];
         }

@@ -26,12 +26,15 @@ const LONGEST_PAUSE_MS = 2000;
 const SETTLED_MS = 1000;
 /** Maximum number of consecutive leader redirects that are followed without backoff. */
 const MAX_HOPS = 3;
+/** The reason for cancelling an attempt in order to continue on another node. */
+const RELOCATED = Symbol("relocated");
 
 /** Finds nodes for streams and tracks their attempts. */
 export interface StreamHost {
   /** Calls one of the seeker's callbacks, synchronously or later. */
   seek(seeker: NodeSeeker): void;
   stopSeeking(seeker: NodeSeeker): void;
+  localReplica(groupId: number): Link | null;
   /** Returns whether the leader is still known. */
   onStreamBroken(route: GroupRoute, link: Link, error: RpcError): boolean;
   onOpened(attempt: StreamAttempt): void;
@@ -61,6 +64,8 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
   #last: unknown = null;
   #lastError: RpcError | null = null;
   #pause: NodeJS.Timeout | null = null;
+  /** The local replica at the last `relocate`. */
+  #local: Link | null = null;
   #isSeeking = false;
   #tried = 0;
   #hops = 0;
@@ -198,6 +203,10 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
       this.#messages.end();
       return;
     }
+    if (given.cause === RELOCATED) {
+      this.#onRelocated(attempt);
+      return;
+    }
     const error = given.cause === HANGING ? silence(given) : given;
     this.#lastError = error;
     this.#wasTaken ||= attempt.received > 0 || error.mayHaveExecuted;
@@ -222,6 +231,32 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
       this.#seek();
     } else {
       this.#reopen();
+    }
+  }
+
+  /** Moves a stream that any member may serve to the local replica, or away from one that is no longer healthy. */
+  relocate(): void {
+    const attempt = this.#attempt;
+    if (this.#options.anyMember !== true || attempt === null) {
+      return;
+    }
+    const local = this.#host.localReplica(this.route.groupId);
+    const mustMove = local === null ? attempt.link === this.#local : attempt.link !== local;
+    this.#local = local;
+    if (mustMove) {
+      attempt.cancel(RELOCATED);
+    }
+  }
+
+  #onRelocated(attempt: StreamAttempt): void {
+    this.takesAnyMember = true;
+    this.#wasTaken = true;
+    this.#limitMs = this.#options.reopenMs ?? Infinity;
+    this.deadlineMs = Infinity;
+    this.#isBroken = attempt.received > 0 && !this.#messages.hasReader;
+    if (!this.#isBroken) {
+      this.#begin();
+      this.#seek();
     }
   }
 

@@ -9,14 +9,24 @@ import { streamMethod, type GivenMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
 import { StreamWatch } from "./stream-watch.ts";
 
+/** The interval at which streams follow changes of the local replica. */
+const RELOCATE_MS = 500;
+
 /** A client's open streams. */
 export class GroupStreams implements StreamHost {
   readonly #router: CallRouter;
   readonly #watch = new StreamWatch();
   readonly #open = new Set<GroupStream>();
+  readonly #timer: NodeJS.Timeout | undefined;
 
-  constructor(router: CallRouter) {
+  constructor(router: CallRouter, hasZone: boolean) {
     this.#router = router;
+    if (hasZone) {
+      this.#timer = setInterval(
+        () => this.#open.forEach((stream) => stream.relocate()),
+        RELOCATE_MS,
+      ).unref();
+    }
   }
 
   /** Throws DT_RAFT_OPTIONS for an invalid method or timeout. */
@@ -44,6 +54,10 @@ export class GroupStreams implements StreamHost {
     this.#router.seek(seeker);
   }
 
+  localReplica(groupId: number): Link | null {
+    return this.#router.localReplica(groupId);
+  }
+
   stopSeeking(seeker: NodeSeeker): void {
     this.#router.stopSeeking(seeker);
   }
@@ -65,6 +79,7 @@ export class GroupStreams implements StreamHost {
   }
 
   close(): void {
+    clearInterval(this.#timer);
     for (const stream of this.#open) {
       stream.close();
     }

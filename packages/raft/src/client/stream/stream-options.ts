@@ -17,7 +17,7 @@ export interface StreamOptions {
   readonly reopenMs?: number | undefined;
   /** Cancels the stream. Iteration throws DT_RAFT_CANCELLED, with the signal's reason as its cause. */
   readonly signal?: AbortSignal | undefined;
-  /** Allows any member to serve the stream, not only the leader. Each attempt goes to the next connected member. */
+  /** Allows any member to serve the stream, not only the leader. See `CallOptions.anyMember` for the choice. */
   readonly anyMember?: boolean | undefined;
   /** Converts the coded rejection that ends the stream to the error that iteration throws. Default: the `RpcError`. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
