@@ -80,7 +80,7 @@ export function registerLogCommands(program: Command, context: CliContext): void
     .option("--except <id>", "leave this group's log unchanged; repeatable", collectGroups)
     .requiredOption(
       "--keep <id=host:port>",
-      "a surviving voter, including this node; repeatable",
+      "a surviving node, including this one; repeatable",
       collectMembers,
       [],
     )

@@ -241,13 +241,19 @@ class Planner {
     await restoreStatus(this.#view, groupId, incarnation);
     return OfflineReplica.use(this.#view.data, groupId, entry, (replica) => {
       const { state, config: snapshotConfig, lastKeptIndex: lastIndex } = replica;
-      const known = { nodeId, start: this.#initialMembers(groupId, entry), snapshotConfig };
-      // Every kept node must vote in the config group. Another group may be on some of them only.
-      const checked = keep.filter((each) => groupId === CONFIG_GROUP_ID || each.nodeId === nodeId);
+      const isConfig = groupId === CONFIG_GROUP_ID;
+      const known = {
+        nodeId,
+        start: this.#initialMembers(groupId, entry),
+        snapshotConfig,
+        promotesObservers: isConfig,
+      };
+      // Every kept node becomes a voter of the config group. Another group may be on some of them only.
+      const checked = keep.filter((each) => isConfig || each.nodeId === nodeId);
       const { before, gone } = forcedPlan(state, { ...known, voters: checked });
       gone.filter((id) => !this.#isKept(id)).forEach((id) => this.#gone.add(id));
       before.removed.forEach((id) => this.#removed.add(id));
-      const voters = keep.filter((each) => replicasOf(before).includes(each.nodeId));
+      const voters = keep.filter((each) => isConfig || replicasOf(before).includes(each.nodeId));
       const end = {
         lastIndex,
         term: state.termRuns.findLast((run) => run.firstIndex <= lastIndex)?.term ?? state.prevTerm,

@@ -28,6 +28,8 @@ export interface ForcedMembers {
   readonly nodeId: NodeId;
   /** The new voters and their addresses, including this node. */
   readonly voters: readonly Member[];
+  /** Allows observers among `voters`. No commit has waited for them, so they may lack any number of writes. Default false. */
+  readonly promotesObservers?: boolean | undefined;
   /** The group's initial members. Used only if neither the log nor the snapshot has a configuration. */
   readonly start: readonly Member[];
   /** The configuration of the latest snapshot (see `SnapshotMeta`), or null. */
@@ -133,7 +135,7 @@ function activeIn(state: LogState, { snapshotConfig, start }: ForcedMembers): Co
 
 function problemsOf(
   { damaged = [] }: LogState,
-  { nodeId, voters }: ForcedMembers,
+  { nodeId, voters, promotesObservers = false }: ForcedMembers,
   before: Configuration,
 ): string[] {
   const ids = voters.map((member) => member.nodeId);
@@ -148,7 +150,7 @@ function problemsOf(
   }
   problems.push(...problemsOfAddresses(voters));
   for (const id of ids) {
-    if (!isVoterIn(before, id)) {
+    if (!isVoterIn(before, id) && !(promotesObservers && membersOf(before).includes(id))) {
       problems.push(`node ${id} is not a voter in the configuration at index ${before.index}`);
     }
   }
