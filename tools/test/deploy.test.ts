@@ -21,8 +21,8 @@ function scratch(): string {
 }
 
 /** Returns the output of `systemd-analyze verify`, which only warns about unknown names and values. */
-function complaintsAbout(unit: string): string {
-  const file = join(scratch(), "dt.service");
+function complaintsAbout(unit: string, name = "dt.service"): string {
+  const file = join(scratch(), name);
   writeFileSync(file, unit.replaceAll(PROGRAM, process.execPath));
   const argv = ["verify", "--recursive-errors=no", "--man=no", file];
   const { status, stderr } = spawnSync("systemd-analyze", argv, { encoding: "utf8" });
@@ -32,6 +32,8 @@ function complaintsAbout(unit: string): string {
 test.runIf(hasSystemd)("systemd accepts the unit without warnings", () => {
   expect(UNIT).toContain(`ExecStart=${PROGRAM} server `);
   expect(complaintsAbout(UNIT)).toBe("");
+  const template = readFileSync(join(ROOT, "deploy/dt@.service"), "utf8");
+  expect(complaintsAbout(template, "dt@.service")).toBe("");
   expect(complaintsAbout(UNIT.replace("ProtectClock", "ProtectClok"))).toContain("ProtectClok");
 });
 

@@ -87,7 +87,7 @@ export async function startServer(
           const broker = addBroker(open);
           open.addKinds(registeredKinds(broker));
           const stores = new LocalStores(open);
-          http?.open(new FreshAcl(open.guard, open.configGroup), open.underReplicated, stores);
+          http?.open(new FreshAcl(open.guard, open.configGroup), open, stores);
           return { ...broker, stores };
         },
       },

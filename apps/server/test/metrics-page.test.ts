@@ -70,9 +70,11 @@ beforeAll(async () => {
       tokensFile: "tokens",
       self: { tokenFile: "token" },
       members: ["token:node"],
+      admins: ["scram:alice"],
     },
     snapshot: { everySeconds: 1 },
     http: { api: true },
+    endpointsOf: (id: number) => ({ node: { id, zone: `zone-${id}` } }),
   };
   nodes = await startNodes(2, 2, sections, directory, atEnd);
   const client = new RaftClient({
@@ -97,6 +99,11 @@ beforeAll(async () => {
     const rejected = rpc.request(KvCommand.put, "", { groupId: 1 });
     await expect(rejected).rejects.toMatchObject({ code: "DT_RPC_REMOTE" });
   }
+  // The nodes store their labels although they are not administrators.
+  await waitFor("both zones", async () => {
+    const pages = await Promise.all(nodes.map((node) => scrape(node, `Bearer ${TOKEN}`)));
+    return pages.every(({ body }) => body.includes("zone-1") && body.includes("zone-2")) || null;
+  });
   const withEverything = async (): Promise<string[] | null> => {
     const asked = await Promise.all(nodes.map((node) => scrape(node, `Bearer ${TOKEN}`)));
     const bodies = asked.map(({ body }) => body);

@@ -140,3 +140,4 @@ export type { StoreStart } from "./transport/handshake/store-registry.ts";
 export type { Responder as Answerer } from "./client/call/call-options.ts";
 export type { StoreRegistry as StoreBook } from "./transport/handshake/store-registry.ts";
 export type { WitnessKey as WitnessPlace } from "./log/witness-store.ts";
+export type { LeaderPriority } from "./node/admin/preferred-leaders.ts";

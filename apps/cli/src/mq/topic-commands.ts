@@ -10,6 +10,7 @@ import { describeUnderReplication } from "@dt/cluster/internal";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminOptions } from "../cluster/admin.ts";
+import { checkPlacement } from "../cluster/zone-report.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
@@ -174,6 +175,7 @@ async function showTopic(
 ): Promise<void> {
   const listed = await withTopics(context, options, true, (topics) => topics.get(name));
   await printTopics(context, options, [listed]);
+  await checkPlacement(context, options, listed.entry.groups);
 }
 
 async function listTopics(context: CliContext, options: TopicCommandOptions): Promise<void> {

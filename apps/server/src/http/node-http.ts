@@ -40,7 +40,7 @@ export class NodeHttp {
   #tree: TreeRoutes | null = null;
   readonly #admission: Admission;
   /** Empty until the config group is open. */
-  #underReplicated: MetricSources["underReplicated"] = () => [];
+  #cluster: Pick<MetricSources, "underReplicated" | "failureDomains"> | null = null;
 
   constructor(http: HttpConfig, config: ServerConfig, security: Security, logger: Logger) {
     this.#http = http;
@@ -80,7 +80,8 @@ export class NodeHttp {
       directory,
       validities: () => this.#security.validities,
       check,
-      underReplicated: () => this.#underReplicated(),
+      underReplicated: () => this.#cluster?.underReplicated() ?? [],
+      failureDomains: () => this.#cluster?.failureDomains() ?? [],
     });
     if (this.#http.console) {
       this.monitor.copies = new LoadCopies(raft.nodeId, client, raft);
@@ -91,10 +92,10 @@ export class NodeHttp {
   /** Starts serving the tree, once the ACL is loaded. */
   open(
     acl: FreshAcl,
-    underReplicated: MetricSources["underReplicated"],
+    cluster: Pick<MetricSources, "underReplicated" | "failureDomains">,
     stores: LocalStores,
   ): void {
-    this.#underReplicated = underReplicated;
+    this.#cluster = cluster;
     this.#tree?.open(acl, stores);
     this.#admission.open(acl);
   }

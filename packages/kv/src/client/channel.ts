@@ -44,6 +44,8 @@ export interface ChannelStreamOptions {
 
 /** The transport from a `KvClient` to its group. `RaftClient` from `@dt/raft` implements it and finds the leader. */
 export interface KvChannel {
+  /** The client's zone. If it is set, watches default to `replica: true`. */
+  readonly zone?: string | undefined;
   /** Sends a command to a group and resolves with the decoded response. */
   call<A, T>(
     command: number,

@@ -11,6 +11,8 @@ const CONFIG_GROUP_ID = 1;
 
 /** Options of `connectSettings`. */
 export interface ConnectSettingsOptions<T> extends SettingsOptions<T>, LoginOptions {
+  /** The application's zone. A replica in it serves the watch. Default: none. */
+  readonly zone?: string | undefined;
   /** Follows published releases instead of individual key writes. Default true. */
   readonly releases?: boolean | undefined;
 }
@@ -24,6 +26,7 @@ const DEFAULTS: Record<keyof ConnectSettingsOptions<unknown>, unknown> = {
   timeoutMs: undefined,
   staleMs: undefined,
   onProblem: undefined,
+  zone: undefined,
   tls: undefined,
   user: undefined,
   password: undefined,
@@ -40,7 +43,11 @@ export async function connectSettings<T>(
   options: ConnectSettingsOptions<T>,
 ): Promise<ConnectedSettings<T>> {
   const resolved = checker.resolve(options, DEFAULTS, {}) as ConnectSettingsOptions<T>;
-  const raft = new RaftClient({ endpoints, rpc: linkOptionsOf(resolved, checker) });
+  const raft = new RaftClient({
+    endpoints,
+    zone: resolved.zone,
+    rpc: linkOptionsOf(resolved, checker),
+  });
   try {
     const settings = new ConnectedSettings(raft, resolved);
     await settings.start();

@@ -6,6 +6,8 @@ export interface ChannelCallOptions {
   readonly signal?: AbortSignal | undefined;
   /** The call is safe to execute twice, so it is retried if the response is lost. */
   readonly idempotent?: boolean | undefined;
+  /** Sends the call to the node that `localReplica` returns. */
+  readonly anyMember?: boolean | undefined;
   /** Converts a coded rejection into the error that the promise rejects with. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
   /** Identifies the rejections that do not rule out that an earlier attempt of the call was executed. */
@@ -22,4 +24,6 @@ export interface MqChannel {
     decode: Decode<T>,
     options?: ChannelCallOptions,
   ): Promise<T>;
+  /** Returns the id of a node in the client's zone that has a healthy replica of the group, or 0. */
+  localReplica?(groupId: number): number;
 }

@@ -10,6 +10,8 @@ import { MqConnection } from "./mq-connection.ts";
 export interface ConnectOptions extends LoginOptions, Pick<MqClientOptions, "codecs" | "tracing"> {
   /** The timeout of a request in milliseconds, including retries. Producers have their own. Default 10,000. */
   readonly timeoutMs?: number | undefined;
+  /** The client's zone. Consumers fetch from a replica in it, and otherwise from the leader. Default: none. */
+  readonly zone?: string | undefined;
 }
 
 const DEFAULTS: ConnectOptions = {
@@ -21,6 +23,7 @@ const DEFAULTS: ConnectOptions = {
   token: undefined,
   auth: undefined,
   timeoutMs: undefined,
+  zone: undefined,
 };
 
 /**
@@ -33,8 +36,13 @@ export async function connect(
   options: ConnectOptions = {},
 ): Promise<MqConnection> {
   const resolved = resolveOptions(options, DEFAULTS, {});
-  const { timeoutMs, codecs = [], tracing = null } = resolved;
-  const raft = new RaftClient({ endpoints, timeoutMs, rpc: linkOptionsOf(resolved, checker) });
+  const { timeoutMs, zone, codecs = [], tracing = null } = resolved;
+  const raft = new RaftClient({
+    endpoints,
+    timeoutMs,
+    zone,
+    rpc: linkOptionsOf(resolved, checker),
+  });
   try {
     const connection = new MqConnection(raft, { codecs, tracing });
     await Promise.any(raft.endpoints().map((endpoint) => raft.connectTo(endpoint)));

@@ -17,6 +17,8 @@ export interface FetchRequest {
   readonly waitMs: number;
   /** The first part belongs to the raft group that receives the request. */
   readonly parts: readonly WantedPart[];
+  /** Lets a follower respond with the messages that it has applied. */
+  readonly replica?: boolean;
 }
 
 /** The result of a fetch for one partition. The values are part of the wire format. */
@@ -65,6 +67,8 @@ export interface FetchReply {
  */
 const MAX_RESPONSE_BYTES = 4 << 20;
 const MAX_WAIT_MS = 60_000;
+/** Added to the size limit for `replica`. Earlier versions read it as a large limit. */
+const REPLICA_FLAG = 2 ** 31;
 const HEAD_BYTES = 8;
 const WANTED_BYTES = 12;
 export const MAX_FETCH_PARTS = 4096;
@@ -72,8 +76,11 @@ export const MAX_FETCH_PARTS = 4096;
 const FOUND_BYTES = 25;
 
 /** `u32 max bytes · u32 milliseconds`, then `u32 group · u64 offset` for each partition. */
-export function encodeFetch(writer: ByteWriter, { maxBytes, waitMs, parts }: FetchRequest): void {
-  writer.u32(maxBytes);
+export function encodeFetch(
+  writer: ByteWriter,
+  { maxBytes, waitMs, parts, replica }: FetchRequest,
+): void {
+  writer.u32(Math.min(maxBytes, REPLICA_FLAG - 1) + (replica === true ? REPLICA_FLAG : 0));
   writer.u32(waitMs);
   for (const { groupId, offset } of parts) {
     writer.u32(groupId);
@@ -95,9 +102,12 @@ export function readFetch(body: Buffer, start: number, end: number): FetchReques
     }
     parts.push({ groupId: body.readUInt32BE(at), offset: readUint64(body, at + 4) });
   }
-  const maxBytes = Math.min(body.readUInt32BE(start), MAX_RESPONSE_BYTES);
+  const limit = body.readUInt32BE(start);
+  const maxBytes = Math.min(limit % REPLICA_FLAG, MAX_RESPONSE_BYTES);
   const waitMs = Math.min(body.readUInt32BE(start + 4), MAX_WAIT_MS);
-  return { maxBytes, waitMs, parts };
+  return limit < REPLICA_FLAG
+    ? { maxBytes, waitMs, parts }
+    : { maxBytes, waitMs, parts, replica: true };
 }
 
 /**

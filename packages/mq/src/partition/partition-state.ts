@@ -41,6 +41,8 @@ export class PartitionState implements StateMachine<number> {
   onChange: (() => void) | null = null;
   /** Called for each checkpoint entry. It must only schedule work. @internal */
   onCheckpoint: ((step: number) => void) | null = null;
+  /** Set once a consumer fetches from this replica, so that the leader reports each commit immediately. */
+  isAwaited = false;
   readonly #hasSpace: () => boolean;
 
   /** `hasSpace` returns whether this node has disk space for more messages. Default: always true. */

@@ -33,8 +33,10 @@ export interface PartitionGroup {
     end: number,
     proposal: Proposal<number>,
   ): void;
-  read(waiter: ReadWaiter): void;
+  read(waiter: ReadWaiter, mayAskLeader?: boolean): void;
   entries(firstIndex: number, maxBytes: number): Promise<GroupEntries>;
+  /** Without it, only the leader serves fetches. */
+  freshness?(): { readonly ageMs: number };
   leader(): LeaderHint | null;
   /** Includes the timestamp of the last log entry, and the feature level. A missing level counts as 0. */
   status(): { readonly lastStampMs: number; readonly level?: number };

@@ -32,6 +32,8 @@ const JOB_COMMANDS = [
   MqCommand.findJob,
   MqCommand.cancelJob,
 ];
+/** A follower that may lag by more than this serves no fetches. */
+const MAX_AGE_MS = 5000;
 
 /** The local replica of a partition, created when its raft group opens. */
 export class Partition {
@@ -77,6 +79,11 @@ export class Partition {
     return this.#isLeading;
   }
 
+  /** True if this replica is current enough to serve fetches as a follower. */
+  get isFollowing(): boolean {
+    return !this.isStopped && (this.#group.freshness?.().ageMs ?? Infinity) < MAX_AGE_MS;
+  }
+
   get isStopped(): boolean {
     return this.#group.stopped !== null;
   }
@@ -102,10 +109,10 @@ export class Partition {
     this.#group.read({ ready: () => void setImmediate(then), fail });
   }
 
-  /** Confirms leadership and resolves when `state` is up to date. */
-  confirm(): Promise<void> {
+  /** Resolves when `state` is up to date. A follower rejects unless it may ask the leader. */
+  confirm(mayAskLeader: boolean = false): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#group.read({ ready: resolve, fail: reject });
+      this.#group.read({ ready: resolve, fail: reject }, mayAskLeader);
     });
   }
 

@@ -8,7 +8,8 @@ export interface ServedPartition {
   readonly nodeId: number;
   readonly waiters: Set<() => void>;
   readonly isLeading: boolean;
+  readonly isFollowing: boolean;
   whenLeading(then: () => void, fail: (error: RaftError) => void): void;
-  confirm(): Promise<void>;
+  confirm(mayAskLeader?: boolean): Promise<void>;
   read(offset: number, maxBytes: number): Promise<ReadBatches>;
 }

@@ -13,6 +13,7 @@ import { isReadable } from "./read/readable.ts";
 import { isRoundDue, roundDueMs, startRound } from "./read/rounds.ts";
 import { companions, hasAllOf, isAnswered, isQuiet } from "./quiescence.ts";
 import { nextTimestamp } from "./log/timestamp.ts";
+import { successors } from "./election/transfer.ts";
 import { step } from "./step.ts";
 import { hasOutput, takeOutput } from "./take.ts";
 import { tickDueMs } from "./tick-due.ts";
@@ -215,6 +216,11 @@ export class RaftCore {
   /** Returns the replication progress of each follower. Empty unless this node is the leader. */
   progress(): ProgressView[] {
     return this.#s.role === Role.leader ? this.#s.peers.map((peer) => peer.view()) : [];
+  }
+
+  /** Like `progress`, for the responsive replicas that could take over leadership. */
+  successors(): ProgressView[] {
+    return this.#s.role === Role.leader ? successors(this.#s).map((peer) => peer.view()) : [];
   }
 
   /**

@@ -274,6 +274,17 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     return this.#parts.admin.transfer(to);
   }
 
+  /** On the leader: the voters that respond and have a healthy disk. Empty during an administrative operation. @internal */
+  successors(): GroupStatus["progress"] {
+    const { core, disk, adminRequests } = this.#parts;
+    if (this.#ticks.quiescence.isQuiescent) {
+      this.#ticks.quiescence.catchUp();
+    }
+    return (adminRequests.isBusy ? [] : core.successors())
+      .filter(({ id }) => !disk.isUnfit(id))
+      .map(({ id, matchIndex }) => ({ nodeId: id, matchIndex }));
+  }
+
   /**
    * Forces this replica of a group with a witness to become the leader. Acknowledged entries that
    * only the other replica has are lost permanently. Use it only if the other replica is stopped

@@ -27,6 +27,7 @@ import type { QuiescentGroups } from "../node/quiesce/quiescent-groups.ts";
 import { Ticker } from "../node/scheduler/ticker.ts";
 import { SnapshotSlots } from "../node/snapshots/snapshot-slots.ts";
 import { STATUS_COMMAND, SNAPSHOT_COMMAND } from "./wire/commands.ts";
+import { PreferredLeaders } from "../node/admin/preferred-leaders.ts";
 import { GroupShutdown } from "./group-shutdown.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import type { MemberLinksConfig } from "./peers/member-links.ts";
@@ -44,7 +45,7 @@ import {
   checkGroup,
   checkMemberList,
   checkParts,
-  checkSnapshotLimits,
+  checkSettings,
 } from "./server-check.ts";
 import type {
   RaftServerConfig,
@@ -134,6 +135,7 @@ export class RaftServer {
   readonly #memory = new NodeMemory();
   readonly #waiterLog: WaiterLog;
   readonly #ticker: Ticker;
+  readonly #preferred: PreferredLeaders | undefined;
   #listening: Promise<number> | null = null;
   #closing: Promise<void> | null = null;
 
@@ -141,7 +143,7 @@ export class RaftServer {
   constructor(config: RaftServerConfig, deps: RaftServerDeps = {}) {
     checkMemberList(config);
     checkMembers(config.nodeId, config.members);
-    checkSnapshotLimits(config);
+    checkSettings(config);
     this.nodeId = config.nodeId;
     this.#config = config;
     this.#clock = deps.clock ?? new NodeClock();
@@ -187,6 +189,14 @@ export class RaftServer {
     this.#quiescent = createQuiescentGroups(this.rpc, this.transport, this.#clock);
     const { transport, rpc: served } = this;
     this.#groupEnding = new GroupShutdown(transport, served.groups, this.#clock, this.#logger);
+    this.#preferred =
+      config.leaderPriority &&
+      new PreferredLeaders({
+        groups: () => this.groups(),
+        priority: config.leaderPriority,
+        nowMs: () => this.#clock.nowMs(),
+        logger: this.#logger,
+      });
     this.rpc.commands.on(STATUS_COMMAND, (request, body, start, end) =>
       request.reply(encodeStatusReply, this.#status(decodeGroupIds(body, start, end))),
     );
@@ -439,6 +449,7 @@ export class RaftServer {
     const failures: unknown[] = [];
     const keep = (error: unknown): void => void failures.push(error);
     const hosted = [...this.#hosted.values()];
+    this.#preferred?.close();
     hosted.forEach((each) => each.abort());
     for (const each of hosted) {
       await each.close().catch(keep);
@@ -470,6 +481,7 @@ export class RaftServer {
       groups,
       [...this.#hosted.values()].filter(({ group }) => group === null).map(idOf),
       this.transport.rejections(),
+      this.#config.zone,
     );
   }
 }

@@ -7,13 +7,20 @@ const MAX_GROUP_ID = 0xffff_ffff;
 /** A generous allowance for the frame and message headers, a session prefix and a snapshot's member list. */
 export const FRAME_OVERHEAD_BYTES = 4096;
 
-/** Throws DT_RAFT_OPTIONS if the host's snapshot limits are invalid. */
-export function checkSnapshotLimits(limits: {
+/** Throws DT_RAFT_OPTIONS if the server's optional settings are invalid. */
+export function checkSettings(settings: {
+  readonly zone?: unknown;
+  readonly leaderPriority?: unknown;
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;
 }): void {
   const limit = is.optional(is.integer(1));
-  checker.check(limits, { maxSnapshotSends: limit, maxSnapshotReceives: limit });
+  checker.check(settings, {
+    zone: is.optional(is.string),
+    leaderPriority: is.optional(is.func),
+    maxSnapshotSends: limit,
+    maxSnapshotReceives: limit,
+  });
 }
 
 /** Throws DT_RAFT_OPTIONS listing every reason why the server cannot host the group. */

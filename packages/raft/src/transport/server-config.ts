@@ -4,6 +4,7 @@ import type { NodeId } from "../core/message.ts";
 import type { RaftError } from "../errors.ts";
 import type { RaftLog } from "../log/raft-log.ts";
 import type { SnapshotStore } from "../log/snapshot-store.ts";
+import type { LeaderPriority } from "../node/admin/preferred-leaders.ts";
 import type { GroupWitness, Member } from "../node/group-config.ts";
 import type { GroupHooks } from "../node/group-hooks.ts";
 import type { GroupMeter } from "../node/scheduler/group-meter.ts";
@@ -94,6 +95,13 @@ export interface RaftServerConfig {
    * Default: any peer that claims to be one.
    */
   readonly isMember?: IsMember | undefined;
+  /** This node's zone. Clients with the same `zone` prefer it for calls that any member may serve. */
+  readonly zone?: string | undefined;
+  /**
+   * Makes each leader transfer its group to the voter of the highest priority, once that voter has kept up for two
+   * maximum election timeouts. Called twice a second for the groups that this node leads. Default: all voters are equal.
+   */
+  readonly leaderPriority?: LeaderPriority | undefined;
   /** Maximum numbers of concurrent snapshot sends and receives across all groups. Default 2 each. */
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;

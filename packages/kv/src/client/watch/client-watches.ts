@@ -36,7 +36,8 @@ export class ClientWatches {
       const problems = ["channel: must have a stream() method, like RaftClient from @dt/raft"];
       return Promise.reject(new KvError({ code: "DT_KV_OPTIONS", problems }));
     }
-    const stream = options.replica === true ? this.#anywhere : this.#atLeader;
+    const { replica = this.#channel.zone !== undefined } = options;
+    const stream = replica ? this.#anywhere : this.#atLeader;
     const { timeoutMs = this.#target.timeoutMs ?? TIMEOUT_MS, signal } = options;
     const { onRevision } = this.#target;
     const plan = planWatch(key, options);

@@ -17,7 +17,7 @@ export interface WatchOptions extends Omit<KvCallOptions, "onHeader"> {
   readonly prefix?: boolean | undefined;
   /**
    * Lets any member serve the watch. A write is delivered when that member has applied it, one
-   * message delay later than on the leader. Default false: the leader serves it.
+   * message delay later than on the leader. Default: true if the client has a `zone`.
    */
   readonly replica?: boolean | undefined;
   /** The first revision to deliver. Default: the first write after the call. */

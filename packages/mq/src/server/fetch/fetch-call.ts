@@ -61,7 +61,7 @@ export class FetchCall implements CancelTarget {
     if (this.#request.isAnswered) {
       return;
     }
-    if (!this.#partition.isLeading) {
+    if (!this.#canServe(this.#partition)) {
       this.#partition.whenLeading(this.run, (error) => failRequest(this.#request, error));
       return;
     }
@@ -75,6 +75,10 @@ export class FetchCall implements CancelTarget {
   onCancel(): void {
     this.#stopWaiting();
     this.#request.drop();
+  }
+
+  #canServe(partition: ServedPartition): boolean {
+    return partition.isLeading || (this.#wanted.replica === true && partition.isFollowing);
   }
 
   async #read(): Promise<FoundPart[]> {
@@ -95,19 +99,22 @@ export class FetchCall implements CancelTarget {
 
   async #readPart({ groupId, offset }: WantedPart, maxBytes: number): Promise<FoundPart> {
     const partition = this.#find(groupId);
-    if (partition === null || !partition.isLeading) {
+    if (partition === null || !this.#canServe(partition)) {
       const outcome = PartOutcome.elsewhere;
       return { groupId, outcome, startOffset: 0, nextOffset: 0, batches: [] };
     }
     const { state } = partition;
+    state.isAwaited ||= this.#wanted.replica === true;
     let outcome: PartOutcome = PartOutcome.ok;
     let found = NONE;
+    if (offset > state.nextOffset) {
+      // A follower or a deposed leader may lack messages that the consumer has received elsewhere.
+      await partition.confirm(this.#wanted.replica);
+    }
     if (offset < state.startOffset) {
       outcome = PartOutcome.trimmed;
     } else if (offset > state.nextOffset) {
-      // A deposed leader may lack messages that the consumer has received from its successor.
-      await partition.confirm();
-      outcome = offset > state.nextOffset ? PartOutcome.ahead : PartOutcome.ok;
+      outcome = PartOutcome.ahead;
     } else if (offset < state.nextOffset && maxBytes > 0) {
       found = await this.#readBatches(partition, offset, maxBytes);
     }

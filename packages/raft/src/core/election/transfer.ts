@@ -72,16 +72,21 @@ function sendTimeoutNow(s: CoreState, { id }: Peer): void {
   s.out.send({ kind: MessageKind.timeoutNow, from: s.id, to: id, term: s.term });
 }
 
+/** Leader: the responsive replicas that could take over. */
+export function successors(s: CoreState): Peer[] {
+  return s.peers.filter(
+    (peer) => canLead(s, peer) && s.nowMs - peer.heardMs < s.options.electionTimeoutMinMs,
+  );
+}
+
 /** Returns the responsive voter with the highest match index. The most recent response breaks ties. */
 function bestSuccessor(s: CoreState): Peer | null {
   let best: Peer | null = null;
-  for (const peer of s.peers) {
+  for (const peer of successors(s)) {
     if (
-      canLead(s, peer) &&
-      s.nowMs - peer.heardMs < s.options.electionTimeoutMinMs &&
-      (best === null ||
-        peer.matchIndex > best.matchIndex ||
-        (peer.matchIndex === best.matchIndex && peer.heardMs > best.heardMs))
+      best === null ||
+      peer.matchIndex > best.matchIndex ||
+      (peer.matchIndex === best.matchIndex && peer.heardMs > best.heardMs)
     ) {
       best = peer;
     }

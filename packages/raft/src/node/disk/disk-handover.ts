@@ -86,6 +86,16 @@ export class DiskHandover {
     return this.#peers.isLow(this.#parts.nowMs());
   }
 
+  /** Whether a follower would give leadership back because of its disk. */
+  isUnfit(id: NodeId): boolean {
+    const { writes, nowMs } = this.#parts;
+    return this.#peers.isUnfit(
+      id,
+      Math.max(SLOW_WRITE_MS, SLOW_FACTOR * writes.writeMs()),
+      nowMs(),
+    );
+  }
+
   /** Adds this node's disk status to a heartbeat response. */
   withDiskStatus(reply: HeartbeatReply): HeartbeatReply {
     const { stateMachine, writes, nowMs } = this.#parts;

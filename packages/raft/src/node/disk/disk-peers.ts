@@ -64,6 +64,18 @@ export class DiskPeers {
     return id;
   }
 
+  /** Whether a follower recently reported a full disk, or writes that take at least `slowMs`. */
+  isUnfit(id: NodeId, slowMs: number, nowMs: number): boolean {
+    const disk = this.#disks.get(id);
+    return (
+      disk !== undefined &&
+      nowMs - disk.heardMs < this.#freshMs &&
+      (disk.space === DiskSpace.full ||
+        disk.space === DiskSpace.fullAndLow ||
+        disk.writeMs >= slowMs)
+    );
+  }
+
   forgetTries(): void {
     this.#tried.clear();
   }

@@ -93,6 +93,7 @@ export function toStatusReply(
   groups: readonly { readonly status: GroupStatus; readonly leader: LeaderHintFields | null }[],
   idleGroups: readonly number[] = [],
   rejections: readonly MemberRejection[] = [],
+  zone?: string,
 ): StatusReply {
   return {
     nodeId,
@@ -102,6 +103,7 @@ export function toStatusReply(
     groups: groups.map(({ status, leader }) => toGroupStatus(status, leader)),
     idleGroups: [...idleGroups],
     refusals: [...rejections],
+    zone,
   };
 }
 
