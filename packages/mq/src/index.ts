@@ -32,9 +32,12 @@ export type { GroupOverview, GroupProgress } from "./client/consumer/consumer-gr
 export type { GroupConsumerOptions } from "./client/consumer/group-options.ts";
 export { asJob, type JobOptions } from "./client/worker/as-job.ts";
 export type { Worker } from "./client/worker/worker.ts";
-export type { WorkerOptions } from "./client/worker/worker-options.ts";
+export type { WorkerCloseOptions, WorkerOptions } from "./client/worker/worker-options.ts";
 export type { WorkHandler } from "./client/worker/job-handler.ts";
-export type { Job } from "./client/worker/job.ts";
+export { UnrecoverableError, type Job } from "./client/worker/job.ts";
+export type { DeadLetter } from "./client/worker/dead-letter.ts";
+export type { DeadLetterFilter } from "./client/dead-letters.ts";
+export type { Schedule, ScheduleOptions } from "./client/schedule.ts";
 export type { JobStatus, QueueDescription, QueueSummary } from "./command/work.ts";
 export type { FoundJob } from "./client/queue-jobs.ts";
 export type { SeekTarget } from "./command/find.ts";

@@ -13,6 +13,7 @@ it("exports these names and no others", () => {
     "PartOutcome",
     "PartitionHost",
     "PartitionState",
+    "UnrecoverableError",
     "addTopicCommands",
     "asJob",
     "connect",

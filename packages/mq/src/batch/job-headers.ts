@@ -6,6 +6,8 @@ import { readHeaders, RecordCursor } from "./record-cursor.ts";
 export const JobHeader = {
   /** The earliest delivery time, in milliseconds since the epoch. */
   deliverAt: "deliver-at",
+  /** `raft group/queue`: the other queues of that partition skip the message. A copy in another partition is unaffected. */
+  deliverTo: "deliver-to",
   /** A queue can be restricted to messages with certain tags. */
   tag: "tag",
   /** A message is skipped if its id was seen recently. */
@@ -20,6 +22,7 @@ export interface JobHeaders {
   /** 0 if the job can be delivered immediately. */
   readonly dueMs: number;
   readonly tag: string | null;
+  readonly deliverTo?: string | undefined;
   /** A fixed-length hash of the message id, or null if there is no id. */
   readonly idHash: string | null;
 }
@@ -29,6 +32,7 @@ export const NO_JOB_HEADERS: JobHeaders = { timestampMs: 0, dueMs: 0, tag: null,
 /** Longer header values are ignored, because decoding or hashing them would block the broker. */
 const MAX_VALUE_BYTES = 64 << 10;
 const DELIVER_AT = Buffer.from(JobHeader.deliverAt);
+const DELIVER_TO = Buffer.from(JobHeader.deliverTo);
 const TAG = Buffer.from(JobHeader.tag);
 const ID = Buffer.from(JobHeader.id);
 const DEAD_LETTER_ID = Buffer.from(JobHeader.deadLetterId);
@@ -79,7 +83,8 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
     Math.max(0, baseTimestamp + timestampDelta),
     Number.MAX_SAFE_INTEGER,
   );
-  return { timestampMs, dueMs, tag, idHash };
+  const deliverTo = headerOf(cursor, DELIVER_TO)?.toString();
+  return { timestampMs, dueMs, tag, deliverTo, idHash };
 }
 
 function hashOf(id: Buffer): string {

@@ -21,6 +21,8 @@ const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Per
   [MqCommand.queues, "read"],
   [MqCommand.findJob, "read"],
   [MqCommand.cancelJob, "write"],
+  [MqCommand.notRetried, "read"],
+  [MqCommand.markRetried, "write"],
   [MqCommand.deleteQueue, "admin"],
 ];
 

@@ -8,7 +8,7 @@ export const SHORT_STRING: Rule = is.matching(
   (text: unknown) => typeof text === "string" && text.length <= 249,
 );
 
-const NAME = is.matching(
+export const NAME: Rule = is.matching(
   "a string of 1 to 249 characters",
   (name) => name !== "" && SHORT_STRING(name, "", []),
 );

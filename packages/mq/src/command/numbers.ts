@@ -14,6 +14,8 @@ export const MqCommand = {
   findJob: 107,
   cancelJob: 108,
   compact: 111,
+  notRetried: 109,
+  markRetried: 110,
   coordinators: 112,
   join: 113,
   heartbeat: 114,

@@ -6,6 +6,8 @@ export const MAX_NAME_BYTES: number = 3 * MAX_NAME_LENGTH;
 export const MAX_TAGS = 20;
 /** Maximum number of jobs in one response. */
 export const MAX_TAKE = 1000;
+/** Maximum number of offsets in one `notRetried` or `markRetried` request. */
+export const MAX_LETTERS = 1000;
 /** Maximum number of items in one `settle` request. */
 const MAX_SETTLE_ITEMS = 10_000;
 /** The kinds of outcomes. Their positions are sent. */
@@ -209,6 +211,11 @@ export function encodeLost(writer: ByteWriter, offsets: readonly number[]): void
 
 export function decodeLost(body: Buffer, start: number, end: number): readonly number[] {
   return decodeWhole(body, start, end, (input) => readList(input, () => input.varint()));
+}
+
+/** The offsets of dead letters, in the format of `encodeLost`. */
+export function readLetters(body: Buffer, start: number, end: number): readonly number[] | null {
+  return readWhole(body, start, end, (input) => readList(input, () => input.varint(), MAX_LETTERS));
 }
 
 /** `queue · milliseconds` */

@@ -5,6 +5,13 @@ import type { OpenJob, WorkChange } from "./work-change.ts";
 
 /** Holds the delayed jobs of a partition against retention while it has no active queue. */
 export const PLACEHOLDER_QUEUE = "(no worker yet)";
+/** Its ranges are the dead letters of the partition that were retried. It has no jobs, and retention ignores it. */
+export const RETRIED_QUEUE = "(retried dead letters)";
+
+/** Clients cannot use these queue names. */
+export function isReserved(name: string): boolean {
+  return name === PLACEHOLDER_QUEUE || name === RETRIED_QUEUE;
+}
 
 /** The progress of one work queue in a partition. */
 export interface WorkQueue {
@@ -47,7 +54,7 @@ export class WorkQueues {
    */
   active(startOffset: number): WorkQueue[] {
     return [...this.#queues]
-      .filter(([name, { nextOffset }]) => name !== PLACEHOLDER_QUEUE && nextOffset >= startOffset)
+      .filter(([name, { nextOffset }]) => !isReserved(name) && nextOffset >= startOffset)
       .map(([, queue]) => queue);
   }
 
