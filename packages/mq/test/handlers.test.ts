@@ -1,7 +1,16 @@
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { startBroker, type EmbeddedBroker } from "../src/broker/index.ts";
-import { connect, MqClient, MqCommand, type MqChannel, type MqConnection } from "../src/index.ts";
+import { JobHandler } from "../src/client/worker/job-handler.ts";
+import { resolveWorkerOptions } from "../src/client/worker/worker-options.ts";
+import {
+  connect,
+  MqClient,
+  MqCommand,
+  UnrecoverableError,
+  type MqChannel,
+  type MqConnection,
+} from "../src/index.ts";
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
@@ -84,7 +93,101 @@ describe("job.signal", () => {
   });
 });
 
+const hang = (): Promise<never> => new Promise(() => {});
+
+test("a timeout aborts the signal and frees the slot of a handler that ignores it", async () => {
+  const topic = await topicWith("a");
+  const signals: AbortSignal[] = [];
+  const onError = vi.fn<(error: unknown) => void>();
+  const worker = mq.worker("q", topic, { timeoutMs: 20, retryMs: 0, onError });
+  await worker.run((_, { tries, signal }) => {
+    signals.push(signal);
+    return tries === 1 ? hang() : void worker.close();
+  });
+  expect(signals).toMatchObject([{ reason: { name: "TimeoutError" } }, { aborted: false }]);
+  expect(onError.mock.calls).toEqual([[signals[0]?.reason]]);
+  expect(await unfinished(topic)).toBe(0);
+});
+
+test.each([1, 0])(
+  "UnrecoverableError ends a job at its first attempt, with %i dead letters",
+  async (deadLetters) => {
+    const [topic, deadLetterTopic] = [await topicWith("a"), await topicWith()];
+    const onError = (): void => void worker.close();
+    const worker = mq.worker(
+      "q",
+      topic,
+      deadLetters === 1 ? { onError, deadLetterTopic } : { onError },
+    );
+    await worker.run(() => Promise.reject(new UnrecoverableError("no such user")));
+    expect(await mq.describeQueues(topic)).toMatchObject([{ left: 0, open: 0, deadLetters }]);
+    expect(await mq.describe(deadLetterTopic)).toMatchObject([{ nextOffset: deadLetters }]);
+  },
+);
+
+test("a job counts as running after its lease was renewed", async () => {
+  const topic = await topicWith("a");
+  const client = clientWith((command, call) =>
+    call().finally(() => void (renewals += Number(command === MqCommand.settle))),
+  );
+  let renewals = 0;
+  const worker = client.worker("q", topic, { leaseMs: 1500, onError: () => {} });
+  void worker.run(hang);
+  await expect.poll(() => renewals, { timeout: 30_000 }).toBeGreaterThan(0);
+  await expect
+    .poll(() => mq.describeQueues(topic), { timeout: 30_000 })
+    .toMatchObject([{ running: 1 }]);
+  await worker.close({ timeoutMs: 0 });
+});
+
+test("a job is retried without a delay more than a thousand times", () => {
+  const options = resolveWorkerOptions("q", ["a"], { retryMs: 0 });
+  expect(new JobHandler(hang, options, null as never, null as never).pauseAfter(2000)).toBe(0);
+});
+
+test("a typed schedule runs until its connection is closed", async () => {
+  const name = await topicWith();
+  const own = await connect(broker.endpoints, { timeoutMs: 60_000 });
+  const options = { name: "tick", cron: "* * * * * *", tag: "eu" };
+  const close = vi.spyOn(await own.topic(name).schedule({ n: 1 }, options), "close");
+  const worker = mq.topic(name).worker("q", { tags: ["eu"] });
+  const values: unknown[] = [];
+  await worker.run(({ value }) => void (values.push(value) === 2 && worker.close()));
+  await own.close();
+  expect(values).toEqual([{ n: 1 }, { n: 1 }]);
+  expect(close).toHaveBeenCalledOnce();
+});
+
 describe("close", () => {
+  test("with a deadline inside a handler returns the other jobs to the queue", async () => {
+    const topic = await topicWith("hang", "close");
+    const signals: AbortSignal[] = [];
+    const worker = mq.worker("q", topic, { leaseMs: 600_000, retryMs: 600_000, onError: () => {} });
+    await worker.run(
+      (message, { signal }) => {
+        signals.push(signal);
+        return message.text() === "hang" ? hang() : worker.close({ timeoutMs: 20 });
+      },
+      { concurrency: 2 },
+    );
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+    const next = mq.worker("q", topic);
+    await next.run(() => void next.close());
+    expect(await unfinished(topic)).toBe(0);
+  });
+
+  test("with a deadline ends the worker while the cluster is unreachable", async () => {
+    const topic = await topicWith("a");
+    const client = clientWith((command, call) => (command === MqCommand.settle ? hang() : call()));
+    const worker = client.worker("q", topic, { onError: () => {} });
+    const started = Promise.withResolvers<AbortSignal>();
+    const running = worker.run((_, { signal }) => (started.resolve(signal), hang()));
+    const signal = await started.promise;
+    await expect(worker.close({ timeoutMs: -1 })).rejects.toThrow("DT_MQ_OPTIONS");
+    await Promise.all([running, worker.close({ timeoutMs: 0 })]);
+    expect([signal.aborted, await unfinished(topic)]).toEqual([true, 1]);
+  });
+
   test("inside handlers waits for the other jobs, and all jobs complete", async () => {
     const topic = await topicWith("close", "close", "slow");
     const events: string[] = [];

@@ -190,6 +190,34 @@ describe("delayed jobs", () => {
   });
 });
 
+describe("a plan that waits for the log", () => {
+  function withRange() {
+    const { queues, marks } = new PartitionState();
+    const plan = () => new WorkPlan(queues.all.get("q"), 0, HOUR_MS, marks);
+    const store = (each: WorkPlan) => queues.change(each.change("q") ?? expect.unreachable(), 0);
+    const first = plan();
+    [0, 1, 2].forEach((offset) => first.ranges.add(offset, 1));
+    store(first);
+    return { queues, plan, store };
+  }
+
+  it("is rejected if another change was applied meanwhile", () => {
+    const { plan, store } = withRange();
+    const [stale, other] = [plan(), plan()];
+    stale.ranges.remove(0);
+    other.ranges.add(3, 1);
+    expect([store(other), store(stale)]).toEqual([true, false]);
+  });
+
+  it("keeps each job's due time if the range was trimmed meanwhile", () => {
+    const { queues, plan } = withRange();
+    const waiting = plan();
+    queues.trim(1);
+    waiting.promote(1, [1, 5 * HOUR_MS, 1]);
+    expect([waiting.firstPromoted(), waiting.ranges.offsetsOf(1)]).toEqual([2, [1]]);
+  });
+});
+
 describe("jobs whose lease has expired", () => {
   it("go to a connection one at a time, so that only the guilty job uses up its attempts", async () => {
     await start(1, [GROUP, 8]);

@@ -12,11 +12,15 @@ import { Consumer } from "./consumer/consumer.ts";
 import type { ConsumerOptions } from "./consumer/consumer-options.ts";
 import { GroupConsumer } from "./consumer/group-consumer.ts";
 import type { GroupConsumerOptions } from "./consumer/group-options.ts";
+import { DeadLetters, type DeadLetterFilter } from "./dead-letters.ts";
+import type { MessageInput } from "./producer/message.ts";
 import { Producer } from "./producer/producer.ts";
 import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
 import { QueueJobs, type FoundJob } from "./queue-jobs.ts";
+import { Schedule, type ScheduleOptions } from "./schedule.ts";
 import { TopicCache } from "./topic-cache.ts";
 import { Tracer } from "./tracer.ts";
+import type { DeadLetter } from "./worker/dead-letter.ts";
 import { Worker } from "./worker/worker.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
 
@@ -29,6 +33,8 @@ export class MqClient {
   readonly #codecs: BatchCodecs;
   readonly #tracer: Tracer | null;
   readonly #jobs: QueueJobs;
+  readonly #deadLetters: DeadLetters;
+  readonly #schedules = new Set<Schedule>();
 
   /** `channel` is a `RaftClient` from @dt/raft. Throws DT_MQ_OPTIONS. */
   constructor(channel: MqChannel, options: MqClientOptions = {}) {
@@ -37,12 +43,18 @@ export class MqClient {
     this.#topics = new TopicCache(channel, groupId);
     this.#codecs = new BatchCodecs(codecs);
     this.#tracer = tracing === null ? null : new Tracer(tracing);
+    this.#deadLetters = new DeadLetters(channel, this.#topics, this.#codecs);
     this.#jobs = new QueueJobs(channel, this.#topics, this.#codecs);
   }
 
   /** Makes the next use of a topic fetch its partitions again. */
   protected forgetTopic(name: string): void {
     this.#topics.forget(name);
+  }
+
+  /** Closes the schedules that this client has started. */
+  protected async closeSchedules(): Promise<void> {
+    await Promise.all(Array.from(this.#schedules, (schedule) => schedule.close()));
   }
 
   /** Creates a producer. Throws DT_MQ_OPTIONS. */
@@ -90,6 +102,41 @@ export class MqClient {
       options,
       this.#tracer,
     );
+  }
+
+  /**
+   * Sends a message at each occurrence of a cron expression, until the schedule is closed. Each occurrence is stored once,
+   * however many processes declare the schedule. Rejects with DT_MQ_OPTIONS or DT_MQ_TOPIC_UNKNOWN.
+   */
+  async schedule(
+    topic: string,
+    message: MessageInput,
+    options: ScheduleOptions,
+  ): Promise<Schedule> {
+    return await new Schedule(
+      this.#channel,
+      this.#topics,
+      this.#schedules,
+      topic,
+      message,
+      options,
+    ).start();
+  }
+
+  /** Yields the dead letters in a dead-letter topic that have not been retried, oldest first within each partition. */
+  deadLetters(
+    topic: string,
+    filter: DeadLetterFilter = {},
+  ): AsyncGenerator<DeadLetter, void, void> {
+    return this.#deadLetters.list(topic, filter);
+  }
+
+  /**
+   * Sends the dead letters that `deadLetters` yields back to the queues in which they failed, and resolves with their number.
+   * After a failure, call it again to continue. Rejects with DT_MQ_LEVEL below feature level 2.
+   */
+  retryDeadLetters(topic: string, filter: DeadLetterFilter = {}): Promise<number> {
+    return this.#deadLetters.retry(topic, filter);
   }
 
   /** Returns the job counts of a topic's work queues, summed over all partitions. */

@@ -113,11 +113,12 @@ export class MqConnection extends MqClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for the pending sends of typed topics, and closes the connections. Close producers, consumers and workers
+   * Stops the schedules, waits for the pending sends of typed topics, and closes the connections. Close producers, consumers and workers
    * first. Idempotent.
    */
   async close(): Promise<void> {
     this.#isClosed = true;
+    await this.closeSchedules();
     await Promise.all(Array.from(this.#senders.values(), (sender) => sender.close()));
     await this.raft.close();
   }

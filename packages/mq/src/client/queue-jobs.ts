@@ -1,5 +1,5 @@
 import { is } from "@dt/codec/internal";
-import type { Decode, Encode } from "@dt/rpc";
+import { Status, type Decode, type Encode } from "@dt/rpc";
 import type { BytesInput } from "../batch/batch-writer.ts";
 import type { BatchCodecs } from "../batch/compression.ts";
 import { MqCommand } from "../command/numbers.ts";
@@ -15,7 +15,8 @@ import {
 import { checker, MqError } from "../errors.ts";
 import { decodeJson } from "../group/group-request.ts";
 import { sumQueues } from "../partition/queue-description.ts";
-import type { MqChannel } from "./channel.ts";
+import { rejectionReason } from "../rejection.ts";
+import type { ChannelCallOptions, MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { ReceivedMessage } from "./consumer/received-message.ts";
@@ -27,6 +28,15 @@ import type { TopicCache } from "./topic-cache.ts";
 export interface FoundJob extends JobStatus {
   readonly message: ReceivedMessage;
 }
+
+/** A server of an earlier version does not know the newer commands. */
+export const JOB_CALL: ChannelCallOptions = {
+  idempotent: true,
+  toError: (cause) =>
+    cause.status === Status.notSupported
+      ? new MqError({ code: "DT_MQ_LEVEL", reason: rejectionReason("DT_MQ_LEVEL") }, { cause })
+      : toMqError(cause),
+};
 
 const ID = is.matching(
   "a string or bytes of up to 64 KiB",
@@ -85,9 +95,8 @@ export class QueueJobs {
     // The topic may have gained partitions.
     this.#topics.forget(topic);
     const { groupIds } = await this.#topics.find(topic);
-    const options = { idempotent: true, toError: toMqError };
     return Promise.all(
-      groupIds.map((id) => this.#channel.call(command, id, encode, argument, decode, options)),
+      groupIds.map((id) => this.#channel.call(command, id, encode, argument, decode, JOB_CALL)),
     );
   }
 }

@@ -6,6 +6,7 @@ import { markLoop } from "../consumer/loop-context.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { Job } from "../worker/job.ts";
 import type { Worker } from "../worker/worker.ts";
+import type { WorkerCloseOptions } from "../worker/worker-options.ts";
 
 /** A received message with its decoded value. */
 export interface TypedMessage<T> extends Pick<
@@ -114,9 +115,9 @@ export class TopicWorker<T> implements AsyncDisposable {
     }, options);
   }
 
-  /** Stops taking jobs and resolves when the running ones have ended. Idempotent. */
-  close(): Promise<void> {
-    return this.#worker.close();
+  /** Stops taking jobs and resolves when the running ones have ended, like `Worker.close`. */
+  close(options?: WorkerCloseOptions): Promise<void> {
+    return this.#worker.close(options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -7,6 +7,7 @@ import type { GroupConsumer } from "../consumer/group-consumer.ts";
 import type { GroupConsumerOptions } from "../consumer/group-options.ts";
 import type { MqClient } from "../mq-client.ts";
 import { copyMessage, type Message } from "../producer/message.ts";
+import type { Schedule, ScheduleOptions } from "../schedule.ts";
 import { asJob, type JobOptions } from "../worker/as-job.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
 import { TopicReader, TopicWorker } from "./readers.ts";
@@ -53,6 +54,21 @@ export class Topic<In, Out = In> {
     return this.#sender().send(this.#format.check(encoded), (producer) =>
       producer.sendBatch(this.name, encoded),
     );
+  }
+
+  /** Sends a value at each occurrence of a cron expression, like `MqClient.schedule`. */
+  async schedule(
+    value: In,
+    options: ScheduleOptions & Pick<SendOptions, "key" | "headers" | "partition" | "tag">,
+  ): Promise<Schedule> {
+    checker.check({ options }, { options: is.object });
+    const { key, headers, partition, tag, ...schedule } = options;
+    const message = this.#toMessage({
+      ...({ key, headers, partition, tag } as SendOptions),
+      value,
+    });
+    await this.#format.check([message]);
+    return this.#client.schedule(this.name, message, schedule);
   }
 
   /** Creates a worker, like `MqClient.worker`. A job with an invalid value fails without a call of the handler. */

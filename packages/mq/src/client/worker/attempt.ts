@@ -11,6 +11,11 @@ export class Attempt {
   expiresMs: number;
   /** Another worker may have the job. */
   isLost = false;
+  /** The deadline of `close` has ended the attempt. */
+  isReleased = false;
+  /** The job was moved to the dead-letter topic. */
+  isDead = false;
+  #reject: ((reason: Error) => void) | null = null;
 
   constructor(part: WorkerPartition, offset: number, tries: number, expiresMs: number) {
     this.part = part;
@@ -22,11 +27,37 @@ export class Attempt {
   /** Extends the lease. This also succeeds after its end, unless the job was delivered again. */
   async renew(leaseMs: number): Promise<void> {
     const expiresMs = performance.now() + leaseMs;
-    if (await this.part.settle({ offset: this.offset, tries: this.job.tries, pauseMs: leaseMs })) {
+    const { offset, job } = this;
+    if (await this.part.settle({ offset, tries: job.tries, pauseMs: leaseMs, kind: "renewal" })) {
       this.expiresMs = Math.max(this.expiresMs, expiresMs);
     } else {
       this.lose();
     }
+  }
+
+  /** Waits for the handler's result. Rejects early after `timeoutMs` or `release`, because a handler may ignore its signal. */
+  wait(result: Promise<void>, timeoutMs: number | null): Promise<void> {
+    const ended = new Promise<void>((resolve, reject) => {
+      this.#reject = reject;
+      Promise.resolve(result).then(resolve, reject);
+    });
+    if (timeoutMs === null) {
+      return ended;
+    }
+    const timer = setTimeout(() => {
+      this.#abort(new DOMException(`the job timed out after ${timeoutMs} ms`, "TimeoutError"));
+    }, timeoutMs);
+    return ended.finally(() => clearTimeout(timer));
+  }
+
+  release(): void {
+    this.isReleased = true;
+    this.#abort(new DOMException("the worker was closed before the job ended", "AbortError"));
+  }
+
+  #abort(reason: Error): void {
+    this.#reject?.(reason);
+    this.job.lose(reason);
   }
 
   lose(): void {

@@ -17,8 +17,8 @@ export class Job {
   }
 
   /**
-   * Aborted when the lease has expired, so that other workers may receive the message. If a handler
-   * uses the signal and it is aborted, the job is delivered again even if the handler returns.
+   * Aborted when the lease has expired, after the worker's `timeoutMs`, and at the deadline of `close`. If a handler
+   * uses the signal and it is aborted, the attempt fails even if the handler returns.
    */
   get signal(): AbortSignal {
     this.#losing ??= new AbortController();
@@ -55,4 +55,9 @@ export class Job {
   throwIfAborted(): void {
     this.#losing?.signal.throwIfAborted();
   }
+}
+
+/** A handler throws this to fail its job without a retry. The job moves to `deadLetterTopic`, or is discarded if there is none. */
+export class UnrecoverableError extends Error {
+  override name: string = "UnrecoverableError";
 }

@@ -5,6 +5,15 @@ import type { UnreadableError } from "../consumer/read-messages.ts";
 import { warnOfOutage } from "../outage.ts";
 import type { Attempt } from "./attempt.ts";
 
+/** The maximum delay of a timer. */
+export const MAX_TIMER_MS = 0x7fff_ffff;
+
+/** Options of `Worker.close`. */
+export interface WorkerCloseOptions {
+  /** After this time, the running jobs are aborted and returned to the queue, as failed attempts. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+}
+
 /** Options of `MqClient.worker`. */
 export interface WorkerOptions {
   /**
@@ -12,6 +21,8 @@ export interface WorkerOptions {
    * automatically, so a handler may run longer. Default 30 000.
    */
   readonly leaseMs?: number;
+  /** After this time, the worker aborts `job.signal` and fails the attempt without waiting for the handler. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
   /**
    * Delivers only messages whose `tag` header is in this list and skips the rest. All workers of a
    * queue must use the same tags. Default: none, which delivers all messages.
@@ -37,8 +48,9 @@ export interface WorkerOptions {
 }
 
 export type ResolvedWorkerOptions = Required<
-  Omit<WorkerOptions, "deadLetterTopic" | "onUnreadable">
+  Omit<WorkerOptions, "deadLetterTopic" | "onUnreadable" | "timeoutMs">
 > & {
+  readonly timeoutMs: number | null;
   readonly onUnreadable: ((error: UnreadableError) => void) | null;
   readonly deadLetterTopic: string | null;
   /** The user's `onError`, or a warning if there is none. */
@@ -49,6 +61,7 @@ export type ResolvedWorkerOptions = Required<
 
 const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage" | "onFailure"> = {
   leaseMs: 30_000,
+  timeoutMs: null,
   tags: [],
   onUnreadable: null,
   retryMs: 1000,
@@ -59,6 +72,7 @@ const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage" | "onFailure"> = {
 
 const RULES = {
   leaseMs: is.integer(100, MAX_PAUSE_MS),
+  timeoutMs: is.nullable(is.integer(1, MAX_TIMER_MS)),
   retryMs: is.integer(0, MAX_PAUSE_MS),
   maxTries: is.integer(1, 1_000_000),
   tags: is.matching(

@@ -8,16 +8,17 @@ import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
 import { Attempt } from "./attempt.ts";
-import { handling, JobHandler, type DeadLetterProducers, type WorkHandler } from "./job-handler.ts";
+import { handling, JobHandler, type WorkHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
-import { Producer } from "../producer/producer.ts";
-import { resolveProducerOptions } from "../producer/producer-options.ts";
+import { DeadLetterSender } from "./dead-letter.ts";
 import type { TopicCache } from "../topic-cache.ts";
 import { isGone } from "../to-mq-error.ts";
 import type { Tracer } from "../tracer.ts";
 import { WorkerPartition } from "./worker-partition.ts";
 import {
+  MAX_TIMER_MS,
   resolveWorkerOptions,
+  type WorkerCloseOptions,
   type ResolvedWorkerOptions,
   type WorkerOptions,
 } from "./worker-options.ts";
@@ -61,8 +62,9 @@ function readGiven(
 
 /** How often the worker checks for new partitions. */
 const REFRESH_MS = 60_000;
-/** The maximum delay of a timer. */
-const MAX_TIMER_MS = 0x7fff_ffff;
+/** After the deadline of `close`, the worker waits this long for the cluster to take the jobs back. */
+const RELEASE_MS = 1000;
+const CLOSE_RULES = { timeoutMs: is.nullable(is.integer(0, MAX_TIMER_MS - RELEASE_MS)) };
 const NOTHING: GivenBytes = { jobs: [], bytes: Buffer.alloc(0) };
 
 /**
@@ -82,6 +84,10 @@ export class Worker {
   readonly #closers = new Set<Attempt>();
   /** Resolves when the only tasks left are those of `#closers`. */
   readonly #othersEnded = Promise.withResolvers<void>();
+  /** Resolves when `close` stops waiting for the cluster. */
+  readonly #abandoned = Promise.withResolvers<void>();
+  /** The deadline of `close` has passed. */
+  #isOverdue = false;
   /** Takes, handlers and settlements in progress. */
   readonly #tasks = new Set<Promise<void>>();
   readonly #closing = new AbortController();
@@ -126,20 +132,11 @@ export class Worker {
     if (this.#running !== null || this.#closing.signal.aborted) {
       throw new MqError({ code: "DT_MQ_CLOSED" });
     }
-    const producerWith = (compression: string): Producer =>
-      new Producer(
-        this.#channel,
-        this.#topics,
-        resolveProducerOptions({ compression }, this.#codecs),
-      );
-    const producers = {
-      plain: producerWith("none"),
-      packed: producerWith(this.#codecs.names.includes("zstd") ? "zstd" : "gzip"),
-    };
+    const deadLetters = new DeadLetterSender(this.#channel, this.#topics, this.#codecs);
     const traced = this.#tracer?.wrap(MqCommand.take, handle) ?? handle;
-    this.#handler = new JobHandler(traced, this.#options, producers, this.#topics, this.#retry);
+    this.#handler = new JobHandler(traced, this.#options, deadLetters, this.#retry);
     this.#free = concurrency;
-    this.#running = this.#run(producers);
+    this.#running = this.#run(deadLetters);
     await this.#running;
   }
 
@@ -147,19 +144,44 @@ export class Worker {
    * Stops taking jobs and resolves when the running ones have ended. Inside a handler, it waits only for the other
    * jobs, and the caller's job ends when its handler returns. Idempotent.
    */
-  async close(): Promise<void> {
+  async close(options: WorkerCloseOptions = {}): Promise<void> {
+    // As an event listener, this receives the name of a signal or an event.
+    const input = typeof options === "object" && !(options instanceof Event) ? options : null;
+    const defaults = { timeoutMs: null as number | null };
+    const { timeoutMs } = resolveOptions(input ?? {}, defaults, CLOSE_RULES);
     this.#closing.abort();
     this.#stop();
     const own = handling.getStore();
-    if (own !== undefined && (await this.#waitForOthers(own))) {
-      return;
+    const timers = timeoutMs === null ? [] : this.#startDeadline(timeoutMs, own);
+    if (own === undefined || !(await this.#waitForOthers(own))) {
+      // Errors are reported to the caller of `run`.
+      await this.#running?.catch(() => {});
     }
-    // Errors are reported to the caller of `run`.
-    await this.#running?.catch(() => {});
+    timers.forEach((timer) => clearTimeout(timer));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** A handler's deadline does not apply to the handlers that are waiting for `close`. */
+  #startDeadline(timeoutMs: number, own: Attempt | undefined): NodeJS.Timeout[] {
+    const isInside = (): boolean => own !== undefined && this.#held.has(own);
+    const release = (): void => {
+      this.#isOverdue = true;
+      for (const attempt of this.#held) {
+        if (attempt !== own && !(isInside() && this.#closers.has(attempt))) {
+          attempt.release();
+        }
+      }
+    };
+    const abandon = (): void => {
+      this.#othersEnded.resolve();
+      if (!isInside()) {
+        this.#abandoned.resolve();
+      }
+    };
+    return [setTimeout(release, timeoutMs), setTimeout(abandon, timeoutMs + RELEASE_MS)];
   }
 
   /** Waits for all jobs but the caller's. Resolves with whether the caller's handler is still running. */
@@ -174,7 +196,7 @@ export class Worker {
     return this.#held.has(own);
   }
 
-  async #run({ plain, packed }: DeadLetterProducers): Promise<void> {
+  async #run(deadLetters: DeadLetterSender): Promise<void> {
     const stopped = new Promise<void>((resolve) => (this.#stop = resolve));
     this.#watchLeases(0);
     const refreshTimer = setInterval(() => void this.#open().catch(() => {}), REFRESH_MS).unref();
@@ -183,17 +205,21 @@ export class Worker {
       if (!this.#closing.signal.aborted) {
         await stopped;
       }
-      while (this.#tasks.size > 0) {
-        await Promise.all(this.#tasks);
-      }
+      await Promise.race([this.#drain(), this.#abandoned.promise]);
     } finally {
       this.#closing.abort();
       clearTimeout(this.#leaseTimer);
       clearInterval(refreshTimer);
-      await Promise.all([plain.close(), packed.close()]);
+      await Promise.race([deadLetters.close(), this.#abandoned.promise]);
     }
     if (this.#error !== null) {
       throw this.#error;
+    }
+  }
+
+  async #drain(): Promise<void> {
+    while (this.#tasks.size > 0) {
+      await Promise.all(this.#tasks);
     }
   }
 
@@ -337,7 +363,7 @@ export class Worker {
     }
     this.#held.add(attempt);
     try {
-      if (attempt.isLost) {
+      if (attempt.isLost || this.#isOverdue) {
         pauseMs = 0;
       } else if (message !== undefined) {
         pauseMs = await handler.handle(attempt, message);
@@ -359,7 +385,8 @@ export class Worker {
     }
     this.#free++;
     this.#schedule();
-    const outcome = { offset, tries, pauseMs };
+    const kind = attempt.isDead ? "deadLetter" : undefined;
+    const outcome: SettledJob = { offset, tries, pauseMs, kind };
     try {
       await part.settle(outcome);
     } catch (error) {

@@ -45,10 +45,16 @@ interface CancelRequest {
   readonly messages: readonly JobMessage[];
 }
 
+/** Records that dead letters were retried. */
+interface MarkRequest {
+  readonly queue: string;
+  readonly letters: readonly number[];
+}
+
 /** A client's pending request. */
 export interface WorkCall {
   readonly request: IncomingRequest;
-  readonly message: TakeRequest | SettleRequest | CancelRequest;
+  readonly message: TakeRequest | SettleRequest | CancelRequest | MarkRequest;
 }
 
 /**
@@ -159,8 +165,10 @@ export class QueueDispatcher {
     const { startOffset, nextOffset } = this.#state;
     const queue = this.#currentQueue();
     this.#isExtended ||= (this.#group.status().level ?? 0) >= EXTENSION_LEVEL;
-    const marks = this.#isExtended ? this.#state.marks : null;
-    const plan = new WorkPlan(queue, startOffset, Date.now(), marks);
+    // A restored backup can have ranges before its group reaches the level.
+    const marks = this.#isExtended || queue?.isExtended === true ? this.#state.marks : null;
+    const address = { groupId: this.#group.groupId, queue: this.#name };
+    const plan = new WorkPlan(queue, startOffset, Date.now(), marks, address);
     const responses: (() => void)[] = [];
     for (const [at, { request, message }] of calls.entries()) {
       if (plan.isFull || this.#heldBytes >= MAX_HELD_BYTES) {
@@ -179,6 +187,11 @@ export class QueueDispatcher {
             ? rejectRequest(request, "DT_MQ_JOBS_FULL")
             : request.reply(encodeOffset, count),
         );
+      } else if ("letters" in message) {
+        await pace(message.letters.length * JOB_BYTES);
+        const added = plan.ranges.without(message.letters.filter((offset) => offset < nextOffset));
+        added.forEach((offset) => plan.ranges.add(offset, 1));
+        responses.push(() => request.reply(encodeLost, added));
       } else if (!plan.join(message.tags)) {
         responses.push(() => rejectRequest(request, "DT_MQ_QUEUE_TAGS"));
       } else {

@@ -60,6 +60,24 @@ export class RangePlan {
     return null;
   }
 
+  /** Returns the offsets that are in no range, ascending. */
+  without(offsets: readonly number[]): number[] {
+    const left = new Set(offsets.toSorted((a, b) => a - b));
+    const [low, high] = [Math.min(...offsets), Math.max(...offsets)];
+    const ids = new Set(this.#changed.keys());
+    for (const [id, { firstOffset, lastOffset }] of this.stored) {
+      if (
+        firstOffset <= high &&
+        low <= lastOffset &&
+        offsets.some((offset) => firstOffset <= offset && offset <= lastOffset)
+      ) {
+        ids.add(id);
+      }
+    }
+    ids.forEach((id) => this.offsetsOf(id).forEach((offset) => left.delete(offset)));
+    return [...left];
+  }
+
   /** Adds a job to the last range, or starts a new one. */
   add(offset: number, dueMs: number): void {
     const id = this.#lastId;

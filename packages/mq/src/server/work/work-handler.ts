@@ -3,9 +3,11 @@ import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { EntryKind, MqCommand } from "../../command/numbers.ts";
 import {
   encodeJobReply,
+  encodeLost,
   MAX_NAME_BYTES,
   readAwait,
   readJobRequest,
+  readLetters,
   readSettle,
   readTake,
   type JobRequest,
@@ -13,7 +15,7 @@ import {
 import { encodeJson } from "../../group/group-request.ts";
 import { describeQueues } from "../../partition/queue-description.ts";
 import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
-import { PLACEHOLDER_QUEUE } from "../../partition/work-queues.ts";
+import { isReserved, RETRIED_QUEUE } from "../../partition/work-queues.ts";
 import { OffsetProposal } from "../offset-proposal.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import type { PartitionGroup } from "../partition-group.ts";
@@ -21,6 +23,7 @@ import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
 import { JobIndex } from "./job-index.ts";
 import { fail, QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
+import { RangePlan } from "./range-plan.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
 import { WorkPlan } from "./work-plan.ts";
 
@@ -51,10 +54,10 @@ export class WorkQueueHandler {
   addCommands(table: CommandTable): void {
     table
       .on(MqCommand.take, (request, body, start, end) =>
-        this.#dispatch(request, readTake(body, start, end)),
+        this.#dispatch(request, unlessReserved(readTake(body, start, end))),
       )
       .on(MqCommand.settle, (request, body, start, end) =>
-        this.#dispatch(request, readSettle(body, start, end)),
+        this.#dispatch(request, unlessReserved(readSettle(body, start, end))),
       )
       .on(MqCommand.awaitWork, (request, body, start, end) => {
         const message = readAwait(body, start, end);
@@ -65,10 +68,16 @@ export class WorkQueueHandler {
         }
       })
       .on(MqCommand.findJob, (request, body, start, end) =>
-        this.#lookUp(request, readJobRequest(body, start, end), this.#findJob),
+        this.#lookUp(request, unlessReserved(readJobRequest(body, start, end)), this.#findJob),
       )
       .on(MqCommand.cancelJob, (request, body, start, end) =>
-        this.#lookUp(request, readJobRequest(body, start, end), this.#cancelJob),
+        this.#lookUp(request, unlessReserved(readJobRequest(body, start, end)), this.#cancelJob),
+      )
+      .on(MqCommand.notRetried, (request, body, start, end) =>
+        this.#lookUp(request, readLetters(body, start, end), this.#notRetried),
+      )
+      .on(MqCommand.markRetried, (request, body, start, end) =>
+        this.#lookUp(request, readLetters(body, start, end), this.#markRetried),
       )
       .on(MqCommand.queues, (request, _body, start, end) => {
         const { state } = this.#partition;
@@ -89,12 +98,12 @@ export class WorkQueueHandler {
       });
   }
 
-  #lookUp(
+  #lookUp<T>(
     request: IncomingRequest,
-    message: JobRequest | null,
-    respond: (request: IncomingRequest, message: JobRequest) => Promise<void>,
+    message: T | null,
+    respond: (request: IncomingRequest, message: T) => Promise<void> | void,
   ): void {
-    if (message === null || message.queue === PLACEHOLDER_QUEUE) {
+    if (message === null) {
       rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
     } else {
       this.#partition
@@ -107,7 +116,14 @@ export class WorkQueueHandler {
   readonly #findJob = async (request: IncomingRequest, wanted: JobRequest): Promise<void> => {
     const messages = await this.#index.find(wanted);
     const { queues, startOffset, marks } = this.#partition.state;
-    const plan = new WorkPlan(queues.all.get(wanted.queue), startOffset, Date.now(), marks);
+    const address = { groupId: this.#group.groupId, queue: wanted.queue };
+    const plan = new WorkPlan(
+      queues.all.get(wanted.queue),
+      startOffset,
+      Date.now(),
+      marks,
+      address,
+    );
     for (const message of messages) {
       const status = plan.statusOf(message);
       const batch = status && (await this.#index.pick(message.offset));
@@ -127,9 +143,26 @@ export class WorkQueueHandler {
     }
   };
 
+  readonly #notRetried = (request: IncomingRequest, letters: readonly number[]): void => {
+    const retried = this.#partition.state.queues.all.get(RETRIED_QUEUE);
+    request.reply(
+      encodeLost,
+      retried === undefined ? letters : new RangePlan(retried, null).without(letters),
+    );
+  };
+
+  readonly #markRetried = (request: IncomingRequest, letters: readonly number[]): void => {
+    if ((this.#group.status().level ?? 0) < EXTENSION_LEVEL) {
+      rejectRequest(request, "DT_MQ_LEVEL");
+    } else if (letters.length === 0) {
+      request.reply(encodeLost, letters);
+    } else {
+      this.#dispatch(request, { queue: RETRIED_QUEUE, letters });
+    }
+  };
+
   #dispatch(request: IncomingRequest, message: WorkCall["message"] | null): void {
-    // The open jobs of the placeholder are holds, which no worker may take.
-    if (message === null || message.queue === PLACEHOLDER_QUEUE) {
+    if (message === null) {
       rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
     } else if (this.#partition.isLeading) {
       this.#find(request, message.queue)?.dispatcher.add({ request, message });
@@ -172,4 +205,9 @@ export class WorkQueueHandler {
     const names = new Set([...stored.keys(), ...this.#queues.keys()]);
     return !names.has(name) && names.size >= MAX_QUEUES;
   }
+}
+
+/** The reserved queues hold no jobs that a worker may take. */
+function unlessReserved<T extends { readonly queue: string }>(message: T | null): T | null {
+  return message === null || isReserved(message.queue) ? null : message;
 }

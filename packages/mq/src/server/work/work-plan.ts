@@ -31,6 +31,12 @@ export interface JobMessage {
   readonly headers: JobHeaders;
 }
 
+/** What the `deliver-to` header names. */
+interface QueueAddress {
+  readonly groupId: number;
+  readonly queue: string;
+}
+
 /** The pending changes to a queue, on top of its stored state. */
 export class WorkPlan {
   readonly nowMs: number;
@@ -39,6 +45,9 @@ export class WorkPlan {
   readonly open: WorkQueue["open"];
   readonly ranges: RangePlan;
   readonly #queue: WorkQueue;
+  /** The stored queue can change while the plan waits for the log. The plan must then be rejected. */
+  readonly #version: number;
+  readonly #address: QueueAddress | null;
   readonly #startOffset: number;
   readonly #isExtended: boolean;
   readonly #jobs = new Map<number, OpenJob | null>();
@@ -60,6 +69,7 @@ export class WorkPlan {
     startOffset: number,
     nowMs: number,
     marks: OffsetIndex | null,
+    address: QueueAddress | null = null,
   ) {
     const queue = known ?? { ...newQueue([]), hasWorker: false };
     const { nextOffset, open } = queue;
@@ -68,6 +78,8 @@ export class WorkPlan {
     this.open = open;
     this.ranges = new RangePlan(queue, marks);
     this.#queue = queue;
+    this.#version = queue.version;
+    this.#address = address;
     this.#startOffset = startOffset;
     this.#isExtended = marks !== null;
     this.#tags = queue.hasWorker ? queue.tags : null;
@@ -134,9 +146,12 @@ export class WorkPlan {
     const kept: number[] = [];
     const due: (readonly [offset: number, dueMs: number])[] = [];
     let keptMs = Infinity;
-    for (const [at, offset] of this.ranges.offsetsOf(id).entries()) {
+    const offsets = this.ranges.offsetsOf(id);
+    // A trim may have removed the first jobs while their due times were read.
+    const trimmed = dueTimes.length - offsets.length;
+    for (const [at, offset] of offsets.entries()) {
       // A due time of 0 would mark the job as complete.
-      const dueMs = Math.max(1, dueTimes[at] as number);
+      const dueMs = Math.max(1, dueTimes[at + trimmed] ?? 0);
       if (dueMs <= this.nowMs) {
         due.push([offset, dueMs]);
       }
@@ -266,7 +281,8 @@ export class WorkPlan {
    */
   change(queue: string): WorkChange | null {
     const { nextOffset } = this;
-    const { version, nextOffset: before } = this.#queue;
+    const version = this.#version;
+    const before = this.#queue.nextOffset;
     const hasWorker = this.#tags !== null;
     if (
       this.#jobs.size + this.ranges.size + this.#canceled.size === 0 &&
@@ -290,13 +306,23 @@ export class WorkPlan {
   }
 
   /** Whether a message that has not been examined yet will become a job. */
-  #isJob(offset: number, { timestampMs, tag, idHash }: JobHeaders): boolean {
+  #isJob(offset: number, { timestampMs, tag, deliverTo, idHash }: JobHeaders): boolean {
     const tags = this.#tags;
     return (
       (tags === null || tags.length === 0 || (tag !== null && tags.includes(tag))) &&
+      (deliverTo === undefined || !this.#isOtherQueue(deliverTo)) &&
       !this.#queue.canceled.has(offset) &&
       !this.#canceled.has(offset) &&
       (idHash === null || !isRepetition(this.#seenMs(idHash), timestampMs))
+    );
+  }
+
+  #isOtherQueue(deliverTo: string): boolean {
+    const own = this.#address;
+    return (
+      own !== null &&
+      deliverTo.startsWith(`${own.groupId}/`) &&
+      deliverTo !== `${own.groupId}/${own.queue}`
     );
   }
 

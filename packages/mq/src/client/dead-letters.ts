@@ -1,0 +1,205 @@
+import { is } from "@dt/codec/internal";
+import type { BatchCodecs } from "../batch/compression.ts";
+import { decodeSummary } from "../command/describe.ts";
+import { decodeFetchReply, encodeFetch, PartOutcome } from "../command/fetch.ts";
+import { MqCommand } from "../command/numbers.ts";
+import { decodeLost, encodeLost, MAX_LETTERS } from "../command/work.ts";
+import type { StoredRun } from "../delivery.ts";
+import { MqError } from "../errors.ts";
+import type { MqChannel } from "./channel.ts";
+import { resolveOptions } from "./check-options.ts";
+import { MessageReader } from "./consumer/read-messages.ts";
+import type { MessageSource, ReceivedMessage } from "./consumer/received-message.ts";
+import { JOB_CALL } from "./queue-jobs.ts";
+import type { TopicCache } from "./topic-cache.ts";
+import { DeadLetterSender, readDeadLetter, type DeadLetter } from "./worker/dead-letter.ts";
+
+/** Selects dead letters. A dead letter must match every given field. */
+export interface DeadLetterFilter {
+  /** The topic of the job that failed. */
+  readonly fromTopic?: string | undefined;
+  /** The queue in which the job failed. */
+  readonly queue?: string | undefined;
+  /** The job's id. */
+  readonly id?: string | undefined;
+  /** A partition of the dead-letter topic. */
+  readonly partition?: number | undefined;
+  /** The lowest offset in the dead-letter topic. Default 0. */
+  readonly startOffset?: number | undefined;
+  /** The offset at which to stop. Default: the end of each partition at the time of the call. */
+  readonly endOffset?: number | undefined;
+}
+
+const DEFAULTS = {
+  fromTopic: null as string | null,
+  queue: null as string | null,
+  id: null as string | null,
+  partition: null as number | null,
+  startOffset: 0,
+  endOffset: Number.MAX_SAFE_INTEGER,
+};
+const TEXT = is.nullable(is.string);
+const INDEX = is.integer(0, Number.MAX_SAFE_INTEGER);
+const RULES = {
+  fromTopic: TEXT,
+  queue: TEXT,
+  id: TEXT,
+  partition: is.nullable(INDEX),
+  startOffset: INDEX,
+  endOffset: INDEX,
+};
+
+/** A part of a partition. */
+interface Span extends MessageSource {
+  readonly groupId: number;
+  readonly startOffset: number;
+  readonly endOffset: number;
+}
+
+/** Lists and retries dead letters. Each partition of a dead-letter topic records which of its messages were retried. */
+export class DeadLetters {
+  readonly #channel: MqChannel;
+  readonly #topics: TopicCache;
+  readonly #codecs: BatchCodecs;
+
+  constructor(channel: MqChannel, topics: TopicCache, codecs: BatchCodecs) {
+    this.#channel = channel;
+    this.#topics = topics;
+    this.#codecs = codecs;
+  }
+
+  async *list(topic: string, filter: DeadLetterFilter): AsyncGenerator<DeadLetter, void, void> {
+    for await (const [, letters] of this.#pages(topic, filter)) {
+      yield* letters;
+    }
+  }
+
+  async retry(topic: string, filter: DeadLetterFilter): Promise<number> {
+    const sender = new DeadLetterSender(this.#channel, this.#topics, this.#codecs);
+    // An empty request checks the permission and the feature level. An earlier leader would give the job to every queue.
+    const check = memoize((groupId: number) => this.#call(MqCommand.markRetried, groupId, []));
+    const groupsOf = memoize((name: string) => this.#groupsOf(name));
+    const stored: StoredRun[] = [];
+    const sendBack = async (letter: DeadLetter): Promise<void> => {
+      const groupIds = await groupsOf(letter.from.topic);
+      // The topic may have been recreated with fewer partitions.
+      const partition = letter.from.partition % groupIds.length;
+      const groupId = groupIds[partition] as number;
+      await check(groupId);
+      stored.push({ ...(await sender.sendBack(letter, partition, groupId)), count: 1 });
+    };
+    try {
+      for await (const [groupId, letters] of this.#pages(topic, filter)) {
+        await check(groupId);
+        const results = await Promise.allSettled(letters.map(sendBack));
+        const sent = letters.filter((_, at) => results[at]?.status === "fulfilled");
+        await this.#call(MqCommand.markRetried, groupId, sent);
+        const failed = results.find((result) => result.status === "rejected");
+        if (failed !== undefined) {
+          throw failed.reason;
+        }
+      }
+      return stored.length;
+    } catch (cause) {
+      throw stored.length === 0
+        ? cause
+        : new MqError({ code: "DT_MQ_INCOMPLETE", stored }, { cause });
+    } finally {
+      await sender.close();
+    }
+  }
+
+  async *#pages(
+    topic: string,
+    input: DeadLetterFilter,
+  ): AsyncGenerator<readonly [groupId: number, letters: DeadLetter[]]> {
+    const filter = resolveOptions(input, DEFAULTS, RULES, { topics: [topic] });
+    const matches = ({ from, queue, id }: DeadLetter): boolean =>
+      (filter.fromTopic ?? from.topic) === from.topic &&
+      (filter.queue ?? queue) === queue &&
+      (filter.id ?? id) === id;
+    for (const span of await this.#spans(topic, filter)) {
+      for await (const messages of this.#read(span)) {
+        const found = messages.flatMap((message) => readDeadLetter(message) ?? []).filter(matches);
+        while (found.length > 0) {
+          const page = found.splice(0, MAX_LETTERS);
+          const left = new Set(await this.#call(MqCommand.notRetried, span.groupId, page));
+          if (left.size > 0) {
+            yield [span.groupId, page.filter(({ message }) => left.has(message.offset))];
+          }
+        }
+      }
+    }
+  }
+
+  /** All ends are fixed in advance, because a retried job that fails again returns to the topic. */
+  async #spans(topic: string, filter: typeof DEFAULTS): Promise<Span[]> {
+    const groupIds = await this.#groupsOf(topic);
+    const partitions = filter.partition === null ? [...groupIds.keys()] : [filter.partition];
+    return Promise.all(
+      partitions.map(async (partition) => {
+        const groupId = groupIds[partition];
+        if (groupId === undefined) {
+          throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
+        }
+        const { describe } = MqCommand;
+        const all = await this.#channel.call(
+          describe,
+          groupId,
+          () => {},
+          null,
+          decodeSummary,
+          JOB_CALL,
+        );
+        const startOffset = Math.max(all.startOffset, filter.startOffset);
+        const endOffset = Math.min(all.nextOffset, filter.endOffset);
+        return { topic, partition, groupId, startOffset, endOffset };
+      }),
+    );
+  }
+
+  /** Unlike a consumer, this ends if the rest of the span was deleted, and rejects during an outage. */
+  async *#read(span: Span): AsyncGenerator<ReceivedMessage[]> {
+    const { groupId, endOffset } = span;
+    for (let offset = span.startOffset; offset < endOffset;) {
+      const wanted = { maxBytes: 1 << 20, waitMs: 1000, parts: [{ groupId, offset }] };
+      const { parts } = await this.#channel.call(
+        MqCommand.fetch,
+        groupId,
+        encodeFetch,
+        wanted,
+        decodeFetchReply,
+        JOB_CALL,
+      );
+      for (const { outcome, bytes, startOffset } of parts) {
+        if (outcome === PartOutcome.ahead) {
+          return;
+        }
+        const reader = new MessageReader(span, bytes, offset, this.#codecs);
+        while (!reader.isDone) {
+          yield reader.next().filter((message) => message.offset < endOffset);
+        }
+        offset = Math.max(offset, startOffset, reader.endOffset);
+      }
+    }
+  }
+
+  async #groupsOf(topic: string): Promise<readonly number[]> {
+    this.#topics.forget(topic);
+    return (await this.#topics.find(topic)).groupIds;
+  }
+
+  #call(
+    command: number,
+    groupId: number,
+    letters: readonly DeadLetter[],
+  ): Promise<readonly number[]> {
+    const offsets = letters.map(({ message }) => message.offset);
+    return this.#channel.call(command, groupId, encodeLost, offsets, decodeLost, JOB_CALL);
+  }
+}
+
+function memoize<K, V>(compute: (key: K) => V): (key: K) => V {
+  const known = new Map<K, V>();
+  return (key) => known.get(key) ?? (known.set(key, compute(key)).get(key) as V);
+}
