@@ -27,6 +27,8 @@ import { overloadCommand } from "./overload/overload-bench.ts";
 import { powerLossCommand } from "./log/power-loss-command.ts";
 import { runRaftBench, type RaftBenchOptions } from "./raft/raft-bench.ts";
 import { formatResults, recordResults, type RecordOptions } from "./suites/record.ts";
+import { compareBullMqCommand } from "./peers/compare-bullmq.ts";
+import { delayedCommand } from "./mq/delayed-bench.ts";
 import { compareRedisCommand } from "./peers/compare-redis.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
 import { turnsCommand } from "./suites/turns-bench.ts";
@@ -47,6 +49,7 @@ export function registerBenchCommands(program: Command): void {
     raftCommand(),
     kvCommand(),
     mqCommand(),
+    delayedCommand(),
     watchCommand(),
     keysCommand(),
     groupsCommand(),
@@ -130,6 +133,7 @@ function compareCommand(): Command {
     .addCommand(compareGrpcCommand())
     .addCommand(compareNatsCommand())
     .addCommand(compareRedisCommand())
+    .addCommand(compareBullMqCommand())
     .addCommand(compareDiskCommand());
 }
 

@@ -10,6 +10,7 @@ export type CliFault =
   /** `--endpoints`, DT_ENDPOINTS or a local cluster's file has invalid addresses. */
   | { readonly code: "DT_CLI_ENDPOINTS"; readonly from: string; readonly text: string }
   | { readonly code: "DT_CLI_NOT_FOUND"; readonly key: string }
+  | { readonly code: "DT_CLI_NO_JOB"; readonly message: string }
   | { readonly code: "DT_CLI_IS_DIRECTORY"; readonly key: string }
   /**
    * The key does not have the expected value or revision. `modRevision` is its actual revision, or
@@ -91,6 +92,7 @@ const SHOWN = 20;
 function describe(fault: CliFault): string {
   switch (fault.code) {
     case "DT_CLI_USAGE":
+    case "DT_CLI_NO_JOB":
       return fault.message;
     case "DT_CLI_ENDPOINTS":
       return `${fault.from} must list addresses such as 127.0.0.1:7001,127.0.0.1:7002, but is "${fault.text}"`;
