@@ -39,3 +39,28 @@ it("runs jobs with any key bytes", async () => {
     stderr: "",
   });
 });
+
+it("looks up and cancels a job, and lists and retries a dead letter", async () => {
+  await Promise.all(["mail", "dead"].map((topic) => dt(["topic", "create", topic])));
+  await dt(["produce", "mail", "later", "--id", "a", "--delay", "1h"]);
+  const job = (verb: string, queue = "q") => dt(["job", verb, "mail", "a", "--queue", queue]);
+  expect((await job("get")).stdout).toMatch(/^delayed +0 +\S+Z +0 +0 +later$/mu);
+  expect(await job("cancel")).toMatchObject({ code: 0, stdout: "canceled a\n" });
+  expect((await job("get")).stderr).toContain("DT_CLI_NO_JOB");
+  expect((await job("cancel", "typo")).stderr).toContain('no queue "typo", only q');
+
+  await dt(["produce", "mail", "\u001B[2Jhangs"]);
+  const flags = ["--tries", "1", "--dead-letters", "dead", "--job-timeout", "200ms"];
+  const failing = work("mail", flags, "exec sleep 600");
+  await untilDone("mail");
+  failing.kill("SIGINT");
+  await failing.finished();
+  const { stdout } = await dt(["dead-letters", "list", "dead"]);
+  expect(stdout).toMatch(/^0 +0 +mail +q +1 +the job timed out after 200 ms +\S+hangs$/mu);
+  expect(stdout).not.toContain("\u001B");
+  expect((await dt(["dead-letters", "retry", "dead", "--offset", "0"])).stdout).toBe(
+    "sent 1 dead letter back\n",
+  );
+  expect((await dt(["dead-letters", "list", "dead", "-o", "json"])).stdout).toBe("[]\n");
+  expect((await dt(["queue", "list", "mail"])).stdout).toMatch(/^q +1 +0$/mu);
+});

@@ -22,6 +22,7 @@ export function redisVersion(program: string): string | null {
 
 /** A Redis server on loopback with a temporary directory. It syncs every write before responding. */
 export class RedisTarget extends PeerServers {
+  port = 0;
   readonly #connections: RedisConnection[] = [];
 
   static open(program: string, connections: number, directory: string): Promise<RedisTarget> {
@@ -46,6 +47,7 @@ export class RedisTarget extends PeerServers {
 
   async #start(program: string, connections: number): Promise<void> {
     const [port = 0] = await freePorts(1);
+    this.port = port;
     const args = [
       ["--bind", "127.0.0.1"],
       ["--port", String(port)],

@@ -14,11 +14,13 @@ interface MessageJson {
 
 /** Formats a message as one line. */
 export function formatMessage(message: ReceivedMessage, output: "raw" | "json"): Buffer[] {
-  return output === "json" ? toJson(message) : [message.value ?? Buffer.alloc(0), NEWLINE];
+  return output === "json"
+    ? [Buffer.from(`${JSON.stringify(messageJson(message))}\n`)]
+    : [message.value ?? Buffer.alloc(0), NEWLINE];
 }
 
 /** Bytes that are not UTF-8 go into separate base64 fields. */
-function toJson(message: ReceivedMessage): Buffer[] {
+export function messageJson(message: ReceivedMessage): object {
   const json: MessageJson = message.toJSON();
   const { key, value, headers } = message;
   if (isBinary(key)) {
@@ -35,7 +37,7 @@ function toJson(message: ReceivedMessage): Buffer[] {
       json.headersBase64 = { ...json.headersBase64, [name]: bytes.toString("base64") };
     }
   }
-  return [Buffer.from(`${JSON.stringify(json)}\n`)];
+  return json;
 }
 
 function isBinary(bytes: Buffer | null): bytes is Buffer {

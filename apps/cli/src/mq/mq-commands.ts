@@ -4,6 +4,7 @@ import { withConnectOptions } from "../client/connect.ts";
 import { consume, parseFrom, tail, type ConsumeOptions, type TailOptions } from "./consume.ts";
 import { parsePause } from "../amount.ts";
 import { collectHeader, INPUT_FORMATS, produce, type ProduceOptions } from "./produce.ts";
+import { registerJobCommands } from "./job-commands.ts";
 import { registerQueueCommands } from "./queue-commands.ts";
 import { registerConsumerGroupCommands } from "./group-commands.ts";
 import { registerTopicCommands } from "./topic-commands.ts";
@@ -17,6 +18,7 @@ export function registerMqCommands(program: Command, context: CliContext): void 
   registerTopicCommands(mq, context);
   registerConsumerGroupCommands(mq, context);
   registerQueueCommands(mq, context);
+  registerJobCommands(mq, context);
   withConnectOptions(mq.command("produce"))
     .description("send messages from the arguments, a file or stdin")
     .argument("<topic>", "topic name")

@@ -29,6 +29,7 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
       parsePause,
       1000,
     )
+    .option("--job-timeout <time>", "fail an attempt and send SIGTERM after this long", parsePause)
     .option("--dead-letters <topic>", "topic for messages that fail all attempts")
     .option("--tries <n>", "maximum number of attempts", positiveInteger, 5)
     .action((topic: string, command: string[], options: WorkOptions) =>

@@ -19,6 +19,7 @@ export interface WorkOptions extends ConnectOptions {
   readonly concurrency: number;
   readonly tries: number;
   readonly retry: number;
+  readonly jobTimeout?: number;
   readonly deadLetters?: string;
   readonly tag?: readonly string[];
 }
@@ -43,6 +44,7 @@ export async function work(
       const worker = mq.worker(queue, topic, {
         maxTries: tries,
         retryMs: retry,
+        timeoutMs: options.jobTimeout,
         tags: tag,
         ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters }),
         onError: (error) => {
@@ -116,7 +118,7 @@ async function runCommand(
       DT_MQ_PLACE: `${topic}/${partition}/${offset}`,
       DT_MQ_TRIES: String(tries),
     },
-    // Aborted when the message has been reassigned to another worker.
+    // Aborted after the timeout, or when the lease has expired.
     signal,
   });
   await once(child, "spawn").catch((cause: NodeJS.ErrnoException) => {

@@ -1,0 +1,109 @@
+import { asJob, connect } from "@dt/mq";
+import type { Command } from "commander";
+import {
+  common,
+  optionsOf,
+  positive,
+  print,
+  valueBytes,
+  type Flags,
+} from "../harness/command-options.ts";
+import { describeEnvironment } from "../harness/environment.ts";
+import { runOpenLoop } from "../harness/open-loop.ts";
+import { largestMemory, MachineShare } from "../harness/process-usage.ts";
+import type { Report } from "../harness/report.ts";
+import { timing } from "../harness/rounds.ts";
+import { KvTarget } from "../kv-target.ts";
+import { TOPIC } from "./mq-load.ts";
+
+const DAY_MS = 86_400_000;
+const BATCH = 2000;
+
+export interface DelayedBenchOptions {
+  /** The number of delayed jobs. */
+  readonly jobs: number;
+  /** Jobs without a delay per second. */
+  readonly rate: number;
+  /** The worker's concurrency. */
+  readonly inFlight: number;
+  readonly messageSize: number;
+  readonly seconds: number;
+  readonly nodes: number;
+  readonly directory: string;
+  readonly nodeFlags: readonly string[];
+}
+
+/** Times jobs from their send to the start of their handler, in a partition full of jobs that are due tomorrow. */
+export async function runDelayedBench(options: DelayedBenchOptions): Promise<Report> {
+  const { jobs, rate, inFlight, messageSize, seconds, nodes } = options;
+  await using target = await KvTarget.open({ ...options, endpoints: "" });
+  await using mq = await connect(target.raft.endpoints(), { timeoutMs: 60_000 });
+  await mq.createTopic(TOPIC);
+  await using producer = mq.producer();
+  await using worker = mq.worker("bench", TOPIC);
+  const value = Buffer.alloc(messageSize);
+  const waiting = new Map<number, () => void>();
+  const running = worker.run(({ key }) => waiting.get(Number(String(key)))?.(), {
+    concurrency: inFlight,
+  });
+  let sent = 0;
+  const runJob = async (): Promise<void> => {
+    const id = sent++;
+    const started = new Promise<void>((resolve) => void waiting.set(id, resolve));
+    await Promise.all([started, producer.send(TOPIC, { key: String(id), value })]);
+    waiting.delete(id);
+  };
+  const residentMiB = (): number | null => {
+    const bytes = largestMemory(target.pids);
+    return bytes === null ? null : Math.round(bytes / 2 ** 20);
+  };
+  const measure = async (): Promise<Report> => {
+    await runJob();
+    const emptyServerMiB = residentMiB();
+    const startMs = performance.now();
+    for (let first = 0; first < jobs; first += BATCH) {
+      // The due times are spread over a day, and are not in the order of the log.
+      const batch = Array.from({ length: Math.min(BATCH, jobs - first) }, (_, at) =>
+        asJob(value, { delayMs: DAY_MS + (((first + at) * 7_654_321) % DAY_MS) }),
+      );
+      await producer.sendBatch(TOPIC, batch);
+    }
+    const filledMs = performance.now();
+    await runJob();
+    const firstJobMs = Math.round(performance.now() - filledMs);
+    const share = new MachineShare(target.pids);
+    const figures = await runOpenLoop(runJob, { ...timing(seconds), opsPerSec: rate });
+    const [queue] = await mq.describeQueues(TOPIC);
+    return {
+      workload: "mq delayed",
+      config: { jobs, rate, inFlight, messageSize, seconds, nodes },
+      ...figures,
+      environment: describeEnvironment("fsync"),
+      extra: {
+        delayedJobs: queue?.delayed ?? 0,
+        fillMs: Math.round(filledMs - startMs),
+        firstJobMs,
+        emptyServerMiB,
+        fullServerMiB: residentMiB(),
+        ...share.toExtra(),
+      },
+    };
+  };
+  const measuring = measure();
+  return await Promise.race([measuring, running.then(() => measuring)]);
+}
+
+export function delayedCommand(): Command {
+  return common(
+    "delayed",
+    "measure how soon a job starts while many delayed jobs wait, and the node's memory",
+    100,
+  )
+    .option("--jobs <n>", "number of delayed jobs", positive, 1_000_000)
+    .option("--rate <n>", "number of jobs without a delay per second", positive, 200)
+    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
+    .option("--nodes <n>", "number of server processes to start", positive, 1)
+    .action(async (options: Flags<DelayedBenchOptions>) => {
+      print(await runDelayedBench(optionsOf(options)), options.output);
+    });
+}

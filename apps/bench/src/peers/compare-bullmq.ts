@@ -1,0 +1,159 @@
+import { createRequire } from "node:module";
+import { connect } from "@dt/mq";
+import type * as BullMq from "bullmq";
+import type { Command } from "commander";
+import {
+  common,
+  failMissing,
+  optionsOf,
+  positive,
+  valueBytes,
+  type Flags,
+} from "../harness/command-options.ts";
+import { KvTarget } from "../kv-target.ts";
+import {
+  compareRounds,
+  measureLoop,
+  printComparison,
+  type Comparison,
+  type Run,
+} from "./comparison.ts";
+import { REDIS_PROGRAM, redisMissing, RedisTarget, redisVersion } from "./redis-target.ts";
+
+/** BullMQ is a development dependency. This keeps it out of the bundle. */
+const require = createRequire(import.meta.url);
+
+export interface CompareBullMqOptions {
+  readonly messageSize: number;
+  /** The jobs that have been sent and have not started. */
+  readonly inFlight: number;
+  /** The jobs per `sendBatch` or `addBulk`. */
+  readonly batch: number;
+  readonly concurrency: number;
+  readonly seconds: number;
+  readonly rounds: number;
+  readonly redisServer: string;
+  readonly directory: string;
+  readonly nodeFlags: readonly string[];
+}
+
+interface Payload {
+  readonly slot: number;
+  readonly text: string;
+}
+
+/** Sends the same JSON jobs to one dt node and to BullMQ, and runs them in a worker of the same process. */
+export function compareWithBullMq(options: CompareBullMqOptions): Promise<Comparison> {
+  const { messageSize, inFlight, batch, concurrency, seconds, rounds } = options;
+  const { version } = require("bullmq/package.json") as { readonly version: string };
+  const peer = `BullMQ ${version}, removeOnComplete, Redis ${redisVersion(options.redisServer)}, appendfsync always`;
+  return compareRounds({
+    workload: "mq jobs",
+    config: { nodes: 1, messageSize, inFlight, batch, concurrency, seconds, rounds, peer },
+    fsync: "fsync",
+    rounds,
+    ours: () => measureOurs(options),
+    peer: () => measurePeer(options),
+  });
+}
+
+async function measureOurs(options: CompareBullMqOptions): Promise<Run> {
+  const { directory, nodeFlags, concurrency } = options;
+  await using target = await KvTarget.open({ nodes: 1, endpoints: "", directory, nodeFlags });
+  await using mq = await connect(target.raft.endpoints(), { timeoutMs: 60_000 });
+  await mq.createTopic("jobs");
+  const topic = mq.topic<Payload>("jobs");
+  const load = new JobLoad(options);
+  await using worker = topic.worker("bench");
+  const running = worker.run(({ value }) => load.handle(value), { concurrency });
+  return await load.measure(target.pids, running, (jobs) =>
+    topic.sendBatch(jobs.map((value) => ({ value }))),
+  );
+}
+
+async function measurePeer(options: CompareBullMqOptions): Promise<Run> {
+  const { Queue, Worker } = require("bullmq") as typeof BullMq;
+  await using redis = await RedisTarget.open(options.redisServer, 0, options.directory);
+  const connection = { host: "127.0.0.1", port: redis.port };
+  const load = new JobLoad(options);
+  const queue = new Queue<Payload>("jobs", {
+    connection,
+    defaultJobOptions: { removeOnComplete: true },
+  });
+  const worker = new Worker<Payload>("jobs", ({ data }) => Promise.resolve(load.handle(data)), {
+    connection,
+    concurrency: options.concurrency,
+    autorun: false,
+  });
+  try {
+    return await load.measure(redis.pids, worker.run(), (jobs) =>
+      queue.addBulk(jobs.map((data) => ({ name: "job", data }))),
+    );
+  } finally {
+    await worker.close();
+    await queue.close();
+  }
+}
+
+/** Each slot sends a batch, and waits until all of its jobs have started. */
+class JobLoad {
+  readonly #options: CompareBullMqOptions;
+  readonly #slots: { left: number; readonly resolve: () => void }[] = [];
+
+  constructor(options: CompareBullMqOptions) {
+    this.#options = options;
+  }
+
+  handle({ slot }: Payload): void {
+    const waiting = this.#slots[slot];
+    if (waiting !== undefined && --waiting.left === 0) {
+      waiting.resolve();
+    }
+  }
+
+  async measure(
+    pids: readonly number[],
+    worker: Promise<unknown>,
+    send: (jobs: readonly Payload[]) => Promise<unknown>,
+  ): Promise<Run> {
+    const { messageSize, batch, inFlight, seconds } = this.#options;
+    const text = "x".repeat(messageSize);
+    const operation = (slot: number): Promise<unknown> =>
+      Promise.all([
+        new Promise<void>((resolve) => void (this.#slots[slot] = { left: batch, resolve })),
+        send(Array.from({ length: batch }, () => ({ slot, text }))),
+      ]);
+    const measuring = measureLoop(
+      operation,
+      { inFlight: Math.ceil(inFlight / batch), seconds },
+      pids,
+    );
+    const run = await Promise.race([measuring, worker.then(() => measuring)]);
+    return { ...run, opsPerSec: run.opsPerSec * batch };
+  }
+}
+
+export function compareBullMqCommand(): Command {
+  return common(
+    "bullmq",
+    "compare sending and running jobs with BullMQ; both sync every write",
+    2000,
+  )
+    .option("--message-size <bytes>", "size of a job's text in bytes", valueBytes, 256)
+    .option("--batch <n>", "number of jobs per send", positive, 100)
+    .option("--concurrency <n>", "number of jobs that the worker runs at a time", positive, 200)
+    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
+    .option("--redis-server <path>", "path of the Redis executable", REDIS_PROGRAM)
+    .action(async (options: Flags<CompareBullMqOptions>) => {
+      if (redisVersion(options.redisServer) === null) {
+        return failMissing(redisMissing(options.redisServer));
+      }
+      try {
+        require.resolve("bullmq");
+        require.resolve("ioredis");
+      } catch {
+        return failMissing("BullMQ is not installed. Run: npm install bullmq ioredis");
+      }
+      printComparison(await compareWithBullMq(optionsOf(options)), options.output);
+    });
+}

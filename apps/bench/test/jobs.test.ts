@@ -1,0 +1,26 @@
+import { tmpdir } from "node:os";
+import { expect, test, vi } from "vitest";
+import { runDelayedBench } from "../src/mq/delayed-bench.ts";
+import { compareWithBullMq } from "../src/peers/compare-bullmq.ts";
+import { REDIS_PROGRAM, redisVersion } from "../src/peers/redis-target.ts";
+
+vi.setConfig({ testTimeout: 120_000 });
+
+const SMALL = { messageSize: 16, inFlight: 10, seconds: 0.3, directory: tmpdir(), nodeFlags: [] };
+
+test("the delayed load runs its due jobs while all delayed jobs wait", async () => {
+  const report = await runDelayedBench({ ...SMALL, jobs: 2500, rate: 50, nodes: 1 });
+  expect(report).toMatchObject({ errors: 0, extra: { delayedJobs: 2500 } });
+  expect(report.p99Us).toBeGreaterThan(0);
+});
+
+test.skipIf(redisVersion(REDIS_PROGRAM) === null)(
+  "dt and BullMQ run every job of the comparison",
+  async () => {
+    const options = { ...SMALL, batch: 5, concurrency: 5, rounds: 1, redisServer: REDIS_PROGRAM };
+    expect(await compareWithBullMq(options)).toMatchObject({
+      ours: { errors: 0 },
+      peer: { errors: 0 },
+    });
+  },
+);

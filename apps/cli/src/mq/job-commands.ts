@@ -1,0 +1,198 @@
+import { MqClient, type DeadLetter, type DeadLetterFilter } from "@dt/mq";
+import type { Command } from "commander";
+import { positiveInteger, wholeNumber } from "../arguments.ts";
+import type { CliContext } from "../cli-context.ts";
+import { CliError } from "../cli-error.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
+import { print, printable, warn } from "../terminal.ts";
+import { messageJson } from "./format-message.ts";
+
+interface OutputOptions extends ConnectOptions {
+  readonly output: "table" | "json";
+}
+
+interface JobOptions extends OutputOptions {
+  readonly queue: string;
+}
+
+interface LetterOptions extends OutputOptions, DeadLetterFilter {
+  readonly offset?: number;
+}
+
+export function registerJobCommands(mq: Command, context: CliContext): void {
+  const job = mq.command("job").description("look up and cancel jobs by their id");
+  const jobCommand = (name: string, run: typeof getJob): Command =>
+    withConnectOptions(job.command(name))
+      .argument("<topic>", "topic name")
+      .argument("<id>", "the id that the job was sent with")
+      .requiredOption("--queue <name>", "queue name")
+      .addOption(outputOption())
+      .action((topic: string, id: string, options: JobOptions) => run(context, topic, id, options));
+  jobCommand("get", getJob).description("show an unfinished job");
+  jobCommand("cancel", cancelJob).description("cancel a job that is not running");
+
+  const letters = mq.command("dead-letters").description("list and retry failed jobs");
+  const letterCommand = (name: string): Command =>
+    withConnectOptions(letters.command(name))
+      .argument("<topic>", "dead-letter topic")
+      .option("--from-topic <name>", "only jobs of this topic")
+      .option("--queue <name>", "only jobs that failed in this queue")
+      .option("--id <text>", "only jobs with this id")
+      .option("--partition <n>", "only this partition of the dead-letter topic", wholeNumber)
+      .option(
+        "--offset <n>",
+        "only this offset of --partition, by default partition 0",
+        wholeNumber,
+      )
+      .addOption(outputOption());
+  letterCommand("list")
+    .description("list the dead letters that have not been retried")
+    .option("--count <n>", "maximum number of dead letters", positiveInteger, 100)
+    .action((topic: string, options: LetterOptions & { readonly count: number }) =>
+      listLetters(context, topic, options),
+    );
+  letterCommand("retry")
+    .description("send dead letters back to the queues in which they failed")
+    .action((topic: string, options: LetterOptions) => retryLetters(context, topic, options));
+}
+
+async function getJob(
+  context: CliContext,
+  topic: string,
+  id: string,
+  options: JobOptions,
+): Promise<void> {
+  const job = await withClient(
+    context,
+    options,
+    async (raft) => {
+      const mq = new MqClient(raft);
+      await checkQueue(mq, topic, options.queue);
+      return mq.findJob(topic, options.queue, id);
+    },
+    { isRead: true },
+  );
+  if (job === null) {
+    throw noJob(`the queue has no unfinished job with the id ${JSON.stringify(id)}`);
+  }
+  const { state, tries, dueMs, message } = job;
+  // A header can name a time that no date represents.
+  const due = (new Date(dueMs).toJSON() as string | null) ?? dueMs;
+  await print(
+    context.terminal.stdout,
+    options.output === "json"
+      ? formatJson({ ...job, message: messageJson(message) })
+      : formatTable(
+          ["state", "tries", "due", "partition", "offset", "value"],
+          [[state, tries, due, message.partition, message.offset, shorten(message.text())]],
+        ),
+  );
+}
+
+async function cancelJob(
+  context: CliContext,
+  topic: string,
+  id: string,
+  options: JobOptions,
+): Promise<void> {
+  const { queue } = options;
+  const isCanceled = await withClient(context, options, async (raft) => {
+    const mq = new MqClient(raft);
+    await checkQueue(mq, topic, queue);
+    return mq.cancelJob(topic, queue, id);
+  });
+  if (!isCanceled) {
+    throw noJob(`job ${JSON.stringify(id)} is running, finished, canceled or unknown`);
+  }
+  await print(
+    context.terminal.stdout,
+    options.output === "json"
+      ? formatJson({ topic, queue, id, isCanceled })
+      : `canceled ${printable(id)}\n`,
+  );
+}
+
+/** Every message is a waiting job of a queue that does not exist yet, so a misspelled name would appear to work. */
+async function checkQueue(mq: MqClient, topic: string, queue: string): Promise<void> {
+  const names = (await mq.queues(topic))
+    .map((each) => each.queue)
+    .filter((name) => name !== "(no worker yet)");
+  if (names.length > 0 && !names.includes(queue)) {
+    throw noJob(`the topic has no queue ${JSON.stringify(queue)}, only ${names.join(", ")}`);
+  }
+}
+
+function noJob(message: string): CliError {
+  return new CliError({ code: "DT_CLI_NO_JOB", message });
+}
+
+async function listLetters(
+  context: CliContext,
+  topic: string,
+  options: LetterOptions & { readonly count: number },
+): Promise<void> {
+  const { stdout, stderr } = context.terminal;
+  const letters: DeadLetter[] = [];
+  await withClient(
+    context,
+    options,
+    async (raft) => {
+      for await (const letter of new MqClient(raft).deadLetters(topic, filterOf(options))) {
+        if (letters.length === options.count) {
+          warn(stderr, `there are more than ${options.count} dead letters; raise --count\n`);
+          return;
+        }
+        letters.push(letter);
+      }
+    },
+    { isRead: true, isLong: true },
+  );
+  await print(
+    stdout,
+    options.output === "json"
+      ? formatJson(letters.map((letter) => ({ ...letter, message: messageJson(letter.message) })))
+      : formatTable(
+          ["partition", "offset", "from", "queue", "tries", "reason", "value"],
+          letters.map(({ message, from, queue, tries, reason }) => [
+            message.partition,
+            message.offset,
+            from.topic,
+            printable(queue ?? "-"),
+            tries,
+            shorten(reason),
+            shorten(message.text()),
+          ]),
+        ),
+  );
+}
+
+async function retryLetters(
+  context: CliContext,
+  topic: string,
+  options: LetterOptions,
+): Promise<void> {
+  const count = await withClient(
+    context,
+    options,
+    (raft) => new MqClient(raft).retryDeadLetters(topic, filterOf(options)),
+    { isLong: true },
+  );
+  await print(
+    context.terminal.stdout,
+    options.output === "json"
+      ? formatJson({ topic, count })
+      : `sent ${count} dead letter${count === 1 ? "" : "s"} back\n`,
+  );
+}
+
+function filterOf({ fromTopic, queue, id, partition, offset }: LetterOptions): DeadLetterFilter {
+  const filter = { fromTopic, queue, id, partition };
+  return offset === undefined
+    ? filter
+    : { ...filter, partition: partition ?? 0, startOffset: offset, endOffset: offset + 1 };
+}
+
+function shorten(text: string): string {
+  return printable(text.length > 60 ? `${text.slice(0, 57).toWellFormed()}...` : text);
+}
