@@ -294,7 +294,8 @@ describe("the memory budget", () => {
     onTestFinished(() => void vi.useRealTimers());
     const { limitBytes, exhaustedCount } = memoryBudget;
     memoryBudget.charge("decompression", limitBytes);
-    const outcome = checkPacked(zeros(100)).catch((error: unknown) => error);
+    // Small batches do not wait for other decompressions.
+    const outcome = checkPacked(zeros(2 << 20)).catch((error: unknown) => error);
     while (memoryBudget.exhaustedCount === exhaustedCount) {
       await new Promise(setImmediate);
     }

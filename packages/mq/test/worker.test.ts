@@ -338,10 +338,11 @@ describe("a work queue", () => {
     await send(0, 1);
     let kept = 0;
     let isCut = false;
+    const reconnected = Promise.withResolvers<void>();
     const channel: MqChannel = {
-      call: (command, groupId, encode, argument, decode, options) => {
+      call: async (command, groupId, encode, argument, decode, options) => {
         if (isCut) {
-          return new Promise(() => {});
+          await reconnected.promise;
         }
         const { jobs } = argument as Partial<SettleRequest>;
         kept += Number(jobs?.some(({ pauseMs }) => pauseMs !== null) === true);
@@ -350,7 +351,7 @@ describe("a work queue", () => {
     };
     const client = new MqClient(channel, { groupId: GROUPS[0] as number });
     let lost: AbortSignal | null = null;
-    const running = work({ leaseMs: 1000 }, client).run(async (_, { signal }) => {
+    const running = work({ leaseMs: 3000 }, client).run(async (_, { signal }) => {
       lost = signal;
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
     });
@@ -363,7 +364,7 @@ describe("a work queue", () => {
     void other.run((_, { tries }) => void taken.push(tries));
     await until(() => taken.length === 1);
     expect(taken).toEqual([2]);
-    isCut = false;
+    reconnected.resolve();
     await workers[0]?.close();
     await running;
     expect(lost).toMatchObject({ aborted: true });
