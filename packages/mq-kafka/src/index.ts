@@ -4,6 +4,7 @@ export type {
   KafkaAccess,
   KafkaHost,
   KafkaPeer,
+  PartitionReplicas,
   TopicChange,
   WantedTopic,
 } from "./kafka-host.ts";

@@ -7,6 +7,17 @@ export interface Broker {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
+  /** The node's zone. */
+  readonly rack?: string | undefined;
+}
+
+/** The replicas of a partition, as node IDs. */
+export interface PartitionReplicas {
+  readonly all: readonly number[];
+  /** The replicas that keep up with the leader. */
+  readonly inSync: readonly number[];
+  /** The replicas whose nodes do not respond. */
+  readonly offline: readonly number[];
 }
 
 /** A topic that a Kafka client wants to create. */
@@ -65,7 +76,23 @@ export interface KafkaHost {
   leaderOf(groupId: number): number;
   /** Asks other nodes for the leaders that `leaderOf` does not know. Never rejects. */
   findLeaders(groupIds: readonly number[]): Promise<void>;
+  /** Returns the replicas of a group as of the last call of `brokers`. Without it, only the leader is reported. */
+  replicasOf?(groupId: number): PartitionReplicas;
+  /** The number of nodes, including those that are down or have no Kafka port. Default: the number of brokers. */
+  readonly nodeCount?: number;
+  /** The partition count of a new topic, unless the client sets one. Default 1. */
+  readonly defaultPartitions?: number | undefined;
+  /** Whether a Metadata request may create topics. Default true. */
+  readonly autoCreateTopics?: boolean | undefined;
+  /** The directory that DescribeLogDirs reports. Default: none. */
+  readonly dataDir?: string;
   readonly topics: TopicSource;
+  /** Resolves with true once `topics` has every change acknowledged before the call, and with false after an outage of `waitMs`. */
+  refreshTopics?(waitMs: number): Promise<boolean>;
+  /** Creates the coordinators of consumer groups. Without it, groups are unavailable until a topic exists. */
+  createCoordinators?(): Promise<void>;
+  /** Called when a client sets topic configs that are valid in Kafka and have no effect here. */
+  onIgnoredConfigs?(topic: string, names: readonly string[]): void;
   /** The partitions on this node. */
   readonly partitions: PartitionHost;
   /** Routes calls to the leader of any group. */

@@ -84,8 +84,8 @@ test("responds to an unsupported ApiVersions version with the supported versions
   client.send(request(18, 99));
   const reply = await client.next();
   expect(reply?.readInt16BE(4)).toBe(35);
-  // The list starts with Produce, versions 0 to 7.
-  expect(reply?.subarray(10, 16).toString("hex")).toBe("000000000007");
+  // The list starts with Produce, versions 0 to 8.
+  expect(reply?.subarray(10, 16).toString("hex")).toBe("000000000008");
   client.send(VERSIONS);
   expect((await client.next())?.readInt16BE(4)).toBe(0);
 });
@@ -115,8 +115,8 @@ test("rejects a corrupt batch and accepts the next one", async () => {
   const corrupt = Buffer.from(batch);
   corrupt[corrupt.length - 3] = 1 ^ (corrupt.at(-3) ?? 0);
   expect(await codeFor(client, corrupt)).toBe(2);
-  expect(await codeFor(client, batch.subarray(0, 30))).toBe(2);
-  expect(await codeFor(client, Buffer.alloc(0))).toBe(2);
+  expect(await codeFor(client, batch.subarray(0, 30))).toBe(87);
+  expect(await codeFor(client, Buffer.alloc(0))).toBe(87);
   expect(await codeFor(client, batch)).toBe(0);
 });
 

@@ -150,11 +150,11 @@ test("responds once to a repeated partition, topic or group", async () => {
   expect((await ask("describeGroups", { groups: times(5000, "a") }))?.groups).toHaveLength(1);
 });
 
-test("rejects a batch that does not decompress with CORRUPT_MESSAGE", async () => {
+test("rejects a batch that does not decompress with INVALID_RECORD", async () => {
   const batch = Buffer.from(small);
   batch.writeInt16BE(1, 21);
   batch.writeUInt32BE(crc32c(batch, 21, batch.length), 17);
-  expect(firstOf(await ask("produce", producing(batch)))?.errorCode).toBe(2);
+  expect(firstOf(await ask("produce", producing(batch)))?.errorCode).toBe(87);
 });
 
 test("rejects a negative fetch offset with OFFSET_OUT_OF_RANGE", async () => {

@@ -34,6 +34,7 @@ export interface Brokers {
 export async function startBrokers(
   nodeCount: number = 1,
   atEnd: AtEnd = onTestFinished,
+  adapt: (host: KafkaHost) => KafkaHost = (host) => host,
 ): Promise<Brokers> {
   const directory = mkdtempSync(join(tmpdir(), "dt-kafka-"));
   atEnd(() => rmSync(directory, { recursive: true, force: true }));
@@ -62,7 +63,7 @@ export async function startBrokers(
         groupIds.every((groupId) => leaderOf(groupId) !== 0),
     );
   await untilAll("a leader", (node) => node.configGroup.leader() !== null);
-  for (const [at, { services, client }] of nodes.entries()) {
+  for (const [at, { services, client, locate }] of nodes.entries()) {
     const host: KafkaHost = {
       ...services,
       access: NO_LOGINS,
@@ -73,6 +74,11 @@ export async function startBrokers(
       leaderOf,
       // `leaderOf` already sees every node.
       findLeaders: async () => {},
+      replicasOf: (groupId) => {
+        const all = locate(groupId).map(({ nodeId }) => nodeId);
+        return { all, inSync: all, offline: [] };
+      },
+      dataDir: join(directory, String(at + 1)),
       optionsOf: (groupId) => services.topics.optionsOf(groupId),
       createTopic: async (topic) => {
         const { groups, replicas } = await topics.create(topic);
@@ -90,7 +96,7 @@ export async function startBrokers(
         );
       },
     };
-    const port = new KafkaPort(host);
+    const port = new KafkaPort(adapt(host));
     atEnd(() => port.close());
     await port.listen(HOST, ports[at] ?? 0);
   }

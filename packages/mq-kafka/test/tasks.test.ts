@@ -323,7 +323,7 @@ test("rejects a transactional producer", async () => {
   atEnd(() => producer.disconnect());
   await producer.connect();
   await expect(producer.transaction()).rejects.toMatchObject({
-    type: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+    type: "UNSUPPORTED_VERSION",
   });
 });
 

@@ -1,5 +1,5 @@
 import type { SecureContextOptions } from "node:tls";
-import type { HostPort } from "@dt/cluster";
+import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { retryUntil } from "@dt/cluster/internal";
 import type { PartitionHost, PartitionOptions } from "@dt/mq";
 import {
@@ -7,18 +7,24 @@ import {
   type Broker,
   type KafkaAccess,
   type KafkaHost,
+  type PartitionReplicas,
   type TopicChange,
   type WantedTopic,
 } from "@dt/mq-kafka";
 import { TopicAdmin, type LocalTopics } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
+import type { BrokerReport } from "../gen/endpoints.ts";
 import { tlsOptions } from "../security/tls-options.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
+import { InSyncTracker, SAMPLE_MS } from "./in-sync-tracker.ts";
+import type { PeerEndpoint } from "./peer-endpoints.ts";
 import { oneForEachAddress } from "./shared-addresses.ts";
 
 /** How long to wait for a topic change to reach this node. */
 const KNOWN_MS = 5000;
 const POLL_MS = 20;
+/** How long to wait for the leader of the config group to confirm this node's topics. */
+const CONFIRM_MS = 1000;
 
 /** Serves Kafka clients on this node, and forwards requests that belong to other nodes. */
 export class NodeKafka implements KafkaHost {
@@ -27,8 +33,17 @@ export class NodeKafka implements KafkaHost {
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;
   readonly access: KafkaAccess;
+  readonly dataDir: string;
+  readonly defaultPartitions: number | undefined;
+  readonly autoCreateTopics: boolean | undefined;
   readonly #node: EndpointNode;
   readonly #port: KafkaPort;
+  readonly #tracker: InSyncTracker;
+  #sampling: NodeJS.Timeout | undefined;
+  /** The nodes' last responses, and the in-sync replicas that they reported, by group. */
+  #peers: readonly PeerEndpoint[] = [];
+  #inSync: ReadonlyMap<number, readonly number[]> = new Map();
+  #creating: Promise<void> | null = null;
 
   constructor(node: EndpointNode) {
     this.#node = node;
@@ -37,6 +52,15 @@ export class NodeKafka implements KafkaHost {
     this.topics = node.topics;
     this.partitions = node.partitions;
     this.access = node.access;
+    this.dataDir = node.config.dataDir;
+    this.defaultPartitions = node.config.kafka?.defaultPartitions;
+    this.autoCreateTopics = node.config.kafka?.autoCreateTopics;
+    this.#tracker = new InSyncTracker(() =>
+      node.raft
+        .groups()
+        .filter((group) => group.leader()?.nodeId === this.nodeId)
+        .map((group) => group.status()),
+    );
     const { tls } = node.access;
     this.#port = new KafkaPort(this, {
       tls: tls === undefined ? undefined : tlsOptions(tls),
@@ -49,10 +73,26 @@ export class NodeKafka implements KafkaHost {
     return this.#node.client();
   }
 
+  get nodeCount(): number {
+    return this.#node.raft.group(CONFIG_GROUP_ID)?.configuration.members.length ?? 1;
+  }
+
+  /** What the other nodes tell Kafka clients about this one. */
+  report(): BrokerReport {
+    return { zone: this.#node.config.zone, inSync: this.#tracker.report() };
+  }
+
   async brokers(): Promise<readonly Broker[]> {
     const nodes = await this.#node.peers.all();
+    if (nodes !== this.#peers) {
+      const reports = nodes.flatMap(({ endpoints }) => endpoints?.broker?.inSync ?? []);
+      this.#peers = nodes;
+      this.#inSync = new Map(reports.map(({ groupId, nodeIds }) => [groupId, nodeIds]));
+    }
     const brokers = nodes.flatMap(({ member: { nodeId }, endpoints }) =>
-      endpoints?.kafka === undefined ? [] : [{ nodeId, ...endpoints.kafka }],
+      endpoints?.kafka === undefined
+        ? []
+        : [{ nodeId, ...endpoints.kafka, rack: endpoints.broker?.zone }],
     );
     return oneForEachAddress(brokers, this.nodeId);
   }
@@ -66,6 +106,51 @@ export class NodeKafka implements KafkaHost {
     if (!this.#areLed(groupIds)) {
       await this.#node.peers.renew();
     }
+  }
+
+  /** Without a report from the leader, every replica that responds counts as in sync. */
+  replicasOf(groupId: number): PartitionReplicas {
+    const all = this.#node.locate(groupId).map(({ nodeId }) => nodeId);
+    const offline = all.filter((id) =>
+      this.#peers.some(({ member, isDown }) => isDown === true && member.nodeId === id),
+    );
+    const reported = this.#inSync.get(groupId) ?? all;
+    return {
+      all,
+      offline,
+      inSync: all.filter((id) => reported.includes(id) && !offline.includes(id)),
+    };
+  }
+
+  refreshTopics(waitMs: number): Promise<boolean> {
+    const confirm = (): Promise<boolean> =>
+      new Promise((resolve) => {
+        const timer = setTimeout(resolve, CONFIRM_MS, false);
+        const end = (isCurrent: boolean): void => {
+          clearTimeout(timer);
+          resolve(isCurrent);
+        };
+        this.#node.raft
+          .group(CONFIG_GROUP_ID)
+          ?.read({ ready: () => end(true), fail: () => end(false) }, true);
+      });
+    return retryUntil(confirm, { timeoutMs: waitMs, pauseMs: POLL_MS, isDone: Boolean });
+  }
+
+  /** Concurrent callers share one attempt. */
+  createCoordinators(): Promise<void> {
+    this.#creating ??= new TopicAdmin(this.channel)
+      .ensureCoordinators()
+      .then(() => this.#until(() => this.topics.coordinators().length > 0))
+      .finally(() => (this.#creating = null));
+    return this.#creating;
+  }
+
+  onIgnoredConfigs(topic: string, configs: readonly string[]): void {
+    this.#node.logger.warn(
+      { topic, configs },
+      "ignored Kafka topic configs that have no effect in dt",
+    );
   }
 
   async createTopic(topic: WantedTopic): Promise<number> {
@@ -91,6 +176,7 @@ export class NodeKafka implements KafkaHost {
   /** Rejects with the system error. */
   async listen({ host, port }: HostPort): Promise<void> {
     await this.#port.listen(host, port);
+    this.#sampling = setInterval(() => this.#tracker.sample(), SAMPLE_MS).unref();
   }
 
   reloadTls(material: SecureContextOptions): void {
@@ -98,6 +184,7 @@ export class NodeKafka implements KafkaHost {
   }
 
   close(): Promise<void> {
+    clearInterval(this.#sampling);
     return this.#port.close();
   }
 

@@ -1,26 +1,22 @@
 import { ErrorCode } from "../protocol/error-code.ts";
-import { changeAcls, describeAcls } from "./acls.ts";
-import { alterConfigs, describeConfigs } from "./configs.ts";
+import { changeAcls, describeAcls } from "./admin/acls.ts";
+import { alterConfigs, describeConfigs, incrementalAlterConfigs } from "./admin/configs.ts";
+import { describeLogDirs } from "./admin/log-dirs.ts";
+import { createPartitions, deleteRecords } from "./admin/partitions.ts";
+import { alterQuotas, describeQuotas } from "./admin/quotas.ts";
+import { createTopics, deleteTopics } from "./admin/topics.ts";
 import { fetch } from "./fetch.ts";
-import {
-  deleteGroups,
-  describeGroups,
-  findCoordinator,
-  heartbeat,
-  joinGroup,
-  leaveGroup,
-  listGroups,
-  offsetCommit,
-  offsetFetch,
-  syncGroup,
-} from "./groups.ts";
+import { findCoordinator } from "./groups/coordinator.ts";
+import { deleteGroups, describeGroups, listGroups } from "./groups/group-admin.ts";
+import { heartbeat, joinGroup, leaveGroup, syncGroup } from "./groups/membership.ts";
+import { offsetCommit, offsetDelete, offsetFetch } from "./groups/offsets.ts";
 import type { Caller, Handler, Origin } from "./handler.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
+import { listOffsets } from "./list-offsets.ts";
 import { saslAuthenticate, saslHandshake } from "./login.ts";
-import { createPartitions, deleteRecords } from "./partitions.ts";
+import { describeCluster, metadata } from "./metadata.ts";
 import { countBatches, produce } from "./produce.ts";
-import { alterQuotas, describeQuotas } from "./quotas.ts";
-import { createTopics, deleteTopics, initProducerId, listOffsets, metadata } from "./topics.ts";
+import { initProducerId } from "./producers.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { Apis, findApi, type Api, type ApiName } from "../protocol/apis.ts";
 import { MAX_ELEMENTS, MessageReader } from "../protocol/message-reader.ts";
@@ -43,7 +39,7 @@ const HANDLERS: Readonly<Record<ApiName, Handler>> = {
   describeGroups,
   listGroups,
   saslHandshake,
-  apiVersions: () => VERSIONS,
+  apiVersions,
   createTopics,
   deleteTopics,
   initProducerId,
@@ -56,7 +52,10 @@ const HANDLERS: Readonly<Record<ApiName, Handler>> = {
   alterConfigs,
   createPartitions,
   deleteGroups,
-  incrementalAlterConfigs: alterConfigs,
+  incrementalAlterConfigs,
+  describeLogDirs,
+  offsetDelete,
+  describeCluster,
   describeQuotas,
   alterQuotas,
 };
@@ -76,6 +75,15 @@ const VERSIONS = {
     maxVersion: last,
   })),
 };
+
+function apiVersions(
+  _host: KafkaHost,
+  { clientSoftwareName = "" }: { readonly clientSoftwareName?: string },
+  { client }: Caller,
+): object {
+  client.software = clientSoftwareName;
+  return VERSIONS;
+}
 
 /** A decoded request. */
 export interface Request {

@@ -8,14 +8,19 @@ import {
   MAX_FETCH_PARTS,
   MqCommand,
   PartOutcome,
-  recordCount,
   type Fetched,
 } from "@dt/mq";
 import { pace, type Reservation } from "@dt/rpc/internal";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import { eachPartition, forEachPaced, groupOf, type Caller, type TopicPart } from "./handler.ts";
-import { batchesOf } from "./produce.ts";
+import {
+  eachPartition,
+  forEachPaced,
+  groupOf,
+  isOffline,
+  type Caller,
+  type TopicPart,
+} from "./handler.ts";
 
 interface WantedPartition {
   readonly index: number;
@@ -24,6 +29,7 @@ interface WantedPartition {
 }
 
 interface FetchRequest {
+  readonly sessionEpoch?: number;
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;
@@ -35,6 +41,8 @@ interface Part {
   readonly groupId: number;
   /** The offset of the next message to fetch. */
   offset: number;
+  /** What remains of the partition's size limit. */
+  roomBytes: number;
   errorCode: ErrorCode;
   startOffset: number;
   nextOffset: number;
@@ -46,20 +54,29 @@ interface Part {
 interface Fetching {
   readonly host: KafkaHost;
   readonly memory: Reservation;
+  /** The size limit of the response. */
+  readonly maxBytes: number;
+  /** A batch was left out because of a size limit, so waiting gains nothing. */
+  isFull: boolean;
   /** The size of the records so far. */
   bytes: number;
   /** The size of the last poll result that did not fit in the memory budget, or 0. */
   droppedBytes: number;
 }
 
-/** Once a response has this many bytes, the results of further polls are left for the next fetch. */
 const MAX_RESPONSE_BYTES = 32 << 20;
+/** The size of the further polls for the partitions that a leader's first response had no room for. */
+const MAX_STARVED_BYTES = 4 << 20;
+/** A leader exceeds the size of a poll by up to one batch. Asking for less avoids reading that batch twice. */
+const POLL_SHARE = 0.75;
+/** Positions in a batch. The length counts the bytes after `head`. */
+const Batch = { length: 8, head: 12, lastOffsetDelta: 23 } as const;
 /** The most partitions of one poll that are requested individually. */
 const MAX_SINGLE_POLLS = 128;
 /** The estimated time to poll one partition, in microseconds. */
 const PART_COST = 2;
 const MAX_WAIT_MS = 60_000;
-/** After the first leader responds, the others have this long to respond. */
+/** How often a fetch decides whether to keep waiting for slow leaders. */
 const LATE_MS = 500;
 /** Maximum bytes to buffer while waiting for the client's `minBytes`. */
 const MAX_WAITING_BYTES = 4 << 20;
@@ -76,17 +93,29 @@ export async function fetch(
   request: FetchRequest,
   { peer, turn, closed, memory }: Caller,
 ): Promise<object> {
+  if ((request.sessionEpoch ?? 0) > 0) {
+    // The request lists only the changes to a session, and dt opens none.
+    return { errorCode: ErrorCode.unknownFetchSession };
+  }
   const topics = await toParts(host, peer, request.topics);
   const parts: Part[] = [];
   topics.forEach(({ partitions }) => partitions.forEach((part) => parts.push(part)));
   const known = parts.filter(({ errorCode }) => errorCode === ErrorCode.none);
-  const fetching: Fetching = { host, memory, bytes: 0, droppedBytes: 0 };
-  const limit = Math.max(1, request.maxBytes);
+  const limit = Math.min(Math.max(1, request.maxBytes), MAX_RESPONSE_BYTES);
+  const fetching: Fetching = {
+    host,
+    memory,
+    maxBytes: limit,
+    isFull: false,
+    bytes: 0,
+    droppedBytes: 0,
+  };
   await pollNow(fetching, known, limit);
   const waitMs = Math.min(request.maxWaitMs, MAX_WAIT_MS);
   const minBytes = Math.min(request.minBytes, limit, MAX_WAITING_BYTES);
   const hasEnough = (): boolean =>
     fetching.bytes >= minBytes ||
+    fetching.isFull ||
     fetching.droppedBytes > 0 ||
     parts.some(({ errorCode }) => errorCode !== ErrorCode.none);
   if (waitMs > 0 && known.length > 0 && !hasEnough()) {
@@ -121,7 +150,7 @@ async function toParts(
   const seen = new Set<number>();
   const topics = await eachPartition(
     wanted,
-    (name, { index, fetchOffset: offset }): Part | null => {
+    (name, { index, fetchOffset: offset, maxBytes }): Part | null => {
       const groupId = groupOf(host, name, index);
       if (groupId !== null && seen.has(groupId)) {
         return null;
@@ -135,6 +164,7 @@ async function toParts(
         index,
         groupId: groupId ?? 0,
         offset,
+        roomBytes: maxBytes,
         errorCode,
         startOffset: -1,
         nextOffset: -1,
@@ -153,7 +183,7 @@ async function toParts(
 
 /**
  * Polls all leaders without waiting for data. A slow leader does not delay the others for long; its
- * partitions are returned empty.
+ * partitions are returned empty, or with an error if they are offline.
  */
 async function pollNow(
   fetching: Fetching,
@@ -162,12 +192,21 @@ async function pollNow(
 ): Promise<void> {
   const late = new AbortController();
   const polls = pollLeaders(fetching, parts, maxBytes, 0, late.signal);
-  if (polls.length > 0) {
-    await Promise.race(polls);
-  }
-  const timer = setTimeout(() => late.abort(), LATE_MS);
+  const { host } = fetching;
+  const check = async (): Promise<void> => {
+    const hasResponse = parts.some(({ nextOffset }) => nextOffset >= 0);
+    await host.brokers();
+    const lost = parts.filter(
+      ({ groupId, nextOffset }) => nextOffset < 0 && isOffline(host, groupId),
+    );
+    lost.forEach((part) => (part.errorCode = ErrorCode.notLeader));
+    if (hasResponse || lost.length > 0) {
+      late.abort();
+    }
+  };
+  const timer = setInterval(() => void check(), LATE_MS);
   await Promise.all(polls);
-  clearTimeout(timer);
+  clearInterval(timer);
 }
 
 /**
@@ -185,19 +224,11 @@ async function pollUntil(
   const end = (): void => ended.abort();
   closed.addEventListener("abort", end, { signal });
   const timer = setTimeout(end, waitMs);
-  parts.forEach(advanceOffset);
   const polls = pollLeaders(fetching, parts, maxBytes, waitMs, signal);
   await Promise.race(polls);
   clearTimeout(timer);
   end();
   await Promise.all(polls);
-}
-
-function advanceOffset(part: Part): void {
-  const last = batchesOf(part.records.at(-1) ?? null).at(-1);
-  if (last !== undefined) {
-    part.offset = readUint64(last, 0) + recordCount(last, 0);
-  }
 }
 
 /** Starts one poll for each leader. Partitions with an unknown leader are requested individually. */
@@ -241,14 +272,17 @@ async function poll(
   maxBytes: number,
   waitMs: number,
   signal: AbortSignal,
+  isLast: boolean = false,
 ): Promise<void> {
   const groupId = parts[0]?.groupId ?? 0;
+  const roomBytes = parts.reduce((most, part) => Math.max(most, part.roomBytes), 1);
+  const pollBytes = Math.ceil(POLL_SHARE * Math.min(maxBytes, roomBytes));
   try {
     const fetched = await fetching.host.channel.call(
       MqCommand.fetch,
       groupId,
       encodeFetch,
-      { maxBytes, waitMs, parts },
+      { maxBytes: pollBytes, waitMs, parts },
       decodeFetchReply,
       {
         idempotent: true,
@@ -257,14 +291,39 @@ async function poll(
       },
     );
     take(fetching, parts, fetched);
+    if (!isLast && parts.length > 1) {
+      await pollStarved(fetching, parts, pollBytes, signal);
+    }
     const elsewhere = parts.filter((_, at) => fetched.parts[at]?.outcome === PartOutcome.elsewhere);
     if (parts.length > 1 && elsewhere.length > 0) {
       await Promise.all(pollEach(fetching, elsewhere, maxBytes, waitMs, signal));
     }
   } catch (error) {
     if (!signal.aborted) {
-      parts.forEach((part) => (part.errorCode = codeOf(error)));
+      // Java's consumer throws on REQUEST_TIMED_OUT.
+      const errorCode = codeOf(error, ErrorCode.notLeader);
+      parts.forEach((part) => (part.errorCode = errorCode));
     }
+  }
+}
+
+/** A leader has one size limit for all partitions of a poll, so a backlog in one leaves nothing for the next. */
+async function pollStarved(
+  fetching: Fetching,
+  parts: readonly Part[],
+  pollBytes: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const starved = parts.filter(
+    ({ errorCode, records, offset, nextOffset }) =>
+      errorCode === ErrorCode.none && records.length === 0 && offset < nextOffset,
+  );
+  const bytes = Math.min(fetching.maxBytes - fetching.bytes, MAX_STARVED_BYTES);
+  const count = Math.min(Math.ceil(bytes / pollBytes), starved.length, MAX_SINGLE_POLLS);
+  if (count > 0 && fetching.droppedBytes === 0) {
+    starved.push(...starved.splice(0, randomInt(starved.length)));
+    const shares = Map.groupBy(starved, (_, at) => at % count).values();
+    await Promise.all(Array.from(shares, (some) => poll(fetching, some, bytes, 0, signal, true)));
   }
 }
 
@@ -282,14 +341,35 @@ function take(fetching: Fetching, parts: readonly Part[], fetched: Fetched): voi
     part.startOffset = found.startOffset;
     part.nextOffset = found.nextOffset;
     if (isKept && found.bytes.length > 0) {
-      part.records.push(found.bytes);
+      append(fetching, part, found.bytes);
     }
+  }
+}
+
+/** Adds the batches that fit. A first batch may exceed the limit of its partition or response, so that consumers advance. */
+function append(fetching: Fetching, part: Part, batches: Buffer): void {
+  let end = 0;
+  while (end < batches.length) {
+    const size = Batch.head + batches.readInt32BE(end + Batch.length);
+    const fitsPart = size <= part.roomBytes || (end === 0 && part.records.length === 0);
+    if (!fitsPart || (fetching.bytes > 0 && fetching.bytes + size > fetching.maxBytes)) {
+      fetching.isFull = true;
+      break;
+    }
+    part.offset = readUint64(batches, end) + batches.readInt32BE(end + Batch.lastOffsetDelta) + 1;
+    part.roomBytes -= size;
+    fetching.bytes += size;
+    end += size;
+  }
+  if (end > 0) {
+    // A view would keep the batches that were left out in memory.
+    part.records.push(end === batches.length ? batches : Buffer.from(batches.subarray(0, end)));
   }
 }
 
 /** Reserves memory for the records of a poll. Records that do not fit are dropped and fetched again later. */
 function keep(fetching: Fetching, bytes: number): boolean {
-  if (fetching.bytes >= MAX_RESPONSE_BYTES) {
+  if (fetching.bytes >= fetching.maxBytes) {
     return false;
   }
   const missing = fetching.bytes + bytes - fetching.memory.bytes;
@@ -297,7 +377,6 @@ function keep(fetching: Fetching, bytes: number): boolean {
     fetching.droppedBytes = bytes;
     return false;
   }
-  fetching.bytes += bytes;
   return true;
 }
 

@@ -1,6 +1,7 @@
 import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
 import { pace, type Reservation } from "@dt/rpc/internal";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
+import { BUDGET_EXHAUSTED, ProtocolError } from "../protocol/protocol-error.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
 import type { PartitionWriter } from "./partition-writer.ts";
 
@@ -16,6 +17,13 @@ export interface Origin {
   readonly memory: Reservation;
   /** The connection's writers that have batches in progress, by raft group. */
   readonly writers: Map<number, PartitionWriter>;
+  /** What the connection knows about its client. */
+  readonly client: {
+    /** The name of the client library, or empty if it has sent none. */
+    software: string;
+    /** The lowest sequence number that has failed since the last success, by producer and partition. */
+    readonly failedSequences: Map<string, number>;
+  };
 }
 
 /** The sender of a request. */
@@ -41,6 +49,28 @@ export interface TopicPart<P> {
 /** Returns the raft group of a partition, or null if it does not exist. */
 export function groupOf(host: KafkaHost, topic: string, index: number): number | null {
   return host.topics.find(topic)?.groupIds[index] ?? null;
+}
+
+/** Whether a partition has no leader and too few replicas to elect one. */
+export function isOffline(host: KafkaHost, groupId: number): boolean {
+  const { all = [], offline = [] } = host.replicasOf?.(groupId) ?? {};
+  const leader = host.leaderOf(groupId);
+  return 2 * offline.length > all.length && (leader === 0 || offline.includes(leader));
+}
+
+/** How long a change waits for the cluster metadata, which covers an election. */
+export const ADMIN_WAIT_MS = 10_000;
+
+/** Brings this node's topics up to date. Resolves with false in an outage, when an unknown topic may still exist. */
+export async function refreshTopics(host: KafkaHost, waitMs: number = 0): Promise<boolean> {
+  return (await host.refreshTopics?.(waitMs)) ?? true;
+}
+
+/** Reserves memory for a response. Rejects with a ProtocolError if the budget stays exhausted. */
+export async function reserve(memory: Reservation, bytes: number): Promise<void> {
+  if (!memory.tryGrow(bytes) && !(await memory.grow(bytes))) {
+    throw new ProtocolError(BUDGET_EXHAUSTED);
+  }
 }
 
 /** Asks the partition's leader for the offset of a seek target. */

@@ -128,6 +128,6 @@ export class PartitionWriter {
   }
 }
 
-function encodeBatch(writer: ByteWriter, batch: Buffer): void {
+export function encodeBatch(writer: ByteWriter, batch: Buffer): void {
   writer.bytes(batch);
 }

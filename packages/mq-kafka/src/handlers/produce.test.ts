@@ -26,7 +26,7 @@ function connect() {
     },
     channel: { call: (...given: unknown[]) => attempt("forwarded", given[3] as Buffer) },
   } as unknown as KafkaHost;
-  const caller = { writers: new Map() } as Caller;
+  const caller = { writers: new Map(), client: { failedSequences: new Map() } } as Caller;
   const send = async (id: number): Promise<number | undefined> => {
     const topics = [{ name: "orders", partitions: [{ index: 0, records: Buffer.alloc(70, id) }] }];
     const response = (await produce(host, { acks: -1, timeoutMs: 60_000, topics }, caller)) as {

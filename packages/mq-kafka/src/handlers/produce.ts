@@ -1,8 +1,10 @@
 // Hot path: per batch. Bench: apps/bench mq.
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
 import { groupOf, mapPaced, type Caller, type TopicPart } from "./handler.ts";
 import { PartitionWriter } from "./partition-writer.ts";
+import { NO_TRANSACTIONS, noteOutcome, resumeProducer, type SentBatch } from "./producers.ts";
 
 interface ProduceRequest {
   readonly transactionalId?: string | null;
@@ -17,14 +19,14 @@ interface ProduceRequest {
 interface PartitionResult {
   readonly index: number;
   errorCode: ErrorCode;
+  errorMessage: string | null;
   baseOffset: number;
   readonly logAppendTimeMs: number;
   logStartOffset: number;
 }
 
-interface Write {
+interface Write extends SentBatch {
   readonly groupId: number;
-  readonly batch: Buffer;
   readonly result: PartitionResult;
   /** Whether the batch is the first of its partition. */
   readonly isFirst: boolean;
@@ -36,49 +38,90 @@ const HEAD_BYTES = 12;
 const MIN_BATCH_BYTES = 61;
 /** The most batches of one request that are in flight. */
 const WIDTH = 1024;
+/** The position of the format version, in a batch and in the formats before it. */
+const MAGIC_AT = 16;
+/** Kafka applies the request's timeout only to `acks=all`, so other producers may send any value. */
+const MIN_TIMEOUT_MS = 10_000;
 
 /** Forwards the batches unchanged. Every batch is acknowledged by a quorum, even with `acks=1`. */
 export async function produce(
   host: KafkaHost,
   request: ProduceRequest,
-  { peer, writers }: Caller,
+  caller: Caller,
 ): Promise<object | null> {
-  const { topics, transactionalId } = request;
-  const timeoutMs = Math.max(1, request.timeoutMs);
+  const { topics, acks } = request;
+  const timeoutMs = Math.max(
+    request.timeoutMs,
+    acks === -1 && request.timeoutMs > 0 ? 0 : MIN_TIMEOUT_MS,
+  );
   const writes: Write[] = [];
-  const responses = topics.map(({ name, partitions }) => {
-    const rejection =
-      typeof transactionalId === "string"
-        ? ErrorCode.transactionsDenied
-        : host.access.allows(peer, "write", name)
-          ? null
-          : ErrorCode.topicDenied;
+  const responses = topics.map(({ name: topic, partitions }) => {
+    const rejection = checkTopic(host, request, caller, topic);
     const results = partitions.map(({ index, records }) => {
-      const groupId = groupOf(host, name, index);
-      if (rejection !== null || groupId === null) {
-        return resultOf(index, rejection ?? ErrorCode.unknownTopicOrPartition);
-      }
+      const groupId = groupOf(host, topic, index);
       const batches = batchesOf(records);
+      const [first] = batches;
+      if (rejection !== null || groupId === null) {
+        if (first !== undefined) {
+          noteOutcome(caller, { topic, index, batch: first }, false);
+        }
+        const message =
+          rejection === NO_TRANSACTIONS.errorCode ? NO_TRANSACTIONS.errorMessage : null;
+        return resultOf(index, rejection ?? ErrorCode.unknownTopicOrPartition, message);
+      }
+      if (caller.version < 3 && first?.[MAGIC_AT] !== 2) {
+        return resultOf(index, ErrorCode.unsupportedFormat);
+      }
       const result = resultOf(
         index,
-        batches.length === 0 ? ErrorCode.corruptMessage : ErrorCode.none,
+        first === undefined ? ErrorCode.invalidRecord : ErrorCode.none,
       );
-      batches.forEach((batch, at) => writes.push({ groupId, batch, result, isFirst: at === 0 }));
+      batches.forEach((batch, at) =>
+        writes.push({ topic, index, groupId, batch, result, isFirst: at === 0 }),
+      );
       return result;
     });
-    return { name, partitions: results };
+    return { name: topic, partitions: results };
   });
-  await mapPaced(writes, (write) => store(host, writers, write, timeoutMs), WIDTH);
-  return request.acks === 0 ? null : { responses };
+  await mapPaced(writes, (write) => store(host, caller, write, timeoutMs), WIDTH);
+  if (acks !== 0) {
+    return { responses };
+  }
+  for (const { partitions } of responses) {
+    const failed = partitions.find(({ errorCode }) => errorCode !== ErrorCode.none);
+    if (failed !== undefined) {
+      // As in Kafka, a closed connection is the only report that such a producer gets.
+      throw new ProtocolError(`a batch with acks=0 failed with Kafka error ${failed.errorCode}`);
+    }
+  }
+  return null;
+}
+
+/** Returns the error code of all partitions of a topic, or null. */
+function checkTopic(
+  host: KafkaHost,
+  { transactionalId, acks }: ProduceRequest,
+  { peer }: Caller,
+  topic: string,
+): ErrorCode | null {
+  if ((transactionalId ?? "") !== "") {
+    return NO_TRANSACTIONS.errorCode;
+  }
+  if (acks < -1 || acks > 1) {
+    return ErrorCode.invalidAcks;
+  }
+  return host.access.allows(peer, "write", topic) ? null : ErrorCode.topicDenied;
 }
 
 /** Stores one batch and updates the result of its partition, which reports the first failure. */
 async function store(
   host: KafkaHost,
-  writers: Caller["writers"],
-  { groupId, batch, result, isFirst }: Write,
+  caller: Caller,
+  write: Write,
   timeoutMs: number,
 ): Promise<void> {
+  const { groupId, batch, result, isFirst } = write;
+  const { writers, version } = caller;
   if (result.errorCode !== ErrorCode.none) {
     return;
   }
@@ -86,20 +129,33 @@ async function store(
     writers.get(groupId) ?? new PartitionWriter(host, groupId, () => writers.delete(groupId));
   writers.set(groupId, writer);
   try {
-    const offset = await writer.write(batch, timeoutMs);
+    let offset: number;
+    try {
+      offset = await writer.write(batch, timeoutMs);
+    } catch (error) {
+      if (!isFirst) {
+        throw error;
+      }
+      offset = await resumeProducer(host, caller, write, timeoutMs, error);
+    }
+    noteOutcome(caller, write, true);
     if (isFirst && result.errorCode === ErrorCode.none) {
       result.baseOffset = offset;
       result.logStartOffset = host.partitions.startOffset(groupId) ?? -1;
     }
   } catch (error) {
+    noteOutcome(caller, write, false);
     if (result.errorCode === ErrorCode.none) {
-      Object.assign(result, resultOf(result.index, codeOf(error)));
+      const code = codeOf(error);
+      // Clients before version 4 do not know KAFKA_STORAGE_ERROR, and would not retry it.
+      const known = code === ErrorCode.storageError && version < 4 ? ErrorCode.notLeader : code;
+      Object.assign(result, resultOf(result.index, known, (error as Error).message));
     }
   }
 }
 
 /** Splits records into batches. Clients usually send one per partition, but may send several. */
-export function batchesOf(records: Buffer | null): readonly Buffer[] {
+function batchesOf(records: Buffer | null): readonly Buffer[] {
   const batches: Buffer[] = [];
   for (let at = 0; records !== null && at + HEAD_BYTES <= records.length;) {
     const end = endOfBatch(records, at);
@@ -132,6 +188,17 @@ function endOfBatch(records: Buffer, at: number): number {
   return end >= at + MIN_BATCH_BYTES && end <= records.length ? end : records.length;
 }
 
-function resultOf(index: number, errorCode: ErrorCode): PartitionResult {
-  return { index, errorCode, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 };
+function resultOf(
+  index: number,
+  errorCode: ErrorCode,
+  errorMessage: string | null = null,
+): PartitionResult {
+  return {
+    index,
+    errorCode,
+    errorMessage,
+    baseOffset: -1,
+    logAppendTimeMs: -1,
+    logStartOffset: -1,
+  };
 }

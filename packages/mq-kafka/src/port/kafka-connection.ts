@@ -39,6 +39,7 @@ export class KafkaConnection {
   readonly #login: KafkaLogin;
   readonly #closed = new AbortController();
   readonly #writers: Origin["writers"] = new Map();
+  readonly #client: Origin["client"] = { software: "", failedSequences: new Map() };
   readonly #received = new ReceivedBytes();
   /** Covers the partial request, the queued ones and those in progress. */
   readonly #requestMemory = new Reservation("requests");
@@ -173,6 +174,7 @@ export class KafkaConnection {
       closed: this.#closed.signal,
       memory,
       writers: this.#writers,
+      client: this.#client,
     });
     // A failure is handled below, in request order.
     response.catch(() => {});

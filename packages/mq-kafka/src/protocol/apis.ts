@@ -29,13 +29,13 @@ function api(
 /*
  * The supported APIs. The comment after each version range names the clients that need its lowest and
  * highest version. librdkafka up to 2.11 compares Produce versions exactly, and disables compression
- * unless they start at 0. Fetch 13 and later needs topic IDs, which are not supported.
+ * unless they start at 0.
  */
 export const Apis = {
   produce: api(
     0,
     "Produce",
-    [0, 7, NEVER], // 0 librdkafka, 7 kafkajs
+    [0, 8, NEVER], // 0 librdkafka, 8 Java (error messages)
     `
     transactionalId: ?string 3+
     acks: int16
@@ -56,6 +56,11 @@ export const Apis = {
         baseOffset: int64
         logAppendTimeMs: int64 2+
         logStartOffset: int64 5+
+        recordErrors: [ 8+
+          batchIndex: int32
+          errorMessage: ?string
+        ]
+        errorMessage: ?string 8+
       ]
     ]
     throttleTimeMs: int32 1+`,
@@ -140,13 +145,14 @@ export const Apis = {
   metadata: api(
     3,
     "Metadata",
-    [0, 9, 9], // 0 kafka-python, 9 @platformatic
+    [0, 12, 9], // 0 kafka-python, 12 Java (topic IDs)
     `
     topics: ?[
-      name: string
+      topicId: uuid 10+
+      name: ?string
     ]
     allowAutoTopicCreation: bool 4+
-    includeClusterAuthorizedOperations: bool 8+
+    includeClusterAuthorizedOperations: bool 8-10
     includeTopicAuthorizedOperations: bool 8+`,
     `
     throttleTimeMs: int32 3+
@@ -160,7 +166,8 @@ export const Apis = {
     controllerId: int32 1+
     topics: [
       errorCode: int16
-      name: string
+      name: ?string
+      topicId: uuid 10+
       isInternal: bool 1+
       partitions: [
         errorCode: int16
@@ -173,12 +180,12 @@ export const Apis = {
       ]
       authorizedOperations: int32 8+
     ]
-    clusterAuthorizedOperations: int32 8+`,
+    clusterAuthorizedOperations: int32 8-10`,
   ),
   offsetCommit: api(
     8,
     "OffsetCommit",
-    [2, 8, 8], // 2 kafka-python, 8 @platformatic
+    [1, 8, 8], // 1 sarama, 8 @platformatic
     `
     groupId: string
     generationId: int32
@@ -191,6 +198,7 @@ export const Apis = {
         index: int32
         offset: int64
         leaderEpoch: int32 6+
+        commitTimestamp: int64 1
         metadata: ?string
       ]
     ]`,
@@ -277,7 +285,7 @@ export const Apis = {
   joinGroup: api(
     11,
     "JoinGroup",
-    [0, 6, 6], // 2 kafka-python, 6 @platformatic
+    [0, 9, 6], // 2 kafka-python, 9 Java (restart of a static leader)
     `
     groupId: string
     sessionTimeoutMs: int32
@@ -288,13 +296,16 @@ export const Apis = {
     protocols: [
       name: string
       metadata: bytes
-    ]`,
+    ]
+    reason: ?string 8+`,
     `
     throttleTimeMs: int32 2+
     errorCode: int16
     generationId: int32
+    protocolType: ?string 7+
     protocolName: string
     leader: string
+    skipAssignment: bool 9+
     memberId: string
     members: [
       memberId: string
@@ -423,7 +434,7 @@ export const Apis = {
   createTopics: api(
     19,
     "CreateTopics",
-    [3, 7, 5], // 3 kafkajs, 7 @platformatic
+    [0, 7, 5], // 0 kafka-go, 7 @platformatic
     `
     topics: [
       name: string
@@ -439,17 +450,17 @@ export const Apis = {
       ]
     ]
     timeoutMs: int32
-    validateOnly: bool`,
+    validateOnly: bool 1+`,
     `
-    throttleTimeMs: int32
+    throttleTimeMs: int32 2+
     topics: [
       name: string
       topicId: uuid 7+
       errorCode: int16
-      errorMessage: ?string
+      errorMessage: ?string 1+
       partitions: int32 5+
       replicationFactor: int16 5+
-      configs: ?[ 5+
+      configs: [ 5+
         name: string
         value: ?string
         readOnly: bool
@@ -461,7 +472,7 @@ export const Apis = {
   deleteTopics: api(
     20,
     "DeleteTopics",
-    [1, 6, 4], // 1 kafkajs, 6 @platformatic
+    [0, 6, 4], // 0 kafka-go, 6 @platformatic
     `
     topics: [ 6+
       name: ?string
@@ -470,7 +481,7 @@ export const Apis = {
     names: [string] 0-5
     timeoutMs: int32`,
     `
-    throttleTimeMs: int32
+    throttleTimeMs: int32 1+
     responses: [
       name: ?string
       topicId: uuid 6+
@@ -657,6 +668,34 @@ export const Apis = {
       resourceName: string
     ]`,
   ),
+  describeLogDirs: api(
+    35,
+    "DescribeLogDirs",
+    [0, 4, 2], // 0 sarama, 4 Java
+    `
+    topics: ?[
+      name: string
+      partitions: [int32]
+    ]`,
+    `
+    throttleTimeMs: int32
+    errorCode: int16 3+
+    results: [
+      errorCode: int16
+      logDir: string
+      topics: [
+        name: string
+        partitions: [
+          index: int32
+          size: int64
+          offsetLag: int64
+          isFuture: bool
+        ]
+      ]
+      totalBytes: int64 4+
+      usableBytes: int64 4+
+    ]`,
+  ),
   saslAuthenticate: api(
     36,
     "SaslAuthenticate",
@@ -728,6 +767,27 @@ export const Apis = {
       resourceName: string
     ]`,
   ),
+  offsetDelete: api(
+    47,
+    "OffsetDelete",
+    [0, 0, NEVER],
+    `
+    groupId: string
+    topics: [
+      name: string
+      partitions: [int32]
+    ]`,
+    `
+    errorCode: int16
+    throttleTimeMs: int32
+    topics: [
+      name: string
+      partitions: [
+        index: int32
+        errorCode: int16
+      ]
+    ]`,
+  ),
   describeQuotas: api(
     48,
     "DescribeClientQuotas",
@@ -781,6 +841,28 @@ export const Apis = {
         entityName: ?string
       ]
     ]`,
+  ),
+  describeCluster: api(
+    60,
+    "DescribeCluster",
+    [0, 1, 0], // 1 Java
+    `
+    includeClusterAuthorizedOperations: bool
+    endpointType: int8 1+`,
+    `
+    throttleTimeMs: int32
+    errorCode: int16
+    errorMessage: ?string
+    endpointType: int8 1+
+    clusterId: string
+    controllerId: int32
+    brokers: [
+      nodeId: int32
+      host: string
+      port: int32
+      rack: ?string
+    ]
+    clusterAuthorizedOperations: int32`,
   ),
 } as const satisfies Readonly<Record<string, Api>>;
 

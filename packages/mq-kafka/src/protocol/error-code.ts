@@ -1,5 +1,3 @@
-import { MqError } from "@dt/mq";
-
 /** The error codes of the Kafka protocol. */
 export const ErrorCode = {
   unknown: -1,
@@ -13,42 +11,52 @@ export const ErrorCode = {
   messageTooLarge: 10,
   offsetMetadataTooLarge: 12,
   coordinatorNotAvailable: 15,
+  notCoordinator: 16,
   invalidTopic: 17,
+  invalidAcks: 21,
   illegalGeneration: 22,
   inconsistentProtocol: 23,
   invalidGroupId: 24,
   unknownMember: 25,
   invalidSessionTimeout: 26,
+  rebalancing: 27,
+  commitTooLarge: 28,
   topicDenied: 29,
+  clusterDenied: 31,
   invalidTimestamp: 32,
   unknownMechanism: 33,
   illegalLogin: 34,
   unsupportedVersion: 35,
   topicExists: 36,
   invalidPartitions: 37,
+  invalidReplicas: 38,
   invalidAssignment: 39,
   invalidConfig: 40,
   invalidRequest: 42,
   unsupportedFormat: 43,
+  policyViolation: 44,
   sequenceGap: 45,
   oldEpoch: 47,
-  transactionsDenied: 53,
   securityDisabled: 54,
   storageError: 56,
   loginFailed: 58,
   unknownProducer: 59,
   groupInUse: 68,
   unknownGroup: 69,
+  unknownFetchSession: 70,
   fencedInstance: 82,
+  groupSubscribed: 86,
   invalidRecord: 87,
+  unknownTopicId: 100,
+  wrongEndpointType: 114,
 } as const;
 export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 
 const CODES: Readonly<Record<string, ErrorCode>> = {
   DT_MQ_BACKLOG_FULL: ErrorCode.storageError,
-  DT_MQ_BATCH_COUNT: ErrorCode.corruptMessage,
+  DT_MQ_BATCH_COUNT: ErrorCode.invalidRecord,
   DT_MQ_BATCH_CRC: ErrorCode.corruptMessage,
-  DT_MQ_BATCH_MALFORMED: ErrorCode.corruptMessage,
+  DT_MQ_BATCH_MALFORMED: ErrorCode.invalidRecord,
   DT_MQ_BATCH_NOT_SUPPORTED: ErrorCode.unsupportedFormat,
   DT_MQ_BATCH_TOO_LARGE: ErrorCode.messageTooLarge,
   DT_MQ_NO_SPACE: ErrorCode.storageError,
@@ -68,6 +76,9 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
   DT_MQ_GROUP_PROTOCOL: ErrorCode.inconsistentProtocol,
   DT_MQ_REQUEST_MALFORMED: ErrorCode.invalidRequest,
   DT_MQ_GENERATION: ErrorCode.illegalGeneration,
+  DT_MQ_LEVEL: ErrorCode.unsupportedVersion,
+  DT_RPC_UNKNOWN_COMMAND: ErrorCode.unsupportedVersion,
+  DT_SERVER_GROUP_INVALID: ErrorCode.policyViolation,
   DT_SERVER_RIGHTS_DENIED: ErrorCode.topicDenied,
   DT_RAFT_GROUP_NOT_FOUND: ErrorCode.unknownTopicOrPartition,
   DT_RAFT_ENTRY_TOO_LARGE: ErrorCode.messageTooLarge,
@@ -79,24 +90,37 @@ export class KafkaRejection extends Error {
   override readonly name = "KafkaRejection";
   readonly errorCode: ErrorCode;
 
-  constructor(errorCode: ErrorCode) {
-    super(`Kafka error ${errorCode}`);
+  constructor(
+    errorCode: ErrorCode,
+    message: string = `Kafka error ${errorCode}`,
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
     this.errorCode = errorCode;
   }
 }
 
 /**
- * Converts an error to a Kafka error code. Unlisted errors other than MqError are treated as
- * transient, so the client retries.
+ * Converts an error to a Kafka error code. Unlisted errors of the queue are permanent. All others become `transient`,
+ * which must be a code that clients retry for the request in question.
  */
-export function codeOf(error: unknown): ErrorCode {
+export function codeOf(
+  error: unknown,
+  transient: ErrorCode = ErrorCode.requestTimedOut,
+): ErrorCode {
   if (error instanceof KafkaRejection) {
     return error.errorCode;
   }
-  const { code = "", remoteCode = "" } = error as { code?: string; remoteCode?: string | null };
-  return (
-    CODES[remoteCode ?? ""] ??
-    CODES[code] ??
-    (error instanceof MqError ? ErrorCode.unknown : ErrorCode.requestTimedOut)
-  );
+  const { code = "", remoteCode } = error as { code?: string; remoteCode?: string | null };
+  const isPermanent = /^DT_MQ_/u.test(remoteCode ?? code);
+  return CODES[remoteCode ?? ""] ?? CODES[code] ?? (isPermanent ? ErrorCode.unknown : transient);
+}
+
+/** Returns the response fields of `handle`, or the code and the message of its error. */
+export async function orFailure(handle: () => Promise<object | void>): Promise<object> {
+  try {
+    return (await handle()) ?? {};
+  } catch (error) {
+    return { errorCode: codeOf(error), errorMessage: (error as Error).message };
+  }
 }

@@ -152,8 +152,8 @@ describe("a group", () => {
     sync("old", [["old", "everything"]]);
     write();
     join("new", { instanceId: "one" });
-    nowMs += GATHERED_MS;
-    group.tick();
+    expect(joined.has("new")).toBe(false);
+    write();
     expect(joined.get("new")).toMatchObject({ leaderId: "new" });
     expect(heartbeat("old")).toBe(ClassicError.fencedInstance);
     join("new", { instanceId: "one" });
@@ -181,6 +181,72 @@ describe("a group", () => {
     expect(group.state).toBe("Empty");
     group.leave("a", "", (error) => (response = error));
     expect(response).toBe(ClassicError.unknownMember);
+  });
+});
+
+describe("rebalances", () => {
+  /** A subscription to one topic with a name of one letter. */
+  const pod = (topic: string): Partial<ClassicMember> => ({
+    instanceId: "pod",
+    protocols: [["range", btoa(`\0\0\0\0\0\u0001\0\u0001${topic}`)]],
+    sessionTimeoutMs: 10 * REBALANCE_MS,
+  });
+
+  beforeEach(() => {
+    join("a");
+    join("old", pod("t"));
+    settle("a", "b");
+  });
+
+  test("do not start when a follower rejoins unchanged, or a static member restarts", () => {
+    joined.delete("b");
+    join("b");
+    join("new", pod("t"));
+    write();
+    expect(["a", "b", "new", "old"].map(heartbeat)).toEqual([0, 0, 0, 82]);
+  });
+
+  test.each([
+    ["a follower's metadata changes", () => join("b", { protocols: [["range", "other"]] })],
+    ["a static member restarts with other topics", () => join("new", pod("u"))],
+  ])("start when %s", (_, change) => {
+    change();
+    expect(heartbeat("a")).toBe(ClassicError.rebalancing);
+  });
+
+  test("include a restarted member that could not be stored", () => {
+    join("new", pod("t"));
+    failWrite(false);
+    join("a");
+    join("b");
+    expect(joined.get("new")).toMatchObject({ error: 0, generation: 2 });
+  });
+
+  test("keep an absent static member until its session expires", () => {
+    join("a");
+    nowMs += REBALANCE_MS;
+    group.tick();
+    expect(joined.get("a")?.members.map(([id]) => id)).toEqual(["a", "old"]);
+  });
+
+  test("select the protocol that most members prefer", () => {
+    const protocols = [
+      ["sticky", ""],
+      ["range", ""],
+    ] as const;
+    join("a", { protocols: protocols.toReversed() });
+    join("b", { protocols });
+    join("old", { ...pod("t"), protocols });
+    expect(joined.get("a")?.protocol).toBe("sticky");
+  });
+
+  test("remove a leader that sends heartbeats but no assignment", () => {
+    ["a", "b", "old"].forEach((id) => join(id));
+    sync("b");
+    nowMs += REBALANCE_MS + 1;
+    ["a", "old"].forEach(heartbeat);
+    group.tick();
+    expect(["a", "b"].map(heartbeat)).toEqual([25, 27]);
   });
 });
 

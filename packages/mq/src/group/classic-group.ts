@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from "node:util";
 import { isReplaced } from "./member-id.ts";
+import { subscribedTopics } from "./subscription.ts";
 
 /**
  * A member of a group that uses Kafka's classic rebalance protocol. All members join, one becomes
  * the leader and computes the assignment, and the others receive it. The assignment is opaque to
- * the coordinator. Every membership change makes all members rejoin.
+ * the coordinator. Every membership change makes all members rejoin, except the restart of a static member.
  */
 
 export interface ClassicMember {
@@ -51,6 +53,8 @@ export interface JoinResponse {
   readonly memberId: string;
   /** For the leader only: all members, with their metadata for the selected protocol. */
   readonly members: readonly (readonly [memberId: string, instanceId: string, metadata: string])[];
+  /** The previous id of a static leader that has restarted. The assignment stands, so it must not compute one. */
+  readonly replacedLeaderId?: string;
 }
 
 export interface SyncResponse {
@@ -107,6 +111,7 @@ export class ClassicGroup {
   #protocol: string;
   #leaderId: string;
   #joinUntilMs = 0;
+  #syncUntilMs = 0;
 
   /** Resumes from the stored generation. Every member gets a full session timeout. */
   constructor(host: ClassicHost, stored: ClassicGeneration | null) {
@@ -163,21 +168,71 @@ export class ClassicGroup {
       respond({ ...this.#rejection(ClassicError.groupTooLarge), memberId });
       return;
     }
+    if (before !== undefined && this.#isRetry(before, member)) {
+      before.lastSeenMs = this.#host.nowMs();
+      respond(this.#joinResponse(memberId));
+      return;
+    }
     const replacedId = this.#replace(instanceId, memberId) ?? before?.member.replacedId;
-    before?.join?.({ ...this.#rejection(ClassicError.rebalancing), memberId });
+    this.#rejectWaiting(memberId, ClassicError.rebalancing);
     this.#protocolType = protocolType;
     const wasEmpty = this.isEmpty;
     const lastSeenMs = this.#host.nowMs();
-    this.#set({
+    const present: Present = {
       member: replacedId === undefined ? member : { ...member, replacedId },
       lastSeenMs,
       assignment: "",
       join: respond,
       sync: null,
-    });
+    };
+    this.#set(present);
+    if (before === undefined && holder !== undefined && this.#canResume(holder.member, member)) {
+      this.#resume(holder, present);
+      return;
+    }
     this.#rebalance(wasEmpty ? GATHER_MS : null);
     this.#absent.delete(memberId);
     this.#completeIfDue();
+  }
+
+  /** Whether a join changes nothing. The leader of a stable group rejoins to request a rebalance. */
+  #isRetry({ member: before, join }: Present, { memberId, protocols }: ClassicMember): boolean {
+    const isFollowing = this.#phase === "stable" && memberId !== this.#leaderId;
+    return (
+      join === null &&
+      (isFollowing || this.#phase === "sharing") &&
+      isDeepStrictEqual(before.protocols, protocols)
+    );
+  }
+
+  /** Whether the assignment of a static member is still valid after its restart. */
+  #canResume(before: ClassicMember, member: ClassicMember): boolean {
+    const topicsOf = (each: ClassicMember): ReadonlySet<string> =>
+      new Set(subscribedTopics(this.#protocolType, each));
+    return (
+      this.#phase === "stable" &&
+      this.#choose() === this.#protocol &&
+      isDeepStrictEqual(topicsOf(before), topicsOf(member))
+    );
+  }
+
+  /** Keeps the generation. The response waits for the log, which decides whose commits are accepted. */
+  #resume({ member: before, assignment }: Present, present: Present): void {
+    const { memberId } = present.member;
+    const wasLeader = before.memberId === this.#leaderId;
+    present.assignment = assignment;
+    this.#leaderId = wasLeader ? memberId : this.#leaderId;
+    const isWaiting = (): boolean => this.#phase === "stable" && present.join !== null;
+    const succeed = (): void => {
+      if (isWaiting()) {
+        this.#admit(present, wasLeader ? { replacedLeaderId: before.memberId } : {});
+      }
+    };
+    this.#host.store(this.#toStored(), succeed, () => {
+      if (isWaiting()) {
+        this.#rebalance(null);
+      }
+    });
   }
 
   sync(
@@ -199,6 +254,7 @@ export class ClassicGroup {
       respond(this.#syncResponse(ClassicError.none, present.assignment));
       return;
     }
+    present.sync?.(this.#syncResponse(ClassicError.rebalancing, ""));
     present.sync = respond;
     if (memberId === this.#leaderId) {
       this.#share(new Map(assignments));
@@ -222,6 +278,10 @@ export class ClassicGroup {
    */
   leave(memberId: string, instanceId: string, respond: (error: ClassicError) => void): void {
     const id = memberId === "" ? this.#instances.get(instanceId) : memberId;
+    if ((this.#instances.get(instanceId) ?? id) !== id) {
+      respond(ClassicError.fencedInstance);
+      return;
+    }
     if (id === undefined || !this.#members.has(id)) {
       respond(ClassicError.unknownMember);
       return;
@@ -233,8 +293,15 @@ export class ClassicGroup {
   tick(): void {
     const nowMs = this.#host.nowMs();
     for (const [id, { member, lastSeenMs, join, sync }] of this.#members) {
+      // A leader that only sends heartbeats would keep the others waiting.
+      const isLate =
+        this.#phase === "sharing" && id === this.#leaderId && nowMs > this.#syncUntilMs;
       // A member that is waiting for a response cannot send heartbeats.
-      if (join === null && sync === null && nowMs - lastSeenMs > member.sessionTimeoutMs) {
+      if (
+        join === null &&
+        sync === null &&
+        (isLate || nowMs - lastSeenMs > member.sessionTimeoutMs)
+      ) {
         this.#remove(id);
       }
     }
@@ -369,57 +436,87 @@ export class ClassicGroup {
   #rebalance(gatherMs: number | null): void {
     if (this.#phase === "sharing") {
       for (const present of this.#members.values()) {
-        present.sync?.(this.#syncResponse(ClassicError.rebalancing, ""));
-        present.sync = null;
+        this.#endSync(present, ClassicError.rebalancing, "");
       }
     }
     if (this.#phase !== "joining") {
       this.#phase = "joining";
-      this.#absent = new Set(this.#members.keys());
-      const timeouts = Array.from(
-        this.#members.values(),
-        ({ member }) => member.rebalanceTimeoutMs,
+      this.#absent = new Set(
+        [...this.#members].filter(([, { join }]) => join === null).map(([id]) => id),
       );
-      this.#joinUntilMs = this.#host.nowMs() + (gatherMs ?? Math.max(...timeouts));
+      this.#joinUntilMs = this.#host.nowMs() + (gatherMs ?? this.#longest("rebalanceTimeoutMs"));
     }
   }
 
+  #longest(timeout: "rebalanceTimeoutMs" | "sessionTimeoutMs"): number {
+    return Math.max(...Array.from(this.#members.values(), ({ member }) => member[timeout]));
+  }
+
+  /** A static member that has not rejoined stays until its session expires. */
   #complete(): void {
-    for (const [id, { join }] of this.#members) {
-      if (join === null) {
+    const joined: string[] = [];
+    for (const [id, { member, join }] of this.#members) {
+      if (join !== null) {
+        joined.push(id);
+      } else if (member.instanceId === "") {
         this.#delete(id);
       }
     }
-    const [first] = this.#members.keys();
+    const [first] = joined;
     if (first === undefined) {
-      this.#remove("");
+      if (this.isEmpty) {
+        this.#remove("");
+      }
       return;
     }
     this.#generation++;
     this.#phase = "sharing";
-    this.#leaderId = this.#members.has(this.#leaderId) ? this.#leaderId : first;
+    this.#syncUntilMs =
+      this.#host.nowMs() +
+      Math.max(this.#longest("rebalanceTimeoutMs"), this.#longest("sessionTimeoutMs"));
+    this.#leaderId = joined.includes(this.#leaderId) ? this.#leaderId : first;
     this.#protocol = this.#choose();
-    const members = Array.from(this.#members.values(), ({ member }) => {
-      const metadata = member.protocols.find(([name]) => name === this.#protocol)?.[1] ?? "";
-      return [member.memberId, member.instanceId, metadata] as const;
-    });
-    for (const [memberId, present] of this.#members) {
-      present.lastSeenMs = this.#host.nowMs();
-      present.join?.({
-        ...this.#rejection(ClassicError.none),
-        memberId,
-        members: memberId === this.#leaderId ? members : [],
-      });
+    this.#members.forEach((present) => this.#admit(present));
+  }
+
+  /** Responds to a waiting join. The member's session starts again, because it could send no heartbeats. */
+  #admit(present: Present, more: Partial<JoinResponse> = {}): void {
+    const { join, member } = present;
+    if (join !== null) {
       present.join = null;
+      present.lastSeenMs = this.#host.nowMs();
+      join({ ...this.#joinResponse(member.memberId), ...more });
     }
   }
 
-  /** Selects the first member's preferred protocol among those that all members support. */
+  /** Like `#admit`, for a waiting sync. */
+  #endSync(present: Present, error: ClassicError, assignment: string): void {
+    const { sync } = present;
+    if (sync !== null) {
+      present.sync = null;
+      present.lastSeenMs = this.#host.nowMs();
+      sync(this.#syncResponse(error, assignment));
+    }
+  }
+
+  #joinResponse(memberId: string): JoinResponse {
+    const listed = memberId === this.#leaderId ? [...this.#members.values()] : [];
+    const members = listed.map(({ member }) => {
+      const metadata = member.protocols.find(([name]) => name === this.#protocol)?.[1] ?? "";
+      return [member.memberId, member.instanceId, metadata] as const;
+    });
+    return { ...this.#rejection(ClassicError.none), memberId, members };
+  }
+
+  /** Each member votes for its preferred protocol among those that all support. The current protocol wins a tie. */
   #choose(): string {
-    const all = Array.from(this.#members.values(), ({ member }) => member.protocols);
-    const isCommon = (name: string): boolean =>
-      all.every((protocols) => protocols.some(([each]) => each === name));
-    return all[0]?.find(([name]) => isCommon(name))?.[0] ?? "";
+    const votes = new Map([[this.#protocol, 0]]);
+    for (const { member } of this.#members.values()) {
+      const [name = ""] =
+        member.protocols.find(([each]) => this.#supporters.get(each) === this.#members.size) ?? [];
+      votes.set(name, (votes.get(name) ?? 0) + 1);
+    }
+    return [...votes].reduce((best, each) => (each[1] > best[1] ? each : best))[0];
   }
 
   #share(assignments: ReadonlyMap<string, string>): void {
@@ -432,8 +529,7 @@ export class ClassicGroup {
       if (isCurrent()) {
         this.#phase = "stable";
         for (const present of this.#members.values()) {
-          present.sync?.(this.#syncResponse(ClassicError.none, present.assignment));
-          present.sync = null;
+          this.#endSync(present, ClassicError.none, present.assignment);
         }
       }
     };

@@ -1,6 +1,6 @@
 import { ByteWriter } from "@dt/codec";
 import type { ClassicGeneration } from "./classic-group.ts";
-import { CONSUMER, subscribedTopics } from "./group-permissions.ts";
+import { CONSUMER, subscribedTopics } from "./subscription.ts";
 
 /** A quarter of the default size limit of a log entry. */
 const MAX_FULL_BYTES = 512 << 10;

@@ -79,7 +79,7 @@ export class ConsumerGroup {
   readonly positions: Map<PartitionName, GroupPosition>;
   /** Incremented whenever the owners or the target assignment change. */
   version: number;
-  /** Incremented when a partition gets its first offset, or one for another raft group. Not replicated. */
+  /** Incremented when a partition gets its first offset, loses it, or gets one for another raft group. Not replicated. */
   positionsVersion = 0;
   /** The log timestamp of the group's last use. */
   usedMs: number;
@@ -194,6 +194,11 @@ export class ConsumerGroup {
       this.positionsVersion++;
     }
     this.positions.set(name, position);
+  }
+
+  deleteOffsets(names: readonly PartitionName[]): void {
+    names.forEach((name) => this.positions.delete(name));
+    this.positionsVersion++;
   }
 
   /** Records that a member has stopped reading these partitions. */

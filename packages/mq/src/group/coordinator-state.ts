@@ -90,6 +90,10 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
 
   #apply(change: GroupChange, timestampMs: number): GroupOutcome {
     const known = this.groups.get(change.group);
+    if (change.kind === "deleteOffsets") {
+      known?.deleteOffsets(change.partitions);
+      return DONE;
+    }
     if (change.kind === "forget") {
       const { usedMs, unusedMs = 0 } = change;
       const isOld = known !== undefined && timestampMs - known.usedMs >= unusedMs;

@@ -14,13 +14,19 @@ import { readPartitionName, type PartitionName } from "./assign.ts";
 import { ClassicHandler } from "./classic-handler.ts";
 import type { ClassicRequest } from "./classic-requests.ts";
 import { compactGeneration } from "./compact-generation.ts";
-import type { ConsumerGroup } from "./consumer-group.ts";
+import { ConsumerGroup } from "./consumer-group.ts";
 import type { CoordinatorState } from "./coordinator-state.ts";
-import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
+import {
+  DELETE_OFFSETS_LEVEL,
+  GROUP_CHANGE,
+  type GroupChange,
+  type GroupOutcome,
+} from "./group-entry.ts";
 import { checkRequest } from "./group-check.ts";
 import {
   encodeJson,
   type CommitReply,
+  type DeleteOffsetsRequest,
   type DeleteReply,
   type DeleteRequest,
   type DescribeRequest,
@@ -30,6 +36,7 @@ import {
   type Shares,
 } from "./group-request.ts";
 import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-permissions.ts";
+import { CONSUMER } from "./subscription.ts";
 import { isPattern, matcherOf } from "./topic-names.ts";
 
 /** What a coordinator requires of its raft group. `RaftGroup` from @dt/raft implements it. */
@@ -44,6 +51,8 @@ export interface CoordinatorGroup {
   ): void;
   read(waiter: ReadWaiter): void;
   leader(): LeaderHint | null;
+  /** Without it, requests that need a feature level are rejected. */
+  status?(): { readonly level?: number };
 }
 
 type Positions = GroupDescription["positions"];
@@ -192,6 +201,16 @@ export class Coordinator {
                 ? this.#describe(group)
                 : this.#describePositions(group, partitions),
             );
+          }
+        },
+        fail: (error) => failRequest(request, error),
+      }),
+    );
+    on("deleteOffsets", (request, message: DeleteOffsetsRequest) =>
+      this.#group.read({
+        ready: () => {
+          if (this.#allows(request, this.#topicsOf(message.group))) {
+            this.#deleteOffsets(request, message);
           }
         },
         fail: (error) => failRequest(request, error),
@@ -471,7 +490,9 @@ export class Coordinator {
   #describe(group: string): readonly GroupDescription[] {
     const names = group === "" ? [...this.#state.groups.keys()] : [group];
     return names.flatMap((name) => {
-      const known = this.#find(name);
+      // A classic group is not in the log before its first assignment.
+      const known =
+        this.#find(name) ?? (this.#classic.hasMembers(name) ? new ConsumerGroup() : null);
       return known === null
         ? []
         : {
@@ -519,15 +540,36 @@ export class Coordinator {
     const known = this.#find(group);
     const reply = (isDeleted: boolean): void =>
       request.reply(encodeJson, { isDeleted } satisfies DeleteReply);
-    if (known === null) {
-      reply(false);
-    } else if (known.hasMembers || this.#classic.hasMembers(group)) {
+    if (known?.hasMembers === true || this.#classic.hasMembers(group)) {
       rejectRequest(request, "DT_MQ_GROUP_IN_USE");
+    } else if (known === null) {
+      reply(false);
     } else {
       this.#change(request, { kind: "forget", group, usedMs: known.usedMs }, () => {
         this.#classic.forget(group);
         reply(true);
       });
+    }
+  }
+
+  #deleteOffsets(request: IncomingRequest, { group, partitions }: DeleteOffsetsRequest): void {
+    const known = this.#find(group);
+    const classic = this.#describeClassic(group);
+    if (known === null) {
+      request.reply(encodeJson, null);
+    } else if ((this.#group.status?.().level ?? 0) < DELETE_OFFSETS_LEVEL) {
+      rejectRequest(request, "DT_MQ_LEVEL");
+    } else if (this.#classic.hasMembers(group) && classic?.protocolType !== CONSUMER) {
+      rejectRequest(request, "DT_MQ_GROUP_IN_USE");
+    } else {
+      const members = [{ topics: [...known.wantedNames] }];
+      const isWanted = matcherOf(topicsOfGroup({ members, positions: [], classic }, this.#topics));
+      const { refused = [], unused = [] } = Object.groupBy(partitions, (name) =>
+        isWanted(readPartitionName(name).topic) ? "refused" : "unused",
+      );
+      this.#change(request, { kind: "deleteOffsets", group, partitions: unused }, () =>
+        request.reply(encodeJson, { refused } satisfies CommitReply),
+      );
     }
   }
 

@@ -2,6 +2,8 @@ import { isCount, isRecord } from "@dt/codec/internal";
 import { readJson } from "./group-request.ts";
 
 const MAX_NAME = 249;
+/** The default of `offset.metadata.max.bytes` in Kafka. */
+const MAX_METADATA = 4096;
 export const MAX_POSITIONS = 10_000;
 const MAX_TOPICS = 1000;
 /** Twice the JSON values of the largest commit. Parsing takes time for each value, however short it is. */
@@ -25,6 +27,8 @@ const CHECKS: Readonly<Record<string, (message: Fields) => boolean>> = {
   describeGroup: ({ group, partitions = [] }) =>
     isText(group) && isList(partitions, MAX_POSITIONS, isPartition),
   deleteGroup: ({ group }) => isName(group),
+  deleteOffsets: ({ group, partitions }) =>
+    isName(group) && isList(partitions, MAX_POSITIONS, isPartition),
   classic: (message) => {
     const { ask, group, member, memberId, instanceId, generation, assignments } = message;
     const isOfMember = isText(memberId) && Number.isSafeInteger(generation);
@@ -110,7 +114,8 @@ function isPosition(value: unknown): boolean {
     isPartition(name) &&
     isRecord(position) &&
     isCount(position["offset"]) &&
-    isText(position["metadata"]) &&
+    typeof position["metadata"] === "string" &&
+    position["metadata"].length <= MAX_METADATA &&
     isCount(position["groupId"] ?? 0) &&
     isCount(position["leaderEpoch"] ?? 0) &&
     [undefined, -1, -2].includes(position["sentAs"] as number | undefined)

@@ -5,6 +5,9 @@ import type { GroupMember, GroupPosition } from "./consumer-group.ts";
 /** The only entry type: a `GroupChange` as JSON. */
 export const GROUP_CHANGE = 1;
 
+/** The feature level that the change `deleteOffsets` requires. */
+export const DELETE_OFFSETS_LEVEL = 2;
+
 type Topics = readonly (readonly [string, number])[];
 
 /** An entry in a coordinator's log. */
@@ -32,6 +35,11 @@ export type GroupChange =
       /** Set by members of a classic group. */
       readonly generation?: number;
       readonly positions: readonly (readonly [PartitionName, GroupPosition])[];
+    }
+  | {
+      readonly kind: "deleteOffsets";
+      readonly group: string;
+      readonly partitions: readonly PartitionName[];
     }
   | { readonly kind: "classic"; readonly group: string; readonly classic: ClassicGeneration }
   /**

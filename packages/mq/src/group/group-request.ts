@@ -51,6 +51,12 @@ export interface DeleteRequest {
   readonly group: string;
 }
 
+/** The response is a `CommitReply` with the partitions that members subscribe to, or null for an unknown group. */
+export interface DeleteOffsetsRequest {
+  readonly group: string;
+  readonly partitions: readonly PartitionName[];
+}
+
 export interface DeleteReply {
   /** False if the group did not exist. */
   readonly isDeleted: boolean;

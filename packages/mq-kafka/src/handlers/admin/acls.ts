@@ -1,5 +1,5 @@
-import { ErrorCode } from "../protocol/error-code.ts";
-import type { KafkaHost } from "../kafka-host.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import type { KafkaHost } from "../../kafka-host.ts";
 
 /** Responds like a Kafka broker without an authorizer. */
 const REJECTION = {

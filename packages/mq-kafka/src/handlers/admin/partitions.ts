@@ -1,14 +1,16 @@
 import { decodeOffset, encodeOffset, MqCommand } from "@dt/mq";
-import { codeOf, ErrorCode } from "../protocol/error-code.ts";
-import type { KafkaHost } from "../kafka-host.ts";
+import { codeOf, ErrorCode } from "../../protocol/error-code.ts";
+import type { KafkaHost } from "../../kafka-host.ts";
 import {
   eachPartition,
   findOffset,
   groupOf,
   mapPaced,
+  refreshTopics,
   type Caller,
   type TopicPart,
-} from "./handler.ts";
+} from "../handler.ts";
+import { MAX_PARTITIONS } from "../topic-identity.ts";
 
 interface CreateRequest {
   readonly topics: readonly {
@@ -26,6 +28,7 @@ export async function createPartitions(
   { topics, validateOnly }: CreateRequest,
   { peer }: Caller,
 ): Promise<object> {
+  await refreshTopics(host);
   const nodeIds = new Set((await host.brokers()).map(({ nodeId }) => nodeId));
   const results = mapPaced(topics, async ({ name, count, assignments }) => {
     const respond = (errorCode: ErrorCode, errorMessage: string | null): object => {
@@ -38,8 +41,8 @@ export async function createPartitions(
     if (known === 0) {
       return respond(ErrorCode.unknownTopicOrPartition, `topic ${name} does not exist`);
     }
-    if (count <= known) {
-      const problem = `topic ${name} has ${known} partitions, and the new count must be higher`;
+    if (count <= known || count > MAX_PARTITIONS) {
+      const problem = `topic ${name} has ${known} partitions, and the new count must be higher and at most ${MAX_PARTITIONS}`;
       return respond(ErrorCode.invalidPartitions, problem);
     }
     const named = assignments?.flatMap(({ brokerIds }) => brokerIds) ?? [];
@@ -79,7 +82,7 @@ export async function deleteRecords(
       if (groupId === null) {
         return failed(ErrorCode.unknownTopicOrPartition);
       }
-      if (offset < -1) {
+      if (offset < -1 || !Number.isSafeInteger(offset)) {
         return failed(ErrorCode.offsetOutOfRange);
       }
       try {

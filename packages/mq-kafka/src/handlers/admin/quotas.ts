@@ -1,4 +1,4 @@
-import { ErrorCode } from "../protocol/error-code.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 
 /** Responds like a Kafka broker without quota support. */
 const REJECTION = {
