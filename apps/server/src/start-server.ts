@@ -93,9 +93,17 @@ export async function startServer(
       },
       { ...deps, raft: http?.monitor.raftDeps },
     );
-    const { raft, client, guard, denials, port, services } = node;
+    const { raft, client, guard, denials, port, services, locate } = node;
     const access = new ClientAccess(security, guard, denials);
-    await endpoints.start({ config, raft, client: () => client.raft, ...services, access, logger });
+    await endpoints.start({
+      config,
+      raft,
+      client: () => client.raft,
+      ...services,
+      locate,
+      access,
+      logger,
+    });
     const watch = new CertificateWatch(() => security.validities, logger);
     return {
       port,

@@ -108,14 +108,18 @@ function complete(
 
 /** An endpoint that listens on all interfaces advertises the node's host. */
 function resolveEndpoint(
-  { listen, advertise }: RawConfig["kafka"],
+  { listen, advertise, ...settings }: RawConfig["kafka" | "etcd"],
   nodeHost: string,
 ): EndpointConfig | null {
   if (listen === undefined) {
     return null;
   }
   const host = EVERYWHERE.has(listen.host) ? nodeHost : listen.host;
-  return Object.freeze({ listen, advertise: advertise ?? { host, port: listen.port } });
+  return Object.freeze({
+    ...settings,
+    listen,
+    advertise: advertise ?? { host, port: listen.port },
+  });
 }
 
 function checkEndpoints(raw: RawConfig, problems: ConfigProblem[]): void {

@@ -158,7 +158,12 @@ export const SECTIONS = {
       maxConnections: integer(1, MAX_HTTP_CONNECTIONS).default(1000),
     })
     .prefault({}),
-  kafka: ENDPOINT,
+  kafka: ENDPOINT.unwrap()
+    .extend({
+      defaultPartitions: integer(1, 10_000).default(1),
+      autoCreateTopics: boolean().default(true),
+    })
+    .prefault({}),
   etcd: ENDPOINT,
   log: z.strictObject({ level: z.enum(LOG_LEVELS).default("info") }).prefault({}),
   stop: z.strictObject({ timeoutMs: integer(1, MAX_STOP_TIMEOUT_MS).default(10_000) }).prefault({}),

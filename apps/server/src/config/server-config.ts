@@ -42,7 +42,12 @@ export interface ServerConfig extends NodeLabels {
   /** Null if HTTP is disabled. */
   readonly http: HttpConfig | null;
   /** The Kafka and etcd endpoints. Null if disabled. */
-  readonly kafka: EndpointConfig | null;
+  readonly kafka:
+    | (EndpointConfig & {
+        readonly defaultPartitions?: number;
+        readonly autoCreateTopics?: boolean;
+      })
+    | null;
   readonly etcd: EndpointConfig | null;
   readonly logLevel: LogLevel;
   /** Time limit for a graceful stop, after which the process exits anyway. */

@@ -1,6 +1,6 @@
 import type { PartitionHost } from "@dt/mq";
 import type { LocalTopics } from "@dt/mq/broker";
-import type { RaftClient, RaftServer } from "@dt/raft";
+import type { Member, RaftClient, RaftServer } from "@dt/raft";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { LocalStores } from "../stores/local-stores.ts";
@@ -13,6 +13,7 @@ export interface EndpointNode {
   readonly raft: RaftServer;
   /** Calls the cluster under this node's identity. */
   readonly client: () => RaftClient;
+  readonly locate: (groupId: number) => readonly Member[];
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;
   readonly stores: LocalStores;

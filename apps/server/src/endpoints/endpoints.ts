@@ -2,7 +2,7 @@ import type { SecureContextOptions } from "node:tls";
 import { ExitCode, formatAddress, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { startStep } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
-import type { NodeEndpoints } from "../gen/endpoints.ts";
+import type { BrokerReport, NodeEndpoints } from "../gen/endpoints.ts";
 import { tlsMaterial } from "../security/tls-options.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
@@ -28,9 +28,11 @@ export class Endpoints {
       return;
     }
     this.#access = parts.access;
+    let report: (() => BrokerReport) | undefined;
     const own = (): NodeEndpoints => ({
       kafka: kafka?.advertise,
       etcd: etcd?.advertise,
+      broker: report?.(),
       leads: raft
         .groups()
         .filter((group) => group.leader()?.nodeId === raft.nodeId)
@@ -45,7 +47,9 @@ export class Endpoints {
     const node = { ...parts, peers };
     if (kafka !== null) {
       const { NodeKafka } = await import("./node-kafka.ts");
-      await this.#listen(new NodeKafka(node), kafka.listen, "Kafka");
+      const endpoint = new NodeKafka(node);
+      report = () => endpoint.report();
+      await this.#listen(endpoint, kafka.listen, "Kafka");
       if (isOutOfReach(kafka.advertise, raft.nodeId, members())) {
         parts.logger.warn(
           { address: formatAddress(kafka.advertise) },

@@ -1,6 +1,6 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { Member, RaftClient } from "@dt/raft";
-import { addService, createClient, type CommandTable } from "@dt/rpc";
+import { addService, createClient, RpcError, Status, type CommandTable } from "@dt/rpc";
 import { EndpointsDefinition, type NodeEndpoints } from "../gen/endpoints.ts";
 
 /** An administration command, which cluster members may also send. */
@@ -15,6 +15,8 @@ const RESPONSE_MS = 500;
 export interface PeerEndpoint {
   readonly member: Member;
   readonly endpoints: NodeEndpoints | null;
+  /** True if the node did not respond. A node without endpoints responds with an error. */
+  readonly isDown?: boolean;
 }
 
 /** Lets other nodes query this node's endpoints. */
@@ -106,8 +108,9 @@ export class PeerEndpoints {
     });
     try {
       return { member, endpoints: await node.find({}) };
-    } catch {
-      return { member, endpoints: null };
+    } catch (error) {
+      const isUp = error instanceof RpcError && error.status === Status.notSupported;
+      return { member, endpoints: null, isDown: !isUp };
     }
   }
 }

@@ -103,6 +103,8 @@ export interface OpenNode extends StartingNode {
   readonly configState: KvStateMachine;
   /** Returns all under-replicated groups of the cluster. */
   readonly underReplicated: () => UnderReplicatedGroup[];
+  /** Returns the nodes on which the cluster metadata places a group. */
+  readonly locate: (groupId: number) => readonly Member[];
   /** Returns the labels of any node, according to this node's copy of the cluster metadata. */
   readonly labelsOf: (nodeId: number) => NodeLabels;
   /** Like the function `failureDomains`, but assumes that all other nodes are up. Sends no request. */

@@ -6,6 +6,7 @@ import {
   RaftServer,
   resolveGroupOptions,
   type Logger,
+  type Member,
 } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
@@ -231,7 +232,8 @@ class NodeHost {
     addBackupService(commands, { group, snapshots, identity: () => directory.identity });
     const source = new LocalMetadata(group, stateMachine);
     this.#metadata = source;
-    addLocateCommand(raft.rpc.commands, (groupId) => source.locate(groupId));
+    const locate = (groupId: number): readonly Member[] => source.locate(groupId);
+    addLocateCommand(raft.rpc.commands, locate);
     const groupsLogger = node.loggerFor("groups");
     const shared = {
       guard,
@@ -282,6 +284,7 @@ class NodeHost {
       configGroup: group,
       configState: stateMachine,
       underReplicated,
+      locate,
       labelsOf: (id) => labelsOf(id === nodeId ? labels : source.topology().nodes.get(id)),
       failureDomains: () => source.failureDomains(),
     };

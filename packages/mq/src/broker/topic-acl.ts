@@ -10,6 +10,7 @@ import type { LocalTopics } from "./local-topics.ts";
 /** The permission that each command of a partition requires. */
 const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Permission])[] = [
   [MqCommand.produce, "write"],
+  [MqCommand.resumeProduce, "write"],
   [MqCommand.trim, "admin"],
   [MqCommand.compact, "admin"],
   [MqCommand.fetch, "read"],

@@ -24,6 +24,8 @@ export const MqCommand = {
   describeGroup: 117,
   classic: 118,
   deleteGroup: 119,
+  deleteOffsets: 120,
+  resumeProduce: 121,
 } as const;
 
 /** The feature level that compacted topics require. */

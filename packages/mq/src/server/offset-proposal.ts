@@ -7,9 +7,11 @@ import { rejectRequest, type RejectionCode } from "../rejection.ts";
 
 /** Responds to a request with the offset that its log entry results in. */
 export class OffsetProposal implements BatchWaiter {
+  readonly isResuming: boolean;
   readonly #request: IncomingRequest;
 
-  constructor(request: IncomingRequest) {
+  constructor(request: IncomingRequest, isResuming: boolean = false) {
+    this.isResuming = isResuming;
     this.#request = request;
   }
 

@@ -110,6 +110,11 @@ export class PartitionHost {
     return this.#find(groupId)?.state.startOffset ?? null;
   }
 
+  /** Returns the approximate size of the local replica's messages, or null if this node does not host the partition. */
+  retainedBytes(groupId: number): number | null {
+    return this.#find(groupId)?.state.retainedBytes ?? null;
+  }
+
   /** Releases the partitions whose raft groups have stopped on this node, or only the one with `groupId`. Also runs from time to time when a group starts. */
   forgetStopped(groupId?: number): void {
     for (const id of groupId === undefined ? this.#partitions.keys() : [groupId]) {

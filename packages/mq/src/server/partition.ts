@@ -129,6 +129,9 @@ export class Partition {
       .on(MqCommand.produce, (request, body, start, end) =>
         this.#producer.produce(new OffsetProposal(request), body, start, end),
       )
+      .on(MqCommand.resumeProduce, (request, body, start, end) =>
+        this.#producer.produce(new OffsetProposal(request, true), body, start, end),
+      )
       .on(MqCommand.fetch, (request, body, start, end) => {
         const wanted = readFetch(body, start, end);
         if (wanted === null) {

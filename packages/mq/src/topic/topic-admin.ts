@@ -310,7 +310,7 @@ export class TopicAdmin {
     wantedReplicas: number,
   ): Promise<TopicEntry> {
     // Coordinators serve all topics, so they do not inherit the first topic's replica count.
-    await this.#ensureCoordinators();
+    await this.ensureCoordinators();
     const partition = { kind: PARTITION_KIND, topic: name };
     const groups = await addPlacedGroups(this.#cluster, partition, partitions, wantedReplicas);
     const created = { ...entry, groups, state: "ready" } as const;
@@ -498,8 +498,8 @@ export class TopicAdmin {
     return toListed(name, await this.#tree.get(topicKey(name)));
   }
 
-  /** The coordinators are created with the first topic. */
-  async #ensureCoordinators(): Promise<void> {
+  /** Creates the coordinators of consumer groups unless they exist. `create` also does so. */
+  async ensureCoordinators(): Promise<void> {
     if ((await this.#tree.get(COORDINATORS)) !== null) {
       return;
     }

@@ -3,6 +3,8 @@ import type { RejectionCode } from "../../rejection.ts";
 
 /** Receives the outcome of a batch. Exactly one method is called, once. */
 export interface BatchWaiter {
+  /** If the partition does not know the producer, the batch may have any sequence number. */
+  readonly isResuming?: boolean;
   succeed(offset: number): void;
   /** `error.mayHaveExecuted` indicates whether the batch may still be stored. */
   fail(error: RaftError): void;

@@ -4,6 +4,7 @@ import { memoryBudget } from "@dt/rpc";
 import { checkBatch } from "../../batch/check-batch.ts";
 import { latestDueMs } from "../../batch/job-headers.ts";
 import { BatchField, codecOf, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
+import { repairTimestamps } from "../../batch/repair-timestamps.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
@@ -70,7 +71,10 @@ export class ProduceHandler {
 
   /** The body is a batch and becomes the payload of a log entry. It is copied before this returns. */
   produce(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
-    const rejection = this.#check(body, start, end);
+    let rejection = this.#check(body, start, end);
+    if (rejection === "DT_MQ_BATCH_MALFORMED" && repairTimestamps(body, start, end)) {
+      rejection = this.#check(body, start, end);
+    }
     if (rejection !== null) {
       waiter.reject(rejection);
       return;

@@ -104,7 +104,7 @@ export class SequenceTracker {
       return "DT_MQ_PRODUCER_FENCED";
     }
     if (epoch > knownEpoch) {
-      if (sequence !== 0) {
+      if (sequence !== 0 && !(knownEpoch === -1 && waiter.isResuming === true)) {
         return knownEpoch === -1 ? "DT_MQ_PRODUCER_UNKNOWN" : "DT_MQ_SEQUENCE_GAP";
       }
       return this.#propose(waiter, { id, epoch, batches: [] }, sequence, count);
