@@ -1,9 +1,11 @@
 import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { connect } from "node:http2";
 import { promisify } from "node:util";
 import { KvClient } from "@dt/kv";
 import { parseScramSecret, makeScramSecret } from "@dt/rpc";
 import { Etcd3, Range } from "etcd3";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { LoginTokens } from "../src/endpoints/login-tokens.ts";
 import { needPrograms } from "./e2e/need-programs.ts";
 import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
@@ -227,4 +229,50 @@ test("etcdctl logs in", async (context) => {
     "authentication failed, invalid user ID or password",
   );
   expect(await etcdctl(["get", "/app/ctl"])).toContain("user name is empty");
+});
+
+test("the gateway serves HTTP/2 under every name in the certificate", async () => {
+  const session = connect(`https://${node.host}:${node.port}`, { ca: node.ca });
+  onTestFinished(() => session.destroy());
+  const authorization = await logIn("alice");
+  const firstChunk = async (name: string, path: string, body?: object): Promise<string> => {
+    const method = body === undefined ? "GET" : "POST";
+    const stream = session.request({
+      ":authority": name,
+      ":path": path,
+      ":method": method,
+      authorization,
+    });
+    stream.end(JSON.stringify(body));
+    return String(await once(stream, "data"));
+  };
+  const key = btoa("/app/color");
+  expect(await firstChunk("node.test", "/health")).toBe('{"health":"true"}');
+  expect(await firstChunk("node.test", "/v3/kv/range", { key })).toContain(btoa("blue"));
+  expect(await firstChunk("node.test", "/v3/kv/range", {})).toContain("key is not provided");
+  expect(await firstChunk("node.test", "/v3/watch", { create_request: { key } })).toContain(
+    '"created":true',
+  );
+  expect(await firstChunk("other.test", "/v3/kv/range", { key })).toContain("is not allowed");
+});
+
+// This test is last, because it advances the node's clock.
+test("use renews a token, and its expiry does not end a stream", async () => {
+  const [used, unused] = [await logIn("alice"), await logIn("root")];
+  const { leaseClient } = clientOf("bob");
+  const { ID } = await leaseClient.leaseGrant({ TTL: 86_400 });
+  const stream = await leaseClient.leaseKeepAlive();
+  const renew = (): Promise<unknown> =>
+    new Promise((resolve, reject) => {
+      stream.on("data", resolve).on("error", reject).write({ ID });
+    });
+  await renew();
+  onTestFinished(() => void vi.useRealTimers());
+  const key = btoa("/app/color");
+  for (let step = 0; step < 3; step++) {
+    vi.setSystemTime(Date.now() + 40 * 60_000);
+    expect(await post("kv/range", { key }, used)).toMatchObject([200, {}]);
+  }
+  expect(await post("kv/range", { key }, unused)).toMatchObject([401, {}]);
+  expect(await renew()).toMatchObject({ TTL: "86400" });
 });

@@ -56,8 +56,11 @@ export interface EtcdAccess {
    * reject with an `EtcdError`.
    */
   logIn(socket: Socket, user: string, password: string): Promise<string | null>;
-  /** Resolves with the token's identity, or with null if the token is invalid or expired. */
-  findToken(token: string): Promise<EtcdIdentity | null>;
+  /**
+   * Resolves with the token's identity, or with null if the token is invalid or expired. With `isInUse`, a running stream
+   * was opened with the token, so it has not expired.
+   */
+  findToken(token: string, isInUse?: boolean): Promise<EtcdIdentity | null>;
   /**
    * Whether the caller has the permission on `key`, or with `isPrefix` on every key that starts
    * with it. Called only once the store exists.

@@ -233,8 +233,8 @@ test("the gateway accepts and returns JSON", async () => {
     return [response.status, (await response.json()) as object];
   };
   expect(await (await fetch(`${url}/version`)).json()).toEqual({
-    etcdserver: "3.4.0",
-    etcdcluster: "3.4.0",
+    etcdserver: "3.5.24",
+    etcdcluster: "3.5.0",
   });
   await post("kv/put", { key: encode("a"), value: encode("1") });
   const [status, found] = await post("kv/range", { key: encode("a"), rangeEnd: encode("b") });

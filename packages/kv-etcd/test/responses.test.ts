@@ -49,6 +49,7 @@ async function ask(address: string, [path, body]: Call): Promise<Json> {
   return [response.status, toPlain((await response.json()) as Json)];
 }
 
+const LARGEST = "9223372036854775807";
 const ALL = { key: "\0", range_end: "\0" } as const;
 const put = (key: string, value = "", more: object = {}): Json => ({
   request_put: { key, value, ...more },
@@ -193,6 +194,71 @@ const CALLS: readonly Call[] = [
   ["maintenance/alarm", { action: "GET" }],
   ["election/leader", { name: "bm9ib2R5" }],
   ["kv/range", { kee: "a" }],
+
+  // Revisions in transactions: past, compacted and future.
+  ...["6", "3", "9999", LARGEST, "0"].flatMap((revision): Call[] => [
+    ["kv/range", { key: "a", revision }],
+    ["kv/txn", { success: [put("a", revision), get("a", { revision }), get("a")] }],
+    ["kv/txn", { success: [get("a")], failure: [get("a", { revision })] }],
+    ["kv/txn", { success: [{ request_txn: { success: [get("a", { revision })] } }] }],
+    ...[{}, { limit: "1" }, { count_only: true }, { keys_only: true, min_mod_revision: "4" }].map(
+      (more): Call => [
+        "kv/txn",
+        { success: [get("a", { range_end: "z", revision, serializable: true, ...more })] },
+      ],
+    ),
+  ]),
+
+  // Numbers that the store cannot represent. The serializable transactions bypass the log.
+  ...Object.entries({
+    VERSION: "version",
+    CREATE: "create_revision",
+    MOD: "mod_revision",
+    LEASE: "lease",
+    VALUE: "value",
+  }).flatMap(([target, field]) =>
+    ["EQUAL", "NOT_EQUAL", "LESS", "GREATER"].flatMap((result) =>
+      ["-1", "0", "3", LARGEST].flatMap((operand): Call[] => {
+        const compare = [
+          { key: operand === "0" ? "absent" : "c", target, result, [field]: operand },
+        ];
+        return [
+          ["kv/txn", { compare }],
+          ["kv/txn", { compare, success: [get("c", { serializable: true })] }],
+        ];
+      }),
+    ),
+  ),
+  ["kv/range", { ...ALL, max_mod_revision: "-1" }],
+  ["kv/compaction", { revision: "-1" }],
+  ["lease/grant", { ID: "-7", TTL: "3000000000" }],
+  ["kv/put", { key: "negative", lease: "-7" }],
+  [
+    "kv/txn",
+    { compare: [{ key: "negative", target: "LEASE", lease: "-7" }], success: [get("negative")] },
+  ],
+  ["lease/keepalive", { ID: "-7" }],
+  ["lease/leases", {}],
+  ["lease/revoke", { ID: "-7" }],
+];
+
+/** Transactions that scan or return more than the store's transactions can. */
+const LARGE_CALLS: readonly Call[] = [
+  ...[1, 2, 3, 4, 5, 6].map((at): Call => ["kv/put", { key: `x/${at}`, value: "v".repeat(1e6) }]),
+  ["kv/txn", { success: [get("x/", { range_end: "x0", limit: "1", min_mod_revision: "1" })] }],
+  [
+    "kv/txn",
+    {
+      success: [
+        get("x/", { range_end: "x0", keys_only: true }),
+        put("x/7"),
+        get("x/7", { range_end: "x0" }),
+        put("x/8"),
+        get("x/", { range_end: "x0", keys_only: true }),
+      ],
+    },
+  ],
+  ["kv/deleterange", { key: "x/", range_end: "x0", prev_kv: true }],
 ];
 
 /** Each watch with its number of initial events. The one without events starts at a compacted revision. */
@@ -201,7 +267,7 @@ const WATCHES: readonly (readonly [create: Json, events: number])[] = [
   [{ key: "t", range_end: "v", start_revision: "5", prev_kv: true }, 4],
   [{ key: "t", start_revision: "5", filters: ["NOPUT"] }, 1],
   [{ key: "t", start_revision: "5", filters: ["NODELETE"] }, 1],
-  [{ key: "l", start_revision: "5", watch_id: "7" }, 3],
+  [{ key: "l", start_revision: "5", watch_id: LARGEST }, 3],
   [{ key: "a", start_revision: "2" }, 0],
 ];
 
@@ -244,7 +310,7 @@ test("the gateway responds like etcd's", async (context) => {
   const compare = (asked: unknown, mine: unknown, theirs: unknown): void => {
     if (!isDeepStrictEqual(mine, theirs)) {
       const [first, ...others] = [asked, mine, theirs].map((each) => JSON.stringify(each));
-      differences.push([first?.slice(0, 200), ...others]);
+      differences.push([first?.slice(0, 200), ...others.map((text) => text.slice(0, 2000))]);
     }
   };
   for (const call of CALLS) {
@@ -253,5 +319,8 @@ test("the gateway responds like etcd's", async (context) => {
   for (const [create, count] of WATCHES) {
     compare(create, await watch(own, create, count), await watch(etcd, create, count));
   }
-  expect(differences).toEqual([]);
+  for (const call of LARGE_CALLS) {
+    compare(call, await ask(own, call), await ask(etcd, call));
+  }
+  expect(differences.slice(0, 5)).toEqual([]);
 });

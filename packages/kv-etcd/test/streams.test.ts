@@ -117,3 +117,27 @@ test("never reports progress before the revision of a sent event", async () => {
   await waitFor("all responses", () => (revisions.length >= 20 ? true : null));
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
 });
+
+test("reports progress without waiting for a timer, and notifies idle watches periodically", async () => {
+  const addresses = await startStore(3);
+  const client = new Etcd3({ hosts: `http://${addresses[1]}` });
+  onTestFinished(() => client.close());
+  // Stops the periodic bookmarks.
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const stream = await client.watchClient.watch();
+  // With both filters, the watch gets no events.
+  await converse(stream, [
+    { create_request: { key: Buffer.from("a"), filters: [0, 1], progress_notify: true } },
+  ]);
+  for (let round = 0; round < 10; round++) {
+    const next = nextOf(stream);
+    await client.put("a").value("1");
+    const { revision } = (await client.delete().key("a")).header;
+    stream.write({ progress_request: {} });
+    expect(await next).toMatchObject({ watch_id: "-1", revision });
+  }
+  const notification = nextOf(stream);
+  vi.advanceTimersByTime(5000);
+  expect(await notification).toMatchObject({ watch_id: "0", revision: "21", events: [] });
+});

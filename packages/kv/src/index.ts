@@ -136,3 +136,5 @@ export type { CanaryRule as GrayRule, CanaryTarget as GrayTarget } from "./relea
 export type { RejectionCode as RefusalCode } from "./rejection.ts";
 export type { KvPermission as KvRight } from "./server/guard.ts";
 export type { CountResponse as CountAnswer } from "./command/read/list.ts";
+/** @internal */
+export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";

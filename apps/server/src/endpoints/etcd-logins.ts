@@ -10,6 +10,7 @@ import {
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
 import { isPrivate } from "../security/client-logins.ts";
+import type { LocalStores } from "../stores/local-stores.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { EtcdGroup } from "./etcd-group.ts";
 import { ClusterRoles } from "./etcd-roles.ts";
@@ -23,10 +24,15 @@ export class EtcdLogins implements EtcdAccess {
   readonly #tokens: LoginTokens;
   readonly #groupId: () => number;
 
-  constructor(access: ClientAccess, client: () => RaftClient, group: EtcdGroup) {
+  constructor(
+    access: ClientAccess,
+    client: () => RaftClient,
+    group: EtcdGroup,
+    stores?: LocalStores,
+  ) {
     this.onChange = access.guard.onChange;
     this.#access = access;
-    this.#tokens = new LoginTokens(client, (user) => access.secretOf(user));
+    this.#tokens = new LoginTokens(client, (user) => access.secretOf(user), stores);
     this.roles = new ClusterRoles(access, client, () => group.find());
     this.#groupId = () => group.groupId;
   }
@@ -48,8 +54,8 @@ export class EtcdLogins implements EtcdAccess {
     return identity === null ? null : this.#tokens.make(identity.name);
   }
 
-  findToken(token: string): Promise<AuthIdentity | null> {
-    return this.#tokens.find(token);
+  findToken(token: string, isInUse?: boolean): Promise<AuthIdentity | null> {
+    return this.#tokens.find(token, isInUse);
   }
 
   shows({ identity }: Caller, key: string): boolean {

@@ -4,25 +4,37 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity, ScramSecret } from "@dt/rpc";
+import type { LocalStores } from "../stores/local-stores.ts";
 
 /** The cluster metadata key that holds the token signing key. */
 const METADATA_KEY = "etcd/tokens";
 const KEY_BYTES = 32;
-/** Token lifetime. Clients log in again when a token expires. */
+/** A token expires this long after it was issued, or after its last use on this node. */
 const GOOD_FOR_MS = 3_600_000;
+/** Smaller extensions are not recorded, so clients that log in for each request take no memory. */
+const RENEWAL_MS = 60_000;
+const MAX_RENEWED = 100_000;
 
 const TOKEN = /^(?<body>(?<name>[\w-]+)\.(?<endMs>\d{1,16}))\.(?<signature>[\w-]+)$/u;
 
 /**
- * Stateless login tokens that every node accepts. A token is valid until it expires or the user's
+ * Signed login tokens that every node accepts. A token is valid until it expires or the user's
  * password changes. Forging one requires both the cluster metadata and the users file.
  */
 export class LoginTokens {
   readonly #client: () => RaftClient;
   readonly #secretOf: (user: string) => ScramSecret | null;
+  readonly #stores: LocalStores | undefined;
+  /** The extended expiry of tokens, earliest first. */
+  readonly #renewed = new Map<string, number>();
   #key: Promise<Buffer> | null = null;
 
-  constructor(client: () => RaftClient, secretOf: (user: string) => ScramSecret | null) {
+  constructor(
+    client: () => RaftClient,
+    secretOf: (user: string) => ScramSecret | null,
+    stores?: LocalStores,
+  ) {
+    this.#stores = stores;
     this.#client = client;
     this.#secretOf = secretOf;
   }
@@ -34,8 +46,8 @@ export class LoginTokens {
     return secret === null ? null : `${body}.${sign(await this.#findKey(), secret, body)}`;
   }
 
-  /** Returns null for an invalid or expired token. */
-  async find(token: string): Promise<AuthIdentity | null> {
+  /** Returns null for an invalid or expired token, and renews any other. A token that `isInUse` has not expired. */
+  async find(token: string, isInUse: boolean = false): Promise<AuthIdentity | null> {
     const {
       body = "",
       name: written = "",
@@ -44,13 +56,29 @@ export class LoginTokens {
     } = TOKEN.exec(token)?.groups ?? {};
     const name = Buffer.from(written, "base64url").toString();
     const secret = this.#secretOf(name);
-    if (secret === null || !(Number(endMs) > Date.now())) {
+    const leftMs = (this.#renewed.get(token) ?? Number(endMs)) - Date.now();
+    if (secret === null || !(isInUse || leftMs > 0)) {
       return null;
     }
     const expected = Buffer.from(sign(await this.#findKey(), secret, body));
     const given = Buffer.from(signature);
     const isGood = given.length === expected.length && timingSafeEqual(given, expected);
+    if (isGood && leftMs < GOOD_FOR_MS - RENEWAL_MS) {
+      this.#renew(token);
+    }
     return isGood ? { kind: "scram", name } : null;
+  }
+
+  #renew(token: string): void {
+    const renewed = this.#renewed;
+    renewed.delete(token);
+    for (const [oldest, endMs] of renewed) {
+      if (endMs > Date.now() && renewed.size < MAX_RENEWED) {
+        break;
+      }
+      renewed.delete(oldest);
+    }
+    renewed.set(token, Date.now() + GOOD_FOR_MS);
   }
 
   async #findKey(): Promise<Buffer> {
@@ -65,6 +93,11 @@ export class LoginTokens {
 
   /** Creates the key on the first login. */
   async #readKey(): Promise<Buffer> {
+    // Serializable reads must work without a quorum.
+    const local = this.#stores?.etcdValue(METADATA_KEY) ?? null;
+    if (local !== null) {
+      return local;
+    }
     const directory = new KvClient(this.#client(), { groupId: CONFIG_GROUP_ID, tree: "directory" });
     const node = await directory.get(METADATA_KEY);
     if (node?.kind === "value") {

@@ -15,10 +15,12 @@ import { RaftAdmin, type RaftClient } from "@dt/raft";
 import type { ServerConfig } from "../config/server-config.ts";
 import { HostGuard } from "../http/host-guard.ts";
 import { HTTP_REJECTIONS, HttpError } from "../http/http-error.ts";
+import { isCertified } from "../security/certified-name.ts";
 import { tlsOptions } from "../security/tls-options.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
 import { EtcdGroup } from "./etcd-group.ts";
 import { EtcdLogins } from "./etcd-logins.ts";
+import { preferLocalReplica } from "./local-replica.ts";
 import { StoreStatus } from "./store-status.ts";
 
 /** The unit of `stat.blocks`. */
@@ -43,8 +45,8 @@ export class NodeEtcd implements EtcdHost {
     this.nodeId = node.raft.nodeId;
     this.#group = new EtcdGroup(node.client, node.stores);
     this.#status = new StoreStatus(node.raft, node.client);
-    this.access = new EtcdLogins(node.access, node.client, this.#group);
-    const guard = new HostGuard(namesOf(node.config), () => false);
+    this.access = new EtcdLogins(node.access, node.client, this.#group, node.stores);
+    const guard = new HostGuard(namesOf(node.config), (name) => isCertified(node.access.tls, name));
     const { tls } = node.access;
     this.#port = new EtcdPort(this, {
       tls: tls === undefined ? undefined : tlsOptions(tls),
@@ -71,7 +73,10 @@ export class NodeEtcd implements EtcdHost {
     const raft = this.#node.client();
     if (this.#store === null || raft !== this.#raft) {
       this.#raft = raft;
-      this.#store = new KvClient(raft, { groupId, flat: true });
+      this.#store = new KvClient(preferLocalReplica(raft, this.#node.raft), {
+        groupId,
+        flat: true,
+      });
     }
     return this.#store;
   }

@@ -84,6 +84,35 @@ test("a watch that requires a leader ends on a member without a majority", async
   expect(await watchWithLeader(own)).toBe("etcdserver: no leader");
 });
 
+test("serializable reads need no other member", async () => {
+  const { cluster, addresses } = await startWithEndpoint("etcd", 3);
+  const post = async (path: string, body: object): Promise<unknown> =>
+    (
+      await fetch(`http://${addresses[2]}/v3/kv/${path}`, {
+        method: "POST",
+        body: JSON.stringify(body),
+      })
+    ).json();
+  const range = { key: btoa("a"), range_end: btoa("b"), serializable: true, limit: 1 };
+  for (let count = 1; count <= 10; count++) {
+    await post("put", { key: btoa(`a${count}`) });
+    expect(await post("range", range)).toMatchObject({ count: String(count) });
+  }
+  // Paused nodes keep their connections open, as in a network partition.
+  const others = cluster.nodes.slice(0, 2);
+  others.forEach((node) => node.pause());
+  expect(await post("range", range)).toMatchObject({ count: "10", more: true });
+  expect(await post("range", { ...range, revision: 4 })).toMatchObject({ count: "3" });
+  expect(
+    await post("txn", {
+      compare: [{ key: btoa("a1"), version: 1 }],
+      success: [{ request_range: range }],
+    }),
+  ).toMatchObject({ responses: [{ response_range: { count: "10" } }] });
+  await Promise.all(others.map((node) => node.kill()));
+  expect(await post("range", range)).toMatchObject({ count: "10" });
+});
+
 test("the gateway rejects requests from other origins and for unknown hosts", async () => {
   const [port = 0] = await freePorts(1);
   await startNodes(1, 1, { etcd: { listen: { port } } });

@@ -108,3 +108,13 @@ it("buffers little for an unread watch and serves other calls", async () => {
   }
   expect(host.takenCount).toBeLessThan(CHANGES / 10);
 });
+
+it.each(["Check", "Watch"])("reports SERVING to gRPC health's %s", async (method) => {
+  const call = openSession(await listen(new BusyHost())).request({
+    ":method": "POST",
+    ":path": `/grpc.health.v1.Health/${method}`,
+    "content-type": "application/grpc",
+  });
+  call.on("error", () => {}).end(Buffer.alloc(5));
+  expect(await once(call, "data")).toEqual([Buffer.from("00000000020801", "hex")]);
+});

@@ -19,8 +19,9 @@ import {
 import type { EtcdHost } from "../etcd-host.ts";
 import { GrpcStatus } from "../protocol/etcd-error.ts";
 import { EtcdStore } from "../services/store.ts";
-import { serveGrpc } from "./grpc.ts";
+import { GRPC_TYPE, serveGrpc } from "./grpc.ts";
 import { serveJson } from "./gateway.ts";
+import { overHttp1, overHttp2, sendJson, type HttpExchange } from "./http-exchange.ts";
 
 /** The reason for rejecting an HTTP request. */
 interface HttpRejection {
@@ -69,16 +70,17 @@ export class EtcdPort {
   constructor(host: EtcdHost, options: EtcdPortOptions = {}) {
     const { tls, maxConnections = 10_000, refusal = () => null, onError = () => {} } = options;
     const store = new EtcdStore(host);
-    this.#http = createHttpServer((request, response) => {
-      const rejected = refusal(request.headers);
+    const serveHttp = (exchange: HttpExchange): void => {
+      const rejected = refusal(exchange.headers);
       if (rejected === null) {
-        serveJson(store, request, response).catch(onError);
+        serveJson(store, exchange).catch(onError);
       } else {
         const { status, message } = rejected;
-        response.writeHead(status, { "content-type": "application/json" });
-        response.end(JSON.stringify({ error: message, message, code: GrpcStatus.denied }));
+        sendJson(exchange, status, { error: message, message, code: GrpcStatus.denied });
+        exchange.body.resume();
       }
-    });
+    };
+    this.#http = createHttpServer((request, response) => serveHttp(overHttp1(request, response)));
     this.#http.setTimeout(IDLE_MS);
     // `refusal` protects against web pages, which cannot send gRPC. Browsers use HTTP/2 only over TLS, where the
     // certificate must match the page's host, and send a CORS preflight before using the gRPC content type
@@ -87,8 +89,15 @@ export class EtcdPort {
       maxSessionMemory: SESSION_MIB,
       settings: { maxConcurrentStreams: MAX_STREAMS },
     });
-    this.#http2.on("stream", (stream, headers) => {
-      serveGrpc(store, stream as ServerHttp2Stream, headers).catch(onError);
+    this.#http2.on("stream", (stream: ServerHttp2Stream, headers) => {
+      // The client has disconnected. The close event ends any pending work.
+      stream.on("error", () => {});
+      if (headers["content-type"]?.startsWith(GRPC_TYPE) === true) {
+        serveGrpc(store, stream, headers).catch(onError);
+      } else if (stream.session !== undefined) {
+        stream.setTimeout(IDLE_MS, () => stream.destroy(new Error("the client is too slow")));
+        serveHttp(overHttp2(stream, headers, stream.session.socket));
+      }
     });
     this.#http2.on("session", drainLastCalls);
     // Disconnects are normal, and each affected call handles its own error.

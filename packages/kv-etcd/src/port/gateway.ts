@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pace } from "@dt/rpc/internal";
 import type protobuf from "protobufjs";
@@ -8,7 +8,7 @@ import { readJson } from "../protocol/json.ts";
 import { parseBody } from "../protocol/json-body.ts";
 import { MAX_VALUES, type Plain } from "../protocol/messages.ts";
 import type { EtcdResponse } from "../protocol/sliced-response.ts";
-import { ETCD_VERSION } from "../services/cluster.ts";
+import { CLUSTER_VERSION, ETCD_VERSION } from "../services/cluster.ts";
 import { endOf, type EtcdOrigin } from "../services/auth.ts";
 import {
   call,
@@ -24,6 +24,7 @@ import { rejectUnsupported } from "../services/unsupported.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
 import { MAX_REQUEST_BYTES } from "./grpc-frames.ts";
+import { sendJson, type HttpExchange } from "./http-exchange.ts";
 import { RequestMemory } from "./request-memory.ts";
 import { ResponseWriter } from "./response-writer.ts";
 
@@ -36,6 +37,7 @@ const REQUEST_COST = 30;
 const WATCH_PATH = "/v3/watch";
 const OBSERVE_PATH = "/v3/election/observe";
 const KEEP_ALIVE_PATH = "/v3/lease/keepalive";
+const PROBE_PATHS = new Set(["/health", "/livez", "/readyz"]);
 
 const pipelined = new WeakMap<Socket, number>();
 
@@ -44,14 +46,12 @@ class JsonCall {
   readonly origin: EtcdOrigin;
   readonly requestMemory: RequestMemory;
   readonly writer: ResponseWriter;
-  readonly #request: IncomingMessage;
-  readonly #response: ServerResponse;
+  readonly #exchange: HttpExchange;
 
-  constructor(request: IncomingMessage, response: ServerResponse) {
-    const { socket, headers } = request;
-    const abort = (): void => void socket.destroy();
-    this.#request = request;
-    this.#response = response;
+  constructor(exchange: HttpExchange) {
+    const { socket, headers, response, transport } = exchange;
+    const abort = (): void => void transport.destroy(new Error("the client is too slow"));
+    this.#exchange = exchange;
     this.requestMemory = new RequestMemory(response, abort);
     this.writer = new ResponseWriter(response, abort);
     const token = headers.authorization ?? "";
@@ -64,15 +64,15 @@ class JsonCall {
     await this.requestMemory.hold(body.length);
     await pace(REQUEST_COST + Math.min(body.length, 2 * MAX_VALUES) / 10 + body.length / 100);
     // A lock request or a stream may be idle indefinitely.
-    this.#request.socket.setTimeout(0);
+    this.#exchange.transport.setTimeout(0);
     return parseBody(body).map((value) => readJson(type, value));
   }
 
   async #readBody(): Promise<Buffer> {
-    const announced = Number(this.#request.headers["content-length"] ?? MAX_BODY_BYTES);
+    const announced = Number(this.#exchange.headers["content-length"] ?? MAX_BODY_BYTES);
     let body: Buffer = Buffer.alloc(0);
     let length = 0;
-    for await (const each of this.#request.iterator({ destroyOnReturn: false })) {
+    for await (const each of this.#exchange.body.iterator({ destroyOnReturn: false })) {
       const chunk = each as Buffer;
       if (announced > MAX_BODY_BYTES || length + chunk.length > MAX_BODY_BYTES) {
         throw rejected("request is too large");
@@ -98,7 +98,7 @@ class JsonCall {
   async respond(type: protobuf.Type, message: EtcdResponse): Promise<void> {
     const begin = (length: number | null): void => this.#begin(length);
     await this.writer.sendJson(type, message, begin, ["", ""]);
-    this.#response.end();
+    this.#exchange.response.end();
   }
 
   /** From here on, errors are sent as a line of the stream. */
@@ -112,21 +112,21 @@ class JsonCall {
   }
 
   #begin(length: number | null): void {
-    if (!this.#response.headersSent) {
+    if (!this.#exchange.response.headersSent) {
       const sized = length === null ? {} : { "content-length": length };
-      this.#response.writeHead(200, { "content-type": "application/json", ...sized });
+      this.#exchange.writeHead(200, { "content-type": "application/json", ...sized });
     }
   }
 
   fail(error: unknown): void {
-    const response = this.#response;
+    const { response } = this.#exchange;
     const { message, status, httpStatus } = toEtcdError(error);
     const body = { error: message, message, code: status };
     if (this.writer.isPartial) {
       // The client must not mistake the part for the whole response.
-      response.destroy();
+      response.destroy(new Error(message));
     } else if (!response.headersSent) {
-      send(response, httpStatus, body);
+      sendJson(this.#exchange, httpStatus, body);
     } else if (!response.writableEnded) {
       response.end(`${JSON.stringify({ error: body })}\n`);
     }
@@ -134,14 +134,10 @@ class JsonCall {
 }
 
 /** Serves one JSON request. Pipelined requests are handled one at a time. */
-export async function serveJson(
-  store: EtcdStore,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
+export async function serveJson(store: EtcdStore, exchange: HttpExchange): Promise<void> {
+  const { method, url, socket, response } = exchange;
   response.on("error", () => {});
-  const { socket } = request;
-  if (response.socket === null) {
+  if (response instanceof ServerResponse && response.socket === null) {
     const count = (pipelined.get(socket) ?? 0) + 1;
     pipelined.set(socket, count);
     if (count > MAX_PIPELINED) {
@@ -154,25 +150,30 @@ export async function serveJson(
   if (socket.destroyed) {
     return;
   }
-  const json = new JsonCall(request, response);
+  const json = new JsonCall(exchange);
   try {
     // /v3beta/ is an alias of /v3/.
-    const path = (request.url ?? "").replace(/^\/v3beta\//u, "/v3/").replace(/\?.*$/u, "");
-    if (request.method === "GET" && path === "/version") {
-      send(response, 200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION });
-    } else if (request.method === "GET" && path === "/health") {
-      const { leaderId } = await store.host.status();
-      send(response, leaderId === 0 ? 503 : 200, { health: String(leaderId !== 0) });
-    } else if (request.method !== "POST" && isEndpoint(path)) {
+    const path = url.replace(/^\/v3beta\//u, "/v3/").replace(/\?.*$/u, "");
+    if (method === "GET" && path === "/version") {
+      sendJson(exchange, 200, { etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION });
+    } else if (method === "GET" && PROBE_PATHS.has(path)) {
+      const isLocal = path === "/livez" || /[?&]serializable=true(?:&|$)/u.test(url);
+      const isHealthy = isLocal || (await store.host.status()).leaderId !== 0;
+      sendJson(exchange, isHealthy ? 200 : 503, { health: String(isHealthy) });
+    } else if (method !== "POST" && isEndpoint(path)) {
       const message = "Method Not Allowed";
-      response.setHeader("allow", "POST");
-      send(response, 405, { error: message, message, code: GrpcStatus.unimplemented });
+      sendJson(
+        exchange,
+        405,
+        { error: message, message, code: GrpcStatus.unimplemented },
+        { allow: "POST" },
+      );
     } else if (path === WATCH_PATH) {
       await serveWatch(store, json);
     } else if (path === OBSERVE_PATH) {
       await serveLeaders(store, json);
     } else if (path === KEEP_ALIVE_PATH) {
-      await serveKeepAlive(store, json, response);
+      await serveKeepAlive(store, json);
     } else {
       await serveMethod(store, path, json);
     }
@@ -182,7 +183,7 @@ export async function serveJson(
   json.requestMemory.release();
   json.writer.finish();
   // Discard the rest of a rejected body.
-  request.resume();
+  exchange.body.resume();
 }
 
 function isEndpoint(path: string): boolean {
@@ -205,11 +206,8 @@ async function serveMethod(store: EtcdStore, path: string, json: JsonCall): Prom
   await json.respond(method.response, await call(method, store, message, json.origin));
 }
 
-async function serveKeepAlive(
-  store: EtcdStore,
-  json: JsonCall,
-  response: ServerResponse,
-): Promise<void> {
+async function serveKeepAlive(store: EtcdStore, json: JsonCall): Promise<void> {
+  const { response } = json.origin;
   for (const message of await json.read(KEEP_ALIVE.request)) {
     await pace(REQUEST_COST);
     if (!response.destroyed) {
@@ -252,9 +250,4 @@ async function serveLeaders(store: EtcdStore, json: JsonCall): Promise<void> {
   await serveObserver(store, message, json.origin, (leader) =>
     json.sendLine(LEADER_RESPONSE, leader),
   );
-}
-
-function send(response: ServerResponse, status: number, body: Plain): void {
-  response.writeHead(status, { "content-type": "application/json" });
-  response.end(JSON.stringify(body));
 }

@@ -9,6 +9,7 @@ import { endOf, type EtcdOrigin } from "../services/auth.ts";
 import {
   call,
   GRPC_METHODS,
+  HEALTH,
   KEEP_ALIVE,
   LEADER_REQUEST,
   LEADER_RESPONSE,
@@ -44,7 +45,7 @@ function watchLeader(host: EtcdHost, onLost: () => void): () => void {
   return () => clearInterval(timer);
 }
 
-const TYPE = "application/grpc";
+export const GRPC_TYPE = "application/grpc";
 /** The estimated time of a request in microseconds, without decoding. */
 const REQUEST_COST = 30;
 
@@ -85,7 +86,7 @@ class GrpcCall {
     const { stream } = this;
     await this.writer.sendGrpc(type, response, () => {
       if (!stream.headersSent && !isOver(stream)) {
-        stream.respond({ ":status": 200, "content-type": TYPE }, { waitForTrailers: true });
+        stream.respond({ ":status": 200, "content-type": GRPC_TYPE }, { waitForTrailers: true });
       }
     });
   }
@@ -111,14 +112,7 @@ export async function serveGrpc(
   stream: ServerHttp2Stream,
   headers: IncomingHttpHeaders,
 ): Promise<void> {
-  // The client has disconnected. The close event ends any pending work.
-  stream.on("error", () => {});
-  const { ":path": path = "", "content-type": type = "", authorization = "" } = headers;
-  const { token = authorization } = headers;
-  if (!type.startsWith(TYPE)) {
-    stream.respond({ ":status": 415 }, { endStream: true });
-    return;
-  }
+  const { ":path": path = "", authorization = "", token = authorization } = headers;
   const grpc = new GrpcCall(stream);
   try {
     const socket = stream.session?.socket;
@@ -172,6 +166,12 @@ async function route(
       );
       return;
     }
+  } else if (path === "/grpc.health.v1.Health/Watch") {
+    for await (const { service = "" } of grpc.requests(HEALTH.request)) {
+      await grpc.send(HEALTH.response, { status: service === "" ? "SERVING" : "SERVICE_UNKNOWN" });
+    }
+    // The status never changes.
+    await (grpc.stream.destroyed ? null : once(grpc.stream, "close"));
   } else if (method === undefined) {
     rejectUnsupported(path);
     throw new EtcdError(GrpcStatus.unimplemented, `unknown method ${path}`);
@@ -225,7 +225,7 @@ function finish(stream: ServerHttp2Stream, status: number, message: string): voi
     });
     stream.end();
   } else {
-    stream.respond({ ":status": 200, "content-type": TYPE, ...trailers }, { endStream: true });
+    stream.respond({ ":status": 200, "content-type": GRPC_TYPE, ...trailers }, { endStream: true });
   }
 }
 

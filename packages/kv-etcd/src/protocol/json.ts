@@ -68,7 +68,10 @@ function readField(field: protobuf.Field, value: unknown): unknown {
     (typeof value === "string" || typeof value === "number") &&
     /^-?\d{1,20}$/u.test(String(value))
   ) {
-    return WIDE.has(type) ? String(value) : Number(value);
+    const exact = BigInt(value);
+    if (exact === (type === "uint64" ? BigInt.asUintN(64, exact) : BigInt.asIntN(64, exact))) {
+      return WIDE.has(type) ? String(exact) : Number(exact);
+    }
   }
   const expected = type === "bytes" ? "base64" : type;
   throw wrong(`${name}: expected ${expected}, but got ${JSON.stringify(value)}`);

@@ -235,6 +235,12 @@ message StatusResponse {
 message MoveLeaderRequest { uint64 targetID = 1; }
 message MoveLeaderResponse { ResponseHeader header = 1; }
 
+message HealthCheckRequest { string service = 1; }
+message HealthCheckResponse {
+  enum ServingStatus { UNKNOWN = 0; SERVING = 1; NOT_SERVING = 2; SERVICE_UNKNOWN = 3; }
+  ServingStatus status = 1;
+}
+
 message LockRequest {
   bytes name = 1;
   int64 lease = 2;

@@ -11,6 +11,8 @@ export interface EtcdOrigin {
   readonly socket: Socket;
   /** Empty if the request has no token. */
   readonly token: string;
+  /** The token was valid for an earlier request of this stream, so its expiry no longer matters. */
+  isAuthenticated?: boolean;
   /** The response stream. */
   readonly response: Writable;
   /** Holds the memory of the response until it is sent. */
@@ -38,15 +40,19 @@ export interface RequiredPermission {
 /** Identifies the caller. Rejects with an EtcdError if it is not authenticated. */
 export async function callerOf(
   { host: { access } }: EtcdStore,
-  { socket, token }: EtcdOrigin,
+  origin: EtcdOrigin,
 ): Promise<EtcdCaller> {
+  const { socket, token, isAuthenticated } = origin;
   const hasToken = access.isOn && token !== "";
-  const identity = hasToken ? await access.findToken(token) : await access.identify(socket);
+  const identity = hasToken
+    ? await access.findToken(token, isAuthenticated)
+    : await access.identify(socket);
   if (identity === null) {
     throw hasToken
       ? new EtcdError(GrpcStatus.unauthenticated, "etcdserver: invalid auth token")
       : rejected("user name is empty");
   }
+  origin.isAuthenticated = true;
   return { identity, address: `${socket.remoteAddress}:${socket.remotePort}` };
 }
 

@@ -1,9 +1,14 @@
+import { hasDefaultLimits, MAX_HISTORY_BYTES } from "@dt/kv";
+import { memoryBudget } from "@dt/rpc";
 import { EtcdError, GrpcStatus, NO_LEADER } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { LITTLE, type EtcdStore } from "./store.ts";
+import type { EtcdStore } from "./store.ts";
 
-/** The etcd version that this API matches. Clients enable features based on it. */
-export const ETCD_VERSION = "3.4.0";
+/** Clients enable features by version. Kubernetes relies on progress requests from 3.5.13, and kubeadm requires this one. */
+export const ETCD_VERSION = "3.5.24";
+export const CLUSTER_VERSION = "3.5.0";
+/** More revisions than any history can hold. */
+const ALL_REVISIONS = 1e9;
 
 export async function memberList(store: EtcdStore): Promise<Plain> {
   const members = await store.host.members();
@@ -67,6 +72,7 @@ export async function defragment(store: EtcdStore): Promise<Plain> {
   return { header: store.header() };
 }
 
+/** A client that compacts expects all later revisions to remain, so its first request lifts the default limits. */
 export async function compact(
   store: EtcdStore,
   { revision: wanted = "0" }: { readonly revision?: string },
@@ -77,9 +83,28 @@ export async function compact(
     throw new EtcdError(GrpcStatus.outOfRange, text);
   }
   const client = await store.client();
-  // The revision before the floor is still readable, so this read fails if the history already
-  // starts at `revision` or later.
-  await client.count(LITTLE, { revision: Math.max(1, revision - 2) });
+  const kept = await client.keepHistory();
+  const isFirst = hasDefaultLimits(kept);
+  // The history of a new store starts at revision 2.
+  if (revision < 0 || (!isFirst && kept.oldestRevision >= Math.max(3, revision))) {
+    const text = "etcdserver: mvcc: required revision has been compacted";
+    throw new EtcdError(GrpcStatus.outOfRange, text);
+  }
+  if (isFirst) {
+    const bytes = Math.min(Math.max(kept.bytes, memoryBudget.historyLimitBytes), MAX_HISTORY_BYTES);
+    await client.keepHistory({ revisions: ALL_REVISIONS, bytes });
+  }
   await client.compact(revision);
   return { header: store.header() };
+}
+
+/** As in etcd, gRPC health reports only that the process serves. */
+export async function health(
+  _store: EtcdStore,
+  { service = "" }: { readonly service?: string },
+): Promise<Plain> {
+  if (service !== "") {
+    throw new EtcdError(GrpcStatus.notFound, "unknown service");
+  }
+  return { status: "SERVING" };
 }

@@ -4,6 +4,7 @@ import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
 import { isReplaced, toBytes, toKeyValue, toText, type EtcdStore } from "./store.ts";
 import { joinQueue, readFirstWaiter, waitForTurn } from "./wait-queue.ts";
+import { fromLeaseId, toLeaseId, toRevision } from "./numbers.ts";
 
 const NOTHING = new Uint8Array();
 
@@ -29,12 +30,12 @@ export async function campaign(
 ): Promise<Plain> {
   const client = await store.client();
   const queue = toText(name);
-  const position = await joinQueue(client, queue, BigInt(lease), value);
+  const position = await joinQueue(client, queue, toLeaseId(lease), value);
   const leader = {
     name,
     key: toBytes(position.key),
     rev: position.createRevision,
-    lease: String(position.lease),
+    lease: fromLeaseId(position.lease),
   };
   const revision = await waitForTurn(store, queue, position, endOf(origin));
   return { header: store.header(revision), leader };
@@ -136,7 +137,7 @@ function isElected({ key = NOTHING, rev = "0" }: LeaderKey): {
   readonly key: string;
   readonly createRevision: number;
 } {
-  return { key: toText(key), createRevision: Number(rev) };
+  return { key: toText(key), createRevision: toRevision(rev) };
 }
 
 function toLeader(store: EtcdStore, { key, node }: KvEntry, revision: number): Plain {

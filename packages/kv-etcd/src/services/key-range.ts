@@ -38,3 +38,7 @@ export function commonBegin({ from, to = "" }: KeySpan): string {
     to.length === length + 1 && from.charCodeAt(length) + 1 === to.charCodeAt(length);
   return from.slice(0, isLastStep ? length + 1 : length);
 }
+
+export function overlap(a: KeySpan, b: KeySpan): boolean {
+  return isWithin(a.from, b) || isWithin(b.from, a);
+}

@@ -5,6 +5,7 @@ import type { Plain } from "../protocol/messages.ts";
 import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
 import { callerOf, denied, mustAllow, type EtcdOrigin } from "./auth.ts";
 import { toBytes, type EtcdStore } from "./store.ts";
+import { fromLeaseId, toLeaseId } from "./numbers.ts";
 
 /** The number of keys whose permissions are checked in one step. */
 const CHECKED_KEYS = 2000;
@@ -21,9 +22,9 @@ export async function grant(
 ): Promise<Plain> {
   const client = await store.client();
   const seconds = Math.max(1, Number(TTL));
-  const options = ID === "0" ? {} : { id: BigInt(ID) };
+  const options = ID === "0" ? {} : { id: toLeaseId(ID) };
   const id = await client.leases.grant(seconds * 1000, options);
-  return { header: store.header(), ID: String(id), TTL: seconds };
+  return { header: store.header(), ID: fromLeaseId(id), TTL: seconds };
 }
 
 export async function revoke(
@@ -88,7 +89,12 @@ export async function leases(
   const all = await visibleTo(store, origin, await client.leases.list());
   return withList(
     { header: store.header() },
-    { field: "leases", items: all, sizeOf: () => 0, convert: ({ id }) => ({ ID: String(id) }) },
+    {
+      field: "leases",
+      items: all,
+      sizeOf: () => 0,
+      convert: ({ id }) => ({ ID: fromLeaseId(id) }),
+    },
   );
 }
 
@@ -138,8 +144,8 @@ async function mustAllowKeys(
   }
 }
 
-/** Returns null for an ID below 1, which no lease can have. */
+/** Returns null for ID 0, which no lease can have. */
 function toId(text: string): bigint | null {
-  const id = BigInt(text);
+  const id = toLeaseId(text);
   return id > 0n ? id : null;
 }

@@ -2,6 +2,7 @@ import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
 import { toBytes, toText, type EtcdStore } from "./store.ts";
 import { joinQueue, waitForTurn } from "./wait-queue.ts";
+import { toLeaseId } from "./numbers.ts";
 
 const NOTHING = new Uint8Array();
 
@@ -18,7 +19,7 @@ export async function lock(
 ): Promise<Plain> {
   const client = await store.client();
   const queue = toText(name);
-  const position = await joinQueue(client, queue, BigInt(lease), NOTHING);
+  const position = await joinQueue(client, queue, toLeaseId(lease), NOTHING);
   const revision = await waitForTurn(store, queue, position, endOf(origin));
   return { header: store.header(revision), key: toBytes(position.key) };
 }

@@ -9,7 +9,7 @@ import {
   type EtcdOrigin,
   type RequiredPermission,
 } from "./auth.ts";
-import { alarm, compact, defragment, memberList, moveLeader, status } from "./cluster.ts";
+import { alarm, compact, defragment, health, memberList, moveLeader, status } from "./cluster.ts";
 import { campaign, leaderOf, observe, proclaim, resign } from "./election.ts";
 import { grant, keepAlive, leases, revoke, timeToLive } from "./lease.ts";
 import { lock, unlock } from "./lock.ts";
@@ -84,6 +84,8 @@ export async function call(
   return called.run(store, request, origin);
 }
 
+export const HEALTH: Method = method("HealthCheck", health, null);
+
 /** Each method with its gRPC path and its JSON gateway paths below `/v3/`. */
 const METHODS: readonly (readonly [grpc: string, json: readonly string[], Method])[] = [
   ["etcdserverpb.KV/Range", ["kv/range"], method("Range", range, toRead)],
@@ -152,6 +154,7 @@ const METHODS: readonly (readonly [grpc: string, json: readonly string[], Method
     ["auth/role/revoke"],
     forAdmins("AuthRoleRevokePermission", roleRevoke),
   ],
+  ["grpc.health.v1.Health/Check", [], HEALTH],
   ["v3lockpb.Lock/Lock", ["lock/lock"], { ...method("Lock", lock, toWriteQueue), mayWait: true }],
   ["v3lockpb.Lock/Unlock", ["lock/unlock"], method("Unlock", unlock, toWrite)],
   [

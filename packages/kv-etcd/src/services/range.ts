@@ -14,6 +14,7 @@ import type { EtcdOrigin } from "./auth.ts";
 import { toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
 import { sortPaced } from "./sort-paced.ts";
 import { keyValues, sizeOfEntries, toKeyValue, type EtcdStore } from "./store.ts";
+import { toRevision } from "./numbers.ts";
 
 /** A page is held as entries, as a message and as encoded bytes. */
 const COPIES = 3;
@@ -22,6 +23,7 @@ const STREAMING_BYTES = COPIES * (2 << 20);
 /** The estimated time to read a page, in microseconds. */
 const PAGE_COST = 2000;
 const NO_WRITE = "nothing was changed";
+const NO_VALUE = Buffer.alloc(0);
 
 const SORT_BY = {
   KEY: "key",
@@ -47,6 +49,13 @@ export interface RangeRequest extends SpanFields {
 
 type Page = KvPage<KvEntry>;
 
+export interface RangeResult {
+  readonly entries: readonly KvEntry[];
+  readonly hasMore: boolean;
+  /** All keys in the span, ignoring the limit and revision bounds. */
+  readonly count: number;
+}
+
 /** One range request in progress. */
 interface Reading {
   readonly client: KvClient;
@@ -63,13 +72,17 @@ export async function range(
 ): Promise<EtcdResponse> {
   const client = await store.client();
   const span = toSpan(request);
-  const { serializable = false, revision: wanted = "0" } = request;
+  const { serializable = false } = request;
+  const wanted = toRevision(request.revision);
   const options: ListOptions = {
     stale: serializable,
-    ...(Number(wanted) > 0 ? { revision: Number(wanted) } : { minRevision: 0 }),
+    ...(wanted > 0 ? { revision: wanted } : { minRevision: 0 }),
   };
+  if (serializable) {
+    await store.catchUp();
+  }
   // The header always has the current revision, even for a read of a past one.
-  const newest = Number(wanted) > 0 ? await store.revision() : 0;
+  const newest = wanted > 0 ? await store.revision(serializable) : 0;
   const headAt = (revision: number): Plain => ({
     header: store.header(Math.max(newest, revision)),
   });
@@ -98,9 +111,54 @@ export async function range(
   // The result must be filtered or sorted here.
   const page = await readFirstPage(reading, options);
   const head = headAt(page.revision);
-  return isInOrder
-    ? new SlicedResponse(slicesOf(reading, page, head))
-    : sorted(reading, page, head);
+  if (isInOrder) {
+    return new SlicedResponse(slicesOf(reading, page, head));
+  }
+  const { entries, hasMore, count } = await collect(reading, page);
+  return withList(head, keyValues("kvs", entries, request.keys_only), { more: hasMore, count });
+}
+
+/** Reads a range at `options.revision` into memory, and adds the result to `memory`. */
+export async function readWhole(
+  client: KvClient,
+  request: RangeRequest,
+  options: ListOptions,
+  memory: Reservation,
+): Promise<RangeResult> {
+  const span = toSpan(request);
+  const reading = { client, span, request, options, memory };
+  const limit = limitOf(request);
+  await pace(PAGE_COST / 10);
+  if (request.count_only === true) {
+    const { count } = await client.count(span, options);
+    return { entries: [], hasMore: false, count };
+  }
+  if (limit > 0 && !hasBounds(request)) {
+    const page = await client.list(span, { ...options, ...sortingOf(request), limit });
+    const { hasMore, revision } = page;
+    if (!hasMore || page.entries.length === limit) {
+      const entries = hold(reading, page.entries);
+      return {
+        entries,
+        hasMore,
+        count: hasMore ? await countAt(reading, revision) : entries.length,
+      };
+    }
+  }
+  return collect(reading, await client.list(span, options));
+}
+
+/** Drops the values that the request does not need, and reserves memory for the rest. */
+function hold({ request, memory }: Reading, entries: readonly KvEntry[]): readonly KvEntry[] {
+  const needsValues = request.keys_only !== true || request.sort_target === "VALUE";
+  const held = needsValues
+    ? entries
+    : entries.map(({ key, node }) => ({ key, node: { ...node, value: NO_VALUE } }));
+  if (!memory.tryKeep(sizeOfEntries(held))) {
+    const canFit = memory.bytes < memoryBudget.limitBytes / 2;
+    throw canFit ? budgetExhausted(NO_WRITE) : rejected("response is too large");
+  }
+  return held;
 }
 
 /** Reads a page and reserves memory for the response. While it waits for the budget, it holds no page. */
@@ -127,8 +185,8 @@ async function readFirstPage(
 }
 
 /** Counts all keys in the span, ignoring the limit and revision bounds. */
-async function countAt({ client, span }: Reading, revision: number): Promise<number> {
-  const { count } = await client.count(span, { revision });
+async function countAt({ client, span, options }: Reading, revision: number): Promise<number> {
+  const { count } = await client.count(span, { stale: options.stale, revision });
   return count;
 }
 
@@ -212,8 +270,8 @@ function toMessage(entries: readonly KvEntry[], request: RangeRequest): Plain {
   return { kvs: entries.map(({ key, node }) => toKeyValue(key, node, request.keys_only)) };
 }
 
-/** Any other order needs all matching entries in memory. */
-async function sorted(reading: Reading, first: Page, head: Plain): Promise<EtcdResponse> {
+/** Scans the span, and keeps the matching entries in memory. */
+async function collect(reading: Reading, first: Page): Promise<RangeResult> {
   const { client, span, request, options, memory } = reading;
   const limit = limitOf(request) || Infinity;
   const { sortBy, descending } = sortingOf(request);
@@ -228,11 +286,7 @@ async function sorted(reading: Reading, first: Page, head: Plain): Promise<EtcdR
   };
   for await (const { entries } of pagesOf(client, span, first, options)) {
     const matches = entries.filter((entry) => isWithinBounds(entry, request));
-    if (!memory.tryKeep(sizeOfEntries(matches))) {
-      const canFit = memory.bytes < memoryBudget.limitBytes / 2;
-      throw canFit ? budgetExhausted(NO_WRITE) : rejected("response is too large");
-    }
-    kept.push(...matches);
+    kept.push(...hold(reading, matches));
     count += entries.length;
     matchCount += matches.length;
     if (kept.length > 2 * limit) {
@@ -241,8 +295,7 @@ async function sorted(reading: Reading, first: Page, head: Plain): Promise<EtcdR
     }
   }
   kept = await trim();
-  const list = keyValues("kvs", descending ? kept.toReversed() : kept, request.keys_only);
-  return withList(head, list, { more: matchCount > limit, count });
+  return { entries: descending ? kept.toReversed() : kept, hasMore: matchCount > limit, count };
 }
 
 /** A negative limit means no limit. Limits are capped at 2^32 - 1. */
@@ -263,7 +316,7 @@ export function hasBounds(request: RangeRequest): boolean {
     request.max_mod_revision,
     request.min_create_revision,
     request.max_create_revision,
-  ].some((bound) => Number(bound ?? 0) > 0);
+  ].some((bound) => Number(bound ?? 0) !== 0);
 }
 
 /** Applies a request's revision bounds, sort order and limit to entries in key order. */

@@ -2,7 +2,7 @@ import type { KvRight } from "@dt/kv";
 import type { RequiredPermission } from "./auth.ts";
 import { commonBegin, toSpan, type SpanFields } from "./key-range.ts";
 import { toText } from "./store.ts";
-import type { DeleteRequest, PutRequest, TxnRequest } from "./txn.ts";
+import type { DeleteRequest, PutRequest, TxnRequest } from "./txn-request.ts";
 
 interface QueueRequest {
   readonly name?: Uint8Array;

@@ -3,9 +3,12 @@ import type { KvClient, KvEntry, KvNode } from "@dt/kv";
 import type { EtcdHost } from "../etcd-host.ts";
 import type { Plain } from "../protocol/messages.ts";
 import type { List } from "../protocol/sliced-response.ts";
+import { fromLeaseId } from "./numbers.ts";
 
 /** A nearly empty key range, for reading only the revision. */
 export const LITTLE = { from: "\0", to: "\0\0" } as const;
+/** The longest that a serializable read waits for its replica. */
+const CATCH_UP_MS = 1000;
 
 /** Adapts the store for the etcd services: keys are bytes, and responses have a header. */
 export class EtcdStore {
@@ -13,6 +16,8 @@ export class EtcdStore {
   readonly #clusterId: string;
   /** The newest revision seen in a response. An empty store has revision 1. */
   #revision = 1;
+  /** The newest revision for which a serializable read has waited. */
+  #awaitedRevision = 1;
 
   constructor(host: EtcdHost) {
     this.host = host;
@@ -35,10 +40,23 @@ export class EtcdStore {
     };
   }
 
-  /** Reads the current revision. */
-  async revision(): Promise<number> {
+  /** Call before a serializable read. As in etcd, it then sees the writes that this node has acknowledged. */
+  async catchUp(): Promise<void> {
+    const minRevision = this.#revision;
+    if (minRevision > this.#awaitedRevision) {
+      const client = await this.client();
+      // Without a quorum, the replica cannot catch up, and the read returns what it has.
+      await client
+        .count(LITTLE, { stale: true, minRevision, timeoutMs: CATCH_UP_MS })
+        .catch(() => null);
+      this.#awaitedRevision = Math.max(this.#awaitedRevision, minRevision);
+    }
+  }
+
+  /** Reads the current revision, or with `stale` that of one replica. */
+  async revision(stale: boolean = false): Promise<number> {
     const client = await this.client();
-    const { revision } = await client.count(LITTLE, { minRevision: 0 });
+    const { revision } = await client.count(LITTLE, { stale, minRevision: 0 });
     this.#revision = Math.max(this.#revision, revision);
     return revision;
   }
@@ -68,7 +86,7 @@ export function toKeyValue(key: string, node: KvNode, isKeyOnly: boolean = false
     mod_revision: node.modRevision,
     version: node.version,
     value: node.kind === "value" && !isKeyOnly ? node.value : undefined,
-    lease: node.lease === undefined ? undefined : String(node.lease),
+    lease: node.lease === undefined ? undefined : fromLeaseId(node.lease),
   };
 }
 

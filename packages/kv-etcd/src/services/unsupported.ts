@@ -8,6 +8,7 @@ const ELSEWHERE: readonly (readonly [grpc: string, json: string, way: string])[]
   ["Maintenance/Snapshot", "maintenance/snapshot", "back up the cluster with: dt backup save FILE"],
   ["Maintenance/Hash", "maintenance/hash", HASHES],
   ["Maintenance/HashKV", "maintenance/hash", HASHES],
+  ["Maintenance/Downgrade", "maintenance/downgrade", "dt has its own versions"],
   ["Cluster/MemberAdd", "cluster/member/add", "add a member with: dt cluster add"],
   ["Cluster/MemberRemove", "cluster/member/remove", "remove a member with: dt cluster remove"],
   ["Cluster/MemberUpdate", "cluster/member/update", "move a member with: dt cluster add"],

@@ -26,7 +26,7 @@ export async function joinQueue(
   value: Uint8Array,
 ): Promise<QueuePosition> {
   const lease = given === 0n ? await client.leases.grant(LEASE_MS) : given;
-  const key = `${name}/${lease.toString(16)}`;
+  const key = `${name}/${BigInt.asIntN(64, lease).toString(16)}`;
   const { isSuccess, results, revision } = await client.txn({
     compare: [{ key, createRevision: 0 }],
     success: [{ op: "put", key, value, lease }],

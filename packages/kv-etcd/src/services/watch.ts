@@ -1,4 +1,4 @@
-import type { KvEvent, KvWatch } from "@dt/kv";
+import type { KvClient, KvEvent, KvWatch } from "@dt/kv";
 import { memoryBudget } from "@dt/rpc";
 import { pace, Reservation } from "@dt/rpc/internal";
 import type { EtcdCaller } from "../etcd-host.ts";
@@ -9,6 +9,7 @@ import { allowsAll, callerOf, denied, type EtcdOrigin, type RequiredPermission }
 import { commonBegin, isWithin, toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
 import { toRead } from "./required-permissions.ts";
 import { isReplaced, sizeOfNode, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
+import { toRevision } from "./numbers.ts";
 
 export interface WatchCreateRequest extends SpanFields {
   readonly start_revision?: string;
@@ -16,6 +17,7 @@ export interface WatchCreateRequest extends SpanFields {
   readonly filters?: readonly ("NOPUT" | "NODELETE")[];
   readonly prev_kv?: boolean;
   readonly watch_id?: string;
+  readonly fragment?: boolean;
 }
 
 export interface WatchRequest {
@@ -28,7 +30,9 @@ export interface WatchRequest {
 type Send = (response: EtcdResponse) => Promise<void>;
 
 interface ServedWatch {
-  readonly id: number;
+  /** A 64-bit integer. */
+  readonly id: string;
+  readonly request: WatchCreateRequest;
   readonly end: AbortController;
   readonly caller: EtcdCaller;
   readonly needs: readonly RequiredPermission[];
@@ -36,6 +40,10 @@ interface ServedWatch {
   revision: number;
   /** The size of the queued events. */
   backlogBytes: number;
+  /** The store has confirmed `revision`, which is therefore not in the future. */
+  hasStarted: boolean;
+  /** No events were queued since the last round of progress notifications. */
+  isIdle: boolean;
 }
 
 /** A watch with a larger backlog stops following the store, and resumes from the history when it has caught up. */
@@ -52,6 +60,10 @@ const WATCH_COST = 100;
 const RESPONSE_BYTES = 500;
 /** Smaller events are counted for each watch that has them, which is cheaper than tracking them. */
 const SHARED_BYTES = 2000;
+/** The interval of progress notifications. kubeadm configures etcd with the same. */
+const NOTIFY_MS = 5000;
+/** With `fragment`, a response has events up to this size, or one larger event. */
+const FRAGMENT_BYTES = 1536 << 10;
 /** An empty store has revision 1. */
 const FIRST_WRITE = 2;
 /** The watch ID in responses for the whole stream or for a watch that was not created. */
@@ -73,11 +85,14 @@ export class WatchSession {
   /** Watches that had not reached the revision of the first pending progress request when last checked. */
   #lagging: ServedWatch[] = [];
   #isClosed = false;
-  readonly #watches = new Map<number, ServedWatch>();
+  readonly #watches = new Map<string, ServedWatch>();
   readonly #review = (): void => this.#endDenied();
   /** For each pending progress request, the revision that all watches must reach before the response. */
   readonly #awaited: number[] = [];
   #nextId = 0;
+  #notifier: NodeJS.Timeout | undefined;
+  /** The client that serves the watches. */
+  #client: KvClient | null = null;
   /** The newest revision for which events were sent. */
   #sentRevision = 0;
 
@@ -97,7 +112,7 @@ export class WatchSession {
       await this.#create(request.create_request);
     } else if (request.cancel_request !== undefined) {
       await pace(WATCH_COST);
-      this.#cancel(Number(request.cancel_request.watch_id ?? 0));
+      this.#cancel(request.cancel_request.watch_id ?? "0");
     } else if (request.progress_request !== undefined) {
       await this.#promiseProgress();
     }
@@ -110,6 +125,7 @@ export class WatchSession {
 
   close(): void {
     this.#isClosed = true;
+    clearInterval(this.#notifier);
     this.#backlog.close();
     this.#store.host.access.onChange.delete(this.#review);
     void endAll([...this.#watches.values()]);
@@ -117,18 +133,19 @@ export class WatchSession {
   }
 
   #send(response: Plain): void {
-    this.#enqueue(0, () => response);
+    this.#enqueue(0, () => [response]);
   }
 
   /** Responses are built and written one at a time, so a stream that is not read holds one encoded response. */
-  #enqueue(bytes: number, build: () => EtcdResponse | null): void {
+  #enqueue(bytes: number, build: () => Iterable<EtcdResponse>): void {
     const before = this.#last;
     this.#last = (async () => {
       await before;
       await pace(RESPONSE_COST + Math.min(bytes, MAX_BACKLOG_BYTES) / 200);
       try {
-        const response = this.#isClosed ? null : build();
-        await (response === null ? null : this.#write(response));
+        for (const response of this.#isClosed ? [] : build()) {
+          await this.#write(response);
+        }
       } catch (error) {
         this.close();
         this.#abort(error);
@@ -146,13 +163,12 @@ export class WatchSession {
       throw error;
     });
     if (caller instanceof EtcdError) {
-      // The token has expired since the stream was opened.
       const reason = `rpc error: code = Unauthenticated desc = ${caller.message}`;
       this.#reject(NO_WATCH, reason);
       return;
     }
     const needs = toRead(request);
-    await this.#store.client();
+    this.#client = await this.#store.client();
     if (!allowsAll(this.#store, caller, needs)) {
       this.#reject(request.watch_id, denied().message);
       return;
@@ -162,7 +178,8 @@ export class WatchSession {
       this.#reject(NO_WATCH, "mvcc: watcher range is empty");
       return;
     }
-    const id = Number(request.watch_id ?? 0) || this.#freeId();
+    const { watch_id: chosen = "0" } = request;
+    const id = chosen === "0" ? this.#freeId() : chosen;
     if (this.#watches.has(id)) {
       this.#reject(NO_WATCH, "mvcc: duplicate watch ID provided on the WatchStream");
       return;
@@ -172,19 +189,25 @@ export class WatchSession {
     }
     const served: ServedWatch = {
       id,
+      request,
       end: new AbortController(),
       caller,
       needs,
       revision: 0,
       backlogBytes: 0,
+      hasStarted: false,
+      isIdle: true,
     };
     this.#watches.set(id, served);
+    if (request.progress_notify === true) {
+      this.#notifier ??= setInterval(() => this.#notifyIdle(), NOTIFY_MS).unref();
+    }
     const now = await this.#store.revision();
-    const start = Number(request.start_revision ?? 0);
+    const start = toRevision(request.start_revision);
     served.revision = start > 0 ? start - 1 : now;
     this.#send({ header: this.#store.header(), watch_id: id, created: true });
     // Run in the background, so that the stream can handle further requests.
-    void this.#run(served, span, request);
+    void this.#run(served, span);
   }
 
   #reject(id: string | number | undefined, reason: string): void {
@@ -197,28 +220,28 @@ export class WatchSession {
     });
   }
 
-  #freeId(): number {
-    while (this.#watches.has(this.#nextId)) {
+  #freeId(): string {
+    while (this.#watches.has(String(this.#nextId))) {
       this.#nextId++;
     }
-    return this.#nextId++;
+    return String(this.#nextId++);
   }
 
-  async #run(served: ServedWatch, span: KeySpan, request: WatchCreateRequest): Promise<void> {
+  async #run(served: ServedWatch, span: KeySpan): Promise<void> {
     const { id, end } = served;
     try {
-      let missedBytes = await this.#follow(served, span, request, false);
+      let missedBytes = await this.#follow(served, span, false);
       while (missedBytes > 0) {
         await this.#last;
         await untilRoom(missedBytes, end.signal);
-        missedBytes = await this.#follow(served, span, request, true);
+        missedBytes = await this.#follow(served, span, true);
       }
     } catch (error) {
       if (end.signal.aborted) {
         return;
       }
       if (isReplaced(error)) {
-        await this.#run(served, span, request);
+        await this.#run(served, span);
         return;
       }
       this.#watches.delete(id);
@@ -238,42 +261,44 @@ export class WatchSession {
    * Queues the changes as they arrive, so that the backlog is counted here. Returns the size of the first change that
    * does not fit, or 0 at the end of the watch. With `hasWaited`, the first change always fits.
    */
-  async #follow(
-    served: ServedWatch,
-    span: KeySpan,
-    request: WatchCreateRequest,
-    hasWaited: boolean,
-  ): Promise<number> {
+  async #follow(served: ServedWatch, span: KeySpan, hasWaited: boolean): Promise<number> {
     let isOwed = hasWaited;
-    for await (const { kind, revision, events } of await this.#open(served, span, request)) {
+    // The store applies only one of the filters.
+    const wantsDeletes = served.request.filters?.includes("NODELETE") !== true;
+    for await (const { revision, events } of await this.#open(served, span)) {
       if (this.#isClosed) {
         break;
       }
-      const wanted = events.filter(({ key }) => isWithin(key, span));
-      if (wanted.length > 0 || (kind === "bookmark" && request.progress_notify === true)) {
+      const wanted = events.filter(
+        ({ key, node }) => isWithin(key, span) && (node !== null || wantsDeletes),
+      );
+      if (wanted.length > 0) {
         const bytes = wanted.reduce((sum, event) => sum + sizeOfEvent(event), RESPONSE_BYTES);
         const hasRoom =
           served.backlogBytes < MAX_BACKLOG_BYTES && memoryBudget.hasRoom("watches", bytes);
         if (!hasRoom && !isOwed) {
           return bytes;
         }
-        isOwed &&= wanted.length === 0;
+        isOwed = false;
+        served.isIdle = false;
         this.#queueEvents(served, revision, wanted, bytes);
       }
+      served.hasStarted = true;
       served.revision = Math.max(served.revision, revision);
       this.#sendProgress();
     }
     return 0;
   }
 
-  async #open(served: ServedWatch, span: KeySpan, request: WatchCreateRequest): Promise<KvWatch> {
-    const { start_revision: start = "0", filters = [] } = request;
+  async #open(served: ServedWatch, span: KeySpan): Promise<KvWatch> {
+    const { filters = [], prev_kv: previous } = served.request;
     const client = await this.#store.client();
+    this.#client = client;
     const isOne = span.to === `${span.from}\0`;
     return client.watch(isOne ? span.from : commonBegin(span), {
       prefix: !isOne,
-      from: Math.max(FIRST_WRITE, Number(start), served.revision + 1),
-      previous: request.prev_kv,
+      from: Math.max(FIRST_WRITE, served.revision + 1),
+      previous,
       only: filters.includes("NOPUT")
         ? "deletes"
         : filters.includes("NODELETE")
@@ -298,9 +323,8 @@ export class WatchSession {
     this.#count(events, 1);
     this.#enqueue(bytes, () => {
       const head = { header: this.#store.header(revision), watch_id: served.id };
-      const convert = (event: KvEvent): Plain => toEvent(event, revision);
-      const list = { field: "events", items: events, sizeOf: sizeOfEvent, convert };
-      return served.end.signal.aborted ? null : withList(head, list);
+      const maxBytes = served.request.fragment === true ? FRAGMENT_BYTES : Infinity;
+      return served.end.signal.aborted ? [] : fragmentsOf(head, revision, events, maxBytes);
     });
     this.#last = this.#last.then(() => {
       served.backlogBytes -= bytes;
@@ -347,7 +371,7 @@ export class WatchSession {
     this.#sendProgress();
   }
 
-  #cancel(id: number): void {
+  #cancel(id: string): void {
     const served = this.#watches.get(id);
     if (served !== undefined) {
       this.#watches.delete(id);
@@ -367,7 +391,17 @@ export class WatchSession {
     this.#sendProgress();
   }
 
-  /** Idle watches advance through the bookmarks that they receive every few seconds. */
+  #notifyIdle(): void {
+    for (const served of this.#watches.values()) {
+      const { request, hasStarted, isIdle, backlogBytes, revision } = served;
+      if (request.progress_notify === true && hasStarted && isIdle && backlogBytes === 0) {
+        this.#queueEvents(served, revision, [], RESPONSE_BYTES);
+      }
+      served.isIdle = true;
+    }
+  }
+
+  /** Idle watches advance through bookmarks. */
   #sendProgress(): void {
     for (let [asked] = this.#awaited; asked !== undefined; [asked] = this.#awaited) {
       // Clients resume from this revision after a disconnect, so it must cover the events already sent.
@@ -380,12 +414,35 @@ export class WatchSession {
         this.#lagging = [...this.#watches.values()].filter(isLagging);
       }
       if (this.#lagging.length > 0) {
+        this.#client?.requestBookmark(next);
         return;
       }
       this.#awaited.shift();
       this.#send({ header: this.#store.header(next), watch_id: NO_WATCH });
     }
   }
+}
+
+/** Splits the events of one revision. Clients join consecutive fragments. */
+function* fragmentsOf(
+  head: Plain,
+  revision: number,
+  events: readonly KvEvent[],
+  maxBytes: number,
+): Generator<EtcdResponse> {
+  const convert = (event: KvEvent): Plain => toEvent(event, revision);
+  const list = { field: "events", sizeOf: sizeOfEvent, convert };
+  let start = 0;
+  let bytes = 0;
+  for (const [at, event] of events.entries()) {
+    if (at > start && bytes + sizeOfEvent(event) > maxBytes) {
+      yield withList({ ...head, fragment: true }, { ...list, items: events.slice(start, at) });
+      start = at;
+      bytes = 0;
+    }
+    bytes += sizeOfEvent(event);
+  }
+  yield withList(head, { ...list, items: events.slice(start) });
 }
 
 function toEvent({ key, node, previous }: KvEvent, revision: number): Plain {

@@ -1,6 +1,7 @@
 import { LeaseAction, readLease, type LeaseNote } from "../command/lease.ts";
+import { LONG_LEASE_LEVEL } from "../command/numbers.ts";
 import { Rejection } from "../rejection.ts";
-import { Lease } from "../store/leases.ts";
+import { Lease, MAX_TTL_MS } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";
 import type { Job } from "../store/work.ts";
 
@@ -14,6 +15,7 @@ export function* writeLease(
   start: number,
   end: number,
   timestampMs: number,
+  level: number,
   term: number,
 ): Job<number> {
   const fields = readLease(buf, start, end, tree.rules);
@@ -24,6 +26,9 @@ export function* writeLease(
   const { leases } = tree;
   switch (fields.action) {
     case LeaseAction.grant:
+      if (fields.ttlMs > MAX_TTL_MS && level < LONG_LEASE_LEVEL) {
+        return Rejection.leaseTtl;
+      }
       if (leases.find(fields.id) !== null) {
         return Rejection.leaseExists;
       }

@@ -132,7 +132,7 @@ export class TreeWriter {
       case EntryKind.txn:
         return this.#txns(Buffer.from(buf.subarray(start, end)), timestampMs, level);
       case EntryKind.lease:
-        return writeLease(this.tree, buf, start, end, timestampMs, term);
+        return writeLease(this.tree, buf, start, end, timestampMs, level, term);
       case EntryKind.compact:
         return this.#compact(buf, start, end);
       case EntryKind.keep: {

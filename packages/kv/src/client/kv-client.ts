@@ -28,6 +28,7 @@ import { checker, KvError } from "../errors.ts";
 import { Rejection, rejectionWithCode } from "../rejection.ts";
 import type { HistoryLimits } from "../store/history/history-limits.ts";
 import { FLAT_KEYS, TREE_KEYS, type KeyRules } from "../store/key-rules.ts";
+import { maxTtlMsOf } from "../store/leases.ts";
 import type { KvChannel } from "./channel.ts";
 import { checkKeys, checkPuts, mergeResults } from "./batch-check.ts";
 import {
@@ -95,7 +96,7 @@ export class KvClient {
     const { joinPuts = true, session = false, tree = "users" } = options;
     const mayJoin = !session && tree === "users" && channel.gather !== undefined;
     this.#keys = new KeyCalls(this.#calls, defaultTimeoutMs, joinPuts && mayJoin);
-    this.leases = new KvLeases(this.#calls);
+    this.leases = new KvLeases(this.#calls, maxTtlMsOf(this.#rules));
     this.#watches = new ClientWatches(channel, {
       command: this.#calls.numberOf(KvCommand.watch),
       groupId: options.groupId,
@@ -399,6 +400,11 @@ export class KvClient {
     // oxlint-disable-next-line typescript/unbound-method -- it is only named, not called
     Error.captureStackTrace(error, this.watch);
     return Promise.reject(error);
+  }
+
+  /** Makes the watches with `bookmarks` reach an existing revision without waiting for the next periodic bookmark. @internal */
+  requestBookmark(revision: number): void {
+    this.#watches.requestBookmark(revision);
   }
 
   /**

@@ -2,7 +2,7 @@ import type { ByteReader, ByteWriter } from "@dt/codec";
 import { writeBigUint64 } from "@dt/codec/internal";
 import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
-import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE, type Lease } from "../store/leases.ts";
+import { maxTtlMsOf, MIN_TTL_MS, NO_LEASE, type Lease } from "../store/leases.ts";
 import type { Node } from "../store/node.ts";
 import { keyWork, type Job, type Meter } from "../store/work.ts";
 import { decodeReply } from "./reply.ts";
@@ -108,7 +108,7 @@ function readFields(reader: RequestReader): LeaseFields {
       if (id === NO_LEASE) {
         reader.rejectRequest(Rejection.requestMalformed);
       }
-      return ttlMs < MIN_TTL_MS || ttlMs > MAX_TTL_MS
+      return ttlMs < MIN_TTL_MS || ttlMs > maxTtlMsOf(reader.rules)
         ? reader.rejectRequest(Rejection.leaseTtl)
         : { action, id, ttlMs };
     }

@@ -61,6 +61,8 @@ export const JOINED_PUTS_LEVEL = 1;
 export const TXN_LEVEL = 1;
 /** The feature level that limits the work of a transaction entry; see `MAX_TXN_WORK`. */
 export const TXN_WORK_LEVEL = 2;
+/** The feature level that enables leases of more than 366 days in a flat store. */
+export const LONG_LEASE_LEVEL = 2;
 
 /** Read flag: any replica may respond from its local state. */
 export const FLAG_STALE = 1;

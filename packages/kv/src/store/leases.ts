@@ -8,6 +8,11 @@ export const MIN_TTL_MS = 1000;
 /** A year of 366 days. */
 export const MAX_TTL_MS: number = 366 * 24 * 3_600_000;
 
+/** A flat store has etcd's limit of about 285 years, from LONG_LEASE_LEVEL on. */
+export function maxTtlMsOf({ hasDirectories }: { readonly hasDirectories: boolean }): number {
+  return hasDirectories ? MAX_TTL_MS : 9e12;
+}
+
 /** A lease. Its keys are deleted together when it ends. */
 export class Lease {
   readonly id: bigint;

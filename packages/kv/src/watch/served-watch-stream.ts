@@ -173,6 +173,8 @@ export class ServedWatches implements WatchSubscriber {
     for (const op of readWatchOps(body, start, end, this.#parts.tree.rules)) {
       if (typeof op === "number") {
         this.#remove(op);
+      } else if (op.isBookmark === true) {
+        this.#parts.hub.markAt(this, op.from);
       } else {
         const watch = this.#begin(op);
         if (watch?.from === 0) {

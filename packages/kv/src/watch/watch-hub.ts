@@ -70,6 +70,8 @@ export class WatchHub implements HistoryListener, HistoryReader {
   readonly #streams = new Set<WatchSubscriber>();
   /** Streams that need to catch up. */
   readonly #late = new Set<WatchSubscriber>();
+  /** The revision at which each stream has requested a bookmark. */
+  readonly #requestedMarks = new Map<WatchSubscriber, number>();
   readonly #batch = new ChangeBatch();
   readonly #lateBatch = new ChangeBatch();
   readonly #found: WatchSubscriber[] = [];
@@ -123,6 +125,7 @@ export class WatchHub implements HistoryListener, HistoryReader {
 
   remove(stream: WatchSubscriber): void {
     this.#streams.delete(stream);
+    this.#requestedMarks.delete(stream);
     this.#late.delete(stream);
     if (this.#streams.size === 0) {
       clearInterval(this.#timer ?? undefined);
@@ -165,6 +168,14 @@ export class WatchHub implements HistoryListener, HistoryReader {
     this.#retention.extend(stream.position);
     this.#late.add(stream);
     this.#schedule();
+  }
+
+  /** Sends the stream a bookmark once `revision` has been distributed. */
+  markAt(stream: WatchSubscriber, revision: number): void {
+    if (this.#streams.has(stream)) {
+      this.#requestedMarks.set(stream, revision);
+      this.#schedule();
+    }
   }
 
   changed(): void {
@@ -326,7 +337,19 @@ export class WatchHub implements HistoryListener, HistoryReader {
     if (this.history.floor + this.history.revision > 2 * this.#markedAt) {
       this.#mark();
     }
+    if (this.#requestedMarks.size > 0) {
+      this.#markRequested();
+    }
     return true;
+  }
+
+  #markRequested(): void {
+    for (const [stream, revision] of this.#requestedMarks) {
+      if (revision < this.#next) {
+        this.#requestedMarks.delete(stream);
+        stream.mark(this.#next - 1);
+      }
+    }
   }
 
   #give(position: number, revision: number): void {

@@ -31,9 +31,11 @@ export interface GrantOptions extends KvCallOptions {
  */
 export class KvLeases {
   readonly #calls: GroupCalls;
+  readonly #maxTtlMs: number;
   readonly #held: HeldLeases = new HeldLeases((ids, timeoutMs) => this.renew(ids, { timeoutMs }));
 
-  constructor(calls: GroupCalls) {
+  constructor(calls: GroupCalls, maxTtlMs: number = MAX_TTL_MS) {
+    this.#maxTtlMs = maxTtlMs;
     this.#calls = calls;
   }
 
@@ -51,7 +53,7 @@ export class KvLeases {
   async grant(ttlMs: number, options?: GrantOptions): Promise<bigint> {
     const { id = randomId() } = options ?? {};
     await this.#calls.call(
-      badId(id) ?? badTtl(ttlMs),
+      badId(id) ?? badTtl(ttlMs, this.#maxTtlMs),
       KvCommand.lease,
       encodeGrant,
       { id, ttlMs },
@@ -123,8 +125,8 @@ function badId(id: bigint): KvError | null {
     : malformed(`a lease ID must be a 64-bit bigint above 0, but is ${String(id)}`);
 }
 
-function badTtl(ttlMs: number): KvError | null {
-  return Number.isInteger(ttlMs) && ttlMs >= MIN_TTL_MS && ttlMs <= MAX_TTL_MS
+function badTtl(ttlMs: number, maxTtlMs: number): KvError | null {
+  return Number.isInteger(ttlMs) && ttlMs >= MIN_TTL_MS && ttlMs <= maxTtlMs
     ? null
     : rejection(Rejection.leaseTtl);
 }

@@ -52,6 +52,11 @@ export class ClientWatches {
     });
   }
 
+  requestBookmark(revision: number): void {
+    this.#atLeader.requestBookmark(revision);
+    this.#anywhere.requestBookmark(revision);
+  }
+
   #stream(anyMember: boolean): WatchStream {
     const { command, groupId } = this.#target;
     const method = { service: WATCH_SERVICE, method: "watch", command } as const;

@@ -9,7 +9,7 @@ import {
   type KvEvent,
   type WatchSink,
 } from "../../command/watch/watch-message.ts";
-import type { WatchOp } from "../../command/watch/watch-request.ts";
+import { bookmarkRequest, type WatchOp } from "../../command/watch/watch-request.ts";
 import { KvError } from "../../errors.ts";
 import type { OpenWatch } from "./open-watch.ts";
 import { OpQueue } from "./op-queue.ts";
@@ -41,6 +41,7 @@ export class WatchStream implements WatchSink {
   #bookmark = 0;
   /** The bookmark of the current message, or 0. */
   #dueBookmark = 0;
+  #requestedBookmark = 0;
 
   constructor(open: OpenStream) {
     this.#open = open;
@@ -75,6 +76,15 @@ export class WatchStream implements WatchSink {
       watch.id = this.#nextId++;
       this.#watches.set(watch.id, watch);
       this.#ops.push(watch.request());
+    }
+  }
+
+  requestBookmark(revision: number): void {
+    if (revision > this.#requestedBookmark) {
+      this.#requestedBookmark = revision;
+      if (this.#responses !== null) {
+        this.#ops.push(bookmarkRequest(revision));
+      }
     }
   }
 
@@ -145,6 +155,9 @@ export class WatchStream implements WatchSink {
       if (!watch.isPaused) {
         this.#ops.push(watch.request());
       }
+    }
+    if (this.#requestedBookmark > 0) {
+      this.#ops.push(bookmarkRequest(this.#requestedBookmark));
     }
     this.#bookmark = 0;
     return this.#ops;

@@ -16,6 +16,9 @@ export const WATCH_NO_DELETES = 8;
 
 const OP_BEGIN = 1;
 const OP_END = 2;
+const OP_BOOKMARK = 3;
+/** No watch has this ID. */
+const NO_WATCH = 0;
 
 /** Starts a watch. The client chooses the ID, which is local to the stream. */
 export interface WatchRequest {
@@ -26,6 +29,20 @@ export interface WatchRequest {
   /** The first revision to deliver, or 0 to start after the current revision. */
   readonly from: number;
   readonly key: string;
+  /** See `bookmarkRequest`. */
+  readonly isBookmark?: boolean;
+}
+
+/** Asks for a bookmark as soon as the member has sent the changes up to this revision. */
+export function bookmarkRequest(revision: number): WatchRequest {
+  return {
+    id: NO_WATCH,
+    scope: WatchScope.key,
+    flags: 0,
+    from: revision,
+    key: "",
+    isBookmark: true,
+  };
 }
 
 /** A bare number cancels the watch with that ID. */
@@ -38,13 +55,16 @@ export interface WatchFields {
   readonly flags: number;
   readonly from: number;
   readonly key: ByteKey;
+  /** Requests a bookmark at `from` instead of a watch. */
+  readonly isBookmark?: boolean;
   /** Why the request is invalid, or 0. */
   readonly rejection: Rejection | 0;
 }
 
 /**
  * A client message on the watch stream is any number of operations. `u8 1 · varint id · u8 scope · u8
- * flags · u64 from · u16 length · key` starts a watch, and `u8 2 · varint id` cancels one.
+ * flags · u64 from · u16 length · key` starts a watch, and `u8 2 · varint id` cancels one. Operation 3 requests a
+ * bookmark. It has the fields of operation 1, so earlier versions reject it as a watch and keep the stream open.
  */
 export const WATCH_OPS: MessageCodec<readonly WatchOp[]> = {
   encode(ops) {
@@ -54,7 +74,7 @@ export const WATCH_OPS: MessageCodec<readonly WatchOp[]> = {
         writer.u8(OP_END);
         writer.varint(op);
       } else {
-        writer.u8(OP_BEGIN);
+        writer.u8(op.isBookmark === true ? OP_BOOKMARK : OP_BEGIN);
         writer.varint(op.id);
         writer.u8(op.scope);
         writer.u8(op.flags);
@@ -99,7 +119,15 @@ function readWatch(reader: ByteReader, op: number, id: number, rules: KeyRules):
   const rejection = isKnown
     ? checkWatched(rules, scope, buf, keyFrom, end)
     : Rejection.requestMalformed;
-  return { id, scope, flags, from, key: readKey(buf, keyFrom, end), rejection };
+  return {
+    id,
+    scope,
+    flags,
+    from,
+    key: readKey(buf, keyFrom, end),
+    rejection,
+    isBookmark: op === OP_BOOKMARK,
+  };
 }
 
 /** A prefix may end with a slash or in the middle of a segment. */

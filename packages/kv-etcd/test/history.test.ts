@@ -1,0 +1,46 @@
+import { memoryBudget } from "@dt/rpc";
+import { Etcd3 } from "etcd3";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { startStore } from "./start-store.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
+
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
+
+const MEGABYTE = Buffer.alloc(1e6);
+
+async function connect(): Promise<Etcd3> {
+  const { limitBytes } = memoryBudget;
+  memoryBudget.limitBytes = 512 << 20;
+  onTestFinished(() => void (memoryBudget.limitBytes = limitBytes));
+  const client = new Etcd3({ hosts: `http://${(await startStore())[0]}` });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+test("keeps more than the default history once a client compacts", async () => {
+  const client = await connect();
+  const overwrite = async (): Promise<string> => {
+    const { revision } = (await client.put("a").value("old")).header;
+    for (let count = 0; count < 72; count++) {
+      await client.put("a").value(MEGABYTE);
+    }
+    return revision;
+  };
+  const revision = await overwrite();
+  await expect(client.get("a").revision(revision).exec()).rejects.toThrow("compacted");
+  await client.kv.compact({ revision });
+  expect(await client.get("a").revision(await overwrite())).toBe("old");
+});
+
+test("deletes nothing if it could not return the previous values", async () => {
+  const client = await connect();
+  for (let count = 0; count < 40; count++) {
+    await client.put(`a/${count}`).value(MEGABYTE);
+  }
+  await expect(client.delete().all().getPrevious()).rejects.toThrow("response is too large");
+  // This response is small, but the history might not retain the keys for it.
+  const all = { key: Buffer.from("a/"), range_end: Buffer.from("a0") };
+  const success = [{ request_range: { ...all, keys_only: true } }, { request_delete_range: all }];
+  await expect(client.kv.txn({ success })).rejects.toThrow("response is too large");
+  expect(await client.getAll().count()).toBe(40);
+});
