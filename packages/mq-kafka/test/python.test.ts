@@ -10,13 +10,19 @@ vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 const PROGRAMS = {
   confluent_kafka: `
 import sys
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, NewPartitions, NewTopic
 
 servers = {"bootstrap.servers": sys.argv[1]}
 admin = AdminClient(servers)
 done = lambda futures: [future.result(60) for future in futures.values()]
 done(admin.create_topics([NewTopic("orders", 2, 3)]))
+
+try:
+    Producer({**servers, "transactional.id": "one"}).init_transactions(60)
+    raise AssertionError("transactions were accepted")
+except KafkaException as error:
+    assert error.args[0].fatal() and "not supported" in str(error), error
 
 sent = []
 failed = []

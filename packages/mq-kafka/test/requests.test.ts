@@ -324,6 +324,34 @@ test("creation, description and changes agree on a topic's configs", async () =>
   expect(await alter("alterConfigs", [])).toEqual(valuesOf(await create("untuned", {}, true)));
 });
 
+test("maps the configs of compacted topics", async () => {
+  const configs = configsOf({
+    "cleanup.policy": "compact",
+    "delete.retention.ms": "5000",
+    "min.compaction.lag.ms": "60000",
+    "min.cleanable.dirty.ratio": "0.01",
+    "message.timestamp.type": "CreateTime",
+  });
+  const stored = async () => (await brokers.topics.get("changelog")).entry.options;
+  await create("changelog", { configs });
+  expect(await stored()).toEqual({
+    cleanup: "compact",
+    tombstoneRetentionMs: 5000,
+    minCompactionLagMs: 60_000,
+  });
+  expect(await errors(send("deleteRecords", part("changelog")))).toEqual([44]);
+  for (const [operation, cleanup] of [
+    [2, "compact,delete"],
+    [3, "compact"],
+  ]) {
+    const change = { name: "cleanup.policy", value: "delete", operation };
+    await send("incrementalAlterConfigs", {
+      resources: [{ resourceType: 2, resourceName: "changelog", configs: [change] }],
+    });
+    expect(await stored()).toMatchObject({ cleanup });
+  }
+});
+
 test("a topic's ID finds and deletes it, but not its successor", async () => {
   const [topicId] = all(await create("named"), "topicId");
   const topics = [{ topicId }];

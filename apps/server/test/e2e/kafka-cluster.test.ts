@@ -31,10 +31,8 @@ test(
     }).admin();
     const other = new Admin({ clientId: "test", bootstrapBrokers: brokers });
     const frames = openFrames("127.0.0.1", port);
-    onTestFinished(
-      async () =>
-        void (await Promise.all([admin.disconnect(), other.close(), frames.socket.destroy()])),
-    );
+    onTestFinished(async () => void (await Promise.all([admin.disconnect(), other.close()])));
+    onTestFinished(() => void frames.socket.destroy());
     const send = async (message: Buffer): Promise<Buffer> => {
       frames.send(message);
       return (await frames.next()) ?? Buffer.alloc(0);

@@ -112,7 +112,7 @@ export function codeOf(
     return error.errorCode;
   }
   const { code = "", remoteCode } = error as { code?: string; remoteCode?: string | null };
-  const isPermanent = /^DT_MQ_/u.test(remoteCode ?? code);
+  const isPermanent = typeof code === "string" && (remoteCode ?? code).startsWith("DT_MQ_");
   return CODES[remoteCode ?? ""] ?? CODES[code] ?? (isPermanent ? ErrorCode.unknown : transient);
 }
 

@@ -1,6 +1,6 @@
 import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "@dt/mq";
 import type { KafkaHost } from "../../kafka-host.ts";
-import { codeOf, ErrorCode, KafkaRejection, orFailure } from "../../protocol/error-code.ts";
+import { ErrorCode, KafkaRejection, orFailure } from "../../protocol/error-code.ts";
 import { MAX_TIMEOUT_MS } from "../groups/membership.ts";
 import { MAX_METADATA_LENGTH } from "../groups/offsets.ts";
 import {
@@ -16,6 +16,7 @@ import {
   CONFIGS_BYTES,
   ConfigType,
   DEFAULT_REPLICAS,
+  rethrowAsConfigError,
   Source,
   topicConfigs,
   type Config,
@@ -163,11 +164,7 @@ async function alter(
         isReplacing,
       );
       if (!validateOnly) {
-        await host.alterTopic(resourceName, { options }).catch((error: Error) => {
-          throw codeOf(error) === ErrorCode.invalidTopic
-            ? new KafkaRejection(ErrorCode.invalidConfig, error.message, { cause: error })
-            : error;
-        });
+        await host.alterTopic(resourceName, { options }).catch(rethrowAsConfigError);
         if (ignored.length > 0) {
           host.onIgnoredConfigs?.(resourceName, ignored);
         }

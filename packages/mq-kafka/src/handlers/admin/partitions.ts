@@ -82,6 +82,9 @@ export async function deleteRecords(
       if (groupId === null) {
         return failed(ErrorCode.unknownTopicOrPartition);
       }
+      if (host.optionsOf(groupId).cleanup === "compact") {
+        return failed(ErrorCode.policyViolation);
+      }
       if (offset < -1 || !Number.isSafeInteger(offset)) {
         return failed(ErrorCode.offsetOutOfRange);
       }

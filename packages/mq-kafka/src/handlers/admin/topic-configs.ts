@@ -1,9 +1,9 @@
 import { DEFAULT_PARTITION_OPTIONS, resolvePartitionOptions, type PartitionOptions } from "@dt/mq";
-import { ErrorCode, KafkaRejection } from "../../protocol/error-code.ts";
+import { codeOf, ErrorCode, KafkaRejection } from "../../protocol/error-code.ts";
 
 /** Values from the Kafka protocol. */
 export const Source = { topic: 1, broker: 4, default: 5 } as const;
-export const ConfigType = { boolean: 1, string: 2, int: 3, long: 5, double: 6, list: 7 } as const;
+export const ConfigType = { boolean: 1, string: 2, int: 3, long: 5, list: 7 } as const;
 const Operation = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
 
 export const DEFAULT_REPLICAS = 3;
@@ -68,6 +68,18 @@ function retention(
   };
 }
 
+function duration(
+  brokerName: string,
+  option: "tombstoneRetentionMs" | "minCompactionLagMs",
+): Setting {
+  return {
+    brokerName,
+    type: ConfigType.long,
+    show: (options) => String(options[option] ?? DEFAULT_PARTITION_OPTIONS[option]),
+    parse: (value) => ({ [option]: Math.min(integer(value, 0), Number.MAX_SAFE_INTEGER) }),
+  };
+}
+
 function fixed(brokerName: string, type: number, only: string): Setting {
   const parse = (value: string): object => {
     if (value !== only) {
@@ -85,7 +97,16 @@ function copiesOf(replicas: number): number {
 
 const SETTINGS: ReadonlyMap<string, Setting> = new Map(
   Object.entries<Setting>({
-    "cleanup.policy": fixed("log.cleanup.policy", ConfigType.list, "delete"),
+    "cleanup.policy": {
+      brokerName: "log.cleanup.policy",
+      type: ConfigType.list,
+      show: ({ cleanup = "delete" }) => cleanup,
+      // `resolvePartitionOptions` rejects other policies.
+      parse: (value) => ({ cleanup: [...itemsOf(value)].toSorted().join(",") as "delete" }),
+    },
+    "delete.retention.ms": duration("log.cleaner.delete.retention.ms", "tombstoneRetentionMs"),
+    "min.compaction.lag.ms": duration("log.cleaner.min.compaction.lag.ms", "minCompactionLagMs"),
+    "max.compaction.lag.ms": fixed("log.cleaner.max.compaction.lag.ms", ConfigType.long, NO_LIMIT),
     "retention.ms": retention("log.retention.ms", "retentionMs", 1000),
     "retention.bytes": retention("log.retention.bytes", "retentionBytes", 1 << 20),
     "max.message.bytes": {
@@ -152,6 +173,7 @@ const IGNORED: ReadonlyMap<string, RegExp> = new Map(
     "message.format.version": ANY,
     "message.timestamp.after.max.ms": /^9223372036854775807$/u,
     "message.timestamp.difference.max.ms": /^9223372036854775807$/u,
+    "min.cleanable.dirty.ratio": /^\.?\d[\d.]*(?:E-?\d+)?$/iu,
     preallocate: BOOLEAN,
     "segment.bytes": INTEGER,
     "segment.index.bytes": INTEGER,
@@ -216,6 +238,13 @@ export function changeConfigs(
     ([key, value]) => current[key as keyof PartitionOptions] !== value,
   );
   return { options: Object.fromEntries(changed), ignored };
+}
+
+/** The queue has one error code for invalid names and settings. The handlers have already checked the name. */
+export function rethrowAsConfigError(error: Error): never {
+  throw codeOf(error) === ErrorCode.invalidTopic
+    ? new KafkaRejection(ErrorCode.invalidConfig, error.message, { cause: error })
+    : error;
 }
 
 function itemsOf(list: string): Set<string> {

@@ -13,6 +13,7 @@ import {
   changeConfigs,
   CONFIGS_BYTES,
   DEFAULT_REPLICAS,
+  rethrowAsConfigError,
   topicConfigs,
   type ConfigChange,
 } from "./topic-configs.ts";
@@ -100,7 +101,9 @@ async function create(
     wanted.configs,
   );
   if (!validateOnly) {
-    replicationFactor = await host.createTopic({ name, partitions, replicas, options });
+    replicationFactor = await host
+      .createTopic({ name, partitions, replicas, options })
+      .catch(rethrowAsConfigError);
     if (ignored.length > 0) {
       host.onIgnoredConfigs?.(name, ignored);
     }
