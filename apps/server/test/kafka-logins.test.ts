@@ -120,11 +120,12 @@ describe.each([
     for (const call of [
       () => alice.setOffsets({ groupId: "books", topic: "orders", partitions }),
       () => alice.fetchOffsets({ groupId: "books", topics: ["ledger"] }),
-      () => alice.fetchOffsets({ groupId: "books" }),
       () => alice.describeGroups(["books"]),
     ]) {
       await expect(call()).rejects.toThrow(DENIED);
     }
+    // As in Kafka, a request for all offsets omits the forbidden topics.
+    expect(await alice.fetchOffsets({ groupId: "books" })).toEqual([]);
     await expect(alice.deleteGroups(["books"])).rejects.toMatchObject({
       groups: [{ groupId: "books", errorCode: 29 }],
     });

@@ -69,9 +69,9 @@ test("kafkajs creates a topic, produces and consumes in a group, and other clien
   onTestFinished(() => admin.disconnect());
   await admin.createTopics({ topics: [{ topic: "orders", numPartitions: 3 }] });
   expect(await admin.listTopics()).toContain("orders");
-  const configEntries = [{ name: "cleanup.policy", value: "compact" }];
-  const compacted = admin.createTopics({ topics: [{ topic: "state", configEntries }] });
-  await expect(compacted).rejects.toThrow("Topic creation errors");
+  const configEntries = [{ name: "cleanup.policy", value: "shred" }];
+  const invalid = admin.createTopics({ topics: [{ topic: "state", configEntries }] });
+  await expect(invalid).rejects.toThrow("Topic creation errors");
   expect(await admin.listTopics()).not.toContain("state");
 
   const producer = kafka.producer({ idempotent: true });
@@ -244,9 +244,9 @@ test("a partition without a leader does not block fetches from the others", asyn
   const before = await fetch();
   expect(before.every(([code, bytes]) => code === 0 && bytes > 0)).toBe(true);
   await cluster.nodes[2]?.kill();
-  const after = await fetch();
-  expect(after.map(([code]) => code)).toEqual([0, 0, 0]);
-  expect(after.filter(([, bytes]) => bytes > 0)).toHaveLength(2);
+  const outcomes = async (): Promise<string[]> =>
+    (await fetch()).map(([code, bytes]) => (bytes > 0 ? "read" : `error ${code}`)).toSorted();
+  await expect.poll(outcomes, { timeout: TIMEOUT_MS }).toEqual(["error 6", "read", "read"]);
 });
 
 test("each node reports the leaders of partitions that other nodes host", async () => {
