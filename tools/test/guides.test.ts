@@ -6,7 +6,7 @@ import { follow, root } from "./guides/project.ts";
 import { missingLine, stepsOf } from "./guides/steps.ts";
 
 const read = (page: string): string => readFileSync(join(root, page), "utf8");
-const missingPrograms = ["kcat", "etcdctl", "openssl", "curl", "python3"].filter(
+const missingPrograms = ["kcat", "etcdctl", "openssl", "curl", "python3", "kube-apiserver"].filter(
   (name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0,
 );
 

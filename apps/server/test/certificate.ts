@@ -2,7 +2,7 @@ import { generate } from "selfsigned";
 
 const DAY_MS = 86_400_000;
 
-/** A self-signed certificate for localhost and 127.0.0.1, with its key, in PEM format. */
+/** A self-signed certificate for localhost, node.test and 127.0.0.1, with its key, in PEM format. */
 export async function selfSignedCertificate(): Promise<{ cert: string; key: string }> {
   const { cert, private: key } = await generate([{ name: "commonName", value: "localhost" }], {
     keyType: "ec",
@@ -15,6 +15,7 @@ export async function selfSignedCertificate(): Promise<{ cert: string; key: stri
         altNames: [
           { type: 7, ip: "127.0.0.1" },
           { type: 2, value: "localhost" },
+          { type: 2, value: "node.test" },
         ],
       },
     ],

@@ -1,10 +1,11 @@
 import { hostname } from "node:os";
 import { CONFIG_GROUP_ID, type StartingNode } from "@dt/cluster";
 import type { FreshAcl, NodeClient } from "@dt/cluster/internal";
-import { readCertificates, type AuthIdentity } from "@dt/rpc";
+import type { AuthIdentity } from "@dt/rpc";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
+import { isCertified } from "../security/certified-name.ts";
 import type { Security } from "../security/security.ts";
 import type { LocalStores } from "../stores/local-stores.ts";
 import { ReleaseRoutes } from "./config/release-routes.ts";
@@ -70,7 +71,9 @@ export class NodeHttp {
         ...(http.api || http.console ? [...this.#tree.routes, ...this.#releases.routes] : []),
         ...(http.console ? this.#consoleRoutes(config, client) : []),
       ]),
-      guard: new HostGuard(namesOf(http, config), (name) => isCertified(security, name)),
+      guard: new HostGuard(namesOf(http, config), (name) =>
+        isCertified(security.serverOptions.tls, name),
+      ),
       tls: security.serverOptions.tls ?? null,
       maxConnections: http.maxConnections,
       logger,
@@ -139,11 +142,4 @@ function namesOf({ listen, allowedHosts }: HttpConfig, config: ServerConfig): st
     ...[listen, config.listen, config.advertise, ...own].map(({ host }) => host),
     ...allowedHosts,
   ];
-}
-
-/** A client that verifies this port's certificate must use one of its names. */
-function isCertified(security: Security, name: string): boolean {
-  const { tls } = security.serverOptions;
-  const [own] = tls?.cert === undefined ? [] : readCertificates(tls.cert);
-  return own?.checkHost(name) !== undefined;
 }
