@@ -11,6 +11,9 @@ import { Overview } from "./overview/overview.tsx";
 import { useRetry } from "./hooks/use-retry.ts";
 import { Queue } from "./queue/queue.tsx";
 
+/** The server writes the name of the cluster into the title. */
+const CLUSTER = document.title;
+
 /** Returns the URL fragment. */
 function useRoute(): string {
   const [route, setRoute] = useState(location.hash.slice(1));
@@ -25,8 +28,8 @@ function useRoute(): string {
 interface PageEntry {
   readonly title: string;
   readonly start: string;
-  /** `route` is the rest of the fragment. */
-  readonly Page: (props: { readonly route: string }) => JSX.Element;
+  /** `name` is the decoded rest of the path: a key, a namespace or a topic. */
+  readonly Page: (props: { readonly name: string }) => JSX.Element;
 }
 
 const PAGES: readonly PageEntry[] = [
@@ -38,9 +41,17 @@ const PAGES: readonly PageEntry[] = [
   { title: "Locks", start: "/locks", Page: Leases },
 ];
 
-function findPage(route: string): { readonly Page: PageEntry["Page"]; readonly rest: string } {
-  const found = PAGES.findLast(({ start }) => route === start || route.startsWith(`${start}/`));
-  return { Page: found?.Page ?? Overview, rest: route.slice(found?.start.length ?? 0) };
+/** Returns null for a malformed or unknown address. */
+function findPage(route: string): (PageEntry & { readonly name: string }) | null {
+  const [path = ""] = (route === "" ? "/" : route).split("?");
+  const found = PAGES.findLast(({ start }) => path === start || path.startsWith(`${start}/`));
+  try {
+    return found === undefined
+      ? null
+      : { ...found, name: decodeURIComponent(path.slice(found.start.length + 1)) };
+  } catch {
+    return null;
+  }
 }
 
 type Admission = User | "asking" | "rejected" | ApiError;
@@ -61,26 +72,32 @@ export function App() {
     window.addEventListener(LOGGED_OUT, logOff);
     return () => window.removeEventListener(LOGGED_OUT, logOff);
   }, []);
+  const shown = findPage(route);
+  const parts =
+    admission === "rejected" ? ["Log in"] : [shown?.title ?? "Invalid address", shown?.name];
+  document.title = [CLUSTER, ...parts].filter(Boolean).join(" · ");
   if (admission === "asking") {
     return null;
   }
   if (admission === "rejected") {
-    return <LogIn onUser={setAdmission} />;
+    return <LogIn cluster={CLUSTER} onUser={setAdmission} />;
   }
   if (admission instanceof ApiError) {
     return <Notice error={admission} />;
   }
   const { user } = admission;
-  const { Page, rest } = findPage(route);
   return (
     <>
       <header>
+        <strong class="cluster" title="Cluster">
+          {CLUSTER}
+        </strong>
         <nav aria-label="Pages">
           {PAGES.map((page) => (
             <a
               key={page.start}
               href={`#${page.start}`}
-              aria-current={page.Page === Page ? "page" : undefined}
+              aria-current={page.start === shown?.start ? "page" : undefined}
             >
               {page.title}
             </a>
@@ -99,7 +116,17 @@ export function App() {
         )}
       </header>
       <main>
-        <Page route={rest} />
+        {shown === null ? (
+          <>
+            <h1>Invalid address</h1>
+            <p class="notice" role="alert">
+              The console has no page at <code>#{route}</code>. Check the link, or choose a page
+              above.
+            </p>
+          </>
+        ) : (
+          <shown.Page key={route} name={shown.name} />
+        )}
       </main>
     </>
   );

@@ -3,7 +3,13 @@ import { asApiError, logIn, type ApiError, type User } from "./api/client.ts";
 import { Notice } from "./ui/notice.tsx";
 import { textField } from "./ui/text-field.ts";
 
-export function LogIn({ onUser }: { readonly onUser: (user: User) => void }) {
+export function LogIn({
+  cluster,
+  onUser,
+}: {
+  readonly cluster: string;
+  readonly onUser: (user: User) => void;
+}) {
   const [error, setError] = useState<ApiError | null>(null);
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
@@ -14,7 +20,7 @@ export function LogIn({ onUser }: { readonly onUser: (user: User) => void }) {
   };
   return (
     <main class="log-in">
-      <h1>Log in</h1>
+      <h1>Log in to {cluster}</h1>
       <form onSubmit={submit}>
         <label>
           User <input name="user" autocomplete="username" required autofocus />

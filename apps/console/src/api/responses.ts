@@ -4,6 +4,8 @@ export interface NodeRow {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
+  readonly zone?: string | undefined;
+  readonly machine?: string | undefined;
   /** The node's role in the config group. */
   readonly role: "voter" | "observer";
   /** Why the node does not respond. Empty if it does. */
@@ -63,6 +65,8 @@ export interface Cluster {
   readonly clusterId: string;
   /** The responding node. */
   readonly nodeId: number;
+  /** Whether the user may act on nodes and groups. */
+  readonly isAdmin: boolean;
   readonly nodes: readonly ManagedNode[];
   /** The first matching groups, least fault tolerant first. */
   readonly groups: readonly GroupRow[];
@@ -86,6 +90,16 @@ export interface Overview {
   readonly lag: number;
   /** Groups that need attention, worst first. */
   readonly needy: readonly GroupRow[];
+  readonly domains: readonly Domain[];
+}
+
+/** A zone or a machine. */
+export interface Domain {
+  readonly kind: "zone" | "machine";
+  readonly name: string;
+  readonly nodes: readonly number[];
+  /** The groups that are unavailable if it fails, in addition to the nodes that are down. */
+  readonly stopped: SomeGroups;
 }
 
 export interface SomeGroups {
@@ -103,6 +117,54 @@ export interface Move {
 
 export interface Moves {
   readonly moves: readonly Move[];
+}
+
+/** A response that a node also gives without a quorum. */
+export interface Reading {
+  /** The data is from one replica and may be out of date. */
+  readonly isStale: boolean;
+}
+
+/** A key with its value, as the HTTP API returns it. */
+export interface Entry {
+  readonly key: string;
+  /** A value has exactly one of these two fields. */
+  readonly value?: string;
+  readonly valueBase64?: string;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly createdAt: string;
+  readonly updatedAt: string;
+  readonly lease?: string;
+}
+
+export interface KeyView extends Reading {
+  /** The stores in which the user has a permission. */
+  readonly stores: readonly string[];
+  /** The store has no directories, so the listing has all keys that start with this key. */
+  readonly isFlat: boolean;
+  readonly mayWatch: boolean;
+  readonly mayWrite: boolean;
+  /** The value can contain secrets, so `entry` is null until it is revealed. */
+  readonly isSecret: boolean;
+  readonly entry: Entry | null;
+  readonly listing: Listing | null;
+}
+
+export interface Listing {
+  readonly entries: readonly ListedKey[];
+  /** Number of keys that were compared with the filter. */
+  readonly searched: number;
+  readonly hasMore: boolean;
+}
+
+export interface ListedKey {
+  readonly key: string;
+  readonly kind: "value" | "directory";
+  /** The start of the value. A list of large values omits some. */
+  readonly value?: Shown;
+  readonly updatedMs?: number;
+  readonly isLeased?: boolean;
 }
 
 /** A key's lease and watchers. */
@@ -150,6 +212,7 @@ export interface Topic {
   readonly replicas?: number;
   readonly wantedReplicas?: number;
   readonly state?: string;
+  readonly cleanup?: string;
   /** Why the topic's metadata entry is invalid. */
   readonly problem?: string;
 }
@@ -158,6 +221,7 @@ export interface Topic {
 export interface Queue {
   readonly topics: readonly Topic[];
   readonly hasMoreTopics: boolean;
+  readonly workQueues: readonly WorkQueue[];
   /** The consumer groups with the largest lag. */
   readonly consumers: readonly Consumer[];
   readonly consumerCount: number;
@@ -179,6 +243,8 @@ export interface Partition {
 }
 
 export interface TopicView {
+  /** `delete`, `compact` or `compact,delete`. */
+  readonly cleanup: string;
   readonly partitionCount: number;
   /** Number of the first partition in `partitions`. */
   readonly from: number;
@@ -188,11 +254,19 @@ export interface TopicView {
 }
 
 export interface WorkQueue {
+  readonly topic: string;
   readonly queue: string;
   /** Messages that have never been delivered. */
   readonly left: number;
   /** Messages that are being processed or are delayed. */
   readonly open: number;
+  /** The following are missing while a node of an earlier version leads a partition. */
+  readonly delayed?: number;
+  readonly running?: number;
+  readonly retrying?: number;
+  readonly oldestDueAgeMs?: number;
+  readonly retries?: number;
+  readonly deadLetters?: number;
 }
 
 /** The lag of consumer groups over time. Null where it is unknown. */
@@ -221,8 +295,22 @@ export interface Messages extends Partition {
   readonly messages: readonly Message[];
 }
 
-export interface Namespaces {
+export interface Namespaces extends Reading {
   readonly namespaces: readonly string[];
+  /** The state of the first namespaces. */
+  readonly rows: readonly NamespaceRow[];
+  readonly mayWatch: boolean;
+}
+
+export interface NamespaceRow {
+  readonly name: string;
+  readonly current?: Change | null;
+  readonly draftChanges?: number;
+  readonly instances?: number;
+  /** Instances that report a problem. */
+  readonly failing?: number;
+  /** Why the namespace is unreadable. */
+  readonly problem?: string;
 }
 
 /** Ids of the instances that a rule selects. */
@@ -230,14 +318,38 @@ export interface Hits {
   readonly hits: readonly string[];
 }
 
-/** A string, the size of a binary value, or null for an empty directory. */
-export type Shown = string | { readonly bytes: number } | null;
+/** A string, the size of a binary value, a masked secret, or null for an empty directory. */
+export type Shown = string | { readonly bytes: number } | { readonly isMasked: true } | null;
+
+export interface Setting {
+  readonly key: string;
+  readonly value: Shown;
+}
 
 /** A key that was added, removed or changed. */
 export interface Difference {
   readonly key: string;
   readonly before?: Shown;
   readonly after?: Shown;
+  /** Every changed line of a multi-line value. */
+  readonly lines?: readonly {
+    readonly kind: "removed" | "added";
+    readonly line: number;
+    readonly text: string;
+  }[];
+}
+
+/** The effect of a rollout. See `Preview` in @dt/kv. */
+export interface Preview {
+  readonly audiences: readonly {
+    readonly from: number;
+    readonly to: number;
+    readonly changes: readonly Difference[];
+    readonly instances: readonly string[];
+  }[];
+  readonly canaryKeys: readonly string[];
+  readonly unmatched: readonly Target[];
+  readonly violations: readonly string[];
 }
 
 export interface Differences {
@@ -258,6 +370,7 @@ export interface Change {
   readonly newest: number;
   readonly rules: readonly (Target & { readonly release: number })[];
   readonly author: string;
+  readonly onBehalfOf?: string | undefined;
   readonly comment: string;
   readonly timeMs: number;
 }
@@ -272,14 +385,25 @@ export interface Instance {
   readonly problem: string | null;
 }
 
-export interface Namespace {
+export interface Namespace extends Reading {
   readonly namespace: string;
   /** Identifies this state. Actions are conditional on it. */
   readonly seen: string;
   readonly current: Change | null;
   readonly base: { readonly release: number } | null;
-  readonly values: readonly { readonly key: string; readonly value: Shown }[];
-  /** What a publish would change. */
+  /** The base with the draft applied. */
+  readonly values: readonly Setting[];
+  /** The values of the instances that no canary rule selects. */
+  readonly live: readonly Setting[];
+  /** How each canary release differs from `live`. */
+  readonly canaries: readonly {
+    readonly release: number;
+    readonly changes: readonly Difference[];
+  }[];
+  readonly hasSecrets: boolean;
+  readonly mayEdit: boolean;
+  readonly mayPublish: boolean;
+  /** How the draft differs from its base. */
   readonly changes: readonly Difference[];
   /** Authors of the draft. */
   readonly editors: readonly string[];
@@ -293,11 +417,32 @@ export interface Lease {
   readonly id: string;
   readonly ttlMs: number;
   readonly remainingMs: number;
+  /** The first keys that belong in this row. */
   readonly keys: readonly string[];
+  /** Number of all its keys that the user may read. */
+  readonly keyCount: number;
+  readonly mayRevoke: boolean;
+}
+
+/** A lock or an election. */
+export interface Lock {
+  readonly name: string;
+  /** The start of the queue. The holder has position 0. */
+  readonly queue: readonly {
+    readonly position: number;
+    readonly lease: Lease;
+    readonly value: Shown;
+    readonly sinceMs: number;
+  }[];
+  readonly length: number;
 }
 
 export interface Leases {
+  /** Number of leases that the user may see, whatever the filter. */
   readonly count: number;
-  /** The leases that expire first. */
+  readonly locks: readonly Lock[];
+  readonly instances: readonly { readonly namespace: string; readonly records: number }[];
+  /** The leases of all other keys. */
   readonly leases: readonly Lease[];
+  readonly hasMore: boolean;
 }

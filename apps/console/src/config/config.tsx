@@ -1,16 +1,18 @@
-import { useEffect, useState } from "preact/hooks";
-import { asApiError, type ApiError } from "../api/client.ts";
-import { watchKey } from "../keys/watch-key.ts";
-import { Notice } from "../ui/notice.tsx";
+import { useState } from "preact/hooks";
+import type { NamespaceRow, Namespaces as NamespaceList } from "../api/responses.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
+import { useLive } from "../hooks/use-live.ts";
+import { countText } from "../ui/count-text.ts";
+import { Filter } from "../ui/filter.tsx";
+import { Freshness } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
-import { useRetry } from "../hooks/use-retry.ts";
 import { NamespacePage } from "./namespace-page.tsx";
-import { listNamespaces } from "./releases.ts";
+import { releaseName, targetText } from "./releases.ts";
 
-/** `route` is a slash followed by the escaped namespace. */
-export function Config({ route }: { readonly route: string }) {
-  const name = decodeURIComponent(route.replace(/^\//u, ""));
-  return name === "" ? <Namespaces /> : <NamespacePage key={name} name={name} />;
+const PAGE_SIZE = 50;
+
+export function Config({ name }: { readonly name: string }) {
+  return name === "" ? <Namespaces /> : <NamespacePage name={name} />;
 }
 
 function routeOf(name: string): string {
@@ -18,48 +20,90 @@ function routeOf(name: string): string {
 }
 
 function Namespaces() {
-  const [names, setNames] = useState<readonly string[] | null>(null);
-  const [error, setError] = useState<ApiError | null>(null);
-  const load = async (): Promise<void> => {
-    try {
-      setNames(await listNamespaces());
-      setError(null);
-    } catch (failure) {
-      setError(asApiError(failure));
-    }
-  };
-  useRetry(error, () => void load());
-  useEffect(() => {
-    void load();
-    return watchKey("config", () => void load());
-  }, []);
+  const [filter, setFilter] = useState("");
+  const [limit, setLimit] = useState(PAGE_SIZE);
+  const find = useDebounced(filter);
+  const live = useLive<NamespaceList>(
+    `/console/config/?find=${encodeURIComponent(find)}&limit=${limit}`,
+    ({ mayWatch }) => (mayWatch ? "/v1/watch/config?recursive" : null),
+  );
+  const { rows = [], namespaces = [] } = live.value ?? {};
   const open = (event: SubmitEvent): void => {
     event.preventDefault();
     location.hash = routeOf(textField(event.currentTarget as HTMLFormElement, "name"));
   };
   return (
     <>
-      <h1>Configuration</h1>
-      <Notice error={error} />
-      {names?.length === 0 ? (
+      <div class="title">
+        <h1>Configuration</h1>
+        <Filter label="Filter namespaces" value={filter} onInput={setFilter} />
+      </div>
+      <Freshness of={live} />
+      {live.value?.rows.length === 0 ? (
         <p>
-          No releases yet. A namespace holds an application's settings, which you edit, compare and
-          publish together.
+          {find === ""
+            ? "No releases yet. A namespace holds an application's settings, which you edit, compare and publish together."
+            : "No namespace matches."}
         </p>
       ) : null}
-      <ul class="keys">
-        {names?.map((name) => (
-          <li key={name}>
-            <a href={routeOf(name)}>{name}</a>
-          </li>
-        ))}
-      </ul>
+      <table hidden={rows.length === 0}>
+        <thead>
+          <tr>
+            <th>Namespace</th>
+            <th>State</th>
+            <th class="number">Instances</th>
+            <th class="extra">Last change</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <Row key={row.name} {...row} />
+          ))}
+        </tbody>
+      </table>
+      {namespaces.length > rows.length ? (
+        <p>
+          <button type="button" onClick={() => setLimit(limit + PAGE_SIZE)}>
+            Show more
+          </button>{" "}
+          {rows.length} of {namespaces.length}
+        </p>
+      ) : null}
       <form onSubmit={open} class="inline">
         <label>
-          Namespace <input name="name" placeholder="app/web" required />
+          New namespace <input name="name" placeholder="app/web" required />
         </label>{" "}
         <button type="submit">Open</button>
       </form>
     </>
+  );
+}
+
+function Row({ name, current, draftChanges = 0, instances, failing = 0, problem }: NamespaceRow) {
+  const { release = 0, rules = [] } = current ?? {};
+  return (
+    <tr class={problem === undefined ? "" : "bad"}>
+      <td class="name">
+        <a href={routeOf(name)}>{name}</a>
+      </td>
+      <td class="name">
+        {problem ?? (
+          <span class={`tag ${release === 0 ? "" : "live"}`}>{releaseName(release)}</span>
+        )}
+        {rules.map((rule, at) => (
+          <span key={at} class="tag canary">
+            canary {rule.release}: {targetText(rule)}
+          </span>
+        ))}
+        {draftChanges === 0 ? null : (
+          <span class="tag drafted">draft: {countText(draftChanges, "change")}</span>
+        )}
+        {failing === 0 ? null : <span class="tag bad">{failing} failing</span>}
+      </td>
+      <td class="number">{instances}</td>
+      <td class="extra quiet name">
+        {current ? `${new Date(current.timeMs).toLocaleString()}, ${current.author}` : ""}
+      </td>
+    </tr>
   );
 }

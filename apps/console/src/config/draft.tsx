@@ -1,46 +1,37 @@
-import type { Namespace } from "../api/responses.ts";
-import { textField } from "../ui/text-field.ts";
-import { Audience, audienceOf } from "./audience.tsx";
-import { DifferenceTable } from "./difference-table.tsx";
-import type { Run } from "./releases.ts";
+import { useState } from "preact/hooks";
+import { countText } from "../ui/count-text.ts";
+import type { PartProps } from "./releases.ts";
+import { Rollout } from "./rollout.tsx";
 
-interface DraftProps {
-  readonly namespace: Namespace;
-  readonly run: Run;
-}
-
-/** Shows the draft's changes and the form that publishes them. */
-export function Draft({ namespace, run }: DraftProps) {
-  const { base, changes, editors, seen } = namespace;
-  if (changes.length === 0) {
-    return null;
-  }
-  const publish = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const form = event.currentTarget as HTMLFormElement;
-    const comment = textField(form, "comment");
-    void run({ action: "publish", seen, comment, ...audienceOf(form) });
-  };
+/** Shows the effect of the draft, and publishes or discards it. */
+export function Draft(props: PartProps) {
+  const { changes, editors, seen, mayEdit } = props.namespace;
+  /** The state in which the user chose to discard. A later edit withdraws the question. */
+  const [asked, setAsked] = useState("");
   return (
     <section class="draft">
-      <h2>Draft{editors.length === 0 ? "" : ` by ${editors.join(", ")}`}</h2>
-      <DifferenceTable
-        differences={changes}
-        before={base === null ? "Now" : `Release ${base.release}`}
-        after="Draft"
-      />
-      <form onSubmit={publish} class="stacked">
-        <label>
-          Comment <input name="comment" placeholder="reason" />
-        </label>
-        <Audience namespace={namespace} />
-        <button type="submit" class="main">
-          Publish
-        </button>{" "}
-        <button type="button" onClick={() => void run({ action: "discard", seen })}>
+      <h2>Draft by {editors.join(", ")}</h2>
+      <Rollout {...props} label="Publish">
+        <button type="button" disabled={!mayEdit} onClick={() => setAsked(seen)}>
           Discard draft
         </button>
-      </form>
+      </Rollout>
+      {asked === seen ? (
+        <p class="banner warning row" role="alert">
+          All users share this draft. Discard {countText(changes.length, "change")} by{" "}
+          {editors.join(", ")}?
+          <button
+            type="button"
+            class="danger"
+            onClick={() => void props.run({ action: "discard", seen })}
+          >
+            Discard for everyone
+          </button>
+          <button type="button" onClick={() => setAsked("")}>
+            Keep
+          </button>
+        </p>
+      ) : null}
     </section>
   );
 }

@@ -1,55 +1,45 @@
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Change, Instance, Namespace } from "../api/responses.ts";
-import { asApiError, type ApiError } from "../api/client.ts";
-import { watchKey } from "../keys/watch-key.ts";
-import { Notice } from "../ui/notice.tsx";
-import { useRetry } from "../hooks/use-retry.ts";
+import { asApiError, keyPath, type ApiError } from "../api/client.ts";
+import { useLive } from "../hooks/use-live.ts";
+import { Freshness, isStale, Notice } from "../ui/notice.tsx";
+import { Reveal } from "../ui/shown-value.tsx";
 import { Draft } from "./draft.tsx";
-import { act, readNamespace, targetText, type Run } from "./releases.ts";
+import { act, releaseName, targetText, urlOf, type Run } from "./releases.ts";
 import { Timeline } from "./timeline.tsx";
 import { Values } from "./values.tsx";
 
 export function NamespacePage({ name }: { readonly name: string }) {
-  const [shown, setShown] = useState<Namespace | null>(null);
+  const [reveal, setReveal] = useState(false);
+  /** The error of the last action. */
   const [error, setError] = useState<ApiError | null>(null);
-  /** Counts requests, so that only the latest one is shown, whatever the order of the responses. */
-  const turn = useRef(0);
-  const take = useCallback(async (response: Promise<Namespace>): Promise<boolean> => {
-    const own = ++turn.current;
-    try {
-      const found = await response;
-      if (own === turn.current) {
-        setShown(found);
-        setError(null);
-      }
-      return true;
-    } catch (failure) {
-      setError(asApiError(failure));
-      return false;
-    }
-  }, []);
-  const load = (): void => void take(readNamespace(name));
-  // Do not retry after a rejected action, which would clear the error before the user reads it.
-  useRetry(shown === null ? error : null, load);
-  useEffect(() => {
-    load();
-    return watchKey(`config/${name}`, load);
-  }, [name, take]);
+  const live = useLive<Namespace>(
+    urlOf(name, { reveal }),
+    ({ namespace }) => `/v1/watch/${keyPath(`config/${namespace}`)}?recursive`,
+  );
+  const shown =
+    live.value !== null && isStale(live)
+      ? { ...live.value, mayEdit: false, mayPublish: false }
+      : live.value;
   const run: Run = async (action) => {
-    const isDone = await take(act(name, action));
-    if (!isDone) {
-      // Show concurrent changes next to the error.
-      await readNamespace(name).then(setShown, () => {});
-    }
-    return isDone;
+    const failure = await act(name, action).then(() => null, asApiError);
+    setError(failure);
+    await live.refresh();
+    return failure === null;
   };
   return (
     <>
-      <p>
+      <p class="path">
         <a href="#/config">Configuration</a>
       </p>
-      <h1>{name}</h1>
-      <Notice error={error} />
+      <div class="title">
+        <h1>{name}</h1>
+        {shown?.hasSecrets === true ? <Reveal reveal={reveal} onChange={setReveal} /> : null}
+      </div>
+      <Freshness of={live} />
+      <div class="pinned">
+        <Notice error={error} />
+      </div>
       {shown === null ? null : (
         <>
           <RolloutSummary namespace={shown} />
@@ -58,10 +48,12 @@ export function NamespacePage({ name }: { readonly name: string }) {
               {text}
             </p>
           ))}
-          <Draft namespace={shown} run={run} />
-          <Values values={shown.values} run={run} />
+          <Values namespace={shown} reveal={reveal} run={run} />
+          {shown.editors.length === 0 ? null : (
+            <Draft namespace={shown} reveal={reveal} run={run} />
+          )}
           <Instances instances={shown.instances} />
-          <Timeline namespace={shown} run={run} />
+          <Timeline namespace={shown} reveal={reveal} run={run} />
         </>
       )}
     </>
@@ -85,7 +77,7 @@ function whoRunsWhat(current: Change | null): string {
   if (current === null) {
     return "No releases yet. Add settings to the draft and publish it.";
   }
-  const rest = current.release === 0 ? "no release" : `release ${current.release}`;
+  const rest = releaseName(current.release);
   const parts = current.rules.map((rule) => `${targetText(rule)}: release ${rule.release}`);
   return parts.length === 0
     ? `All instances get ${rest}.`
@@ -98,16 +90,23 @@ function Instances({ instances }: { readonly instances: readonly Instance[] }) {
       <h2>Instances</h2>
       {instances.length === 0 ? <p>No instances are subscribed to these settings.</p> : null}
       <div class="wide">
-        <table>
+        <table hidden={instances.length === 0}>
+          <thead>
+            <tr>
+              <th>Instance</th>
+              <th>Labels and addresses</th>
+              <th>State</th>
+            </tr>
+          </thead>
           <tbody>
-            {instances.map(({ id, addresses, labels, release, due, problem }) => (
-              <tr key={id} class={problem === null ? "" : "bad"}>
+            {instances.map(({ id, addresses, labels, release, due, problem }, at) => (
+              <tr key={at} class={problem === null ? "" : "bad"}>
                 <td class="short">{id}</td>
                 <td>
                   {[targetText({ labels }), ...addresses].filter((text) => text !== "").join(", ")}
                 </td>
                 <td>
-                  runs release {release}
+                  runs {releaseName(release)}
                   {release === due ? "" : `, assigned ${due}`}
                   {problem === null ? "" : `: ${problem}`}
                 </td>

@@ -1,64 +1,50 @@
-import type {
-  Difference,
-  Differences,
-  Hits,
-  Namespace,
-  Namespaces,
-  Target,
-} from "../api/responses.ts";
+import type { Namespace, Target } from "../api/responses.ts";
 import { ask, keyPath } from "../api/client.ts";
 
 type Edit =
   | { readonly op: "put"; readonly key: string; readonly value: string }
   | { readonly op: "delete"; readonly key: string };
 
-export type Action =
-  | { readonly action: "edit"; readonly edits: readonly Edit[] }
-  | { readonly action: "discard"; readonly seen: string }
+type Action =
   | {
-      readonly action: "publish";
-      readonly seen: string;
-      readonly comment: string;
-      readonly only?: Target;
+      readonly action: "edit";
+      readonly edits: readonly Edit[];
+      readonly secrets?: readonly string[];
     }
-  | {
-      readonly action: "assign";
-      readonly seen: string;
-      readonly comment: string;
-      readonly release: number;
-      readonly only?: Target;
-    };
+  | { readonly action: "discard"; readonly seen: string }
+  | (Proposal & { readonly action: "publish" | "assign"; readonly comment: string });
+
+/** A rollout of a release, or without `release` of the draft. */
+export interface Proposal {
+  readonly seen: string;
+  readonly release?: number | undefined;
+  readonly only?: Target | undefined;
+  readonly replace?: boolean | undefined;
+}
 
 /** Runs an action and refreshes the namespace. Resolves with whether the action succeeded. */
 export type Run = (action: Action) => Promise<boolean>;
 
-export async function listNamespaces(): Promise<readonly string[]> {
-  const { namespaces } = await ask<Namespaces>("/console/config/");
-  return namespaces;
+/** What every part of a namespace's page receives. */
+export interface PartProps {
+  readonly namespace: Namespace;
+  readonly reveal: boolean;
+  readonly run: Run;
 }
 
-export function readNamespace(name: string): Promise<Namespace> {
-  return ask(`/console/config/${keyPath(name)}`);
+export function urlOf(name: string, parameters: Readonly<Record<string, unknown>> = {}): string {
+  const query = Object.entries(parameters).map(
+    ([key, value]) => `${key}=${encodeURIComponent(JSON.stringify(value))}`,
+  );
+  return `/console/config/${keyPath(name)}${query.length === 0 ? "" : "?"}${query.join("&")}`;
 }
 
-export function act(name: string, action: Action): Promise<Namespace> {
-  return ask(`/console/config/${keyPath(name)}`, { method: "POST", body: JSON.stringify(action) });
+export async function act(name: string, action: Action): Promise<void> {
+  await ask(urlOf(name), { method: "POST", body: JSON.stringify(action) });
 }
 
-export async function compareReleases(
-  name: string,
-  from: number,
-  to: number,
-): Promise<readonly Difference[]> {
-  const path = `/console/config/${keyPath(name)}?from=${from}&to=${to}`;
-  return (await ask<Differences>(path)).differences;
-}
-
-/** Returns the ids of the running instances that a rule would select. */
-export async function findHits(name: string, only: Target): Promise<readonly string[]> {
-  const target = encodeURIComponent(JSON.stringify(only));
-  const path = `/console/config/${keyPath(name)}?only=${target}`;
-  return (await ask<Hits>(path)).hits;
+export function releaseName(release: number): string {
+  return release === 0 ? "no release" : `release ${release}`;
 }
 
 export function targetText({ labels = {}, addresses, percent }: Target): string {
@@ -69,19 +55,40 @@ export function targetText({ labels = {}, addresses, percent }: Target): string 
   ].join(", ");
 }
 
-/** Parses labels, addresses and a percentage, such as "zone=eu 10.0.0.5 20%". Returns null for empty input. */
-export function parseTarget(text: string): Target | null {
-  const words = text.split(/[\s,]+/u).filter((word) => word !== "");
-  const labels = words.filter((word) => word.includes("=")).map((word) => word.split(/=(.*)/u, 2));
-  const percent = words.find((word) => word.endsWith("%"));
-  const addresses = words.filter((word) => !word.includes("=") && !word.endsWith("%"));
-  return words.length === 0
-    ? null
-    : {
-        ...(labels.length === 0
-          ? {}
-          : { labels: Object.fromEntries(labels) as Record<string, string> }),
-        ...(addresses.length === 0 ? {} : { addresses }),
-        ...(percent === undefined ? {} : { percent: Number(percent.slice(0, -1)) }),
-      };
+/**
+ * Parses labels, addresses and a percentage, such as "zone=eu 10.0.0.5 20%". Returns the problem of invalid input.
+ * An address must be an IP address or one of `known`.
+ */
+export function parseTarget(text: string, known: readonly string[]): Target | string {
+  const words = text.replaceAll(/\s+%/gu, "%").match(/[^\s,]+/gu) ?? [];
+  let target: Target = {};
+  for (const word of words) {
+    const [name = "", value] = word.split(/=(.*)/u);
+    const { labels = {}, addresses = [] } = target;
+    if (value !== undefined) {
+      if (name === "" || Object.hasOwn(labels, name)) {
+        return `${word}: each label needs a name of its own.`;
+      }
+      target = { ...target, labels: { ...labels, [name]: value } };
+    } else if (word.endsWith("%")) {
+      const percent = Number(word.slice(0, -1));
+      if (!(percent > 0 && percent <= 100) || target.percent !== undefined) {
+        return `${word}: give one percentage, above 0 and at most 100.`;
+      }
+      target = { ...target, percent };
+    } else if (known.includes(word) || isIpAddress(word)) {
+      target = { ...target, addresses: [...addresses, word] };
+    } else {
+      return `${word} is not an IP address, a label or a percentage.`;
+    }
+  }
+  return words.length === 0 ? "Enter a label, an address or a percentage." : target;
+}
+
+function isIpAddress(text: string): boolean {
+  const parts = text.split(".");
+  return text.includes(":")
+    ? URL.canParse(`http://[${text}]`)
+    : parts.length === 4 &&
+        parts.every((part) => /^(?:0|[1-9]\d*)$/u.test(part) && Number(part) < 256);
 }

@@ -1,35 +1,11 @@
-import { useEffect, useState } from "preact/hooks";
-import type { Instance, Namespace } from "../api/responses.ts";
-import { findHits, parseTarget } from "./releases.ts";
+import type { Instance } from "../api/responses.ts";
+import { namesText } from "../ui/count-text.ts";
 
-const PAUSE_MS = 300;
 /** Maximum number of instances offered as buttons. */
 const MOST_OFFERED = 12;
 
-/** Input for a canary target, with a live preview of the instances that it selects. */
-export function TargetField({ namespace: { namespace, instances } }: TargetFieldProps) {
-  const [text, setText] = useState("");
-  const [hits, setHits] = useState<readonly string[] | null>(null);
-  useEffect(() => {
-    setHits(null);
-    const target = parseTarget(text);
-    if (target === null) {
-      return;
-    }
-    let isOver = false;
-    const preview = async (): Promise<void> => {
-      // Partial input may not be a valid rule yet.
-      const found = await findHits(namespace, target).catch(() => null);
-      if (!isOver) {
-        setHits(found);
-      }
-    };
-    const timer = window.setTimeout(() => void preview(), PAUSE_MS);
-    return () => {
-      isOver = true;
-      window.clearTimeout(timer);
-    };
-  }, [namespace, text]);
+/** Input for a canary target, with suggestions from the running instances. */
+export function TargetField({ instances, text, hits, onText }: TargetFieldProps) {
   return (
     <>
       <p class="row">
@@ -40,7 +16,7 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
           placeholder="zone=eu, 10.0.0.5, 20%"
           list="known-targets"
           value={text}
-          onInput={({ currentTarget }) => setText(currentTarget.value)}
+          onInput={({ currentTarget }) => onText(currentTarget.value)}
         />
         <datalist id="known-targets">
           {[...new Set(instances.flatMap(wordsOf))].map((each) => (
@@ -51,7 +27,7 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
           ? "by label, address or percentage"
           : hits.length === 0
             ? "matches no running instance"
-            : `matches ${hits.join(", ")}`}
+            : `matches ${namesText(hits)}`}
       </p>
       {instances.some((each) => wordsOf(each).length > 0) ? (
         <p class="row">
@@ -60,7 +36,7 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
             .filter((each) => wordsOf(each).length > 0)
             .slice(0, MOST_OFFERED)
             .map((each) => (
-              <button key={each.id} type="button" onClick={() => setText(textFor(each, instances))}>
+              <button key={each.id} type="button" onClick={() => onText(textFor(each, instances))}>
                 {each.id}
               </button>
             ))}
@@ -84,5 +60,9 @@ function textFor(instance: Instance, all: readonly Instance[]): string {
 }
 
 interface TargetFieldProps {
-  readonly namespace: Namespace;
+  readonly instances: readonly Instance[];
+  readonly text: string;
+  /** The instances that the text selects, or null while that is unknown. */
+  readonly hits: readonly string[] | null;
+  readonly onText: (text: string) => void;
 }

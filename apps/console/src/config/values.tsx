@@ -1,128 +1,178 @@
 import { useState } from "preact/hooks";
-import type { Namespace } from "../api/responses.ts";
+import type { Namespace, Shown } from "../api/responses.ts";
+import { Filter } from "../ui/filter.tsx";
+import { withEndingsOf } from "../ui/line-endings.ts";
+import { ShownValue } from "../ui/shown-value.tsx";
 import { textField } from "../ui/text-field.ts";
-import { textOf } from "./difference-table.tsx";
-import type { Run } from "./releases.ts";
+import type { PartProps, Run } from "./releases.ts";
 
-interface ValuesProps {
-  readonly values: Namespace["values"];
-  readonly run: Run;
+/** The value of a key in one release or in the draft. Undefined if the key is removed there. */
+interface Variant {
+  readonly key: string;
+  readonly kind: "live" | "canary" | "drafted";
+  readonly label: string;
+  readonly value: Shown | undefined;
 }
 
-/** Shows the settings with the draft applied. One can be edited at a time. */
-export function Values({ values, run }: ValuesProps) {
+function variantsOf({ live, canaries, changes }: Namespace): Variant[] {
+  return [
+    ...live.map(({ key, value }): Variant => ({ key, kind: "live", label: "live", value })),
+    ...canaries.flatMap((canary) =>
+      canary.changes.map(({ key, after }): Variant => ({
+        key,
+        kind: "canary",
+        label: `canary ${canary.release}`,
+        value: after,
+      })),
+    ),
+    ...changes.map(({ key, after }): Variant => ({
+      key,
+      kind: "drafted",
+      label: "draft",
+      value: after,
+    })),
+  ];
+}
+
+/** Shows the live, canary and draft values of each setting. One can be edited at a time. */
+export function Values({ namespace, run }: PartProps) {
+  const { mayEdit, mayPublish } = namespace;
   const [edited, setEdited] = useState<string | null>(null);
+  const [filter, setFilter] = useState("");
+  const matches = (text: unknown): boolean =>
+    typeof text === "string" && text.toLowerCase().includes(filter.toLowerCase());
+  const next = new Map(namespace.values.map(({ key, value }) => [key, value]));
+  const rows = [...Map.groupBy(variantsOf(namespace), ({ key }) => key)]
+    .filter(
+      ([key, variants]) =>
+        key === edited || matches(key) || variants.some(({ value }) => matches(value)),
+    )
+    .toSorted(([a], [b]) => (a < b ? -1 : 1));
   const add = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
-    const edit = {
-      op: "put",
-      key: textField(form, "key"),
-      value: textField(form, "value"),
-    } as const;
-    void run({ action: "edit", edits: [edit] }).then((isDone) => {
+    const [key, value] = [textField(form, "key"), textField(form, "value")];
+    void put(run, form, key, value).then((isDone) => {
       // The user may have started typing the next setting.
-      if (
-        isDone &&
-        textField(form, "key") === edit.key &&
-        textField(form, "value") === edit.value
-      ) {
+      if (isDone && textField(form, "key") === key && textField(form, "value") === value) {
         form.reset();
       }
     });
   };
   return (
     <section>
-      <h2>Settings</h2>
-      <div class="wide">
-        <table>
-          <tbody>
-            {values.map(({ key, value }) =>
-              key === edited && typeof value === "string" ? (
-                <tr key={key}>
-                  <td>{key}</td>
-                  <td colSpan={2}>
-                    <Setting
-                      name={key}
-                      value={value}
-                      run={run}
-                      // The user may be editing another setting before the response arrives.
-                      onClose={() => setEdited((now) => (now === key ? null : now))}
-                    />
-                  </td>
-                </tr>
-              ) : (
-                <tr key={key}>
-                  <td>{key}</td>
-                  <td class="setting">{textOf(value)}</td>
-                  <td class="actions">
-                    {typeof value === "string" ? (
-                      <button
-                        type="button"
-                        aria-label={`Edit ${key}`}
-                        onClick={() => setEdited(key)}
-                      >
-                        Edit
-                      </button>
-                    ) : null}{" "}
-                    <button
-                      type="button"
-                      aria-label={`Remove ${key}`}
-                      onClick={() => void run({ action: "edit", edits: [{ op: "delete", key }] })}
-                    >
-                      Remove
-                    </button>
-                  </td>
-                </tr>
-              ),
-            )}
-          </tbody>
-        </table>
+      <div class="title">
+        <h2>Settings</h2>
+        <Filter label="Filter settings" value={filter} onInput={setFilter} />
       </div>
-      <form onSubmit={add} class="inline">
+      {rows.length === 0 && filter !== "" ? <p>No setting matches.</p> : null}
+      <ul class="settings">
+        {rows.map(([key, variants]) => (
+          <li key={key}>
+            <bdi>{key}</bdi>
+            <div class="setting">
+              {key === edited ? (
+                <Editor
+                  name={key}
+                  value={next.get(key)}
+                  mayMark={mayPublish}
+                  run={run}
+                  // The user may be editing another setting before the response arrives.
+                  onClose={() => setEdited((now) => (now === key ? null : now))}
+                />
+              ) : (
+                variants.map(({ kind, label, value }) => (
+                  <div key={label} class="variant">
+                    <span class={`tag ${kind}`}>{label}</span>
+                    {value === undefined ? <i>removed</i> : <ShownValue value={value} />}
+                  </div>
+                ))
+              )}
+            </div>
+            <div class="actions" hidden={!mayEdit || key === edited}>
+              <button type="button" aria-label={`Edit ${key}`} onClick={() => setEdited(key)}>
+                Edit
+              </button>{" "}
+              <button
+                type="button"
+                aria-label={`Remove ${key}`}
+                disabled={!next.has(key)}
+                onClick={() => void run({ action: "edit", edits: [{ op: "delete", key }] })}
+              >
+                Remove
+              </button>
+            </div>
+          </li>
+        ))}
+      </ul>
+      <form onSubmit={add} class="inline" hidden={!mayEdit}>
         <label>
-          Key <input name="key" placeholder="db/host" required />
-        </label>{" "}
+          Key <input name="key" placeholder="db/host" autocapitalize="off" required />
+        </label>
         <label>
-          Value <input name="value" />
-        </label>{" "}
+          Value <input name="value" autocomplete="off" autocapitalize="off" />
+        </label>
+        {mayPublish ? <SecretField /> : null}
         <button type="submit">Add to draft</button>
       </form>
     </section>
   );
 }
 
-interface SettingProps {
+function SecretField() {
+  return (
+    <label class="check">
+      <input type="checkbox" name="secret" /> Mark secret
+    </label>
+  );
+}
+
+function put(run: Run, form: HTMLFormElement, key: string, value: string): Promise<boolean> {
+  const secrets = textField(form, "secret") === "" ? [] : [key];
+  return run({ action: "edit", edits: [{ op: "put", key, value }], secrets });
+}
+
+interface EditorProps {
   readonly name: string;
-  readonly value: string;
+  /** A value other than a string can only be replaced. */
+  readonly value: Shown | undefined;
+  readonly mayMark: boolean;
   readonly run: Run;
   readonly onClose: () => void;
 }
 
-function Setting({ name, value, run, onClose }: SettingProps) {
-  const keep = (event: SubmitEvent): void => {
+function Editor({ name, value, mayMark, run, onClose }: EditorProps) {
+  const text = typeof value === "string" ? value : "";
+  const save = (event: SubmitEvent): void => {
     event.preventDefault();
-    const changed = textField(event.currentTarget as HTMLFormElement, "value");
-    const edits = [{ op: "put", key: name, value: changed }] as const;
-    void run({ action: "edit", edits }).then((isDone) => {
+    const form = event.currentTarget as HTMLFormElement;
+    void put(run, form, name, withEndingsOf(text, textField(form, "value"))).then((isDone) => {
       if (isDone) {
         onClose();
       }
     });
   };
   return (
-    <form onSubmit={keep}>
+    <form onSubmit={save}>
       <textarea
         name="value"
         aria-label={name}
+        placeholder="New value"
+        required={text !== value}
         spellcheck={false}
-        rows={Math.min(20, value.split("\n").length + 1)}
-        defaultValue={value}
+        autocapitalize="off"
+        rows={Math.min(20, text.split("\n").length + 1)}
+        defaultValue={text}
       />
-      <button type="submit">Save to draft</button>{" "}
-      <button type="button" onClick={onClose}>
-        Cancel
-      </button>
+      <div class="row">
+        <button type="submit" class="main">
+          Save to draft
+        </button>
+        <button type="button" onClick={onClose}>
+          Cancel
+        </button>
+        {mayMark ? <SecretField /> : null}
+      </div>
     </form>
   );
 }

@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { asApiError, type ApiError } from "../api/client.ts";
 import { isUserActive } from "../api/user-activity.ts";
 
@@ -7,6 +7,8 @@ export interface Polled<T> {
   readonly value: T | null;
   /** The error of the latest request, if it failed. */
   readonly error: ApiError | null;
+  /** Polls as soon as possible. Resolves when a request that started after this call has completed. */
+  readonly refresh: () => Promise<void>;
 }
 
 /** An idle page polls less often, especially if a request is slow. */
@@ -16,7 +18,17 @@ const MOST_IDLE_MS = 30_000;
 
 /** Polls while the page is visible, and immediately when it becomes visible again. `load` must be a stable function. */
 export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: number): Polled<T> {
-  const [state, setState] = useState<Polled<T>>({ value: null, error: null });
+  const [state, setState] = useState<Omit<Polled<T>, "refresh">>({ value: null, error: null });
+  const waiting = useRef<(() => void)[]>([]);
+  const wake = useRef(() => {});
+  const refresh = useCallback(
+    () =>
+      new Promise<void>((resolve) => {
+        waiting.current.push(resolve);
+        wake.current();
+      }),
+    [],
+  );
   useEffect(() => {
     let isOver = false;
     let isAsking = false;
@@ -27,12 +39,14 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
     const poll = async (): Promise<void> => {
       isAsking = true;
       window.clearTimeout(timer);
+      const served = waiting.current.splice(0);
       const startMs = performance.now();
       let error: ApiError | null = null;
       try {
         last = await load(last);
       } catch (failure) {
         error = asApiError(failure);
+        last = error.status === 403 ? null : last;
       }
       isAsking = false;
       const endMs = performance.now();
@@ -40,8 +54,10 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
       restMs = endMs + Math.max(IDLE_PAUSES * pauseMs, workMs);
       if (!isOver) {
         setState({ value: last, error });
-        timer = window.setTimeout(wait, pauseMs);
+        timer =
+          waiting.current.length > 0 ? window.setTimeout(turn) : window.setTimeout(wait, pauseMs);
       }
+      served.forEach((resolve) => resolve());
     };
     const wait = (): void => {
       if (document.hidden) {
@@ -54,11 +70,12 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
       }
     };
     const turn = (): void => {
-      if (!document.hidden && !isAsking) {
+      if (!document.hidden && !isAsking && !isOver) {
         void poll();
       }
     };
     document.addEventListener("visibilitychange", turn);
+    wake.current = turn;
     turn();
     return () => {
       isOver = true;
@@ -66,5 +83,5 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
       document.removeEventListener("visibilitychange", turn);
     };
   }, [load, pauseMs]);
-  return state;
+  return { ...state, refresh };
 }

@@ -1,3 +1,6 @@
+import { useState } from "preact/hooks";
+import { countText } from "../ui/count-text.ts";
+
 interface ComparisonProps {
   readonly before: string;
   readonly after: string;
@@ -10,15 +13,20 @@ const SIGNS = { same: " ", removed: "-", added: "+" } as const;
 /** Shows a line diff of two strings. */
 export function Comparison({ before, after }: ComparisonProps) {
   const lines = compareLines(before, after);
-  const rest = lines.length - MOST_LINES;
+  const [limit, setLimit] = useState(MOST_LINES);
+  const rest = lines.length - limit;
   return (
     <pre class="compared">
-      {lines.slice(0, MOST_LINES).map(({ kind, text }, at) => (
+      {lines.slice(0, limit).map(({ kind, text }, at) => (
         <span key={at} class={kind}>
           {`${SIGNS[kind]} ${text}\n`}
         </span>
       ))}
-      {rest > 0 ? `… and ${rest.toLocaleString("en")} more lines` : null}
+      {rest > 0 ? (
+        <button type="button" onClick={() => setLimit(Infinity)}>
+          Show {countText(rest, "more line")}
+        </button>
+      ) : null}
     </pre>
   );
 }

@@ -1,15 +1,16 @@
 import { Confirmation } from "../ui/confirmation.tsx";
-import { deleteKey, parentOf, routeOf } from "./tree.ts";
+import { deleteKey, routeOf } from "./tree.ts";
 
 interface DeletionProps {
   readonly name: string;
+  readonly parent: string;
   readonly isDirectory: boolean;
 }
 
-export function Deletion({ name, isDirectory }: DeletionProps) {
+export function Deletion({ name, parent, isDirectory }: DeletionProps) {
   const remove = async (): Promise<void> => {
     await deleteKey(name, isDirectory);
-    location.hash = routeOf(parentOf(name));
+    location.hash = routeOf(parent);
   };
   return (
     <details>

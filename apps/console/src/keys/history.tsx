@@ -1,22 +1,24 @@
 import { useState } from "preact/hooks";
 import { ApiError } from "../api/client.ts";
+import type { Entry } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { useTask } from "../hooks/use-task.ts";
 import { Comparison } from "./comparison.tsx";
-import { readKeyAt, timeOf, type Entry } from "./tree.ts";
+import { readKeyAt, timeOf } from "./tree.ts";
 
 interface HistoryProps {
   /** The current version. */
   readonly entry: Entry;
-  /** Called to start an edit from an earlier value. */
-  readonly onTake: (value: string) => void;
+  /** Called to start an edit from an earlier value. Null if the key is read-only. */
+  readonly onTake: ((value: string) => void) | null;
+  readonly isStale: boolean;
 }
 
 /** Versions loaded at a time. Each takes one request. */
 const PAGE_SIZE = 5;
 
 /** Shows a key's earlier values, as far back as the servers retain them. */
-export function History({ entry, onTake }: HistoryProps) {
+export function History({ entry, onTake, isStale }: HistoryProps) {
   /** Newest first. Empty until the user opens the history. */
   const [versions, setVersions] = useState<readonly Entry[]>([]);
   /** Why there are no older versions. */
@@ -24,7 +26,7 @@ export function History({ entry, onTake }: HistoryProps) {
   const { error, isBusy, run } = useTask();
   const add = (known: readonly Entry[]): void =>
     run(async () => {
-      const found = await versionsBefore(known.at(-1) ?? entry);
+      const found = await versionsBefore(known.at(-1) ?? entry, isStale);
       setVersions([...known, ...found.entries]);
       setEnd(found.end);
     });
@@ -45,7 +47,9 @@ export function History({ entry, onTake }: HistoryProps) {
                 {timeOf(version.updatedAt)}, revision {version.modRevision}
                 {version.version === 1 ? ", created" : ""}
               </span>
-              {version.modRevision === entry.modRevision || version.value === undefined ? null : (
+              {onTake === null ||
+              version.modRevision === entry.modRevision ||
+              version.value === undefined ? null : (
                 <button type="button" onClick={() => onTake(version.value ?? "")}>
                   Edit this version
                 </button>
@@ -81,6 +85,7 @@ function Step({ version, before }: { readonly version: Entry; readonly before: E
 
 async function versionsBefore(
   last: Entry,
+  isStale: boolean,
 ): Promise<{ readonly entries: readonly Entry[]; readonly end: string }> {
   const entries: Entry[] = [];
   for (let entry = last; entries.length < PAGE_SIZE;) {
@@ -88,7 +93,7 @@ async function versionsBefore(
       return { entries, end: "No older versions." };
     }
     try {
-      entry = await readKeyAt(entry.key, entry.modRevision - 1);
+      entry = await readKeyAt(entry.key, entry.modRevision - 1, isStale);
     } catch (error) {
       if (error instanceof ApiError && error.code === "DT_KV_COMPACTED") {
         return { entries, end: "Older versions have been compacted." };

@@ -1,22 +1,25 @@
 import { useCallback } from "preact/hooks";
-import type { KeyFacts } from "../api/responses.ts";
+import type { Entry, KeyFacts } from "../api/responses.ts";
 import { ask, keyPath } from "../api/client.ts";
 import { useClock } from "../hooks/use-clock.ts";
 import { usePolled } from "../hooks/use-polled.ts";
-import { timeOf, type Entry } from "./tree.ts";
+import { CONFIG_STORE, currentStore, timeOf } from "./tree.ts";
 
 const POLL_MS = 5000;
 const MOST_WATCHERS = 10;
 
 /** Shows when a key was written, when it expires, and who watches it. */
-export function Facts({ entry }: { readonly entry: Entry }) {
+export function Facts({ entry, isStale }: { readonly entry: Entry; readonly isStale: boolean }) {
   const { key, modRevision, version, createdAt, updatedAt, lease } = entry;
   const load = useCallback(
-    async () => ({
-      ...(await ask<KeyFacts>(`/console/keys/${keyPath(key)}`)),
-      atMs: performance.now(),
-    }),
-    [key],
+    async () =>
+      isStale || currentStore() !== CONFIG_STORE
+        ? null
+        : {
+            ...(await ask<KeyFacts>(`/console/keys/${keyPath(key)}`)),
+            atMs: performance.now(),
+          },
+    [key, isStale],
   );
   const { value: facts } = usePolled(load, POLL_MS);
   return (

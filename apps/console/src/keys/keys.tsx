@@ -1,96 +1,134 @@
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { asApiError, type ApiError } from "../api/client.ts";
-import { Notice } from "../ui/notice.tsx";
+import { useState } from "preact/hooks";
+import { keyPath } from "../api/client.ts";
+import type { KeyView } from "../api/responses.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
+import { useLive } from "../hooks/use-live.ts";
+import { Filter } from "../ui/filter.tsx";
+import { Freshness, isStale } from "../ui/notice.tsx";
+import { Reveal } from "../ui/shown-value.tsx";
 import { textField } from "../ui/text-field.ts";
-import { useRetry } from "../hooks/use-retry.ts";
-import { Directory } from "./directory.tsx";
+import { Deletion } from "./deletion.tsx";
+import { KeyList } from "./key-list.tsx";
 import { NewKey } from "./new-key.tsx";
-import { nameOf, parentOf, routeOf, readKey, type Entry } from "./tree.ts";
+import { Retention } from "./retention.tsx";
+import { currentStore, joinSegments, routeOf, segmentsOf, urlOf } from "./tree.ts";
 import { Value } from "./value.tsx";
-import { watchKey } from "./watch-key.ts";
 
-/** `route` is a slash followed by the escaped key. */
-export function Keys({ route }: { readonly route: string }) {
-  const key = decodeURIComponent(route.replace(/^\//u, ""));
-  const [entry, setEntry] = useState<Entry | null>(null);
-  const [error, setError] = useState<ApiError | null>(null);
-  /** Incremented on every change, so that the list below reloads. */
-  const [changes, setChanges] = useState(0);
-
-  /** Counts requests, so that only the latest one is shown, whatever the order of the responses. */
-  const turn = useRef(0);
-  const load = useCallback(async (): Promise<void> => {
-    const own = ++turn.current;
-    setChanges((count) => count + 1);
-    let found: Entry | null = null;
-    let problem: ApiError | null = null;
-    try {
-      found = key === "" ? ROOT : await readKey(key);
-    } catch (failure) {
-      problem = asApiError(failure);
-    }
-    if (own === turn.current) {
-      setEntry(found);
-      setError(problem);
-    }
-  }, [key]);
-
-  useRetry(error, () => void load());
-  useEffect(() => {
-    setEntry(null);
-    setError(null);
-    void load();
-    return watchKey(key, () => void load());
-  }, [key, load]);
-
-  // Just after navigation, the entry still belongs to the previous key.
-  const shown = entry?.key === key ? entry : null;
-  const isAbsent = error?.code === "DT_HTTP_KEY_ABSENT";
+export function Keys({ name: key }: { readonly name: string }) {
+  const [filter, setFilter] = useState("");
+  const [reveal, setReveal] = useState(false);
+  /** The last key of each earlier page. */
+  const [pages, setPages] = useState<readonly string[]>([]);
+  const find = useDebounced(filter);
+  const after = find === "" ? (pages.at(-1) ?? "") : "";
+  const live = useLive<KeyView>(
+    urlOf("/console/browse", { key, find, after, reveal: String(reveal) }),
+    // A search is too expensive to repeat after every write.
+    ({ mayWatch }) =>
+      mayWatch && find === "" ? urlOf(`/v1/watch/${keyPath(key)}`, { recursive: "" }) : null,
+  );
+  const {
+    entry = null,
+    listing = null,
+    isFlat = false,
+    isSecret = false,
+    stores = [],
+  } = live.value ?? {};
+  const mayWrite = live.value?.mayWrite === true && !isStale(live);
+  const segments = segmentsOf(key);
+  const prefix = isFlat || key === "" ? key : `${key}/`;
+  const hasList = listing !== null && (entry === null || listing.searched > 1);
+  const isAbsent = live.value !== null && entry === null && listing === null && !isSecret;
   return (
     <>
-      <Path wanted={key} />
-      <h1>{key === "" ? "All keys" : nameOf(key)}</h1>
-      {isAbsent ? <p>This key does not exist.</p> : <Notice error={error} />}
-      {isAbsent ? <NewKey directory={parentOf(key)} name={nameOf(key)} /> : null}
-      {shown?.kind === "directory" ? (
-        <Directory key={key} directory={key} changes={changes} />
+      <Path segments={segments} stores={stores} isFlat={isFlat} />
+      <div class="title">
+        <h1>{segments.at(-1) ?? "All keys"}</h1>
+        {hasList ? <Filter label="Search by name" value={filter} onInput={setFilter} /> : null}
+        {isSecret ? <Reveal reveal={reveal} onChange={setReveal} /> : null}
+      </div>
+      <Freshness of={live} />
+      {isAbsent ? <p>This key does not exist.</p> : null}
+      {isSecret && !reveal ? (
+        <p>Drafts and releases can contain secrets, so this value and its history are masked.</p>
+      ) : entry === null ? null : (
+        <Value
+          entry={entry}
+          // The HTTP API cannot keep the lease of a key in a flat store.
+          mayWrite={mayWrite && !(isFlat && entry.lease !== undefined)}
+          isStale={isStale(live)}
+          onWritten={live.refresh}
+        />
+      )}
+      {hasList ? (
+        <KeyList
+          {...{ prefix, listing, isFlat, pages }}
+          isSearch={find !== ""}
+          onPages={setPages}
+        />
       ) : null}
-      {shown?.kind === "value" ? <Value key={key} entry={shown} onWritten={load} /> : null}
+      {mayWrite && isAbsent ? (
+        <NewKey prefix={segments.slice(0, -1).join("")} name={segments.at(-1) ?? ""} />
+      ) : null}
+      {mayWrite && hasList ? <NewKey prefix={prefix} name="" /> : null}
+      {mayWrite && key === "" ? <Retention /> : null}
+      {mayWrite && key !== "" && (isFlat ? entry !== null : !isAbsent) ? (
+        <Deletion
+          name={key}
+          parent={joinSegments(segments.slice(0, -1), isFlat)}
+          isDirectory={!isFlat && hasList}
+        />
+      ) : null}
     </>
   );
 }
 
-const ROOT: Entry = {
-  key: "",
-  kind: "directory",
-  createRevision: 0,
-  modRevision: 0,
-  version: 0,
-  createdAt: "",
-  updatedAt: "",
-};
+interface PathProps {
+  readonly segments: readonly string[];
+  readonly stores: readonly string[];
+  readonly isFlat: boolean;
+}
 
-/** Breadcrumbs, and a field to jump to a key. */
-function Path({ wanted }: { readonly wanted: string }) {
-  const names = wanted === "" ? [] : wanted.split("/");
+/** The store, breadcrumbs, and a field to jump to a key. */
+function Path({ segments, stores, isFlat }: PathProps) {
   const open = (event: SubmitEvent): void => {
     event.preventDefault();
     const typed = textField(event.currentTarget as HTMLFormElement, "key");
-    location.hash = routeOf(typed.replace(/^\/+|\/+$/gu, ""));
+    location.hash = routeOf(isFlat ? typed : typed.replace(/^\/+|\/+$/gu, ""));
   };
   return (
     <div class="path">
       <nav aria-label="Directories">
-        {wanted === "" ? null : <a href="#/keys">All keys</a>}
-        {names.slice(0, -1).map((name, at) => (
+        {stores.length > 1 ? (
+          <select
+            aria-label="Store"
+            value={currentStore()}
+            onChange={({ currentTarget }) => (location.hash = routeOf("", currentTarget.value))}
+          >
+            {stores.map((name) => (
+              <option key={name} value={name}>
+                {/^\d/u.test(name) ? `group ${name}` : `${name} store`}
+              </option>
+            ))}
+          </select>
+        ) : null}
+        {segments.length === 0 ? null : <a href={routeOf("")}>All keys</a>}
+        {segments.slice(0, -1).map((segment, at) => (
           <span key={at}>
-            {" / "}
-            <a href={routeOf(names.slice(0, at + 1).join("/"))}>{name}</a>
+            {" › "}
+            <a href={routeOf(joinSegments(segments.slice(0, at + 1), isFlat))}>
+              {joinSegments([segment], isFlat)}
+            </a>
           </span>
         ))}
       </nav>
       <form onSubmit={open} role="search">
-        <input name="key" type="search" placeholder="app/db/host" aria-label="Open a key" />
+        <input
+          name="key"
+          type="search"
+          placeholder={isFlat ? "Key or prefix" : "app/db/host"}
+          aria-label="Open a key"
+        />
         <button type="submit">Open</button>
       </form>
     </div>

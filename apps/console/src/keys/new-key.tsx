@@ -5,19 +5,18 @@ import { textField } from "../ui/text-field.ts";
 import { routeOf, writeKey } from "./tree.ts";
 
 interface NewKeyProps {
-  readonly directory: string;
+  readonly prefix: string;
   readonly name: string;
 }
 
-export function NewKey({ directory, name }: NewKeyProps) {
+export function NewKey({ prefix, name }: NewKeyProps) {
   const [error, setError] = useState<ApiError | null>(null);
   const create = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
-    const parents = directory === "" ? [] : [directory];
-    const key = [...parents, textField(form, "name")].join("/");
+    const key = prefix + textField(form, "name");
     const value = textField(form, "value");
-    writeKey(key, value, 0).then(
+    writeKey({ key, modRevision: 0 }, value).then(
       () => {
         location.hash = routeOf(key);
       },

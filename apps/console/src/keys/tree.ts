@@ -1,69 +1,70 @@
-import { ask, keyPath } from "../api/client.ts";
+import { ApiError, ask, keyPath } from "../api/client.ts";
+import type { Entry } from "../api/responses.ts";
 
-export interface Entry {
-  readonly key: string;
-  readonly kind: "value" | "directory";
-  /** A value has exactly one of these two fields. */
-  readonly value?: string;
-  readonly valueBase64?: string;
-  readonly createRevision: number;
-  readonly modRevision: number;
-  readonly version: number;
-  readonly createdAt: string;
-  readonly updatedAt: string;
-  readonly lease?: string;
+export const CONFIG_STORE = "config";
+
+/** Returns the store that the page's address selects. */
+export function currentStore(): string {
+  return new URLSearchParams(location.hash.split("?")[1]).get("store") ?? CONFIG_STORE;
 }
 
-export interface Page {
-  readonly entries: readonly Pick<Entry, "key" | "kind">[];
-  readonly hasMore: boolean;
+/** Returns a URL for the current store. */
+export function urlOf(path: string, parameters: Readonly<Record<string, string>> = {}): string {
+  return `${path}?${new URLSearchParams({ store: currentStore(), ...parameters }).toString()}`;
 }
 
-export interface Listing {
-  readonly startAfter: string;
-  readonly limit: number;
-  /** Include subdirectories. Default false. */
-  readonly recursive?: boolean;
+/** Reads a key as of a revision. Every replica that has the revision returns the same. */
+export function readKeyAt(key: string, revision: number, isStale: boolean): Promise<Entry> {
+  return ask(
+    urlOf(`/v1/kv/${keyPath(key)}`, { revision: String(revision), stale: String(isStale) }),
+  );
 }
 
-export function listKeys(directory: string, listing: Listing): Promise<Page> {
-  const { startAfter, limit, recursive = false } = listing;
-  const after = startAfter === "" ? "" : `&startAfter=${encodeURIComponent(startAfter)}`;
-  const depth = recursive ? "&recursive" : "";
-  return ask(`/v1/list/${keyPath(directory)}?keysOnly&limit=${limit}${after}${depth}`);
-}
-
-export function readKey(key: string): Promise<Entry> {
-  return ask(`/v1/kv/${keyPath(key)}`);
-}
-
-/** Reads a key as of a revision. */
-export function readKeyAt(key: string, revision: number): Promise<Entry> {
-  return ask(`/v1/kv/${keyPath(key)}?revision=${revision}`);
-}
-
-/** Writes a key only if it was last modified at `ifRevision`, which is 0 for a new key. */
-export function writeKey(key: string, body: string, ifRevision: number): Promise<unknown> {
-  return ask(`/v1/kv/${keyPath(key)}?ifRevision=${ifRevision}`, { method: "PUT", body });
+/** Writes a key only if it was last modified at `modRevision`, which is 0 for a new key. The key keeps its lease. */
+export async function writeKey(
+  { key, modRevision, lease }: Pick<Entry, "key" | "modRevision" | "lease">,
+  value: string,
+): Promise<void> {
+  if (lease === undefined) {
+    const url = urlOf(`/v1/kv/${keyPath(key)}`, { ifRevision: String(modRevision) });
+    await ask(url, { method: "PUT", body: value });
+    return;
+  }
+  const body = JSON.stringify({
+    compare: [{ key, modRevision }],
+    success: [{ op: "put", key, value, lease }],
+  });
+  const result = await ask<{ readonly isSuccess: boolean }>(urlOf("/v1/txn"), {
+    method: "POST",
+    body,
+  });
+  if (!result.isSuccess) {
+    throw new ApiError(409, "DT_HTTP_CHANGED", `${key} has changed or expired`);
+  }
 }
 
 export function deleteKey(key: string, isDirectory: boolean): Promise<unknown> {
-  return ask(`/v1/kv/${keyPath(key)}${isDirectory ? "?recursive" : ""}`, { method: "DELETE" });
+  return ask(urlOf(`/v1/kv/${keyPath(key)}`, { recursive: String(isDirectory) }), {
+    method: "DELETE",
+  });
 }
 
-export function nameOf(key: string): string {
-  return key.slice(key.lastIndexOf("/") + 1);
+/** Splits a key after each slash, except after a leading one. */
+export function segmentsOf(key: string): string[] {
+  return key === "" ? [] : key.split(/(?<=.\/)/su);
 }
 
-export function parentOf(key: string): string {
-  return key.slice(0, Math.max(0, key.lastIndexOf("/")));
+/** Returns the directory of these segments, or their prefix in a flat store. */
+export function joinSegments(segments: readonly string[], isFlat: boolean): string {
+  return segments.join("").slice(0, isFlat ? undefined : -1);
 }
 
-export function timeOf(text: string): string {
-  return new Date(text).toLocaleString();
+export function timeOf(time: string | number): string {
+  return new Date(time).toLocaleString();
 }
 
 /** Returns the console's URL for a key. */
-export function routeOf(key: string): string {
-  return `#/keys/${encodeURIComponent(key)}`;
+export function routeOf(key: string, store: string = currentStore()): string {
+  const query = store === CONFIG_STORE ? "" : `?store=${encodeURIComponent(store)}`;
+  return `#/keys/${encodeURIComponent(key)}${query}`;
 }

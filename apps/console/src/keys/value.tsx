@@ -1,14 +1,17 @@
 import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
 import { asApiError, keyPath, type ApiError } from "../api/client.ts";
+import type { Entry } from "../api/responses.ts";
+import { withEndingsOf, withLineFeeds } from "../ui/line-endings.ts";
 import { Notice } from "../ui/notice.tsx";
 import { Comparison } from "./comparison.tsx";
-import { Deletion } from "./deletion.tsx";
 import { History } from "./history.tsx";
 import { Facts } from "./key-facts.tsx";
-import { writeKey, type Entry } from "./tree.ts";
+import { urlOf, writeKey } from "./tree.ts";
 
 interface ValueProps {
   readonly entry: Entry;
+  readonly mayWrite: boolean;
+  readonly isStale: boolean;
   /** Called after a write, to reload the value. */
   readonly onWritten: () => Promise<void>;
 }
@@ -16,13 +19,13 @@ interface ValueProps {
 /** More would slow down the page. */
 const MOST_SHOWN = 100_000;
 
-export function Value({ entry, onWritten }: ValueProps) {
-  const { key, value, valueBase64 = "", modRevision } = entry;
+export function Value({ entry, mayWrite, isStale, onWritten }: ValueProps) {
+  const { key, value, valueBase64 = "" } = entry;
   const [draft, setDraft] = useState<string | null>(null);
-  const rawUrl = `/v1/kv/${keyPath(key)}?raw`;
+  const rawUrl = urlOf(`/v1/kv/${keyPath(key)}`, { raw: "", stale: String(isStale) });
   return (
     <>
-      <Facts entry={entry} />
+      <Facts entry={entry} isStale={isStale} />
       {value === undefined ? (
         <p>
           {Math.floor((valueBase64.replace(/=+$/u, "").length * 3) / 4).toLocaleString("en")} bytes
@@ -38,24 +41,23 @@ export function Value({ entry, onWritten }: ValueProps) {
         </>
       ) : (
         <Editor
-          entryKey={key}
+          entry={entry}
           value={value}
-          revision={modRevision}
+          mayWrite={mayWrite}
           draft={draft}
           onDraft={setDraft}
           onWritten={onWritten}
         />
       )}
-      <History entry={entry} onTake={setDraft} />
-      <Deletion name={key} isDirectory={false} />
+      <History entry={entry} isStale={isStale} onTake={mayWrite ? setDraft : null} />
     </>
   );
 }
 
 interface EditorProps {
-  readonly entryKey: string;
+  readonly entry: Entry;
   readonly value: string;
-  readonly revision: number;
+  readonly mayWrite: boolean;
   /** Null if there are no edits. */
   readonly draft: string | null;
   readonly onDraft: Dispatch<StateUpdater<string | null>>;
@@ -63,13 +65,13 @@ interface EditorProps {
 }
 
 /** Keeps the user's edits when the value changes elsewhere, and compares them with the new value. */
-function Editor({ entryKey, value, revision, draft, onDraft, onWritten }: EditorProps) {
+function Editor({ entry, value, mayWrite, draft, onDraft, onWritten }: EditorProps) {
   const [error, setError] = useState<ApiError | null>(null);
   const isChanged = draft !== null && draft !== value;
   const save = (event: SubmitEvent): void => {
     event.preventDefault();
     const saved = draft ?? value;
-    writeKey(entryKey, saved, revision).then(
+    writeKey(entry, saved).then(
       async () => {
         setError(null);
         await onWritten();
@@ -85,15 +87,16 @@ function Editor({ entryKey, value, revision, draft, onDraft, onWritten }: Editor
         aria-label="Value"
         spellcheck={false}
         rows={Math.min(30, Math.max(3, (draft ?? value).split("\n").length + 1))}
-        value={draft ?? value}
-        onInput={({ currentTarget }) => onDraft(currentTarget.value)}
+        readOnly={!mayWrite}
+        value={withLineFeeds(draft ?? value)}
+        onInput={({ currentTarget }) => onDraft(withEndingsOf(value, currentTarget.value))}
       />
       {isChanged ? (
         <>
           <h2>Changes</h2>
           <Comparison before={value} after={draft} />
           <p>
-            <button type="submit" class="main">
+            <button type="submit" class="main" disabled={!mayWrite}>
               Save
             </button>{" "}
             <button type="button" onClick={() => onDraft(null)}>

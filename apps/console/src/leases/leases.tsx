@@ -1,140 +1,216 @@
-import { useState } from "preact/hooks";
-import type { Lease, Leases as LeasesResponse } from "../api/responses.ts";
+import type { ComponentChildren } from "preact";
+import { useCallback, useState } from "preact/hooks";
 import { ask } from "../api/client.ts";
-import { Confirmation } from "../ui/confirmation.tsx";
-import { routeOf } from "../keys/tree.ts";
-import { Notice } from "../ui/notice.tsx";
+import type { Lease, Leases as LeaseList, Lock } from "../api/responses.ts";
 import { useClock } from "../hooks/use-clock.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
 import { usePolled } from "../hooks/use-polled.ts";
+import { routeOf, timeOf } from "../keys/tree.ts";
+import { Confirmation } from "../ui/confirmation.tsx";
+import { countText, durationText } from "../ui/count-text.ts";
+import { Filter } from "../ui/filter.tsx";
+import { Notice } from "../ui/notice.tsx";
+import { ShownValue } from "../ui/shown-value.tsx";
 
 const POLL_MS = 5000;
-/** The key of a lock holder or waiter: the lock's name and the lease id. */
-const WAITING = /^(?<name>.+)@lock-[0-9a-f]{16}$/u;
 
-interface LeaseList extends LeasesResponse {
-  /** When the list was loaded. */
-  readonly atMs: number;
+interface ListProps {
+  /** Time since the list was loaded. */
+  readonly ageMs: number;
+  readonly refresh: () => Promise<void>;
 }
 
-/** Sorts locks first, then by name, so that rows do not move when leases are renewed. */
-async function loadLeases(): Promise<LeaseList> {
-  const { count, leases } = await ask<LeasesResponse>("/console/leases/");
-  const sortKeyOf = (lease: Lease): string => {
-    const name = nameOf(lease);
-    return `${lockOf(name) === null ? 1 : 0} ${name}`;
-  };
-  const sorted = leases.toSorted((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1));
-  return { count, leases: sorted, atMs: performance.now() };
-}
-
-/** Shows locks, elections and leased keys with their remaining time. */
+/** Shows locks and elections, other leased keys, and instance records. */
 export function Leases() {
-  const { value, error } = usePolled(loadLeases, POLL_MS);
-  const nowMs = useClock();
-  /** The lease whose revocation form is open. */
-  const [chosen, setChosen] = useState("");
-  const rest = (value?.count ?? 0) - (value?.leases.length ?? 0);
+  const [filter, setFilter] = useState("");
+  const find = useDebounced(filter);
+  const load = useCallback(
+    async () => ({
+      ...(await ask<LeaseList>(`/console/leases/?find=${encodeURIComponent(find)}`)),
+      atMs: performance.now(),
+    }),
+    [find],
+  );
+  const { value, error, refresh } = usePolled(load, POLL_MS);
+  const { locks = [], leases = [], instances = [], atMs = 0 } = value ?? {};
+  const list = { ageMs: Math.max(0, useClock() - atMs), refresh };
   return (
     <>
-      <h1>Locks and leases</h1>
+      <div class="title">
+        <h1>Locks and leases</h1>
+        <Filter label="Filter by name" value={filter} onInput={setFilter} />
+      </div>
       <Notice error={error} />
-      {value?.count === 0 ? <p>No leases.</p> : null}
-      <div class="wide" hidden={value === null || value.count === 0}>
+      {value !== null && error !== null ? (
+        <p class="banner warning">
+          <strong>Stale.</strong> The locks may have other holders by now.
+        </p>
+      ) : null}
+      {value !== null && locks.length + leases.length + instances.length === 0 ? (
+        <p>{value.count === 0 ? "No leases." : "Nothing matches."}</p>
+      ) : null}
+      <section hidden={locks.length === 0} class="locks">
+        <h2>Locks and elections</h2>
+        <table>
+          <thead>
+            <tr>
+              <th>Name</th>
+              <th>Client</th>
+              <th class="extra">Queued at</th>
+              <th class="number">Expires</th>
+              <th />
+            </tr>
+          </thead>
+          {locks.map((lock) => (
+            <LockRows key={lock.name} lock={lock} {...list} />
+          ))}
+        </table>
+      </section>
+      <section hidden={leases.length === 0}>
+        <h2>Leased keys</h2>
         <table>
           <thead>
             <tr>
               <th>Key</th>
-              <th class="number">Expires in</th>
+              <th class="number">Expires</th>
               <th />
             </tr>
           </thead>
           <tbody>
-            {value?.leases.map((lease) => {
-              const { id, keys, remainingMs, ttlMs } = lease;
-              return id === chosen ? (
-                <tr key={id}>
-                  <td colSpan={3}>
-                    <Ending
-                      lease={lease}
-                      // The user may have chosen another lease before the response arrives.
-                      onClose={() => setChosen((now) => (now === id ? "" : now))}
-                    />
-                  </td>
-                </tr>
-              ) : (
-                <tr key={id}>
-                  <td class="setting">
-                    {keys.length === 0 ? "no keys attached" : null}
+            {leases.map((lease) => {
+              const { id, keys, keyCount } = lease;
+              const [name = id] = keys;
+              return (
+                <LeaseRow key={id} {...list} lease={lease} name={name} title={name} effect="">
+                  <td class="name">
+                    {keys.length === 0 ? <i>no keys attached</i> : null}
                     {keys.map((key) => (
                       <div key={key}>
-                        <a href={routeOf(key)}>{titleOf(key)}</a>
+                        <a href={routeOf(key)}>{key}</a>
                       </div>
                     ))}
+                    {keyCount > keys.length ? `and ${keyCount - keys.length} more` : null}
                   </td>
-                  <td class="number">
-                    {secondsLeft(remainingMs, nowMs - value.atMs)} of {Math.round(ttlMs / 1000)} s
-                  </td>
-                  <td class="actions">
-                    <button
-                      type="button"
-                      aria-label={`Revoke ${titleOf(nameOf(lease))}`}
-                      onClick={() => setChosen(id)}
-                    >
-                      Revoke
-                    </button>
-                  </td>
-                </tr>
+                </LeaseRow>
               );
             })}
           </tbody>
         </table>
-      </div>
-      {rest > 0 ? <p>{rest} more leases expire later.</p> : null}
+      </section>
+      <section hidden={instances.length === 0}>
+        <h2>Instance records</h2>
+        <table>
+          <thead>
+            <tr>
+              <th>Namespace</th>
+              <th class="number">Instances</th>
+            </tr>
+          </thead>
+          <tbody>
+            {instances.map(({ namespace, records }) => (
+              <tr key={namespace}>
+                <td class="name">
+                  <a href={`#/config/${encodeURIComponent(namespace)}`}>{namespace}</a>
+                </td>
+                <td class="number">{records}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </section>
+      {value?.hasMore === true ? <p>Use the filter to see the other leases.</p> : null}
     </>
   );
 }
 
-interface EndingProps {
-  readonly lease: Lease;
-  readonly onClose: () => void;
-}
-
-function Ending({ lease, onClose }: EndingProps) {
-  const name = nameOf(lease);
-  const end = async (): Promise<void> => {
-    await ask(`/console/leases/${lease.id}`, { method: "DELETE" });
-    onClose();
-  };
+function LockRows({ lock: { name, queue, length }, ...list }: ListProps & { readonly lock: Lock }) {
   return (
-    <Confirmation
-      name={lockOf(name) ?? name}
-      label="Name of the lock or key to revoke"
-      action="Revoke"
-      onCancel={onClose}
-      onConfirm={end}
-    >
-      <p>
-        The holder of {titleOf(name)} loses it, and the next waiter acquires it immediately. The
-        previous holder may keep working until it notices.
-      </p>
-    </Confirmation>
+    <tbody>
+      {queue.map(({ position, lease, value, sinceMs }, at) => (
+        <LeaseRow
+          key={lease.id}
+          {...list}
+          lease={lease}
+          name={name}
+          title={position === 0 ? `lock ${name}` : `waiter ${position} of ${name}`}
+          effect={
+            position === 0
+              ? "The next waiter acquires the lock immediately. The previous holder may keep working until it notices."
+              : "The waiter leaves the queue."
+          }
+        >
+          <td class="name">{at === 0 ? name : ""}</td>
+          <td class="name">
+            <span class={`tag ${position === 0 ? "live" : ""}`}>
+              {position === 0 ? "holder" : `waiter ${position}`}
+            </span>{" "}
+            <a href={routeOf(lease.keys[0] ?? "")}>
+              {value === "" ? `lease ${lease.id}` : <ShownValue value={value} />}
+            </a>
+          </td>
+          <td class="extra quiet">{timeOf(sinceMs)}</td>
+        </LeaseRow>
+      ))}
+      {length > queue.length ? (
+        <tr>
+          <td />
+          <td colSpan={4}>and {countText(length - queue.length, "more waiter")}</td>
+        </tr>
+      ) : null}
+    </tbody>
   );
 }
 
-function secondsLeft(remainingMs: number, sinceMs: number): number {
-  return Math.max(0, Math.ceil((remainingMs - Math.max(0, sinceMs)) / 1000));
+interface LeaseRowProps extends ListProps {
+  readonly lease: Lease;
+  /** The text that confirms a revocation. */
+  readonly name: string;
+  readonly title: string;
+  /** What a revocation does besides deleting keys. */
+  readonly effect: string;
+  /** The first cells. */
+  readonly children: ComponentChildren;
 }
 
-/** Returns the lease's first key, or its id if it has none. */
-function nameOf({ id, keys }: Lease): string {
-  return keys[0] ?? id;
-}
-
-function titleOf(key: string): string {
-  const lock = lockOf(key);
-  return lock === null ? key : `lock ${lock}`;
-}
-
-function lockOf(key: string): string | null {
-  return WAITING.exec(key)?.groups?.["name"] ?? null;
+function LeaseRow({ lease, name, title, effect, ageMs, refresh, children }: LeaseRowProps) {
+  const [isAsking, setAsking] = useState(false);
+  const revoke = async (): Promise<void> => {
+    await ask(`/console/leases/${lease.id}`, { method: "DELETE" });
+    await refresh();
+  };
+  return (
+    <>
+      <tr>
+        {children}
+        <td class="number">
+          {durationText(lease.remainingMs - ageMs)}
+          <span class="extra"> of {durationText(lease.ttlMs)}</span>
+        </td>
+        <td class="actions">
+          {lease.mayRevoke ? (
+            <button type="button" aria-label={`Revoke ${title}`} onClick={() => setAsking(true)}>
+              Revoke
+            </button>
+          ) : null}
+        </td>
+      </tr>
+      {isAsking ? (
+        <tr>
+          <td colSpan={5}>
+            <Confirmation
+              name={name}
+              label="Name of the lock or key to revoke"
+              action="Revoke"
+              onCancel={() => setAsking(false)}
+              onConfirm={revoke}
+            >
+              <p>
+                This ends the lease and deletes {countText(lease.keyCount, "key")}. {effect}
+              </p>
+            </Confirmation>
+          </td>
+        </tr>
+      ) : null}
+    </>
+  );
 }

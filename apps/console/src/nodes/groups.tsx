@@ -10,12 +10,13 @@ interface GroupsProps {
   readonly groups: readonly GroupRow[];
   /** Total number of groups, including those not shown. */
   readonly count: number;
+  readonly isAdmin: boolean;
   readonly filter: string;
   readonly onFilter: (filter: string) => void;
   readonly onMore: () => void;
 }
 
-export function Groups({ groups, count, filter, onFilter, onMore }: GroupsProps) {
+export function Groups({ groups, count, isAdmin, filter, onFilter, onMore }: GroupsProps) {
   const [moving, setMoving] = useState(0);
   const { error, isBusy, run } = useTask();
   const moveTo = (groupId: number, nodeId: number): void =>
@@ -38,7 +39,7 @@ export function Groups({ groups, count, filter, onFilter, onMore }: GroupsProps)
         groups={groups}
         actions={({ groupId, leaderId, voters }) => {
           const others = voters.filter((id) => id !== leaderId);
-          if (others.length === 0) {
+          if (others.length === 0 || !isAdmin) {
             return null;
           }
           return moving === groupId ? (

@@ -5,6 +5,8 @@ import { sizeText } from "../ui/size-text.ts";
 const LITTLE_SPACE = 0.1;
 
 export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
+  const hasZones = nodes.some(({ zone }) => zone !== undefined);
+  const hasMachines = nodes.some(({ machine }) => machine !== undefined);
   return (
     <section>
       <h2>Nodes</h2>
@@ -13,6 +15,8 @@ export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
           <thead>
             <tr>
               <th>Node</th>
+              {hasZones ? <th>Zone</th> : null}
+              {hasMachines ? <th class="extra">Machine</th> : null}
               <th class="extra">Address</th>
               <th>State</th>
               <th class="extra">Version</th>
@@ -25,6 +29,8 @@ export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
             {nodes.map((node) => (
               <tr key={node.nodeId} class={node.reason === "" ? "" : "bad"}>
                 <td>{node.nodeId}</td>
+                {hasZones ? <td>{node.zone}</td> : null}
+                {hasMachines ? <td class="extra">{node.machine}</td> : null}
                 <td class="extra">
                   {node.host}:{node.port}
                 </td>

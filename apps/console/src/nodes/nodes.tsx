@@ -26,9 +26,14 @@ export function Nodes() {
       <h1>Nodes and groups</h1>
       <Notice error={error} />
       <NodeTable nodes={cluster.nodes} />
-      <Maintenance nodes={cluster.nodes} />
-      <Balance />
+      {cluster.isAdmin ? (
+        <>
+          <Maintenance nodes={cluster.nodes} />
+          <Balance />
+        </>
+      ) : null}
       <Groups
+        isAdmin={cluster.isAdmin}
         groups={cluster.groups}
         count={cluster.groupCount}
         filter={filter}

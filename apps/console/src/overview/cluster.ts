@@ -1,4 +1,4 @@
-import type { Cluster, Move, Moves, Overview, Risk, SomeGroups } from "../api/responses.ts";
+import type { Cluster, Domain, Move, Moves, Overview, Risk, SomeGroups } from "../api/responses.ts";
 import { ask } from "../api/client.ts";
 
 export function loadOverview(): Promise<Overview> {
@@ -57,12 +57,29 @@ export interface HealthSummary {
 export function assessHealth(overview: Overview): HealthSummary {
   const { level, text } = assessFailures(overview);
   const { underReplicated, groupCount } = overview;
-  if (underReplicated.count === 0) {
-    return { level, text };
+  const warnings: string[] = [];
+  if (underReplicated.count > 0) {
+    const groups = groupsText("Group", underReplicated, groupCount);
+    warnings.push(`${groups} ${underReplicated.count === 1 ? "is" : "are"} under-replicated.`);
   }
-  const groups = groupsText("Group", underReplicated, groupCount);
-  const warning = `${groups} ${underReplicated.count === 1 ? "is" : "are"} under-replicated.`;
-  return { level: level === "good" ? "warning" : level, text: `${text} ${warning}` };
+  // That a cluster depends on its only zone needs no warning.
+  const critical = overview.domains.filter(
+    ({ nodes, stopped }) => stopped.count > 0 && nodes.length < overview.nodes.length,
+  );
+  if (critical.length > 0 && level !== "bad") {
+    const names = critical.slice(0, MOST_NAMED).map(({ kind, name }) => `${kind} ${name}`);
+    warnings.push(`The failure of ${names.join(" or ")} would make groups unavailable.`);
+  }
+  return {
+    level: level === "good" && warnings.length > 0 ? "warning" : level,
+    text: [text, ...warnings].join(" "),
+  };
+}
+
+export function failureText({ stopped }: Domain, groupCount: number): string {
+  return stopped.count === 0
+    ? "All groups stay available"
+    : `${groupsText("Group", stopped, groupCount)} would be unavailable`;
 }
 
 function assessFailures({ nodes, groupCount, stopped, fragile }: Overview): HealthSummary {

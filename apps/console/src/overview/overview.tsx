@@ -5,7 +5,7 @@ import { NodeTable } from "../nodes/node-table.tsx";
 import { Notice } from "../ui/notice.tsx";
 import { Plot, type Line } from "../ui/plot.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
-import { assessHealth, loadOverview } from "./cluster.ts";
+import { assessHealth, failureText, loadOverview } from "./cluster.ts";
 import { columnsOf, loadMore, type ValueOf } from "./load.ts";
 
 const CLUSTER_MS = 2000;
@@ -44,6 +44,7 @@ export function Overview() {
       </p>
       <Notice error={error} />
       <NodeTable nodes={cluster.nodes} />
+      {cluster.domains.length === 0 ? null : <Domains {...cluster} />}
       {load === null ? null : (
         <section class="plots">
           <LoadPlot title="Requests and messages per second" unit="/s" load={load} lines={RATES} />
@@ -52,6 +53,37 @@ export function Overview() {
       )}
       <Groups overview={cluster} />
     </>
+  );
+}
+
+/** Shows what the failure of each zone and machine would cost. */
+function Domains({ domains, groupCount }: OverviewResponse) {
+  return (
+    <section>
+      <h2>Failure domains</h2>
+      <table>
+        <thead>
+          <tr>
+            <th>Domain</th>
+            <th>Nodes</th>
+            <th>If it fails</th>
+          </tr>
+        </thead>
+        <tbody>
+          {domains.map((domain) => (
+            <tr key={domain.kind + domain.name}>
+              <td class="name">
+                {domain.kind} {domain.name}
+              </td>
+              <td>{domain.nodes.join(", ")}</td>
+              <td class={domain.stopped.count > 0 ? "alarm" : ""}>
+                {failureText(domain, groupCount)}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
   );
 }
 

@@ -1,5 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Message, Messages } from "../api/responses.ts";
+import { countText } from "../ui/count-text.ts";
 import { Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
 import { useTask } from "../hooks/use-task.ts";
@@ -14,7 +15,11 @@ interface MessageListProps {
 }
 
 /** Shows a page of messages from an offset or a time, initially the latest ones. */
-export function MessageList({ topic, partition }: MessageListProps) {
+export function MessageList({
+  topic,
+  partition,
+  isCompacted,
+}: MessageListProps & { readonly isCompacted: boolean }) {
   const [page, setPage] = useState<Messages | null>(null);
   const { error, isBusy, run } = useTask();
   const show = (start: Start): void =>
@@ -60,14 +65,19 @@ export function MessageList({ topic, partition }: MessageListProps) {
       <DeadLetters key={messages[0]?.offset} {...{ topic, partition, messages }} />
       {page !== null && messages.length === 0 ? <p>No messages.</p> : null}
       <ol class="messages">
-        {messages.map((message) => (
+        {messages.map((message, at) => (
           <li key={message.offset}>
-            <Shown message={message} />
+            <Gap count={message.offset - (messages[at - 1]?.offset ?? Infinity) - 1} />
+            <Shown message={message} absent={isCompacted ? "tombstone" : "no value"} />
           </li>
         ))}
       </ol>
     </section>
   );
+}
+
+function Gap({ count }: { readonly count: number }) {
+  return count > 0 ? <i class="gap">{countText(count, "message")} removed by compaction</i> : null;
 }
 
 /** Resends the dead letters on a page. */
@@ -107,8 +117,8 @@ function DeadLetters({
   );
 }
 
-/** Shows a message as an expandable row. */
-function Shown({ message }: { readonly message: Message }) {
+/** Shows a message as an expandable row. `absent` describes a null value. */
+function Shown({ message, absent }: { readonly message: Message; readonly absent: string }) {
   const { offset, timestampMs, key, value, headers } = message;
   const reason = headers.find(([name]) => name === REASON)?.[1];
   return (
@@ -119,7 +129,7 @@ function Shown({ message }: { readonly message: Message }) {
         <span class="key">{key}</span>
         <span class="preview">
           {reason === undefined ? null : <span class="reason">{reason} </span>}
-          {value ?? "(no value)"}
+          {value ?? <i>{absent}</i>}
         </span>
       </summary>
       {headers.length === 0 ? null : (
@@ -132,7 +142,7 @@ function Shown({ message }: { readonly message: Message }) {
           ))}
         </dl>
       )}
-      <pre>{value === null ? "(no value)" : readable(value)}</pre>
+      <pre>{value === null ? <i>{absent}</i> : readable(value)}</pre>
     </details>
   );
 }

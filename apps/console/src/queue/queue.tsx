@@ -1,18 +1,18 @@
 import { useCallback, useState } from "preact/hooks";
 import type { Consumer, Topic } from "../api/responses.ts";
+import { Filter } from "../ui/filter.tsx";
 import { Notice } from "../ui/notice.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
 import { TopicPage } from "./topic-page.tsx";
 import { loadQueue } from "./topics.ts";
+import { WorkQueues } from "./work-queues.tsx";
 
 const LIST_MS = 5000;
 const PAGE_SIZE = 100;
 
-/** `route` is a slash followed by the escaped topic. */
-export function Queue({ route }: { readonly route: string }) {
-  const topic = decodeURIComponent(route.replace(/^\//u, ""));
-  return topic === "" ? <Topics /> : <TopicPage key={topic} topic={topic} />;
+export function Queue({ name }: { readonly name: string }) {
+  return name === "" ? <Topics /> : <TopicPage topic={name} />;
 }
 
 function Topics() {
@@ -25,20 +25,13 @@ function Topics() {
   if (queue === null) {
     return <Notice error={error} />;
   }
-  const isLong = queue.hasMoreTopics || queue.consumerCount > queue.consumers.length;
   return (
     <>
-      <h1>Queue</h1>
+      <div class="title">
+        <h1>Queue</h1>
+        <Filter label="Search topics and consumer groups" value={filter} onInput={setFilter} />
+      </div>
       <Notice error={error} />
-      {isLong || filter !== "" ? (
-        <input
-          type="search"
-          value={filter}
-          placeholder="Search by name"
-          aria-label="Search topics and consumer groups"
-          onInput={({ currentTarget }) => setFilter(currentTarget.value)}
-        />
-      ) : null}
       {queue.topics.length === 0 && find === "" ? (
         <p>
           No topics yet. <code>npx dt mq topic create orders</code> creates one.
@@ -50,6 +43,7 @@ function Topics() {
           Show more topics
         </button>
       ) : null}
+      <WorkQueues queues={queue.workQueues} />
       {queue.consumers.length === 0 ? null : <ConsumerTable consumers={queue.consumers} />}
       {queue.consumerCount > queue.consumers.length ? (
         <p>
@@ -78,20 +72,31 @@ function TopicTable({ topics }: { readonly topics: readonly Topic[] }) {
           </tr>
         </thead>
         <tbody>
-          {topics.map(({ name, partitions, replicas, wantedReplicas, state, problem }) => (
-            <tr key={name} class={problem === undefined ? "" : "bad"}>
-              <td>
-                <TopicLink name={name} />
-              </td>
-              <td class="number">{partitions}</td>
-              <td class="number">
-                {(replicas ?? 0) < (wantedReplicas ?? 0)
-                  ? `${replicas} of ${wantedReplicas}`
-                  : replicas}
-              </td>
-              <td>{problem ?? state}</td>
-            </tr>
-          ))}
+          {topics.map(
+            ({
+              name,
+              partitions,
+              replicas,
+              wantedReplicas,
+              state,
+              cleanup = "delete",
+              problem,
+            }) => (
+              <tr key={name} class={problem === undefined ? "" : "bad"}>
+                <td class="name">
+                  <TopicLink name={name} />{" "}
+                  {cleanup === "delete" ? null : <span class="tag">{cleanup}</span>}
+                </td>
+                <td class="number">{partitions}</td>
+                <td class="number">
+                  {(replicas ?? 0) < (wantedReplicas ?? 0)
+                    ? `${replicas} of ${wantedReplicas}`
+                    : replicas}
+                </td>
+                <td>{problem ?? state}</td>
+              </tr>
+            ),
+          )}
         </tbody>
       </table>
     </section>

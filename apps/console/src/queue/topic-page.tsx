@@ -1,11 +1,12 @@
 import { useCallback, useRef, useState } from "preact/hooks";
-import type { Partition, TopicView, WorkQueue } from "../api/responses.ts";
+import type { Partition, TopicView } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { sizeText } from "../ui/size-text.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 import { LagPlot } from "./lag-plot.tsx";
 import { MessageList } from "./message-list.tsx";
 import { loadTopic } from "./topics.ts";
+import { WorkQueues } from "./work-queues.tsx";
 
 const POLL_MS = 3000;
 /** The server's page size for partitions. */
@@ -28,20 +29,31 @@ export function TopicPage({ topic }: { readonly topic: string }) {
   const chosen = clicked ?? first.current ?? 0;
   return (
     <>
-      <p>
+      <p class="path">
         <a href="#/queue">Queue</a>
       </p>
       <h1>{topic}</h1>
       <Notice error={error} />
       {view === null ? null : (
         <>
+          {view.cleanup === "delete" ? null : (
+            <p>
+              <span class="tag">{view.cleanup}</span> This topic keeps the latest message of each
+              key. Its offsets have gaps, which count toward the lag.
+            </p>
+          )}
           <PartitionTable view={view} chosen={chosen} onChoose={setClicked} />
           {view.partitionCount > view.partitions.length ? (
             <Pages view={view} onTurn={setFrom} />
           ) : null}
           <LagPlot topic={topic} />
-          {view.workQueues.length === 0 ? null : <WorkQueues queues={view.workQueues} />}
-          <MessageList key={chosen} topic={topic} partition={chosen} />
+          <WorkQueues queues={view.workQueues} />
+          <MessageList
+            key={chosen}
+            topic={topic}
+            partition={chosen}
+            isCompacted={view.cleanup !== "delete"}
+          />
         </>
       )}
     </>
@@ -131,31 +143,5 @@ function Pages({ view: { from, partitionCount, partitions }, onTurn }: PagesProp
       </label>
       <span>of {partitionCount.toLocaleString("en")}</span>
     </p>
-  );
-}
-
-function WorkQueues({ queues }: { readonly queues: readonly WorkQueue[] }) {
-  return (
-    <section class="wide">
-      <h2>Work queues</h2>
-      <table>
-        <thead>
-          <tr>
-            <th>Queue</th>
-            <th class="number">Undelivered</th>
-            <th class="number">Unfinished</th>
-          </tr>
-        </thead>
-        <tbody>
-          {queues.map(({ queue, left, open }) => (
-            <tr key={queue}>
-              <td>{queue}</td>
-              <td class="number">{left.toLocaleString("en")}</td>
-              <td class="number">{open.toLocaleString("en")}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </section>
   );
 }

@@ -1,4 +1,6 @@
 import type { ApiError } from "../api/client.ts";
+import type { Reading } from "../api/responses.ts";
+import type { Polled } from "../hooks/use-polled.ts";
 
 const MISSING_NODES = "The overview shows which nodes are down.";
 /** Hints by error code. The server's message describes the problem. */
@@ -6,12 +8,13 @@ const NEXT_STEPS: Readonly<Record<string, string>> = {
   DT_CONSOLE_OFFLINE: "Open the console on another node.",
   DT_HTTP_CHANGED: "Review the current state and try again.",
   DT_HTTP_DENIED:
-    "This requires a user in auth.admins. Keys and configuration are available to users with permission for them.",
+    "Ask an administrator. The other pages show the keys and topics that you may read.",
   DT_HTTP_LOGIN: "Check the user name and password.",
   DT_HTTP_TOKEN: "Reload the page.",
   DT_KV_DENIED: "An administrator can grant permission with dt auth grant.",
   DT_KV_QUOTA: "Delete unused keys, or ask an administrator to raise the quota.",
   DT_KV_RELEASE_CONFLICT: "Review the changes and publish again.",
+  DT_KV_RELEASE_INVALID: "Correct the settings, or change the schema with dt config schema.",
   DT_RAFT_NO_LEADER: MISSING_NODES,
   DT_RAFT_NOT_LEADER: MISSING_NODES,
   DT_RAFT_NO_SPACE: "Free some disk space. The overview shows which node's disk is full.",
@@ -37,5 +40,27 @@ export function Notice({ error }: { readonly error: ApiError | null }) {
       <br />
       {NEXT_STEPS[error.code] ?? COMMON_STEPS[error.status]}
     </p>
+  );
+}
+
+/** Whether a page shows data that may be out of date. */
+export function isStale({ value, error }: Polled<Reading>): boolean {
+  return value !== null && (value.isStale || error !== null);
+}
+
+/** Shows why a page has no data, or stale data. */
+export function Freshness({ of }: { readonly of: Polled<Reading> }) {
+  return (
+    <>
+      {isStale(of) ? (
+        <p class="banner warning" role="status">
+          <strong>Stale.</strong>{" "}
+          {of.error === null ? "There is no quorum" : "The last update failed"}, so these values may
+          be out of date and cannot be changed. <a href="#/">Show the nodes</a>
+        </p>
+      ) : null}
+      <Notice error={of.error} />
+      {of.value === null && of.error === null ? <p class="quiet">Loading…</p> : null}
+    </>
   );
 }

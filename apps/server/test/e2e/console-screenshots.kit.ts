@@ -1,8 +1,9 @@
-// Creates the screenshots for docs/operations/console.md: node console-screenshots.kit.js DIRECTORY
+// Creates the screenshots for docs/operations/console.md: node console-screenshots.kit.js DIRECTORY [REVIEW]
+// The directory REVIEW gets every page at three widths in both themes.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { KvClient, openSettings, Releases } from "@dt/kv";
+import { acquireLock, KvClient, openSettings, Releases } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { chromium, type Page } from "playwright-core";
@@ -10,28 +11,29 @@ import { z } from "zod";
 import { CONFIG_GROUP_ID, startCluster, TopicAdmin } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
-import { waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-const SIZE = { width: 900, height: 600 };
+const SIZE = { width: 960, height: 860 };
 /** The duration of the load that fills the charts. */
 const LOAD_MS = 135_000;
 /** The overview is captured while the load is still running. */
 const LAST_MS = 15_000;
 
-const [target = "docs/pictures"] = process.argv.slice(2);
+const [target = "docs/pictures", review] = process.argv.slice(2);
 const executablePath = findChromium();
 if (executablePath === null) {
   throw new Error("chromium is not installed");
 }
 mkdirSync(target, { recursive: true });
 const directory = temporaryDirectory();
-const cluster = await startCluster({ directory: directory.path, http: true });
-const raft = new RaftClient({ endpoints: cluster.nodes });
+const cluster = await startCluster({ directory: directory.path, http: true, zones: 3 });
+const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
 const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
 const mq = new MqClient(raft);
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
 try {
   const page = await browser.newPage({ viewport: SIZE });
+  page.setDefaultTimeout(TIMEOUT_MS);
   await publishSettings();
   await writeKeys();
   const working = work();
@@ -42,11 +44,14 @@ try {
     await page.getByText("History").click();
     await page.getByText("No older versions.").waitFor();
   });
-  await take(page, "configuration", "/config/web", "History");
+  await take(page, "configuration", "/config/web", "Publish");
   await take(page, "queue", "/queue/orders", "Consumer group lag in messages");
   await take(page, "nodes", "/nodes", "Maintenance", async () => {
     await page.getByLabel("Node", { exact: true }).selectOption("2");
   });
+  if (review !== undefined) {
+    await takeForReview(page, review);
+  }
 } finally {
   await browser.close();
   await raft.close();
@@ -57,12 +62,25 @@ try {
 async function publishSettings(): Promise<void> {
   const releases = new Releases(kv, "web");
   const put = (key: string, value: string) => ({ op: "put", key, value }) as const;
-  await releases.edit([put("port", "8080"), put("db/host", "10.0.0.5")], "ann");
-  await releases.publish(await releases.state(), { author: "ann", comment: "first settings" });
+  await releases.edit(
+    [put("port", "8080"), put("db/host", "10.0.0.5"), put("db/password", "example")],
+    "ann",
+  );
+  await releases.publish(await releases.state(), {
+    author: "ann",
+    comment: "first settings",
+    secrets: ["db/password"],
+  });
   const schema = z.looseObject({});
   for (const [at, zone] of ["eu", "eu", "us"].entries()) {
     const instance = { id: `web-${at + 1}`, labels: { zone }, addresses: [`10.0.1.${at + 1}`] };
-    await openSettings(kv, { schema, namespace: "web", releases: true, instance });
+    await openSettings(kv, {
+      schema,
+      namespace: "web",
+      releases: true,
+      instance,
+      onProblem: () => {},
+    });
   }
   await releases.edit([put("port", "8081")], "ben");
   const only = { labels: { zone: "us" } };
@@ -75,6 +93,10 @@ async function writeKeys(): Promise<void> {
   for (const percent of [5, 20, 50]) {
     await kv.put("shop/checkout", text(percent));
   }
+  await kv.put("shop/workers/w-1", "10.0.1.1", { lease: await kv.leases.grant(3_600_000) });
+  await acquireLock(kv, "shop/nightly", { value: "web-1", ttlMs: 600_000 });
+  // This waiter fails when the client closes.
+  void acquireLock(kv, "shop/nightly", { value: "web-2", ttlMs: 600_000 }).catch(() => {});
 }
 
 /** Two consumer groups read; one of them is slow. */
@@ -89,6 +111,9 @@ async function work(): Promise<void> {
     }
   };
   const readers = [read("billing", 1), read("mail", 60)];
+  const worker = mq.worker("invoices", "orders");
+  stop.addEventListener("abort", () => void worker.close());
+  readers.push(worker.run(() => sleep(400)));
   const producer = mq.producer();
   for (let at = 0; !stop.aborted; at++) {
     const order = { order: at, total: (at * 7) % 90, items: ["book", "pen"] };
@@ -118,4 +143,32 @@ async function take(
   const session = await page.context().newCDPSession(page);
   const { data } = await session.send("Page.captureScreenshot", { format: "webp", quality: 70 });
   writeFileSync(join(target, `console-${name}.webp`), Buffer.from(data, "base64"));
+}
+
+async function takeForReview(page: Page, folder: string): Promise<void> {
+  const places = [
+    "",
+    "nodes",
+    "keys/shop",
+    "keys/shop/checkout",
+    "config",
+    "config/web",
+    "queue",
+    "queue/orders",
+    "locks",
+  ];
+  for (const [at, place] of places.entries()) {
+    await page.goto(`http://127.0.0.1:${cluster.nodes[0]?.httpPort}/console/#/${place}`);
+    await sleep(3000);
+    for (const width of [360, 768, 1280]) {
+      await page.setViewportSize({ ...SIZE, width });
+      for (const colorScheme of ["light", "dark"] as const) {
+        await page.emulateMedia({ colorScheme });
+        await page.screenshot({
+          path: join(folder, `${at}-${width}-${colorScheme}.png`),
+          fullPage: true,
+        });
+      }
+    }
+  }
 }

@@ -25,7 +25,7 @@ const PAGES = [
     text: /^Maintenance$/u,
     response: "/console/cluster",
   },
-  { name: "keys", place: "/keys/many", text: /^key-00000$/u, response: "/v1/list/" },
+  { name: "keys", place: "/keys/many", text: /^key-00000$/u, response: "/console/browse" },
   { name: "topics", place: "/queue", text: /^Consumer groups$/u, response: "/console/queue/" },
   { name: "a topic", place: "/queue/many", text: /^Messages of/u, response: "/console/queue/" },
 ] as const;

@@ -36,7 +36,12 @@ beforeAll(async () => {
   if (CHROMIUM === null) {
     return;
   }
-  cluster = await startCluster({ directory: directory.path, settings: QUICK, http: true });
+  cluster = await startCluster({
+    directory: directory.path,
+    settings: QUICK,
+    http: true,
+    zones: 3,
+  });
   raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   browser = await chromium.launch({ executablePath: CHROMIUM, args: ["--no-sandbox"] });
@@ -73,7 +78,11 @@ test("the overview shows the fault tolerance while nodes stop and restart", asyn
   await summary
     .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
     .waitFor();
+  const zone = `zone ${others[0]?.zone} ${others[0]?.nodeId}`;
+  await page.getByRole("row", { name: `${zone} All groups stay available` }).waitFor();
   await leader?.kill("SIGKILL");
+  await page.getByRole("row", { name: `${zone} Group 1 would be unavailable` }).waitFor();
+  await page.getByRole("row", { name: `${leader?.nodeId} ${leader?.zone} 127.0.0.1` }).waitFor();
   const gone = `Node ${leader?.nodeId} is unreachable. Group 1 cannot tolerate another failure.`;
   await summary.getByText(gone).waitFor();
   await leader?.start();
@@ -82,9 +91,14 @@ test("the overview shows the fault tolerance while nodes stop and restart", asyn
     .waitFor();
 });
 
-test("without a majority, the overview names the unreachable nodes, and a blocked operation explains why", async () => {
+test("without a majority, the overview names the unreachable nodes, values are marked stale, and a blocked operation explains why", async () => {
   const [here, ...others] = cluster.nodes;
   const [second, third] = others as [ClusterNode, ClusterNode];
+  const releases = new Releases(kv, "outage");
+  await releases.replace(await releases.state(), new Map([["mode", Buffer.from("calm")]]), {
+    author: "ann",
+  });
+  await kv.put("outage/key", "last known");
   await third.kill("SIGKILL");
   await open("/nodes", here);
   await page.getByText("unreachable (").waitFor();
@@ -98,7 +112,23 @@ test("without a majority, the overview names the unreachable nodes, and a blocke
   const gone = `Nodes ${second.nodeId}, ${third.nodeId} are unreachable. Group 1 cannot accept writes: too few voters.`;
   await summary.getByText(gone).waitFor();
   await page.getByText("Requests and messages per second").waitFor();
+  const stale = page.getByText("There is no quorum, so these values may be out of date");
+  for (const [place, text] of [
+    ["/keys/outage", "last known"],
+    ["/config", "release 1"],
+    ["/config/outage", "calm"],
+  ] as const) {
+    await open(place, here);
+    await page.getByText(text, { exact: true }).waitFor();
+    expect(await stale.isVisible()).toBe(true);
+  }
+  const edit = page.getByRole("button", { name: "Edit mode" });
+  expect(await edit.isVisible()).toBe(false);
   await Promise.all([second.start(), third.start()]);
+  await page.mouse.move(1, 1);
+  await edit.waitFor();
+  expect(await stale.isVisible()).toBe(false);
+  await open("/", here);
   await summary
     .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
     .waitFor();
@@ -154,7 +184,7 @@ test("user-supplied text is not interpreted as HTML", async () => {
   await expect
     .poll(() => page.getByLabel("Value").inputValue(), { timeout: TIMEOUT_MS })
     .toBe(SCRIPT);
-  expect(await page.title()).toBe("dt");
+  expect(await page.title()).toMatch(/ · Keys · odd\/<script>/u);
 });
 
 test("a draft is compared with a concurrent write, and then saved", async () => {
@@ -326,16 +356,14 @@ test("the second of two concurrent publishers is shown the first one's change", 
   await releases.edit([{ op: "put", key: "a", value: "1" }], "ann");
   await open("/config/twice");
   await page.getByRole("button", { name: "Publish" }).waitFor();
-  // Block the watch, so that the page misses the other release.
-  await page.route("**/v1/watch/**", () => {});
-  await page.reload();
-  await page.getByRole("button", { name: "Publish" }).waitFor();
-  await releases.publish(await releases.state(), { author: "bob" });
+  await page.route("**/console/config/twice", async (route) => {
+    await releases.publish(await releases.state(), { author: "bob" });
+    await route.continue();
+  });
   await page.getByRole("button", { name: "Publish" }).click();
   await page.getByRole("alert").getByText("DT_KV_RELEASE_CONFLICT").waitFor();
   await page.getByRole("alert").getByText('"bob" published release 1').waitFor();
   await page.getByText("All instances get release 1.").waitFor();
-  await page.unroute("**/v1/watch/**");
 });
 
 test("messages are read from the end and from an offset", async () => {
@@ -359,7 +387,24 @@ test("messages are read from the end and from an offset", async () => {
   await page.getByLabel("or time").fill("2020-01-01T00:00:00");
   await page.getByRole("button", { name: "Show" }).click();
   await expect.poll(first, { timeout: TIMEOUT_MS }).toBe(`${SCRIPT} 0`);
-  expect(await page.title()).toBe("dt");
+  expect(await page.title()).toMatch(/ · Queue · orders$/u);
+});
+
+test("a compacted topic shows a full page of its latest messages, with gaps and tombstones", async () => {
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  await topics.create({ name: "users", options: { cleanup: "compact" } });
+  await using producer = new MqClient(raft).producer({ timeoutMs: TIMEOUT_MS });
+  await Promise.all(
+    Array.from({ length: 400 }, (_, at) =>
+      producer.send("users", { key: `k${Math.min(at, 60)}`, value: at === 399 ? null : `v${at}` }),
+    ),
+  );
+  await topics.compact("users");
+  await open("/queue");
+  await page.getByRole("row", { name: "users compact" }).getByRole("link").click();
+  await page.getByText("339 messages removed by compaction").waitFor();
+  const values = Array.from({ length: 49 }, (_, at) => `v${11 + at}`);
+  expect(await page.locator(".preview").allInnerTexts()).toEqual([...values, "tombstone"]);
 });
 
 test("consumer groups show their lag, and dead letters can be requeued", async () => {
@@ -380,6 +425,7 @@ test("consumer groups show their lag, and dead letters can be requeued", async (
   await new ConsumerGroups(raft).seek("billing", "jobs", "earliest");
   await open("/queue");
   await page.getByRole("row", { name: "billing 0 1 jobs" }).waitFor();
+  await page.getByRole("row", { name: "mail on jobs 0 0 0 0 none 0" }).waitFor();
   await page.getByRole("link", { name: "dead", exact: true }).click();
   // The page does not poll for new messages.
   const lookAgain = async (): Promise<number> => {
@@ -395,6 +441,9 @@ test("consumer groups show their lag, and dead letters can be requeued", async (
   expect(first).toMatchObject({ key: "k", value: SCRIPT, headers: { own: "header" } });
   await worker.close();
   await isDone;
+  await producer.send("jobs", { value: "waits" });
+  await open("/queue/jobs");
+  await page.getByRole("row", { name: /^mail on jobs 1 0 0 0 \d+ s 0 /u }).waitFor();
 });
 
 test("a lock shows its remaining time and can be revoked", async () => {
@@ -403,7 +452,7 @@ test("a lock shows its remaining time and can be revoked", async () => {
   await kv.put("a/worker", "here", { lease: lease.id });
   await open("/locks");
   await page.getByRole("link", { name: "a/worker" }).waitFor();
-  expect(await page.locator("tbody a").allInnerTexts()).toEqual(["lock nightly", "a/worker"]);
+  expect(await page.locator("tbody a").allInnerTexts()).toEqual(["me", "a/worker"]);
   await lease.release();
   await page.getByRole("button", { name: "Revoke lock nightly" }).click();
   await page.getByLabel("Name of the lock or key to revoke").fill("nightly");
@@ -504,14 +553,14 @@ test("a value shows its history, its watchers and its expiry", async () => {
   await expect
     .poll(async () => (await kv.get("was/here"))?.version, { timeout: TIMEOUT_MS })
     .toBe(3);
-  expect(await kv.get("was/here")).toMatchObject({ value: Buffer.from("first") });
+  expect(await kv.get("was/here")).toMatchObject({ value: Buffer.from("first"), lease: lease.id });
   await lease.release();
 });
 
 test("a late response for one key does not hide the key that is now shown", async () => {
   await kv.put("late/one", "1");
   await kv.put("late/two", "2");
-  const pattern = "**/v1/kv/late/one";
+  const pattern = /\/console\/browse.*late%2Fone/u;
   const held: (() => Promise<void>)[] = [];
   await page.route(pattern, (route) => void held.push(() => route.continue()));
   await open("/keys/late%2Fone");
@@ -532,7 +581,7 @@ test("a page whose first requests fail recovers when the node can serve it", asy
   await kv.put("early/key", "1");
   /** Each console request is rejected once. */
   const rejected = new Set<string>();
-  await page.route(/\/(v1|console\/session)(\/|$)/u, (route) => {
+  await page.route(/\/(v1|console\/(session|browse))\b/u, (route) => {
     const { pathname } = new URL(route.request().url());
     const isNew = !rejected.has(pathname);
     rejected.add(pathname);
@@ -541,6 +590,7 @@ test("a page whose first requests fail recovers when the node can serve it", asy
   // Force a full page load.
   await page.goto("about:blank");
   await open("/keys/early");
+  await expect.poll(() => rejected.has("/v1/watch/early"), { timeout: TIMEOUT_MS }).toBe(true);
   await page.getByRole("link", { name: "key", exact: true }).click();
   const shown = (): Promise<string> => page.getByLabel("Value", { exact: true }).inputValue();
   await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("1");
@@ -548,10 +598,8 @@ test("a page whose first requests fail recovers when the node can serve it", asy
   await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("2");
   await page.unrouteAll();
   expect([...rejected].toSorted()).toEqual([
+    "/console/browse",
     "/console/session",
-    "/v1/kv/early",
-    "/v1/kv/early/key",
-    "/v1/list/early",
     "/v1/watch/early",
     "/v1/watch/early/key",
   ]);

@@ -1,36 +1,99 @@
 import type { IncomingMessage } from "node:http";
-import type { FreshAcl, Caller } from "@dt/cluster/internal";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { TOPIC_SPACE, type FreshAcl, type Caller } from "@dt/cluster/internal";
+import type { KvRight } from "@dt/kv";
+import type { AuthIdentity } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
 import type { Login } from "./session-login.ts";
 
-/** An authenticated caller and the ACL that applies to it. */
-export interface Admitted {
+/** An authenticated caller and the ACL that applies to it. The methods filter what a page shows, and log no denials. */
+export class Admitted {
   readonly caller: Caller;
   readonly acl: FreshAcl;
+
+  constructor(caller: Caller, acl: FreshAcl) {
+    this.caller = caller;
+    this.acl = acl;
+  }
+
+  may(
+    right: KvRight,
+    key: string,
+    groupId: number = CONFIG_GROUP_ID,
+    isPrefix: boolean = false,
+  ): boolean {
+    const { guard } = this.acl;
+    return !guard.isOn || guard.permits(this.caller.identity, right, groupId, key, isPrefix);
+  }
+
+  mayReadTopic(topic: string): boolean {
+    return this.may("read", topic, TOPIC_SPACE);
+  }
+
+  /** Returns the outermost keys of a tree that the caller may read, sorted. "" stands for the whole tree. */
+  roots(groupId: number = CONFIG_GROUP_ID): string[] {
+    if (this.may("read", "", groupId)) {
+      return [""];
+    }
+    const outermost = (this.acl.guard.grantsOf(this.caller.identity) ?? []).filter(
+      (grant) => grant.groupId === groupId && !this.may("read", grant.prefix, groupId, true),
+    );
+    return [...new Set(outermost.map(({ prefix }) => prefix))].toSorted();
+  }
 }
 
-/** Authenticates requests for the configuration tree. */
+/** Authenticates the console's requests. */
 export class Admission {
   readonly #login: Login;
+  readonly #isAdmin: (identity: AuthIdentity) => boolean;
   /** Null until the node has loaded the ACL. */
   #acl: FreshAcl | null = null;
 
-  constructor(login: Login) {
+  constructor(login: Login, isAdmin: (identity: AuthIdentity) => boolean) {
     this.#login = login;
+    this.#isAdmin = isAdmin;
   }
 
   open(acl: FreshAcl): void {
     this.#acl = acl;
   }
 
+  /** Every earlier revocation applies to the result. */
   async admit(request: IncomingMessage): Promise<Admitted> {
+    const admitted = await this.admitStale(request);
+    await admitted.acl.renew();
+    return admitted;
+  }
+
+  /** Uses the node's last known permissions, and so needs no quorum. */
+  async admitStale(request: IncomingMessage): Promise<Admitted> {
     const identity = await this.#login.identify(request);
     const acl = this.#acl;
     if (acl === null) {
       throw new HttpError("DT_HTTP_STARTING", "the node is starting", { "Retry-After": "1" });
     }
-    await acl.renew();
     const { remoteAddress, remotePort } = request.socket;
-    return { caller: { identity, address: `${remoteAddress}:${remotePort}` }, acl };
+    const caller = { identity, address: `${remoteAddress}:${remotePort}` };
+    await acl.catchUp(caller);
+    return new Admitted(caller, acl);
+  }
+
+  /** Throws DT_HTTP_DENIED. */
+  async admitAdmin(request: IncomingMessage): Promise<void> {
+    if (!this.#isAdmin(await this.#login.identify(request))) {
+      throw new HttpError("DT_HTTP_DENIED", "this requires a cluster administrator");
+    }
+  }
+
+  /** Administrators and users with a grant may see the cluster's status. Throws DT_HTTP_DENIED for others. */
+  async admitToStatus(request: IncomingMessage): Promise<{ readonly isAdmin: boolean }> {
+    const isAdmin = this.#isAdmin(await this.#login.identify(request));
+    if (!isAdmin) {
+      const { acl, caller } = await this.admitStale(request);
+      if ((acl.guard.grantsOf(caller.identity) ?? []).length === 0) {
+        await this.admitAdmin(request);
+      }
+    }
+    return { isAdmin };
   }
 }

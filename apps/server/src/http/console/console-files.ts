@@ -29,12 +29,15 @@ export function findConsole(): string {
   return fileURLToPath(import.meta.resolve("@dt/console/page"));
 }
 
-/** Serves the files of `@dt/console`, which are read once. */
-export function consoleFiles(): Route {
+/** Serves the files of `@dt/console`, which are read once. The page takes the name of the cluster from its title. */
+export function consoleFiles(clusterId: string): Route {
   const page = findConsole();
+  const title = clusterId.replaceAll(/[&<$]/gu, (sign) => `&#${sign.charCodeAt(0)};`);
   const responses = new Map<string, HttpResponse>();
   for (const name of FILES) {
-    const body = readFileSync(join(dirname(page), name));
+    const file = readFileSync(join(dirname(page), name));
+    const body =
+      name === "index.html" ? file.toString().replace("<title>dt", `<title>${title}`) : file;
     const contentType = TYPES[extname(name)] ?? "";
     responses.set(name, { status: 200, body, contentType, headers: HEADERS });
   }

@@ -4,7 +4,7 @@ import type { AuthIdentity } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
 import type { HttpLogin } from "../http-login.ts";
 import { jsonResponse, type HttpResponse } from "../response.ts";
-import type { Method, Query, Route } from "../route.ts";
+import type { Route } from "../route.ts";
 import { cookieName, Sessions, type Session } from "./sessions.ts";
 
 /** Authenticates a request. */
@@ -88,21 +88,4 @@ function cookie(request: IncomingMessage, value: string, more = ""): Record<stri
   const secure = request.socket instanceof TLSSocket ? "; Secure" : "";
   const rules = `Path=/; HttpOnly; SameSite=Strict${secure}${more}`;
   return { "Set-Cookie": `${cookieName(request)}=${value}; ${rules}` };
-}
-
-/** Restricts a route's method to the identities that pass `isAllowed`. */
-export function guarded(
-  login: Login,
-  isAllowed: (identity: AuthIdentity) => boolean,
-  method: Method,
-  handle: (query: Query) => Promise<HttpResponse>,
-): Route {
-  return {
-    [method]: async (query: Query) => {
-      if (!isAllowed(await login.identify(query.request))) {
-        throw new HttpError("DT_HTTP_DENIED", "this requires a cluster administrator");
-      }
-      return handle(query);
-    },
-  };
 }

@@ -1,5 +1,6 @@
 import {
   ClusterAdmin,
+  failureDomains,
   riskOfAbsence,
   riskOfDeparture,
   CONFIG_GROUP_ID,
@@ -7,22 +8,29 @@ import {
   type Risk,
 } from "@dt/cluster";
 import { sparesOf, type NodeClient } from "@dt/cluster/internal";
-import type { Cluster, GroupRow, NodeRow, Risk as ShownRisk, Moves } from "@dt/console/answers";
+import type {
+  Cluster,
+  Domain,
+  Overview,
+  GroupRow,
+  NodeRow,
+  Risk as ShownRisk,
+  Moves,
+} from "@dt/console/answers";
 import type { RaftClient } from "@dt/raft";
-import type { AuthIdentity } from "@dt/rpc";
 import { z } from "zod";
 import { HttpError } from "../../http-error.ts";
 import type { Monitor } from "../../monitor.ts";
 import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
-import type { Query, Route } from "../../route.ts";
+import type { Handle, Query, Route } from "../../route.ts";
+import type { Admission } from "../admission.ts";
 import { askEach, QUERY_TIMEOUT_MS } from "../ask-nodes.ts";
 import type { LoadCopies } from "../load/load-copies.ts";
 import { currentSlot } from "../load/load-history.ts";
 import { mergeLoad } from "../load/merge-load.ts";
 import { parseBody } from "../parse-body.ts";
-import { guarded, type Login } from "../session-login.ts";
 import { pageOf } from "./group-page.ts";
 import { nameSome, overviewOf } from "./overview.ts";
 import { SharedReading } from "./shared-reading.ts";
@@ -77,30 +85,48 @@ type Names = Pick<Cluster, "clusterId" | "nodeId">;
 export function clusterRoutes(
   names: Names,
   client: NodeClient,
-  login: Login,
-  isAdmin: (identity: AuthIdentity) => boolean,
+  admission: Admission,
   monitor: Pick<Monitor, "copies">,
 ): [string, Route][] {
   const cluster = new SharedReading(
     () => readCluster(client),
     ({ groups }) => reuseMsFor(groups.length),
   );
+  const status =
+    (show: (query: Query, isAdmin: boolean) => Promise<HttpResponse>): Handle =>
+    async (query) =>
+      show(query, (await admission.admitToStatus(query.request)).isAdmin);
   return [
-    ["/console/overview", guarded(login, isAdmin, "GET", () => showOverview(names, cluster))],
+    ["/console/overview", { GET: status((_, isAdmin) => showOverview(names, cluster, isAdmin)) }],
     [
       "/console/cluster",
       {
-        ...guarded(login, isAdmin, "GET", (query) => showCluster(query, names, cluster)),
-        ...guarded(login, isAdmin, "POST", (query) =>
-          act(query, client).finally(() => cluster.invalidate()),
-        ),
+        GET: status((query, isAdmin) => showCluster(query, names, cluster, isAdmin)),
+        POST: async (query) => {
+          await admission.admitAdmin(query.request);
+          return act(query, client).finally(() => cluster.invalidate());
+        },
       },
     ],
-    [
-      "/console/load",
-      guarded(login, isAdmin, "GET", (query) => showLoad(query, client, monitor.copies)),
-    ],
+    ["/console/load", { GET: status((query) => showLoad(query, client, monitor.copies)) }],
   ];
+}
+
+/** Alarms and the problems of replicas can name keys and files. */
+const REDACTED = "needs an administrator's attention";
+
+function redactNode<T extends NodeRow>(node: T): T {
+  const { own } = node;
+  return own === null || own.alarms.length === 0
+    ? node
+    : { ...node, own: { ...own, alarms: [REDACTED] } };
+}
+
+/** A group's status has more fields than its row, such as its settings. */
+function redactGroup(group: GroupRow): GroupRow {
+  const { groupId, kind, voters, replicas, wantedReplicas, leaderId, spare, outlook } = group;
+  const problems = group.problems.map(({ nodeId }) => ({ nodeId, reason: REDACTED }));
+  return { groupId, kind, voters, replicas, wantedReplicas, leaderId, spare, outlook, problems };
 }
 
 /** A reading queries every group, so a large cluster is read less often. A small one is read for each request. */
@@ -111,15 +137,20 @@ function reuseMsFor(groupCount: number): number {
 async function showOverview(
   names: Names,
   cluster: SharedReading<ClusterView>,
+  isAdmin: boolean,
 ): Promise<HttpResponse> {
-  const { nodes, groups } = await cluster.get();
-  return jsonResponse(200, overviewOf(names, nodes, groups));
+  const { nodes, groups, domains } = await cluster.get();
+  const overview = isAdmin
+    ? overviewOf(names, nodes, groups)
+    : overviewOf(names, nodes.map(redactNode), groups.map(redactGroup));
+  return jsonResponse(200, { ...overview, domains } satisfies Overview);
 }
 
 async function showCluster(
   { parameters }: Query,
   names: Names,
   cluster: SharedReading<ClusterView>,
+  isAdmin: boolean,
 ): Promise<HttpResponse> {
   const given = new Parameters(parameters);
   const wanted = { find: given.text("find") ?? "", limit: given.integer("limit") ?? SHOWN_GROUPS };
@@ -133,8 +164,9 @@ async function showCluster(
   }));
   return jsonResponse(200, {
     ...names,
-    nodes: reading.managed,
-    ...pageOf(groups, wanted),
+    isAdmin,
+    nodes: isAdmin ? reading.managed : reading.managed.map(redactNode),
+    ...pageOf(isAdmin ? groups : groups.map(redactGroup), wanted),
   } satisfies Cluster);
 }
 
@@ -146,6 +178,7 @@ interface ClusterView {
   readonly clusterStatus: ClusterStatus;
   readonly nodes: readonly NodeRow[];
   readonly groups: readonly GroupRow[];
+  readonly domains: readonly Domain[];
   /** The nodes with their risks, computed on first use. */
   managed?: Cluster["nodes"];
 }
@@ -159,6 +192,10 @@ async function readCluster({ raft }: NodeClient): Promise<ClusterView> {
   );
   return {
     clusterStatus,
+    domains: failureDomains(clusterStatus).map((each) => ({
+      ...each,
+      stopped: nameSome(each.stopped),
+    })),
     nodes: clusterStatus.nodes.map((node) => ({
       ...node,
       own: views[reachable.indexOf(node)] ?? null,

@@ -10,7 +10,7 @@ export function overviewOf(
   names: Pick<Cluster, "clusterId" | "nodeId">,
   nodes: readonly NodeRow[],
   groups: readonly GroupRow[],
-): Overview {
+): Omit<Overview, "domains"> {
   const isWhole = nodes.length > 1 && nodes.every(({ reason }) => reason === "");
   const needy = groups.filter(
     ({ spare, outlook, problems }) =>

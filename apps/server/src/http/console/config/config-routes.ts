@@ -1,15 +1,12 @@
-import { isUtf8 } from "node:buffer";
 import type { NodeClient } from "@dt/cluster/internal";
-import type { Difference, Namespace, Shown } from "@dt/console/answers";
+import type { Difference, Namespace, Namespaces, Preview } from "@dt/console/answers";
 import {
-  KvError,
-  listNamespaces,
+  canaryAssignment,
   Releases,
   resolveRelease,
   diffValues,
-  type CanaryRule,
+  type Assignment,
   type ReleaseState,
-  type Release,
 } from "@dt/kv";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
@@ -19,60 +16,25 @@ import type { Query, Route } from "../../route.ts";
 import { keyOf } from "../../tree/key-path.ts";
 import type { Admission } from "../admission.ts";
 import { parseBody } from "../parse-body.ts";
-import { CONFIG_ACTION, CANARY_TARGET, type ConfigAction } from "./config-action.ts";
+import {
+  CONFIG_ACTION,
+  CANARY_TARGET,
+  PROPOSAL,
+  type ConfigAction,
+  type Proposal,
+} from "./config-action.ts";
+import {
+  isRead,
+  nameOf,
+  ROOT,
+  valuesOf,
+  viewNamespace,
+  viewNamespaces,
+} from "./namespace-views.ts";
+import { showChanges, withLines } from "./shown-values.ts";
+import { readEach, TreeReader } from "./tree-reader.ts";
 
-/** Number of history entries on a page. */
-const SHOWN_CHANGES = 30;
-
-/** Builds the console's view of a namespace. */
-async function viewNamespace(releases: Releases, state: ReleaseState): Promise<Namespace> {
-  const [history, instances] = await Promise.all([
-    releases.history(SHOWN_CHANGES),
-    releases.instances(),
-  ]);
-  const { base, current, draft, values } = state;
-  return {
-    namespace: releases.namespace,
-    seen: nameOf(state),
-    current,
-    base: base === null ? null : { release: base.release },
-    values: [...values]
-      .toSorted(([a], [b]) => (a < b ? -1 : 1))
-      .map(([key, value]) => ({ key, value: show(value) })),
-    changes: viewDifferences(base?.values ?? new Map(), values),
-    editors: [...new Set(draft.map(({ author }) => author))],
-    history: history.filter(isRead),
-    instances: instances.filter(isRead).toSorted((a, b) => (a.id < b.id ? -1 : 1)),
-    damaged: [...history, ...instances].filter((each) => !isRead(each)).map(String),
-  };
-}
-
-function viewDifferences(from: Release["values"], to: Release["values"]): Difference[] {
-  return diffValues(from, to).map(({ key, before, after }) => ({
-    key,
-    ...(before === undefined ? {} : { before: show(before) }),
-    ...(after === undefined ? {} : { after: show(after) }),
-  }));
-}
-
-function isRead<T>(record: T | KvError): record is T {
-  return !(record instanceof KvError);
-}
-
-/** Returns an id that is unique to this state. */
-function nameOf({ currentRevision, draftRevision }: ReleaseState): string {
-  return `${currentRevision}.${draftRevision}`;
-}
-
-function show(value: Buffer | null): Shown {
-  if (value === null) {
-    return null;
-  }
-  return isUtf8(value) ? value.toString("utf8") : { bytes: value.length };
-}
-
-/** The directory in which @dt/kv stores releases. */
-const ROOT = "config";
+const SHOWN_NAMESPACES = 50;
 const MAX_BODY_BYTES = 2 << 20;
 /** Number of recently served states to cache. An action is conditional on the state that its page shows. */
 const MAX_STATES = 200;
@@ -81,11 +43,13 @@ const MAX_STATES = 200;
 export class ConfigRoutes {
   readonly #admission: Admission;
   readonly #client: NodeClient;
+  readonly #reader: TreeReader;
   readonly #states = new Map<string, ReleaseState>();
 
   constructor(admission: Admission, client: NodeClient) {
     this.#admission = admission;
     this.#client = client;
+    this.#reader = new TreeReader(client);
   }
 
   get route(): Route {
@@ -94,88 +58,106 @@ export class ConfigRoutes {
 
   async #show(query: Query): Promise<HttpResponse> {
     const namespace = keyOf(query.rest);
-    const { caller, acl } = await this.#admission.admit(query.request);
-    const key = namespace === "" ? ROOT : `${ROOT}/${namespace}`;
-    acl.check(caller, "read", key);
+    const user = await this.#admission.admitStale(query.request);
+    const { tree, isStale } = await this.#reader.open(user);
     const given = new Parameters(query.parameters);
-    const only = given.text("only");
+    if (namespace === "") {
+      const [find, limit] = [given.text("find") ?? "", given.integer("limit") ?? SHOWN_NAMESPACES];
+      given.finish();
+      const list = await viewNamespaces(tree, user, find, limit);
+      return jsonResponse(200, { ...list, isStale } satisfies Namespaces);
+    }
+    const releases = new Releases(tree, namespace);
+    user.acl.check(user.caller, "read", `${ROOT}/${releases.namespace}`);
+    const [only, preview, reveal] = [
+      given.text("only"),
+      given.text("preview"),
+      given.flag("reveal"),
+    ];
     const [from, to] = [given.integer("from"), given.integer("to")];
     given.finish();
-    if (namespace === "") {
-      return jsonResponse(200, { namespaces: await listNamespaces(this.#client.tree) });
-    }
     if (from !== null && to !== null) {
-      return jsonResponse(200, { differences: await this.#compare(namespace, from, to) });
+      return jsonResponse(200, { differences: await compare(releases, from, to, reveal) });
     }
-    return only === null
-      ? this.#view(namespace)
-      : jsonResponse(200, { hits: await this.#findHits(namespace, only) });
+    if (only !== null) {
+      return jsonResponse(200, { hits: await findHits(releases, only) });
+    }
+    if (preview !== null) {
+      const proposal = parseBody(PROPOSAL, Buffer.from(preview));
+      return jsonResponse(200, await this.#preview(releases, proposal, reveal));
+    }
+    const view = await viewNamespace(releases, await this.#read(releases), user, reveal);
+    return jsonResponse(200, { ...view, isStale } satisfies Namespace);
   }
 
-  /** Compares two releases. Release 0 has no settings. */
-  async #compare(namespace: string, from: number, to: number): Promise<Difference[]> {
-    const releases = new Releases(this.#client.tree, namespace);
-    const [before, after] = await Promise.all(
-      [from, to].map(async (number) =>
-        number === 0 ? new Map() : (await releases.release(number)).values,
-      ),
+  async #preview(releases: Releases, proposal: Proposal, reveal: boolean): Promise<Preview> {
+    const seen = await this.#recall(releases, proposal.seen);
+    const { audiences, canaryKeys, unmatched, violations } = await releases.preview(
+      seen,
+      proposal.release === undefined ? { only: proposal.only } : assignmentOf(seen, proposal),
+      { reveal },
     );
-    return viewDifferences(before ?? new Map(), after ?? new Map());
-  }
-
-  /** Returns the running instances that a rule would select. */
-  async #findHits(namespace: string, only: string): Promise<string[]> {
-    const rules = [{ ...parseBody(CANARY_TARGET, Buffer.from(only)), release: 1 }];
-    const releases = new Releases(this.#client.tree, namespace);
-    return (await releases.instances())
-      .flatMap((instance) =>
-        !(instance instanceof KvError) &&
-        resolveRelease(releases.namespace, { release: 0, rules }, instance) === 1
-          ? [instance.id]
-          : [],
-      )
-      .toSorted();
+    const secrets = reveal ? [] : seen.policy.secrets;
+    return {
+      audiences: await readEach(audiences, async (audience) => ({
+        ...audience,
+        changes: await withLines(showChanges(audience.changes, secrets)),
+      })),
+      canaryKeys,
+      unmatched,
+      violations,
+    };
   }
 
   async #act(query: Query): Promise<HttpResponse> {
-    const namespace = keyOf(query.rest);
-    const { caller, acl } = await this.#admission.admit(query.request);
+    const user = await this.#admission.admit(query.request);
+    const { caller, acl } = user;
+    const releases = new Releases(this.#client.tree, keyOf(query.rest));
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
     const action = parseBody(CONFIG_ACTION, await readBody(query, MAX_BODY_BYTES, tooLarge));
-    const isEdit = action.action === "edit" || action.action === "discard";
-    acl.check(caller, "write", `${ROOT}/${namespace}${isEdit ? "/draft" : ""}`);
+    const root = `${ROOT}/${releases.namespace}`;
+    const isDraftOnly =
+      action.action === "discard" || (action.action === "edit" && action.secrets.length === 0);
+    acl.check(caller, "write", isDraftOnly ? `${root}/draft` : root);
+    // The response shows the whole namespace.
+    acl.check(caller, "read", root);
     const author = caller.identity.name === "" ? "console" : caller.identity.name;
-    await this.#apply(new Releases(this.#client.tree, namespace), action, author);
-    return this.#view(namespace);
+    await this.#apply(releases, action, author);
+    const view = await viewNamespace(releases, await this.#read(releases), user, false);
+    return jsonResponse(200, { ...view, isStale: false } satisfies Namespace);
   }
 
   async #apply(releases: Releases, action: ConfigAction, author: string): Promise<void> {
     if (action.action === "edit") {
+      if (action.secrets.length > 0) {
+        // This comes first, so that no other page shows the value in between.
+        const state = await releases.state();
+        await releases.setPolicy(state, { secrets: [...state.policy.secrets, ...action.secrets] });
+      }
       await releases.edit(action.edits, author);
       return;
     }
-    const seen = this.#states.get(`${releases.namespace} ${action.seen}`);
-    if (seen === undefined) {
-      throw new HttpError("DT_HTTP_CHANGED", "the page is out of date: reload it");
-    }
+    const seen = await this.#recall(releases, action.seen);
     if (action.action === "discard") {
       await releases.discard(seen);
     } else if (action.action === "publish") {
       const { comment, only } = action;
       await releases.publish(seen, { author, comment, only });
     } else {
-      const { comment, only, release } = action;
-      const { current } = seen;
-      const assignment =
-        only === undefined || current === null
-          ? { release, rules: [] }
-          : { release: current.release, rules: withCanary(current.rules, { ...only, release }) };
-      await releases.assign(seen, assignment, { author, comment });
+      await releases.assign(seen, assignmentOf(seen, action), { author, comment: action.comment });
     }
   }
 
-  async #view(namespace: string): Promise<HttpResponse> {
-    const releases = new Releases(this.#client.tree, namespace);
+  /** Returns the state that a page shows. */
+  async #recall(releases: Releases, seen: string): Promise<ReleaseState> {
+    const state = this.#states.get(`${releases.namespace} ${seen}`) ?? (await this.#read(releases));
+    if (nameOf(state) !== seen) {
+      throw new HttpError("DT_HTTP_CHANGED", "the page is out of date: reload it");
+    }
+    return state;
+  }
+
+  async #read(releases: Releases): Promise<ReleaseState> {
     const state = await releases.state();
     const name = `${releases.namespace} ${nameOf(state)}`;
     this.#states.delete(name);
@@ -184,11 +166,31 @@ export class ConfigRoutes {
     if (this.#states.size > MAX_STATES && oldest !== undefined) {
       this.#states.delete(oldest);
     }
-    return jsonResponse(200, await viewNamespace(releases, state));
+    return state;
   }
 }
 
-/** A canary release has at most one rule. */
-function withCanary(rules: readonly CanaryRule[], next: CanaryRule): CanaryRule[] {
-  return [next, ...rules.filter(({ release }) => release !== next.release)];
+function assignmentOf({ current }: ReleaseState, proposal: Proposal): Assignment {
+  return canaryAssignment(current ?? { release: 0, rules: [] }, proposal);
+}
+
+async function compare(
+  releases: Releases,
+  from: number,
+  to: number,
+  reveal: boolean,
+): Promise<Difference[]> {
+  const [before, after] = await Promise.all([valuesOf(releases, from), valuesOf(releases, to)]);
+  const secrets = reveal ? [] : (await releases.policy()).secrets;
+  return withLines(showChanges(diffValues(before, after), secrets));
+}
+
+/** Returns the running instances that a rule would select. */
+async function findHits(releases: Releases, only: string): Promise<string[]> {
+  const rules = [{ ...parseBody(CANARY_TARGET, Buffer.from(only)), release: 1 }];
+  return (await releases.instances())
+    .filter(isRead)
+    .filter((instance) => resolveRelease(releases.namespace, { release: 0, rules }, instance) === 1)
+    .map(({ id }) => id)
+    .toSorted();
 }

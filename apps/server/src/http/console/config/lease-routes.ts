@@ -1,40 +1,115 @@
 import type { NodeClient } from "@dt/cluster/internal";
-import type { Leases } from "@dt/console/answers";
-import type { AuthIdentity } from "@dt/rpc";
-import { HttpError } from "../../http-error.ts";
+import type { Lease, Leases, Lock } from "@dt/console/answers";
+import type { KvClient } from "@dt/kv";
+import { Parameters } from "../../parameters.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
-import { guarded, type Login } from "../session-login.ts";
+import { revokeLease } from "../../tree/lease-routes.ts";
+import { withHeader } from "../../tree/response-header.ts";
+import type { Admission, Admitted } from "../admission.ts";
+import { excerptOf } from "./shown-values.ts";
+import { readEach } from "./tree-reader.ts";
 
-/** Number of leases to show with their keys, earliest expiry first. */
-const SHOWN_LEASES = 200;
+/** Rows of each table, and keys or waiters of each row. */
+const SHOWN_ROWS = 200;
+const SHOWN_KEYS = 20;
+const LEASES_PER_CALL = 1000;
+/** The key of a lock's holder or waiter consists of the lock's name and the lease id. */
+const LOCK = /^(?<name>.+)@lock-[0-9a-f]{16}$/su;
+const INSTANCE = /^config\/(?<name>.+)\/instances\/[^/]+$/su;
 
 /** The console's routes for leases, which include locks and elections. */
-export function leaseRoutes(
-  client: NodeClient,
-  login: Login,
-  isAdmin: (identity: AuthIdentity) => boolean,
-): [string, Route][] {
-  const route = {
-    ...guarded(login, isAdmin, "GET", () => showLeases(client)),
-    ...guarded(login, isAdmin, "DELETE", (query) => endLease(query, client)),
+export function leaseRoutes(client: NodeClient, admission: Admission): [string, Route][] {
+  const route: Route = {
+    GET: async (query) => showLeases(query, await admission.admit(query.request), client.tree),
+    DELETE: async (query) => {
+      const { acl, caller } = await admission.admit(query.request);
+      return withHeader(query, (own) =>
+        revokeLease(client.tree, query, own, (key) => acl.allows(caller, "write", key, false)),
+      );
+    },
   };
   return [["/console/leases/", route]];
 }
 
-async function showLeases({ tree }: NodeClient): Promise<HttpResponse> {
-  const all = await tree.leases.list();
-  const first = all.toSorted((a, b) => a.remainingMs - b.remainingMs).slice(0, SHOWN_LEASES);
-  const leases = first.length === 0 ? [] : await tree.leases.list(first.map(({ id }) => id));
+async function showLeases(query: Query, user: Admitted, tree: KvClient): Promise<HttpResponse> {
+  const given = new Parameters(query.parameters);
+  const find = given.text("find")?.toLowerCase() ?? "";
+  given.finish();
+  const locks = new Map<string, Map<string, Lease>>();
+  const instances = new Map<string, number>();
+  const leases: Lease[] = [];
+  let count = 0;
+  let hasMore = false;
+  for await (const lease of visibleLeases(tree, user)) {
+    count++;
+    const keys: string[] = [];
+    for (const key of lease.keys.filter((each) => each.toLowerCase().includes(find))) {
+      const [lock, namespace] = [LOCK, INSTANCE].map((form) => form.exec(key)?.groups?.["name"]);
+      if (lock !== undefined) {
+        locks.set(
+          lock,
+          (locks.get(lock) ?? new Map<string, Lease>()).set(key, withKeys(lease, [key])),
+        );
+      } else if (namespace !== undefined) {
+        instances.set(namespace, (instances.get(namespace) ?? 0) + 1);
+      } else {
+        keys.push(key);
+      }
+    }
+    if (keys.length > 0 || (lease.keys.length === 0 && find === "")) {
+      hasMore = leases.length === SHOWN_ROWS;
+      if (!hasMore) {
+        leases.push(withKeys(lease, keys));
+      }
+    }
+  }
+  const queues = await readEach(firstRows(locks), ([name, byKey]) => readLock(tree, name, byKey));
   return jsonResponse(200, {
-    count: all.length,
-    leases: leases.map(({ id, ...lease }) => ({ id: String(id), ...lease })),
+    count,
+    locks: queues.filter(({ queue }) => queue.length > 0),
+    instances: firstRows(instances).map(([namespace, records]) => ({ namespace, records })),
+    leases: leases.toSorted((a, b) => ((a.keys[0] ?? "") < (b.keys[0] ?? "") ? -1 : 1)),
+    hasMore: hasMore || Math.max(locks.size, instances.size) > SHOWN_ROWS,
   } satisfies Leases);
 }
 
-async function endLease({ rest }: Query, { tree }: NodeClient): Promise<HttpResponse> {
-  if (!/^\d{1,20}$/u.test(rest)) {
-    throw new HttpError("DT_HTTP_REQUEST", "the path must end with a lease id");
+/** Yields the leases with the keys that the user may read. A lease without such keys needs permission on the whole tree. */
+async function* visibleLeases(tree: KvClient, user: Admitted): AsyncGenerator<Lease> {
+  const ids = (await tree.leases.list()).map(({ id }) => id);
+  const mayReadAll = user.may("read", "");
+  for (let at = 0; at < ids.length; at += LEASES_PER_CALL) {
+    for (const lease of await tree.leases.list(ids.slice(at, at + LEASES_PER_CALL))) {
+      const keys = lease.keys.filter((key) => user.may("read", key));
+      if (keys.length > 0 || mayReadAll) {
+        const mayRevoke = keys.every((key) => user.may("write", key));
+        yield { ...lease, id: String(lease.id), keys, keyCount: keys.length, mayRevoke };
+      }
+    }
   }
-  return jsonResponse(200, { revision: await tree.leases.revoke(BigInt(rest)) });
+}
+
+function withKeys(lease: Lease, keys: readonly string[]): Lease {
+  return { ...lease, keys: keys.slice(0, SHOWN_KEYS) };
+}
+
+function firstRows<T>(byName: ReadonlyMap<string, T>): [string, T][] {
+  return [...byName].toSorted(([a], [b]) => (a < b ? -1 : 1)).slice(0, SHOWN_ROWS);
+}
+
+/** The oldest key holds the lock, and the others wait in the order of their creation. */
+async function readLock(
+  tree: KvClient,
+  name: string,
+  leases: ReadonlyMap<string, Lease>,
+): Promise<Lock> {
+  const options = { sortBy: "createRevision", limit: SHOWN_KEYS } as const;
+  const { entries } = await tree.list({ prefix: `${name}@lock-` }, options);
+  const queue = entries.flatMap(({ key, node }, position) => {
+    const lease = leases.get(key);
+    return lease === undefined || node.kind !== "value"
+      ? []
+      : [{ position, lease, value: excerptOf(node.value), sinceMs: node.createdMs }];
+  });
+  return { name, queue, length: leases.size };
 }

@@ -1,25 +1,23 @@
 import type { NodeClient } from "@dt/cluster/internal";
 import type { WorkQueue } from "@dt/console/answers";
 import type { PartitionSummary } from "@dt/mq";
+import { sumQueues } from "@dt/mq/internal";
 import { askEach } from "../ask-nodes.ts";
 
 export interface PartitionResponses {
   /** By group id. Omits partitions that no node reports. */
   readonly summaries: ReadonlyMap<number, PartitionSummary>;
-  readonly workQueues: readonly WorkQueue[];
 }
 
-/** Queries the partitions with one request to each node. The work queues of the `worked` partitions are summed. */
+/** Queries the partitions with one request to each node. */
 export async function askPartitions(
   { known, raft }: NodeClient,
   groupIds: readonly number[],
-  worked: readonly number[] = [],
 ): Promise<PartitionResponses> {
   const summaries = new Map<number, PartitionSummary>();
-  const workQueues = new Map<string, WorkQueue>();
-  const question = { groupIds: [...groupIds], workedGroupIds: [...worked] };
+  const question = { groupIds: [...groupIds], workedGroupIds: [] };
   const replies =
-    groupIds.length + worked.length === 0
+    groupIds.length === 0
       ? []
       : await askEach({ raft }, known.members, (monitor) => monitor.partitions(question));
   for (const reply of replies) {
@@ -29,11 +27,33 @@ export async function askPartitions(
         summaries.set(groupId, summary);
       }
     }
-    for (const { queue, left, open } of reply?.workQueues ?? []) {
-      const sum = workQueues.get(queue) ?? { left: 0, open: 0 };
-      workQueues.set(queue, { queue, left: sum.left + left, open: sum.open + open });
-    }
   }
-  const byName = [...workQueues.values()].toSorted((a, b) => (a.queue < b.queue ? -1 : 1));
-  return { summaries, workQueues: byName };
+  return { summaries };
+}
+
+/** Sums the work queues of each topic over the leaders of its partitions, with one request to each node. */
+export async function askWorkQueues(
+  { known, raft }: NodeClient,
+  topics: readonly { readonly name: string; readonly groupIds: readonly number[] }[],
+): Promise<WorkQueue[]> {
+  const question = { groupIds: [], workedGroupIds: topics.flatMap(({ groupIds }) => groupIds) };
+  const replies = await askEach({ raft }, known.members, (monitor) => monitor.partitions(question));
+  const all = replies.flatMap((reply) => reply?.workQueues ?? []);
+  const byGroup = Map.groupBy(all, ({ groupId }) => groupId);
+  // A node of an earlier version reports only `left` and `open`, summed over all requested partitions.
+  const summed = byGroup.get(0) ?? [];
+  if (summed.length > 0 && topics.length > 1) {
+    return [];
+  }
+  return topics.flatMap(({ name: topic, groupIds }) =>
+    sumQueues([...summed, ...groupIds.flatMap((groupId) => byGroup.get(groupId) ?? [])])
+      .map(({ queue, left, open, ...details }) => ({
+        topic,
+        queue,
+        left,
+        open,
+        ...(summed.length > 0 ? {} : details),
+      }))
+      .toSorted((a, b) => (a.queue < b.queue ? -1 : 1)),
+  );
 }

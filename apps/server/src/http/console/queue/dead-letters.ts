@@ -1,5 +1,4 @@
 import { asJob, type MqClient, type ReceivedMessage } from "@dt/mq";
-import { readMessages } from "./read-messages.ts";
 
 /** The headers that workers add to a dead letter. */
 const FROM = "dead-letter-from";
@@ -26,10 +25,8 @@ export async function sendBack(
   mq: MqClient,
   topic: string,
   partition: number,
-  offset: number,
-  count: number,
+  letters: readonly ReceivedMessage[],
 ): Promise<number> {
-  const letters = await readMessages(mq, topic, partition, { offset }, count);
   const producer = mq.producer();
   try {
     const sent = letters.flatMap((letter) => {

@@ -1,6 +1,13 @@
 import { isUtf8 } from "node:buffer";
 import type { NodeClient } from "@dt/cluster/internal";
-import type { LagHistory, Message, Messages, Queue, TopicView } from "@dt/console/answers";
+import type {
+  Consumer,
+  LagHistory,
+  Message,
+  Messages,
+  Queue,
+  TopicView,
+} from "@dt/console/answers";
 import {
   decodeSummary,
   MqClient,
@@ -11,7 +18,6 @@ import {
 } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
-import type { AuthIdentity } from "@dt/rpc";
 import { z } from "zod";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
@@ -19,15 +25,15 @@ import { readBody } from "../../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
 import { keyOf } from "../../tree/key-path.ts";
+import type { Admission, Admitted } from "../admission.ts";
 import { askEach } from "../ask-nodes.ts";
 import { parseBody } from "../parse-body.ts";
-import { guarded, type Login } from "../session-login.ts";
-import { askPartitions } from "./ask-partitions.ts";
+import { askPartitions, askWorkQueues } from "./ask-partitions.ts";
 import { furthestBehind, listConsumers } from "./consumers.ts";
 import { originOf, sendBack } from "./dead-letters.ts";
 import { lagOverTime } from "./lag-over-time.ts";
 import { currentSample, SAMPLE_SECONDS } from "./offset-history.ts";
-import { readMessages, type Start } from "./read-messages.ts";
+import { readLatest, readMessages } from "./read-messages.ts";
 
 /** Messages on one page, and characters shown of a long message. */
 const SHOWN_MESSAGES = 50;
@@ -39,19 +45,35 @@ const SHOWN_NAMES = 100;
 const MAX_ACTION_BYTES = 10_000;
 
 /** The console's routes for topics and messages. */
-export function queueRoutes(
-  client: NodeClient,
-  login: Login,
-  isAdmin: (identity: AuthIdentity) => boolean,
-): [string, Route][] {
-  const route = {
-    ...guarded(login, isAdmin, "GET", (query) => showQueue(query, client)),
-    ...guarded(login, isAdmin, "POST", (query) => act(query, client)),
+export function queueRoutes(client: NodeClient, admission: Admission): [string, Route][] {
+  const route: Route = {
+    GET: async (query) => showQueue(query, client, await admission.admit(query.request)),
+    POST: async (query) => act(query, client, await admission.admit(query.request)),
   };
   return [["/console/queue/", route]];
 }
 
-async function showQueue({ rest, parameters }: Query, client: NodeClient): Promise<HttpResponse> {
+function checkTopic({ acl, caller }: Admitted, right: "read" | "write", topic: string): void {
+  if (!acl.guard.allowsTopic(caller, right, topic)) {
+    throw new HttpError(
+      "DT_HTTP_DENIED",
+      `this requires ${right} permission on the topic ${topic}`,
+    );
+  }
+}
+
+/** A consumer group requires permission on all its topics. */
+async function visibleConsumers(client: NodeClient, user: Admitted): Promise<Consumer[]> {
+  return (await listConsumers(client)).filter(({ topics }) =>
+    (topics.length === 0 ? [""] : topics).every((topic) => user.mayReadTopic(topic)),
+  );
+}
+
+async function showQueue(
+  { rest, parameters }: Query,
+  client: NodeClient,
+  user: Admitted,
+): Promise<HttpResponse> {
   const topic = keyOf(rest);
   const given = new Parameters(parameters);
   if (topic === "") {
@@ -61,7 +83,7 @@ async function showQueue({ rest, parameters }: Query, client: NodeClient): Promi
       consumers: given.integer("consumers") ?? SHOWN_NAMES,
     };
     given.finish();
-    return jsonResponse(200, await describeQueue(client, wanted));
+    return jsonResponse(200, await describeQueue(client, user, wanted));
   }
   const partition = given.integer("partition");
   const offset = given.integer("offset");
@@ -69,21 +91,35 @@ async function showQueue({ rest, parameters }: Query, client: NodeClient): Promi
   const from = given.integer("from");
   const wantsLag = given.flag("lag");
   given.finish();
+  checkTopic(user, "read", topic);
   const { entry } = await new TopicAdmin(client.raft).get(topic);
   if (wantsLag) {
-    return jsonResponse(200, await showLag(client, topic, entry.groups));
+    const lag = await showLag(client, topic, entry.groups);
+    if (user.mayReadTopic("")) {
+      return jsonResponse(200, lag);
+    }
+    const visible = new Set((await visibleConsumers(client, user)).map(({ group }) => group));
+    return jsonResponse(200, {
+      ...lag,
+      consumers: lag.consumers.filter(({ group }) => visible.has(group)),
+    });
   }
   if (partition === null) {
-    return jsonResponse(200, await showTopic(client, entry.groups, from));
+    const view = await showTopic(client, topic, entry.groups, from);
+    return jsonResponse(200, { ...view, cleanup: cleanupOf(entry) } satisfies TopicView);
   }
   const groupId = entry.groups[partition];
   if (groupId === undefined) {
     throw new HttpError("DT_HTTP_REQUEST", `${topic} has no partition ${partition}`);
   }
   const summary = await describePartition(client.raft, groupId);
-  const start = timestampMs === null ? { offset: startOf(summary, offset) } : { timestampMs };
+  const start =
+    timestampMs === null ? { offset: Math.max(summary.startOffset, offset ?? 0) } : { timestampMs };
   const mq = new MqClient(client.raft);
-  const messages = await readMessages(mq, topic, partition, start, countFrom(summary, start));
+  const messages =
+    offset === null && timestampMs === null
+      ? await readLatest(mq, topic, partition, summary, SHOWN_MESSAGES)
+      : await readMessages(mq, topic, partition, start, summary.nextOffset, SHOWN_MESSAGES);
   return jsonResponse(200, { ...summary, messages: messages.map(show) } satisfies Messages);
 }
 
@@ -96,11 +132,15 @@ function describePartition(raft: RaftClient, groupId: number): Promise<Partition
 /** Returns a page of partitions. With null, returns the first page that has messages. */
 async function showTopic(
   client: NodeClient,
+  name: string,
   groupIds: readonly number[],
   from: number | null,
-): Promise<TopicView> {
+): Promise<Omit<TopicView, "cleanup">> {
   const asked = groupIds.slice(from ?? 0, from === null ? undefined : from + SHOWN_PARTITIONS);
-  const { summaries, workQueues } = await askPartitions(client, asked, groupIds);
+  const [{ summaries }, workQueues] = await Promise.all([
+    askPartitions(client, asked),
+    askWorkQueues(client, [{ name, groupIds }]),
+  ]);
   const found = asked.map((groupId) => summaries.get(groupId) ?? null);
   const first = found.findIndex((each) => each !== null && each.nextOffset > each.startOffset);
   const skipped =
@@ -113,13 +153,12 @@ async function showTopic(
   };
 }
 
-/** Without an offset, starts at the latest messages. */
-function startOf({ startOffset, nextOffset }: PartitionSummary, offset: number | null): number {
-  return Math.max(startOffset, offset ?? nextOffset - SHOWN_MESSAGES);
-}
-
-function countFrom({ nextOffset }: PartitionSummary, start: Start): number {
-  return Math.min(SHOWN_MESSAGES, "offset" in start ? nextOffset - start.offset : nextOffset);
+function cleanupOf({
+  options,
+}: {
+  readonly options: Readonly<Record<string, string | number | null>>;
+}): string {
+  return String(options["cleanup"] ?? "delete");
 }
 
 interface WantedNames {
@@ -130,12 +169,24 @@ interface WantedNames {
   readonly consumers: number;
 }
 
-async function describeQueue(client: NodeClient, wanted: WantedNames): Promise<Queue> {
+async function describeQueue(
+  client: NodeClient,
+  user: Admitted,
+  wanted: WantedNames,
+): Promise<Queue> {
   const text = wanted.find.trim().toLowerCase();
-  const [{ topics, hasMore }, groups] = await Promise.all([
-    new TopicAdmin(client.raft).find(text, wanted.topics),
-    listConsumers(client),
+  const [page, groups] = await Promise.all([
+    new TopicAdmin(client.raft).find(text, user.mayReadTopic("") ? wanted.topics : Infinity),
+    visibleConsumers(client, user),
   ]);
+  const readable = page.topics.filter(({ name }) => user.mayReadTopic(name));
+  const topics = readable.slice(0, wanted.topics);
+  const workQueues = await askWorkQueues(
+    client,
+    topics.flatMap(({ name, entry }) =>
+      entry instanceof MqError ? [] : [{ name, groupIds: entry.groups }],
+    ),
+  );
   const found = groups.filter((consumer) =>
     [consumer.group, ...consumer.topics].some((name) => name.toLowerCase().includes(text)),
   );
@@ -149,9 +200,11 @@ async function describeQueue(client: NodeClient, wanted: WantedNames): Promise<Q
             replicas: entry.replicas,
             wantedReplicas: wantedReplicas ?? entry.replicas,
             state: entry.state,
+            cleanup: cleanupOf(entry),
           },
     ),
-    hasMoreTopics: hasMore,
+    hasMoreTopics: page.hasMore || readable.length > topics.length,
+    workQueues,
     consumers: furthestBehind(found, wanted.consumers),
     consumerCount: found.length,
   };
@@ -174,14 +227,29 @@ const ACTION = z.strictObject({
   action: z.literal("sendBack"),
   partition: z.int().min(0),
   offset: z.int().min(0),
-  count: z.int().min(1).max(SHOWN_MESSAGES),
+  /** Number of offsets, including gaps. At most one page of messages is sent. */
+  count: z.int().min(1),
 });
 
-async function act(query: Query, { raft }: NodeClient): Promise<HttpResponse> {
+async function act(query: Query, { raft }: NodeClient, user: Admitted): Promise<HttpResponse> {
   const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the request body is too large");
   const body = await readBody(query, MAX_ACTION_BYTES, tooLarge);
   const { partition, offset, count } = parseBody(ACTION, body);
-  const sent = await sendBack(new MqClient(raft), keyOf(query.rest), partition, offset, count);
+  const topic = keyOf(query.rest);
+  checkTopic(user, "read", topic);
+  const mq = new MqClient(raft);
+  const letters = await readMessages(
+    mq,
+    topic,
+    partition,
+    { offset },
+    offset + count,
+    SHOWN_MESSAGES,
+  );
+  for (const origin of letters.flatMap((letter) => originOf(letter) ?? [])) {
+    checkTopic(user, "write", origin);
+  }
+  const sent = await sendBack(mq, topic, partition, letters);
   return jsonResponse(200, { sent });
 }
 

@@ -1,16 +1,34 @@
-import { keyPath } from "../api/client.ts";
+import { useCallback, useEffect } from "preact/hooks";
+import { ask } from "../api/client.ts";
+import { usePolled, type Polled } from "./use-polled.ts";
+import { useRetry } from "./use-retry.ts";
 
+/** A watch does not report that the quorum was lost or has returned. */
+const POLL_MS = 5000;
 /** Minimum time between two change notifications. */
 const PAUSE_MS = 500;
 /** Initial and maximum delay before a rejected watch is retried. */
 const RETRY_MS = 1000;
 const MAX_RETRY_MS = 60_000;
 
+/** Keeps a response up to date. `watchOf` returns the URL of the watch that reports its changes, if there is one. */
+export function useLive<T>(path: string, watchOf: (value: T) => string | null): Polled<T> {
+  const polled = usePolled(
+    useCallback(() => ask<T>(path), [path]),
+    POLL_MS,
+  );
+  const url = polled.value === null ? null : watchOf(polled.value);
+  const refresh = (): void => void polled.refresh();
+  useRetry(polled.error, refresh);
+  useEffect(() => (url === null ? undefined : watch(url, refresh)), [url]);
+  return polled;
+}
+
 /**
- * Calls `onChange` when the key or its descendants may have changed, while the page is visible. Returns a function that
+ * Calls `onChange` when the watched keys may have changed, while the page is visible. Returns a function that
  * stops the watch. The watch pauses briefly after each change, so that a busy tree does not flood the page.
  */
-export function watchKey(key: string, onChange: () => void): () => void {
+function watch(url: string, onChange: () => void): () => void {
   let source: EventSource | null = null;
   let timer = 0;
   let retryMs = RETRY_MS;
@@ -20,7 +38,7 @@ export function watchKey(key: string, onChange: () => void): () => void {
   };
   const follow = (): void => {
     rest();
-    const opened = new EventSource(`/v1/watch/${keyPath(key)}?recursive`);
+    const opened = new EventSource(url);
     source = opened;
     opened.addEventListener("open", () => {
       retryMs = RETRY_MS;

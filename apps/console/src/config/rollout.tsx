@@ -1,0 +1,171 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import type { Hits, Preview } from "../api/responses.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
+import { useResponse } from "../hooks/use-response.ts";
+import { useTask } from "../hooks/use-task.ts";
+import { countText, namesText } from "../ui/count-text.ts";
+import { Notice } from "../ui/notice.tsx";
+import { textField } from "../ui/text-field.ts";
+import { DifferenceTable } from "./difference-table.tsx";
+import {
+  parseTarget,
+  releaseName,
+  targetText,
+  urlOf,
+  type PartProps,
+  type Proposal,
+} from "./releases.ts";
+import { TargetField } from "./target-field.tsx";
+
+interface RolloutProps extends PartProps {
+  /** Default: the draft. */
+  readonly release?: number;
+  /** Label of the submit button. */
+  readonly label: string;
+  /** Further buttons. */
+  readonly children: ComponentChildren;
+  readonly onDone?: () => void;
+}
+
+/** The form that gives a release to instances. It submits only the proposal whose preview it shows. */
+export function Rollout({
+  namespace,
+  reveal,
+  run,
+  release,
+  label,
+  children,
+  onDone,
+}: RolloutProps) {
+  const { namespace: name, seen, current, instances, mayPublish } = namespace;
+  const [isForAll, setForAll] = useState(true);
+  const [text, setText] = useState("");
+  const [replace, setReplace] = useState(false);
+  const task = useTask();
+  const isTyping = useDebounced(text) !== text;
+  const isCanary = current?.rules.some((rule) => rule.release === release) === true;
+  const only = isForAll
+    ? undefined
+    : parseTarget(
+        text,
+        instances.flatMap(({ addresses }) => addresses),
+      );
+  const proposal: Proposal | null =
+    isTyping || typeof only === "string"
+      ? null
+      : { seen, release, only, replace: isCanary ? replace : undefined };
+  const running = JSON.stringify(
+    instances.map(({ id, labels, addresses }) => [id, labels, addresses]),
+  );
+  const { value: preview, error } = useResponse<Preview>(
+    proposal && urlOf(name, { preview: proposal, reveal }),
+    running,
+  );
+  const { value: matched } = useResponse<Hits>(
+    proposal?.only ? urlOf(name, { only }) : null,
+    running,
+  );
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const comment = textField(event.currentTarget as HTMLFormElement, "comment");
+    const action = release === undefined ? "publish" : "assign";
+    task.run(async () => {
+      if (proposal !== null && (await run({ action, comment, ...proposal }))) {
+        onDone?.();
+      }
+    });
+  };
+  return (
+    <form onSubmit={submit} class="stacked">
+      <fieldset>
+        <legend>Target</legend>
+        <label>
+          <input type="radio" name="for" checked={isForAll} onChange={() => setForAll(true)} /> all
+          instances
+        </label>{" "}
+        <label>
+          <input type="radio" name="for" checked={!isForAll} onChange={() => setForAll(false)} />{" "}
+          selected instances
+        </label>
+        {isForAll ? null : (
+          <TargetField
+            instances={instances}
+            text={text}
+            hits={matched?.hits ?? null}
+            onText={setText}
+          />
+        )}
+        {isForAll || !isCanary ? null : (
+          <label>
+            <input type="checkbox" checked={replace} onChange={() => setReplace(!replace)} />{" "}
+            withdraw it from all other instances
+          </label>
+        )}
+      </fieldset>
+      {typeof only === "string" && text !== "" && !isTyping ? (
+        <p class="notice" role="alert">
+          {only}
+        </p>
+      ) : null}
+      <Notice error={error} />
+      {preview === null ? null : <Effects preview={preview} />}
+      <p class="inline">
+        <label>
+          Comment <input name="comment" placeholder="reason" />
+        </label>
+        <button
+          type="submit"
+          class="main"
+          disabled={!mayPublish || task.isBusy || preview?.violations.length !== 0}
+        >
+          {proposal !== null && preview === null && error === null ? "Comparing…" : label}
+        </button>
+        {children}
+      </p>
+    </form>
+  );
+}
+
+function Effects({
+  preview: { audiences, canaryKeys, unmatched, violations },
+}: {
+  readonly preview: Preview;
+}) {
+  return (
+    <>
+      {audiences.length === 0 ? <p>No instance changes its release.</p> : null}
+      {audiences.map(({ from, to, changes, instances }) => (
+        <div key={`${from} ${to}`} class="audience">
+          <h3>
+            From {releaseName(from)} to {releaseName(to)}{" "}
+            <span class="quiet">
+              {instances.length === 0
+                ? "moves no running instance"
+                : `moves ${countText(instances.length, "instance")}: ${namesText(instances)}`}
+            </span>
+          </h3>
+          <DifferenceTable differences={changes} from={from} to={to} />
+        </div>
+      ))}
+      {canaryKeys.length === 0 ? null : (
+        <p class="banner warning">
+          This also spreads the changes of the canary release: {namesText(canaryKeys)}.
+        </p>
+      )}
+      {unmatched.map((rule) => (
+        <p key={targetText(rule)} class="banner warning">
+          The target {targetText(rule)} selects none of the running instances.
+        </p>
+      ))}
+      {violations.length === 0 ? null : (
+        <div class="notice" role="alert">
+          <strong>The namespace's schema rejects these settings.</strong>
+          {violations.map((violation) => (
+            <div key={violation}>{violation}</div>
+          ))}
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,57 @@
+import type { WorkQueue } from "../api/responses.ts";
+import { durationText } from "../ui/count-text.ts";
+
+/** A due job that has waited longer is highlighted. */
+const LONG_WAIT_MS = 300_000;
+
+export function WorkQueues({ queues }: { readonly queues: readonly WorkQueue[] }) {
+  return queues.length === 0 ? null : (
+    <section class="wide work-queues">
+      <h2>Work queues</h2>
+      <table>
+        <thead>
+          <tr>
+            <th>Queue</th>
+            <th class="number" title="All unfinished jobs">
+              Depth
+            </th>
+            <th class="number extra">Delayed</th>
+            <th class="number extra">Running</th>
+            <th class="number extra">Retrying</th>
+            <th class="number" title="How long the oldest due job has waited for a worker">
+              Oldest due
+            </th>
+            <th class="number" title="Since the queue was created">
+              Retries
+            </th>
+            <th class="number" title="Since the queue was created">
+              Dead letters
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {queues.map(({ topic, queue, left, open, oldestDueAgeMs: ageMs, ...counts }) => (
+            <tr key={`${topic} ${queue}`}>
+              <td class="name">
+                {queue} <span class="quiet">on {topic}</span>
+              </td>
+              <Count of={left + open} />
+              <Count of={counts.delayed} style="extra" />
+              <Count of={counts.running} style="extra" />
+              <Count of={counts.retrying} style="extra" />
+              <td class={`number ${(ageMs ?? 0) > LONG_WAIT_MS ? "alarm" : ""}`}>
+                {ageMs === undefined ? "unknown" : ageMs === 0 ? "none" : durationText(ageMs)}
+              </td>
+              <Count of={counts.retries} />
+              <Count of={counts.deadLetters} style={counts.deadLetters ? "alarm" : ""} />
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+function Count({ of, style = "" }: { readonly of: number | undefined; readonly style?: string }) {
+  return <td class={`number ${style}`}>{of?.toLocaleString("en") ?? "unknown"}</td>;
+}

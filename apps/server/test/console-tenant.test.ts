@@ -1,0 +1,396 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ClusterAcl, CONFIG_GROUP_ID } from "@dt/cluster";
+import { acquireLock, KvClient, openSettings, Releases, type PublishNote } from "@dt/kv";
+import { ConsumerGroups, MqClient } from "@dt/mq";
+import { TopicAdmin } from "@dt/mq/broker";
+import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { makeScramSecret, scramCredentials } from "@dt/rpc";
+import { Etcd3 } from "etcd3";
+import { chromium, type Locator, type Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import { z } from "zod";
+import { findStore } from "../src/stores/store.ts";
+import { CHROMIUM } from "./e2e/scratch-page.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
+import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
+
+// The browser is logged in as bob, who has permissions on the prefix `shop` only. All other names contain "foreign".
+
+const PASSWORD = "correct horse";
+const SOON = { timeout: TIMEOUT_MS };
+const ends: (() => void | Promise<void>)[] = [];
+const atEnd: AtEnd = (end) => void ends.unshift(end);
+const complaints: string[] = [];
+let httpPort: number;
+let etcdPort: number;
+let page: Page;
+let raft: RaftClient;
+let kv: KvClient;
+let acl: ClusterAcl;
+
+beforeAll(async () => {
+  if (CHROMIUM === null) {
+    return;
+  }
+  const directory = scratch(atEnd);
+  const secret = await makeScramSecret(PASSWORD, { iterations: 4096 });
+  writeFileSync(join(directory, "users"), `root ${secret}\nbob ${secret}\n`);
+  writeFileSync(join(directory, "password"), PASSWORD);
+  const auth = {
+    usersFile: "users",
+    self: { user: "root", passwordFile: "password" },
+    members: ["scram:root"],
+    admins: ["scram:root"],
+  };
+  [etcdPort = 0] = await freePorts(1);
+  const etcd = { listen: { host: "127.0.0.1", port: etcdPort } };
+  const [node] = await startNodes(1, 1, { auth, etcd, http: { console: true } }, directory, atEnd);
+  ({ httpPort } = node!);
+  raft = new RaftClient({
+    endpoints: [{ host: "127.0.0.1", port: node!.port }],
+    timeoutMs: TIMEOUT_MS,
+    rpc: { auth: scramCredentials("root", PASSWORD) },
+  });
+  atEnd(() => raft.close());
+  kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
+  acl = new ClusterAcl(raft);
+  await waitFor("the ACL", () => acl.turn(true).then(String, () => null));
+  await acl.grant("shop", "write", "teams/shop");
+  await acl.grant("shop", "write", "config/shop");
+  await acl.grant("shop", "write", "shop", "topics");
+  await acl.assign("scram:bob", ["shop"]);
+  const browser = await chromium.launch({ executablePath: CHROMIUM, args: ["--no-sandbox"] });
+  atEnd(() => browser.close());
+  page = await browser.newPage();
+  page.setDefaultTimeout(TIMEOUT_MS);
+  page.on("pageerror", (error) => void complaints.push(String(error)));
+  await open("/");
+  await page.getByLabel("User").fill("bob");
+  await page.getByLabel("Password").fill(PASSWORD);
+  await button("Log in").click();
+  await button("Log out").waitFor();
+});
+
+beforeEach((context) => context.skip(CHROMIUM === null, "chromium is not installed"));
+afterEach(() => expect(complaints).toEqual([]));
+afterAll(async () => {
+  for (const end of ends) {
+    await end();
+  }
+});
+
+async function open(place: string): Promise<void> {
+  await page.goto(`http://127.0.0.1:${httpPort}/console/#${place}`);
+}
+
+function button(name: string): Locator {
+  return page.getByRole("button", { name, exact: true });
+}
+
+async function shows(selector: string, expected: readonly string[]): Promise<void> {
+  const read = async (): Promise<string[]> =>
+    (await page.locator(selector).allInnerTexts()).map((text) =>
+      text.replaceAll(/\s+/gu, " ").trim(),
+    );
+  await expect.poll(read, SOON).toEqual(expected);
+}
+
+function call(path: string, method = "GET", body?: object) {
+  const headers = { Authorization: `Basic ${btoa(`bob:${PASSWORD}`)}` };
+  return ask(httpPort, `/console/${path}`, { method, headers, body: JSON.stringify(body) ?? "" });
+}
+
+async function draft(name: string, values: Record<string, string>): Promise<Releases> {
+  const releases = new Releases(kv, name);
+  await releases.edit(
+    Object.entries(values).map(([key, value]) => ({ op: "put", key, value })),
+    "ann",
+  );
+  return releases;
+}
+
+async function publish(
+  name: string,
+  values: Record<string, string>,
+  note: Partial<PublishNote> = {},
+): Promise<Releases> {
+  const releases = await draft(name, values);
+  await releases.publish(await releases.state(), { author: "ann", ...note });
+  return releases;
+}
+
+function follow(namespace: string, zone: string) {
+  const instance = { id: `${zone}-1`, labels: { zone } };
+  return openSettings(kv, { schema: z.looseObject({}), namespace, releases: true, instance });
+}
+
+test("a user with one prefix can open every page, and learns nothing about other prefixes", async () => {
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  const [shared, other] = [await kv.leases.grant(600_000), await kv.leases.grant(600_000)];
+  await kv.put("teams/foreign/job", "", { lease: other });
+  for (const name of ["shop", "shop-foreign"]) {
+    await kv.put(`teams/${name}/host`, `${name}.example`, { lease: shared });
+    await publish(name, { a: "1" });
+    await topics.create({ name });
+    await new ConsumerGroups(raft).seek(`${name}-readers`, name, "earliest");
+  }
+  const { clusterId } = JSON.parse((await call("overview")).body);
+  for (const [title, text] of [
+    ["Overview", "The only node is up."],
+    ["Nodes", "Nodes and groups"],
+    ["Keys", "teams/shop/"],
+    ["Configuration", "release 1"],
+    ["Queue", "shop-readers"],
+    ["Locks", "teams/shop/host"],
+  ] as const) {
+    await page.getByRole("link", { name: title, exact: true }).click();
+    await page.getByText(text).waitFor();
+    expect(await page.title()).toBe(`${clusterId} · ${title}`);
+    await shows("header .cluster, [role=alert]", [clusterId]);
+    expect(await page.getByText("Maintenance").count()).toBe(0);
+  }
+  for (const path of [
+    "overview",
+    "cluster",
+    "browse",
+    "browse?key=teams",
+    "browse?find=o",
+    "config/",
+    "queue/",
+    "queue/shop?lag",
+    "leases/",
+  ]) {
+    const { status, body } = await call(path);
+    expect([path, status, body]).toEqual([path, 200, expect.not.stringContaining("foreign")]);
+  }
+  expect(JSON.parse((await call("leases/")).body)).toMatchObject({
+    count: 1,
+    leases: [{ keyCount: 1 }],
+  });
+
+  await using producer = new MqClient(raft).producer();
+  await producer.send("shop", { value: "x", headers: { "dead-letter-from": "shop-foreign/0/0" } });
+  const denied = [
+    await call("browse?key=teams/foreign"),
+    await call("browse?key=teams/absent"),
+    await call("config/shop-foreign?from=0&to=1"),
+    await call("queue/shop-foreign?partition=0"),
+    await call("queue/shop", "POST", { action: "sendBack", partition: 0, offset: 0, count: 1 }),
+    await call(`leases/${shared}`, "DELETE"),
+    await call("cluster", "POST", { action: "drain", nodeId: 1, ends: false }),
+  ];
+  expect(denied.map(({ status }) => status)).toEqual(denied.map(() => 403));
+});
+
+test("the preview shows what each audience gets, and the history names the logged-in user", async () => {
+  const long = (a: string, b: string): string => `${a}\n${"same\n".repeat(300)}${b}`;
+  await publish("shop/web", { pay: "stable", text: long("a", "b") });
+  await publish("shop/web", { pay: "trial" }, { only: { labels: { zone: "eu" } } });
+  const releases = await draft("shop/web", { text: long("A", "B") });
+  using _eu = await follow("shop/web", "eu");
+  using _us = await follow("shop/web", "us");
+  await open("/config");
+  await page.getByLabel("Filter namespaces").fill("WEB");
+  await shows(".tag", ["release 1", "canary 2: zone=eu", "draft: 1 change"]);
+  await page.getByRole("link", { name: "shop/web" }).click();
+  await shows(".settings .tag", ["live", "canary 2", "live", "draft"]);
+  await page.getByLabel("Filter settings").fill("trial");
+  await shows(".variant", ["live stable", "canary 2 trial"]);
+  const lines = "text - 1: a + 1: A - 302: b + 302: B";
+  await shows(".draft :is(h3, tbody tr, .banner)", [
+    "From release 1 to release 3 moves 1 instance: us-1",
+    "pay stable trial",
+    lines,
+    "From release 2 to release 3 moves 1 instance: eu-1",
+    lines,
+    "This also spreads the changes of the canary release: pay.",
+  ]);
+  await page.setViewportSize({ width: 360, height: 700 });
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await button("Publish").click();
+  await page.getByText("All instances get release 3.").waitFor();
+  expect(await releases.history(1)).toMatchObject([{ author: "bob" }]);
+});
+
+test("a malformed target is rejected, and a wider canary keeps its instances", async () => {
+  await publish("shop/wide", { a: "1" });
+  const releases = await publish("shop/wide", { a: "2" }, { only: { labels: { zone: "eu" } } });
+  await open("/config/shop/wide");
+  await button("Roll out release 2").click();
+  await page.getByLabel("selected instances").check();
+  for (const [text, problem] of [
+    [" , ", "Enter a label"],
+    ["10.0.0.256", "not an IP address"],
+    ["5% 0 %", "give one percentage"],
+    ["a=1 a=2", "a name of its own"],
+  ] as const) {
+    await page.getByLabel("Target instances").fill(text);
+    await page.getByRole("alert").filter({ hasText: problem }).waitFor();
+    expect(await button("Release").isDisabled()).toBe(true);
+  }
+  await page.getByLabel("Target instances").fill("zone=us");
+  await page.getByText("zone=us selects none of the running instances").waitFor();
+  await button("Release").click();
+  await page.getByText("zone=us: release 2; zone=eu: release 2; all others: release 1.").waitFor();
+  await button("Cancel").waitFor({ state: "detached" });
+  await button("Roll out release 2").click();
+  await page.getByLabel("selected instances").check();
+  await page.getByLabel("Target instances").fill("::1");
+  await page.getByLabel("withdraw it").check();
+  await page.getByText("From release 2 to release 1").waitFor();
+  await button("Release").click();
+  await expect
+    .poll(async () => (await releases.state()).current?.rules, SOON)
+    .toEqual([{ release: 2, addresses: ["::1"] }]);
+});
+
+test("a draft that violates the schema cannot be published, and discarding it asks first", async () => {
+  const releases = await draft("shop/typed", { port: "many" });
+  const schema = { properties: { port: { type: "integer" } } };
+  await releases.setPolicy(await releases.state(), { schema });
+  await open("/config/shop/typed");
+  await page
+    .getByRole("alert")
+    .getByText(/port.*must be integer/u)
+    .waitFor();
+  expect(await button("Publish").isDisabled()).toBe(true);
+  await button("Discard draft").click();
+  await page.getByText("Discard 1 change by ann?").waitFor();
+  expect((await releases.state()).draft).toHaveLength(1);
+  await button("Discard for everyone").click();
+  await expect.poll(async () => (await releases.state()).draft, SOON).toEqual([]);
+});
+
+test("secrets are masked in settings, previews, history and the key browser until revealed", async () => {
+  await publish("shop/db", { password: "hunter\n1" }, { secrets: ["password"] });
+  await publish("shop/db", { password: "hunter\n2" }, { only: { percent: 5 } });
+  await open("/config/shop/db");
+  await page.getByLabel("Key").fill("token");
+  await page.getByLabel("Value").fill("hunter3");
+  await page.getByLabel("Mark secret").check();
+  await button("Add to draft").click();
+  await button("Publish").waitFor();
+  await page.locator("summary").first().click();
+  await shows(".time-line tbody tr", ["password •••••• masked •••••• masked"]);
+  expect(await page.content()).not.toContain("hunter");
+  await button("Reveal secrets").click();
+  await shows(".variant", ["live hunter 1", "canary 2 hunter 2", "draft hunter3"]);
+  await shows(".time-line tbody tr", ["password - 2: 1 + 2: 2"]);
+  for (const key of ["", "/draft", "/releases", "/releases/0000000001", "&find=e"]) {
+    const { status, body } = await call(`browse?key=config/shop/db${key}`);
+    expect([status, body]).toEqual([200, expect.not.stringContaining("hunter")]);
+  }
+  await open("/keys/config/shop/db/draft");
+  await page.getByText("this value and its history are masked").waitFor();
+  await button("Reveal secrets").click();
+  expect(await page.getByLabel("Value").inputValue()).toContain("hunter3");
+});
+
+test("editing keeps the line endings of keys and settings", async () => {
+  const [before, typed, after] = [
+    "a\r\nb\nc\rd\r\n",
+    "a\nnew\nb\nc\nD\n",
+    "a\r\nnew\r\nb\nc\rD\r\n",
+  ];
+  await kv.put("teams/shop/file", before);
+  await open("/keys/teams/shop/file");
+  await page.getByRole("heading", { name: "file" }).waitFor();
+  await page.getByLabel("Value").fill(typed);
+  await button("Save").click();
+  await expect
+    .poll(() => kv.get("teams/shop/file"), SOON)
+    .toMatchObject({ value: Buffer.from(after) });
+  const releases = await publish("shop/files", { file: before });
+  await open("/config/shop/files");
+  await button("Edit file").click();
+  await page.getByRole("textbox", { name: "file" }).fill(typed);
+  await button("Save to draft").click();
+  await expect
+    .poll(async () => String((await releases.state()).values.get("file")), SOON)
+    .toBe(after);
+});
+
+test("a long directory is listed in pages, with its values", async () => {
+  await kv.batchPut(
+    Array.from({ length: 201 }, (_, at) => ({
+      key: `teams/shop/many/${100 + at}`,
+      value: `v${at}`,
+    })),
+  );
+  await open("/keys/teams/shop/many");
+  await button("Next keys").click();
+  await shows(".excerpt", ["v200"]);
+  await button("Previous keys").click();
+  await shows("tr:last-child .excerpt", ["v199"]);
+});
+
+test("a lock shows its holder and its waiters in order, apart from instance records", async () => {
+  const name = "teams/shop/nightly";
+  await publish("shop/jobs", { a: "1" });
+  using _instance = await follow("shop/jobs", "eu");
+  const locks = [];
+  for (const value of ["first", "second", "third"]) {
+    locks.push(acquireLock(kv, name, { ttlMs: 600_000, value }));
+    await expect
+      .poll(() => kv.count({ prefix: name }), SOON)
+      .toMatchObject({ count: locks.length });
+  }
+  await open("/locks");
+  await shows(".locks td:nth-child(2)", ["holder first", "waiter 1 second", "waiter 2 third"]);
+  await page.getByRole("row", { name: "shop/jobs 1" }).waitFor();
+  await button(`Revoke lock ${name}`).click();
+  await page.getByLabel("Name of the lock").fill(name);
+  await button("Revoke").click();
+  await shows(".locks td:nth-child(2)", ["holder second", "waiter 1 third"]);
+  for (const lock of locks.slice(1)) {
+    await (await lock).release();
+  }
+});
+
+test.for(["/keys/%E0%A4%A", "/config/100%", "/nowhere"])(
+  "the address %s shows an error",
+  async (place) => {
+    await open(place);
+    await page.getByRole("alert").getByText(place).waitFor();
+  },
+);
+
+test("the etcd store is browsed, watched and edited, and its history limits are set", async () => {
+  const etcd = new Etcd3({
+    hosts: `http://127.0.0.1:${etcdPort}`,
+    auth: { username: "root", password: PASSWORD },
+  });
+  atEnd(() => etcd.close());
+  await etcd.put("/shop/é").value("one");
+  await etcd.put("/shop-foreign").value("x");
+  const { groupId } = (await findStore(raft, "etcd"))!;
+  await acl.grant("shop", "write", "shop", groupId);
+  await open("/keys");
+  await page.getByLabel("Store").selectOption("etcd");
+  await page.getByRole("link", { name: "/shop/", exact: true }).click();
+  await shows(".excerpt", ["one"]);
+  for (const query of ["key=/shop", "find=o"]) {
+    expect((await call(`browse?store=etcd&${query}`)).body).not.toContain("foreign");
+  }
+  const watched = page.waitForResponse(/\/v1\/watch\/.*%C3%A9/u);
+  await page.getByRole("link", { name: "é", exact: true }).click();
+  expect((await watched).status()).toBe(200);
+  await etcd.put("/shop/é").value("two");
+  await expect.poll(() => page.getByLabel("Value").inputValue(), SOON).toBe("two");
+  await page.getByText("History").click();
+  await button("Edit this version").click();
+  await button("Save").click();
+  await expect.poll(() => etcd.get("/shop/é").string(), SOON).toBe("one");
+
+  await acl.grant("shop", "write", "", groupId);
+  await page.getByRole("link", { name: "All keys" }).click();
+  await page.getByText("History retention").click();
+  await page.getByLabel("Seconds").fill("77");
+  await button("Set limits").click();
+  await page.getByText("Saved.").waitFor();
+  const store = new KvClient(raft, { groupId, flat: true });
+  expect(await store.keepHistory()).toMatchObject({ ageMs: 77_000 });
+});
