@@ -1,7 +1,6 @@
 import { hostname } from "node:os";
 import { CONFIG_GROUP_ID, type StartingNode } from "@dt/cluster";
 import type { FreshAcl, NodeClient } from "@dt/cluster/internal";
-import type { AuthIdentity } from "@dt/rpc";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
@@ -11,6 +10,7 @@ import type { LocalStores } from "../stores/local-stores.ts";
 import { ReleaseRoutes } from "./config/release-routes.ts";
 import { Admission } from "./console/admission.ts";
 import { clusterRoutes } from "./console/cluster/cluster-routes.ts";
+import { browseRoute } from "./console/config/browse-route.ts";
 import { ConfigRoutes } from "./console/config/config-routes.ts";
 import { keyRoute } from "./console/config/key-route.ts";
 import { leaseRoutes } from "./console/config/lease-routes.ts";
@@ -39,6 +39,7 @@ export class NodeHttp {
   #port: HttpPort | null = null;
   #releases: ReleaseRoutes | null = null;
   #tree: TreeRoutes | null = null;
+  #stores: LocalStores | null = null;
   readonly #admission: Admission;
   /** Empty until the config group is open. */
   #cluster: Pick<MetricSources, "underReplicated" | "failureDomains"> | null = null;
@@ -52,7 +53,7 @@ export class NodeHttp {
     this.#sessions = new SessionLogin(this.#login);
     const load = http.console ? new LoadHistory() : null;
     this.monitor = new Monitor(CONFIG_GROUP_ID, this.#sessions, load);
-    this.#admission = new Admission(this.#sessions);
+    this.#admission = new Admission(this.#sessions, (identity) => security.isAdmin(identity));
   }
 
   /** Rejects with the system error. */
@@ -99,6 +100,7 @@ export class NodeHttp {
     stores: LocalStores,
   ): void {
     this.#cluster = cluster;
+    this.#stores = stores;
     this.#tree?.open(acl, stores);
     this.#admission.open(acl);
   }
@@ -120,16 +122,16 @@ export class NodeHttp {
   }
 
   #consoleRoutes({ clusterId, nodeId }: ServerConfig, client: NodeClient): [string, Route][] {
-    const isAdmin = (identity: AuthIdentity): boolean => this.#security.isAdmin(identity);
     return [
       ["/", { GET: toConsole }],
       ["/console/session", this.#sessions.route],
-      ...clusterRoutes({ clusterId, nodeId }, client, this.#sessions, isAdmin, this.monitor),
+      ...clusterRoutes({ clusterId, nodeId }, client, this.#admission, this.monitor),
       ["/console/config/", new ConfigRoutes(this.#admission, client).route],
+      ["/console/browse", browseRoute(client, this.#admission, () => this.#stores)],
       ["/console/keys/", keyRoute(client, this.#admission)],
-      ...queueRoutes(client, this.#sessions, isAdmin),
-      ...leaseRoutes(client, this.#sessions, isAdmin),
-      ["/console/", consoleFiles()],
+      ...queueRoutes(client, this.#admission),
+      ...leaseRoutes(client, this.#admission),
+      ["/console/", consoleFiles(clusterId)],
     ];
   }
 }

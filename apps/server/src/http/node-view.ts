@@ -1,9 +1,11 @@
 import { readFileSync } from "node:fs";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { DiskSpace, nameOf, describeDifference, ENDPOINTS_ROLE } from "@dt/cluster/internal";
 import { KvStateMachine, watchersOf } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
 import { reservedBytes } from "@dt/mq/broker";
+import { describeQueues } from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
 import type {
   LookRequest,
@@ -11,7 +13,6 @@ import type {
   Watcher,
   PartitionsReply,
   PartitionsRequest,
-  WorkQueueSum,
 } from "../gen/monitor.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
 import { endingSoon } from "../security/certificate-validity.ts";
@@ -74,7 +75,7 @@ export function partitionsOf(
   return async ({ groupIds, workedGroupIds }) => {
     const [wanted, worked] = [new Set(groupIds), new Set(workedGroupIds)];
     const replicas: PartitionsReply["replicas"] = [];
-    const workQueues = new Map<string, WorkQueueSum>();
+    const workQueues: PartitionsReply["workQueues"] = [];
     for (const group of raft.groups()) {
       const { groupId, nodeId, stateMachine } = group;
       if (!(stateMachine instanceof PartitionState)) {
@@ -85,12 +86,14 @@ export function partitionsOf(
         replicas.push({ groupId, startOffset, nextOffset, bytes });
       }
       if (worked.has(groupId) && group.leader()?.nodeId === nodeId) {
-        for (const { queue, left, open } of stateMachine.queueSummaries()) {
-          const sum = workQueues.get(queue) ?? { left: 0, open: 0 };
-          workQueues.set(queue, { queue, left: sum.left + left, open: sum.open + open });
+        const queues = describeQueues(stateMachine, Date.now());
+        workQueues.push(...queues.map((queue) => ({ ...queue, groupId })));
+        if (queues.some(({ open }) => open > 0)) {
+          // A description visits every open job.
+          await nextTurn();
         }
       }
     }
-    return { replicas, workQueues: [...workQueues.values()] };
+    return { replicas, workQueues };
   };
 }

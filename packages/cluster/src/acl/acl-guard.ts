@@ -1,7 +1,7 @@
 // Hot path while the ACL is enabled: `allows`, per request.
 import type { KvGuard, KvQuota } from "@dt/kv";
 import type { AuthIdentity, IncomingRequest } from "@dt/rpc";
-import { TOPIC_SPACE, type Permission } from "./acl-entry.ts";
+import { TOPIC_SPACE, type Grant, type Permission } from "./acl-entry.ts";
 import type { DenialLog } from "./denial-log.ts";
 import type { LocalAcl } from "./local-acl.ts";
 import type { Principal } from "./principal.ts";
@@ -91,6 +91,11 @@ export class AclGuard implements KvGuard {
     // Keys of a flat store may start with a slash. Prefixes never do.
     const path = key.startsWith("/") ? key.slice(1) : key;
     return principal === null || principal.find(right, groupId, path, isPrefix) !== null;
+  }
+
+  /** Returns the grants of an identity, or null if the ACL does not restrict it. */
+  grantsOf(identity: AuthIdentity): readonly Grant[] | null {
+    return this.isOn ? (this.#principalOf(identity)?.grants ?? null) : null;
   }
 
   /** Must be called after the ACL changes, so that long-running requests such as watches are checked again. */

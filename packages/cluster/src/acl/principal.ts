@@ -10,10 +10,12 @@ const LEVELS: Readonly<Record<Permission, number>> = { read: 0, write: 1, admin:
 
 /** The permissions of one user. */
 export class Principal {
+  readonly grants: readonly RoleGrant[];
   /** The highest permission on each prefix, by group. */
   readonly #groups = new Map<number, Map<string, RoleGrant>>();
 
   constructor(grants: readonly RoleGrant[]) {
+    this.grants = grants;
     for (const grant of grants.toSorted((a, b) => LEVELS[a.right] - LEVELS[b.right])) {
       const prefixes = this.#groups.get(grant.groupId) ?? new Map<string, RoleGrant>();
       this.#groups.set(grant.groupId, prefixes.set(grant.prefix, grant));
