@@ -8,6 +8,7 @@ const ADDED = new Set([
   "dead-letter-queue",
   "dead-letter-tries",
   "dead-letter-reason",
+  "deliver-to",
   "message-id",
 ]);
 const POSITION = /^(?<topic>.+)\/\d+\/\d+$/u;
