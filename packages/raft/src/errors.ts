@@ -115,6 +115,8 @@ export type RaftFault =
   | { readonly code: "DT_RAFT_COMPACTED"; readonly groupId: number; readonly firstIndex: number }
   /** The state machine failed to restore a valid snapshot, and the group has stopped. */
   | { readonly code: "DT_RAFT_RESTORE_FAILED"; readonly groupId: number; readonly index: number }
+  /** The `StateStore` failed to load or sync, or does not belong to the log. The group has stopped or did not start. */
+  | { readonly code: "DT_RAFT_STORE_FAILED"; readonly groupId: number; readonly problem: string }
   /** The options are invalid. `problems` lists each problem with its path. */
   | { readonly code: "DT_RAFT_OPTIONS"; readonly problems: readonly string[] }
   /** The client found no leader before the deadline. Nothing was executed. */
@@ -176,6 +178,7 @@ const MAY_HAVE_EXECUTED: ReadonlySet<RaftFault["code"]> = new Set([
   "DT_RAFT_LEADERSHIP_LOST",
   "DT_RAFT_LOG_FAILED",
   "DT_RAFT_APPLY_FAILED",
+  "DT_RAFT_STORE_FAILED",
   "DT_RAFT_INTERNAL",
   "DT_RAFT_OUTCOME_UNKNOWN",
 ]);
@@ -263,6 +266,8 @@ function describe(fault: RaftFault): string {
       return `the log of group ${fault.groupId} starts at ${fault.firstIndex}; earlier entries were compacted`;
     case "DT_RAFT_RESTORE_FAILED":
       return `restoring group ${fault.groupId} from the snapshot at ${fault.index} failed; the group is stopped`;
+    case "DT_RAFT_STORE_FAILED":
+      return `the state store of group ${fault.groupId} is unusable: ${fault.problem}`;
     case "DT_RAFT_OPTIONS":
       return fault.problems.join("; ");
     case "DT_RAFT_NO_LEADER":

@@ -68,6 +68,7 @@ describe("the public API", () => {
       "sealRecord",
       "sliceBatch",
       "storedBytes",
+      "storedConfig",
     ]);
   });
 });

@@ -14,6 +14,7 @@ export { freePorts } from "./free-ports.ts";
 export {
   simulateStateMachine,
   type SimulatedCommand,
+  type SimulatedAsyncService,
   type SimulatedService,
   type SimulationReport,
 } from "./group/simulate-state-machine.ts";

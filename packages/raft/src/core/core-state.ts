@@ -57,6 +57,8 @@ export interface CoreConfig {
   readonly state: LogState;
   /** The last index applied to the state machine. Must not exceed the last index of the log. */
   readonly appliedIndex: number;
+  /** Committed entries may leave memory before they are applied, for a state machine that can lag. Default false. */
+  readonly evictsUnapplied?: boolean;
   /** The random seed. It also identifies this run of the node, so it must differ for every node and every start. */
   readonly seed: number;
   /**

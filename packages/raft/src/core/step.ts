@@ -206,7 +206,8 @@ function trimTail(s: CoreState): void {
  * applied from the log.
  */
 function doneIndex(s: CoreState): number {
-  return Math.min(s.writes.durableIndex, s.isStateMissing ? Infinity : s.appliedIndex);
+  const index = s.config.evictsUnapplied === true ? s.commitIndex : s.appliedIndex;
+  return Math.min(s.writes.durableIndex, s.isStateMissing ? Infinity : index);
 }
 
 /** Only entries that a snapshot covers are compacted. */

@@ -248,7 +248,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     if (index > before) {
       core.step({ kind: InputKind.applied, index }, nowMs, wallMs);
     }
-    reads.queue.serve(index);
+    reads.queue.serve(applies.readableIndex);
     if (hasMore) {
       this.#clock.defer(this.#resume);
     }

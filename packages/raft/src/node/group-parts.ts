@@ -22,7 +22,8 @@ import { SessionStage } from "./sessions/session-stage.ts";
 import type { OpenedState } from "./recovery/open-state.ts";
 import { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
 import { SnapshotStage } from "./snapshots/snapshot-stage.ts";
-import type { KeptResults, StateMachine } from "./state-machine.ts";
+import { asAsync, type KeptResults, type StateMachine } from "./state-machine.ts";
+import { MachineTasks } from "./store/machine-tasks.ts";
 import type { RaftTransport } from "./transport.ts";
 import { TurnSignal } from "./scheduler/turn-signal.ts";
 import { WaiterGuard } from "./pipeline/waiter-guard.ts";
@@ -143,6 +144,10 @@ export function makeGroupParts<R>(
     nowMs,
     loopDelayMs: () => deps.ticker?.delayMs ?? 0,
   });
+  const tasks =
+    asAsync(stateMachine) === null
+      ? null
+      : new MachineTasks(fibers, opened.durable, () => signal.give());
   const applies = new ApplyStage<R>(
     core,
     log,
@@ -152,7 +157,7 @@ export function makeGroupParts<R>(
       onFetched: () => signal.give(),
       onFailed: (index, cause) =>
         events.onFailed(
-          cause instanceof RaftError
+          cause instanceof RaftError && (tasks === null || isAboutVersions(cause))
             ? cause
             : new RaftError({ code: "DT_RAFT_APPLY_FAILED", groupId, index }, { cause }),
         ),
@@ -160,6 +165,7 @@ export function makeGroupParts<R>(
     opened.snapshot === null ? undefined : { ...opened.snapshot, level: opened.level },
     sessions,
     groupId,
+    tasks,
   );
   const proposals = new ProposalStage<R>({
     groupId,
@@ -176,7 +182,7 @@ export function makeGroupParts<R>(
   });
   const reads = new ReadStage({ core, clock, applies, availability, signal, options, waiters });
   const shared = { core, applies, availability, signal, onInput };
-  const snapshots = makeSnapshotStage(config, deps, opened, shared, events);
+  const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
   const executor = new OutputExecutor({
     groupId,
     incarnation: config.incarnation,
@@ -235,21 +241,34 @@ export function makeGroupParts<R>(
 function makeSnapshotStage<R>(
   { groupId, incarnation, log, options, stateMachine }: BaseGroupConfig<R>,
   { clock, logger, transport, snapshotSlots = new SnapshotSlots() }: GroupDeps,
-  { catalog, target, sessions }: OpenedState,
+  { catalog, target, sessions, durable }: OpenedState,
   parts: Pick<GroupParts<R>, "core" | "applies" | "signal" | "onInput">,
+  tasks: MachineTasks | null,
   events: GroupPartsEvents,
 ): SnapshotStage | null {
   const { core, applies, signal, onInput } = parts;
   if (catalog === null || target === null) {
     return null;
   }
+  const stream = asAsync(stateMachine)?.streamSnapshot?.bind(stateMachine);
+  const onSyncFailed = (error: RaftError): never => {
+    events.onFailed(error);
+    throw error;
+  };
   return new SnapshotStage({
     groupId,
     core,
     log,
     applies,
-    takeState: stateMachine.takeSnapshot?.bind(stateMachine) ?? null,
-    target,
+    takeState:
+      tasks === null || stream === undefined
+        ? (stateMachine.takeSnapshot?.bind(stateMachine) ?? null)
+        : (level) => tasks.stream(() => stream(level)),
+    syncState:
+      tasks === null || durable === null
+        ? undefined
+        : () => tasks.run("sync", () => durable.sync().catch(onSyncFailed)),
+    target: tasks?.guard(target) ?? target,
     firstRetainedIndex: stateMachine.firstRetainedIndex?.bind(stateMachine) ?? (() => Infinity),
     encodeSessions: () => sessions.encode(),
     catalog,
@@ -262,6 +281,13 @@ function makeSnapshotStage<R>(
     onRestored: () => signal.give(),
     onFailed: (error) => events.onFailed(error),
   });
+}
+
+/** Any other `RaftError` of an asynchronous batch may come from a call to another group, and says nothing about the pending writes. */
+function isAboutVersions({ fault }: RaftError): boolean {
+  return (
+    fault.code === "DT_RAFT_LEVEL" || (fault.code === "DT_RAFT_ENTRY_UNKNOWN" && fault.index > 0)
+  );
 }
 
 /** Whether a batch's memory can be reused once the core has released it. */

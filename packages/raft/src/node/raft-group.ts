@@ -27,12 +27,13 @@ import { NewMembers } from "./admin/new-members.ts";
 import { softwareVersion } from "./software-version.ts";
 import { configOf } from "./recovery/recover-state.ts";
 import { openState, type OpenedState } from "./recovery/open-state.ts";
-import type {
-  Freshness,
-  Proposal,
-  ReadWaiter,
-  SessionWaiter,
-  StateMachine,
+import {
+  asAsync,
+  type Freshness,
+  type Proposal,
+  type ReadWaiter,
+  type SessionWaiter,
+  type StateMachine,
 } from "./state-machine.ts";
 import type { TransportReceiver } from "./transport.ts";
 import { nodeIdOf, type Configuration } from "../core/membership/membership.ts";
@@ -102,6 +103,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
         state,
         snapshotConfig: configOf(snapshot),
         appliedIndex: snapshot?.index ?? 0,
+        evictsUnapplied: asAsync(config.stateMachine) !== null,
         level: end.level,
         lastStampMs: end.timestampMs,
         version: softwareVersion(),

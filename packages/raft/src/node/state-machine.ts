@@ -1,3 +1,5 @@
+import type { FiberGen } from "@dt/fiber";
+import type { StateStore } from "./store/state-store.ts";
 import type { RaftError } from "../errors.ts";
 import type { EntryCursor } from "./pipeline/entry-cursor.ts";
 import type { SessionKey } from "../entry/session-prefix.ts";
@@ -69,6 +71,42 @@ export interface StateMachine<R = unknown> {
   /** Implement both methods of `KeptResults`, or neither. */
   encodeResult?(result: R): Buffer;
   decodeResult?(bytes: Buffer): R;
+}
+
+/** The chunks of a snapshot. About 64 KiB is a good size. */
+export type SnapshotChunks = AsyncIterable<Buffer> | Iterable<Buffer>;
+
+/** A state machine that waits for I/O, or that keeps its state in a database. A group accepts it wherever it accepts a `StateMachine`. */
+export interface AsyncStateMachine<R = unknown> extends Omit<StateMachine<R>, "applyBatch"> {
+  /** Enables the members of this interface. Read once. */
+  readonly appliesAsync: true;
+
+  /**
+   * Like `StateMachine.applyBatch`, but it may be an async function, or a generator that runs as a fiber. Calls never overlap, and
+   * the cursor's bytes stay valid until the batch is committed. Linearizable reads run between batches, so it must not wait for a
+   * read or a write of its own group.
+   */
+  applyBatch(entries: EntryCursor, results: R[]): void | Promise<void> | FiberGen<void>;
+
+  /**
+   * Makes the state durable: a restart continues after the store's last commit, and snapshots are taken only on demand.
+   * `restoreSnapshot` then need not be atomic. It runs outside any transaction, must delete the old state, and must keep the
+   * group's records. Cannot be combined with `firstRetainedIndex`. Read once.
+   */
+  readonly store?: StateStore;
+
+  /**
+   * Replaces `takeSnapshot`, usually as a generator. Nothing is applied until it yields its first chunk, and it must have a
+   * point-in-time view by then. Unless `copiesChunks` is set, `restoreSnapshot` receives the chunks with the same boundaries.
+   */
+  streamSnapshot?(level: number): SnapshotChunks;
+}
+
+/** Returns the state machine if it is asynchronous, and otherwise null. */
+export function asAsync<R>(
+  machine: StateMachine<R> | AsyncStateMachine<R>,
+): AsyncStateMachine<R> | null {
+  return "appliesAsync" in machine && machine.appliesAsync ? machine : null;
 }
 
 /**

@@ -7,6 +7,7 @@ import type { EventQueue } from "../sim/runtime/event-queue.ts";
 import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import { HookRules } from "./hook-rules.ts";
 import type { MemberStorage, StorageParts } from "./member-storage.ts";
+import { RegisterStore } from "./register-store.ts";
 import { SimMember } from "./sim-member.ts";
 import {
   type GroupOptions,
@@ -25,6 +26,8 @@ export interface MemberDraw {
   readonly isRetained: boolean;
   /** The group starts with three members, and three more nodes wait to be added. */
   readonly areAdded: boolean;
+  /** The registers are in slow stores. */
+  readonly areStored: boolean;
   readonly makeStorage: (parts: StorageParts) => MemberStorage;
   readonly send: (message: Message) => void;
 }
@@ -41,6 +44,7 @@ export function drawMembers(draw: MemberDraw): SimMember[] {
   const options = drawGroupOptions(random, snapshotRandom, electionMs);
   const syncMaxMs = electionMs / random.pick([200, 20]);
   const retainedEntries = isRetained ? (snapshotRandom?.pick([1, 20, 100, 1e6]) ?? 0) : 0;
+  const records = new Map<number, unknown>();
   return nodes.map((id) => {
     const rate = random.between(0.953, 1.047);
     return new SimMember({
@@ -54,6 +58,7 @@ export function drawMembers(draw: MemberDraw): SimMember[] {
       hookRules,
       options,
       retainedEntries,
+      store: draw.areStored ? new RegisterStore(random.fork(), electionMs, records) : undefined,
       seed: random.bits(),
       send,
       snapshots: snapshotRandom === null ? undefined : new MemorySnapshotStore(),

@@ -39,10 +39,15 @@ export class RegisterGroupMachine implements StateMachine<number> {
     return bytes.readDoubleBE();
   }
 
-  takeSnapshot(): SnapshotSource {
+  save(): Buffer {
     const words = [this.appliedIndex, this.#digest, ...[...this.values].flat()];
     const bytes = Buffer.alloc(words.length * WORD_BYTES);
     words.forEach((word, i) => bytes.writeDoubleBE(word, i * WORD_BYTES));
+    return bytes;
+  }
+
+  takeSnapshot(): SnapshotSource {
+    const bytes = this.save();
     let at = 0;
     return {
       // Small chunks let other events interleave.
@@ -60,7 +65,12 @@ export class RegisterGroupMachine implements StateMachine<number> {
     for await (const chunk of chunks) {
       parts.push(Buffer.from(chunk));
     }
-    const bytes = Buffer.concat(parts);
+    this.load(Buffer.concat(parts));
+    this.restores++;
+  }
+
+  /** Replaces the state with the result of `save`. */
+  load(bytes: Buffer): void {
     const words = Array.from({ length: bytes.length / WORD_BYTES }, (_, i) =>
       bytes.readDoubleBE(i * WORD_BYTES),
     );
@@ -71,7 +81,6 @@ export class RegisterGroupMachine implements StateMachine<number> {
     }
     this.appliedIndex = appliedIndex;
     this.#digest = digest;
-    this.restores++;
     if (appliedIndex > 0) {
       this.#ledger.noteDigest(this.#nodeId, appliedIndex, digest);
     }

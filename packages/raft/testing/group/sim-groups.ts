@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { isMemberOf } from "../../src/core/membership/membership.ts";
 import type { Message } from "../../src/core/message.ts";
 import { SESSION_LIMITS } from "../../src/node/sessions/session-table.ts";
@@ -40,6 +41,8 @@ export interface SimGroupOptions {
   readonly levels?: boolean;
   /** A minority of members at a time delete their data and rejoin. Removed members may return. Default false. */
   readonly removals?: boolean;
+  /** Members apply asynchronously to slow stores, which lose unsynced commits in a crash. Excludes `retention`. Default false. */
+  readonly stores?: boolean;
   /** @deprecated Ignored. */
   readonly cruises?: boolean;
 }
@@ -77,7 +80,8 @@ export class SimGroups {
 
   constructor(seed: number, groupOptions: SimGroupOptions = {}) {
     this.#options = groupOptions;
-    this.#drain = groupOptions.drain ?? runMicrotasks;
+    this.#drain =
+      groupOptions.drain ?? (groupOptions.stores === true ? setImmediate : runMicrotasks);
     this.#mixRandom = new SimRandom(seed + 2_000_003);
     this.random = new SimRandom(seed);
     const { random, queue } = this;
@@ -100,6 +104,7 @@ export class SimGroups {
       history,
       electionMs,
       isRetained: groupOptions.retention === true,
+      areStored: groupOptions.stores === true,
       areAdded: groupOptions.members === true,
       makeStorage: groupOptions.makeStorage ?? onSimDisk,
       send: (message) => this.#network.send(message),

@@ -148,6 +148,12 @@ export class SimHost<R> {
     this.#clock?.run(part);
   }
 
+  /** Resolves after `ms` in the current process, and never if that process dies. */
+  sleep(ms: number): Promise<void> {
+    const clock = this.#clock;
+    return new Promise((resolve) => void clock?.setTimer(clock.nowMs() + ms, resolve));
+  }
+
   /** Delivers the message after a round trip through the codec. */
   receive(message: Message): void {
     const writer = new ByteWriter();

@@ -10,6 +10,7 @@ import { encodeCommand } from "../sim/register-machine.ts";
 import type { HookRules } from "./hook-rules.ts";
 import type { MemberStorage } from "./member-storage.ts";
 import { RegisterGroupMachine } from "./register-group-machine.ts";
+import type { RegisterStore } from "./register-store.ts";
 import { type HostParts, SimHost } from "./sim-host.ts";
 
 /** The settings and dependencies of a `SimMember`. */
@@ -19,6 +20,8 @@ export interface MemberParts extends HostParts {
   readonly options: ResolvedGroupOptions;
   /** The number of entries that stay in the log regardless of snapshots. Default 0. */
   readonly retainedEntries?: number | undefined;
+  /** Default: the registers are in memory. */
+  readonly store?: RegisterStore | undefined;
   /** Default: the group has no hooks. */
   readonly hookRules?: HookRules | undefined;
 }
@@ -87,11 +90,13 @@ export class SimMember {
     const machine = new RegisterGroupMachine(id, history, ledger, retainedEntries);
     this.#machine = machine;
     const hooks = hookRules?.hooksOf(id, () => machine.appliedIndex);
-    return this.#host.start(machine, { ...options, maxLevel: this.maxLevel }, hooks);
+    const stored = this.#parts.store?.open(machine, (ms) => this.#host.sleep(ms));
+    return this.#host.start(stored ?? machine, { ...options, maxLevel: this.maxLevel }, hooks);
   }
 
   crash(): void {
     this.#host.crash();
+    this.#parts.store?.crash();
     for (const call of this.#waiting) {
       this.#parts.history.lose(call);
     }
@@ -101,6 +106,7 @@ export class SimMember {
   /** Crashes the process and deletes its data, except for term, vote and the end of the log. */
   removeData(): void {
     this.crash();
+    this.#parts.store?.remove();
     void this.#host.removeData();
   }
 

@@ -1,9 +1,14 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Message } from "../../src/core/message.ts";
+import type { SessionKey } from "../../src/entry/session-prefix.ts";
 import { RaftError } from "../../src/errors.ts";
 import { MemorySnapshotStore } from "../../src/log/memory-snapshot-store.ts";
 import { resolveGroupOptions } from "../../src/node/group-options.ts";
-import type { StateMachine } from "../../src/node/state-machine.ts";
+import type { RaftGroup } from "../../src/node/raft-group.ts";
+import { asAsync, type Proposal, type StateMachine } from "../../src/node/state-machine.ts";
 import { DriftingClock } from "../sim/runtime/drifting-clock.ts";
 import { EventQueue } from "../sim/runtime/event-queue.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
@@ -12,6 +17,7 @@ import { SimRandom } from "../sim/runtime/sim-random.ts";
 import { SimTrace } from "../sim/runtime/sim-trace.ts";
 import { onSimDisk } from "./member-storage.ts";
 import { SimHost } from "./sim-host.ts";
+import { SimulatedStore } from "./simulated-store.ts";
 import { copyOf, ResultRegistry } from "./watch-machine.ts";
 
 /** A write, as a request handler would propose it. */
@@ -27,8 +33,22 @@ export interface SimulatedService<M extends StateMachine> {
   readonly create: () => M;
   /** Generates the next write. It must use only `random` for randomness. */
   readonly command: (random: SimRandom) => SimulatedCommand;
-  /** Returns the state that must be equal on all members, as plain values, maps and buffers. */
+  /** Returns the state that must be equal on all members, as plain values, maps and buffers, or a promise of it. */
   readonly state: (machine: M) => unknown;
+}
+
+/**
+ * Like `SimulatedService`, for an `AsyncStateMachine` on its real database. The run also delays its calls, crashes inside
+ * transactions and restores, and discards the commits after the last `sync`. It cannot tell whether `sync` reaches the disk.
+ */
+export interface SimulatedAsyncService<M extends StateMachine> extends Omit<
+  SimulatedService<M>,
+  "create"
+> {
+  /** Opens the state machine of a new process. Each member has a temporary directory, which survives its crashes. */
+  readonly open: (directory: string) => M | Promise<M>;
+  /** Closes the database after a crash or the run. It must not commit an open transaction. */
+  readonly close: (machine: M) => unknown;
 }
 
 /** The counters of a `simulateStateMachine` run. */
@@ -38,6 +58,8 @@ export interface SimulationReport {
   readonly crashes: number;
   /** Snapshots that were restored. */
   readonly restores: number;
+  /** With a `SimulatedAsyncService`: crashes in which a store lost commits. */
+  readonly rollbacks?: number;
 }
 
 const IDS = [1, 2, 3];
@@ -56,6 +78,9 @@ const OPTIONS = resolveGroupOptions({
   snapshotTailEntries: 5,
 });
 
+/** Without entries in memory, a member that was down soon needs a snapshot. */
+const STORE_OPTIONS = resolveGroupOptions({ ...OPTIONS, tailBytes: 1 });
+
 /**
  * Runs a state machine on three members in virtual time, with load, crashes, power failures, stalls, partitions and
  * snapshots that `seed` determines. Rejects if the state machine throws, if two members return different results for
@@ -63,20 +88,30 @@ const OPTIONS = resolveGroupOptions({
  */
 export async function simulateStateMachine<M extends StateMachine>(
   seed: number,
-  service: SimulatedService<M>,
+  service: SimulatedService<M> | SimulatedAsyncService<M>,
 ): Promise<SimulationReport> {
   const simulation = new Simulation<M>(seed, service);
-  return simulation.play();
+  try {
+    return await simulation.play();
+  } finally {
+    await simulation.close();
+  }
 }
 
-interface SimulatedNode<M> {
+interface SimulatedNode<M extends StateMachine> {
   readonly id: number;
   readonly host: SimHost<unknown>;
   machine: M | null;
+  store: SimulatedStore<M> | null;
 }
 
 class Simulation<M extends StateMachine> {
-  readonly #service: SimulatedService<M>;
+  readonly #service: SimulatedService<M> | SimulatedAsyncService<M>;
+  /** Holds the stores, if there are any. */
+  #directory: string | null = null;
+  #session: SessionKey | null = null;
+  #sequence = 0;
+  readonly #io: { pending: Promise<void> | null } = { pending: null };
   readonly #random: SimRandom;
   readonly #queue = new EventQueue();
   readonly #network: SimNetwork;
@@ -88,7 +123,7 @@ class Simulation<M extends StateMachine> {
   #writes = 0;
   #crashes = 0;
 
-  constructor(seed: number, service: SimulatedService<M>) {
+  constructor(seed: number, service: SimulatedService<M> | SimulatedAsyncService<M>) {
     this.#service = service;
     this.#random = new SimRandom(seed);
     const queue = this.#queue;
@@ -110,7 +145,21 @@ class Simulation<M extends StateMachine> {
     this.#heal();
     const restarted = await this.#restingState();
     ensure(isDeepStrictEqual(state, restarted), "state", "the state changed after a restart");
-    return { writes: this.#writes, crashes: this.#crashes, restores: this.#registry.restores };
+    const report = {
+      writes: this.#writes,
+      crashes: this.#crashes,
+      restores: this.#registry.restores,
+    };
+    const rollbacks = this.#nodes.reduce((sum, { store }) => sum + (store?.rollbacks ?? 0), 0);
+    return this.#directory === null ? report : { ...report, rollbacks };
+  }
+
+  async close(): Promise<void> {
+    if (this.#directory !== null) {
+      this.#nodes.forEach((node) => this.#crash(node));
+      await this.#awaitStores();
+      rmSync(this.#directory, { recursive: true, force: true });
+    }
   }
 
   deliver(message: Message): void {
@@ -125,7 +174,8 @@ class Simulation<M extends StateMachine> {
     const queue = this.#queue;
     const random = this.#random;
     const storage = onSimDisk({ nodeId: id, queue, random: random.fork(), syncMaxMs: 5 });
-    const takesSnapshots = this.#service.create().takeSnapshot !== undefined;
+    const service = this.#service;
+    const takesSnapshots = !("create" in service) || service.create().takeSnapshot !== undefined;
     const host = new SimHost<unknown>({
       id,
       ids: IDS,
@@ -136,21 +186,58 @@ class Simulation<M extends StateMachine> {
       send: (message) => this.#network.send(message),
       snapshots: takesSnapshots ? new MemorySnapshotStore() : undefined,
     });
-    return { id, host, machine: null };
+    const node: SimulatedNode<M> = { id, host, machine: null, store: null };
+    if (!("create" in service)) {
+      this.#directory ??= mkdtempSync(join(tmpdir(), "dt-sim-"));
+      node.store = new SimulatedStore({
+        directory: join(this.#directory, String(id)),
+        random: random.fork(),
+        io: this.#io,
+        open: (directory) => service.open(directory),
+        close: (machine) => service.close(machine),
+        sleep: (ms) => host.sleep(ms),
+        isCalm: () => this.#isCalm,
+        crash: () => {
+          this.#crash(node);
+          queue.after(random.between(0.1, 3) * ELECTION_MS, () => this.#heal());
+        },
+        onError: (error) => this.#fail(error),
+      });
+    }
+    return node;
   }
 
   #start(node: SimulatedNode<M>): void {
-    const machine = this.#service.create();
-    this.#registry.watch(node.id, machine);
-    node.machine = machine;
-    node.host.start(machine, OPTIONS).catch((error: unknown) => {
-      this.#failure ??= error instanceof Error ? error : new Error(String(error));
-    });
+    const run = (machine: StateMachine): void => {
+      this.#registry.watch(node.id, machine);
+      node.host
+        .start(machine, node.store === null ? OPTIONS : STORE_OPTIONS)
+        .catch((error: unknown) => this.#fail(error));
+    };
+    if ("create" in this.#service) {
+      node.machine = this.#service.create();
+      ensure(
+        asAsync(node.machine) === null,
+        "store",
+        "an asynchronous state machine needs open and close instead of create",
+      );
+      run(node.machine);
+    } else {
+      node.store?.start((machine) => {
+        node.machine = node.store?.machine ?? null;
+        run(machine);
+      });
+    }
   }
 
-  #crash({ host }: SimulatedNode<M>): void {
+  #fail(error: unknown): void {
+    this.#failure ??= error instanceof Error ? error : new Error(String(error));
+  }
+
+  #crash({ host, store }: SimulatedNode<M>): void {
     this.#crashes++;
     host.crash();
+    store?.stop();
   }
 
   /** Ends every fault. */
@@ -166,14 +253,14 @@ class Simulation<M extends StateMachine> {
 
   /** Proposes one write and schedules the next. */
   #write(): void {
-    const { payload, bizType = 0 } = this.#service.command(this.#random);
+    const command = this.#service.command(this.#random);
     const asked = this.#nodes[this.#leaderGuess - 1];
     const guess = (): void => void (this.#leaderGuess = this.#random.pick(IDS));
     if (asked?.host.group === null) {
       guess();
     }
     asked?.host.run(() =>
-      asked.host.group?.propose(bizType, payload, 0, payload.length, {
+      this.#propose(asked.host.group, command, {
         succeed: () => void this.#writes++,
         fail: guess,
       }),
@@ -183,6 +270,30 @@ class Simulation<M extends StateMachine> {
         this.#write();
       }
     });
+  }
+
+  /** With a store, half of the writes are session calls. Each ends a call of `applyBatch` in the middle of a transaction. */
+  #propose(
+    group: RaftGroup | null,
+    { payload, bizType = 0 }: SimulatedCommand,
+    proposal: Proposal<unknown>,
+  ): void {
+    const propose = (): void => group?.propose(bizType, payload, 0, payload.length, proposal);
+    if (
+      this.#directory === null ||
+      group?.stateMachine.encodeResult === undefined ||
+      this.#random.chance(0.5)
+    ) {
+      propose();
+    } else if (this.#session === null) {
+      group.openSession(1n, {
+        succeed: (key) => void (this.#session = key),
+        fail: (error) => proposal.fail(error),
+      });
+    } else {
+      const sequence = ++this.#sequence;
+      group.inSession({ ...this.#session, sequence, answered: sequence }, propose, proposal);
+    }
   }
 
   /** Schedules a temporary fault, and then the next one. */
@@ -215,8 +326,10 @@ class Simulation<M extends StateMachine> {
   async #restingState(): Promise<unknown> {
     const isAtRest = await this.#runUntil(this.#queue.nowMs + REST_MS, () => this.#isAtRest());
     ensure(isAtRest, "rest", "the members did not converge after the faults ended");
-    const states = this.#nodes.map(({ machine }) =>
-      machine === null ? null : copyOf(this.#service.state(machine)),
+    const states = await Promise.all(
+      this.#nodes.map(async ({ machine }) =>
+        machine === null ? null : copyOf(await this.#service.state(machine)),
+      ),
     );
     const other = states.findIndex((state) => !isDeepStrictEqual(state, states[0]));
     ensure(other < 0, "state", () => `nodes 1 and ${other + 1} hold different states`);
@@ -231,6 +344,10 @@ class Simulation<M extends StateMachine> {
 
   /** Runs until `isDone`. Returns false on timeout. */
   async #runUntil(endMs: number, isDone: () => boolean): Promise<boolean> {
+    if (this.#directory !== null) {
+      await this.#awaitStores();
+      this.#check();
+    }
     while (!isDone()) {
       if (this.#queue.nextAtMs > endMs) {
         return false;
@@ -238,9 +355,17 @@ class Simulation<M extends StateMachine> {
       this.#queue.runNext();
       // Drain all promise callbacks that follow from the event.
       await new Promise((resolve) => setImmediate(resolve));
+      await this.#awaitStores();
       this.#check();
     }
     return true;
+  }
+
+  async #awaitStores(): Promise<void> {
+    while (this.#io.pending !== null) {
+      await this.#io.pending;
+      await new Promise((resolve) => setImmediate(resolve));
+    }
   }
 
   #check(): void {

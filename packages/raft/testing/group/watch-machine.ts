@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { deserialize, serialize } from "node:v8";
 import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
-import type { StateMachine } from "../../src/node/state-machine.ts";
+import { asAsync, type AsyncStateMachine } from "../../src/node/state-machine.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
 
 /** Returns a deep copy for later comparison. */
@@ -16,12 +16,17 @@ export class ResultRegistry {
   restores = 0;
 
   /** Compares all future results of `machine` with the known ones. */
-  watch<R>(nodeId: number, machine: StateMachine<R>): void {
+  watch<R>(nodeId: number, machine: Omit<AsyncStateMachine<R>, "appliesAsync">): void {
     const applyBatch = machine.applyBatch.bind(machine);
     machine.applyBatch = (entries, results) => {
       const before = results.length;
-      const indexes = indexesMet(entries, () => applyBatch(entries, results));
-      indexes.forEach((index, i) => this.#compare(nodeId, index, results[before + i]));
+      const indexes = recordIndexes(entries);
+      const compare = (): void => {
+        Reflect.deleteProperty(entries, "next");
+        indexes.forEach((index, i) => this.#compare(nodeId, index, results[before + i]));
+      };
+      const work = applyBatch(entries, results);
+      return asAsync(machine) === null ? compare() : Promise.resolve(work).then(compare);
     };
     const restore = machine.restoreSnapshot?.bind(machine);
     if (restore !== undefined) {
@@ -45,8 +50,8 @@ export class ResultRegistry {
   }
 }
 
-/** Returns the indexes that the cursor visits while `apply` runs. */
-function indexesMet(entries: EntryCursor, apply: () => void): number[] {
+/** Overrides `next` to collect the indexes that the cursor visits. */
+function recordIndexes(entries: EntryCursor): number[] {
   const indexes: number[] = [];
   const next = entries.next.bind(entries);
   entries.next = () => {
@@ -56,10 +61,5 @@ function indexesMet(entries: EntryCursor, apply: () => void): number[] {
     }
     return isThere;
   };
-  try {
-    apply();
-  } finally {
-    Reflect.deleteProperty(entries, "next");
-  }
   return indexes;
 }

@@ -1,12 +1,15 @@
-import { EntryType, recordLength, storedBytes } from "../../entry/record.ts";
-import { sliceBatch, type EntryBatch } from "../../entry/entry-batch.ts";
+import { EntryType, recordLength, recordTimestamp, storedBytes } from "../../entry/record.ts";
+import { recordOffset, sliceBatch, type EntryBatch } from "../../entry/entry-batch.ts";
+import type { Configuration } from "../../core/membership/membership.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 import { EntryCursor } from "./entry-cursor.ts";
 import { KindCheck } from "./kind-check.ts";
 import type { ProposalQueue } from "./proposal-queue.ts";
 import type { SessionStage } from "../sessions/session-stage.ts";
-import type { StateMachine } from "../state-machine.ts";
+import { membershipOf } from "../recovery/recover-state.ts";
+import type { AsyncStateMachine, StateMachine } from "../state-machine.ts";
+import type { MachineTasks } from "../store/machine-tasks.ts";
 
 /**
  * A large commit is applied over up to four turns, within these per-turn limits. In between, the first
@@ -19,6 +22,8 @@ const MIN_TURN_BYTES = 256 << 10;
 const MAX_TURN_BYTES = 8 << 20;
 /** Bytes per log read for entries that are no longer in memory. */
 const READ_BYTES = 1 << 20;
+/** The size of an asynchronous batch. Reads wait for one, and a synchronous database blocks the event loop for it. */
+const TASK_BYTES = 128 << 10;
 
 export interface ApplyStageEvents {
   /** Entries were read from the log, so `run` can make progress. */
@@ -43,7 +48,9 @@ const START: AppliedPosition = { index: 0, term: 0, chain: 0, timestampMs: 0 };
 export class ApplyStage<R> {
   readonly #core: RaftCore;
   readonly #log: RaftLog;
-  readonly #stateMachine: StateMachine<R>;
+  readonly #stateMachine: Pick<AsyncStateMachine<R>, "applyBatch">;
+  /** Null for a synchronous state machine. */
+  readonly #tasks: MachineTasks | null;
   readonly #proposals: ProposalQueue<R>;
   readonly #events: ApplyStageEvents;
   readonly #cursor: EntryCursor;
@@ -66,7 +73,7 @@ export class ApplyStage<R> {
   #isFetching = false;
   #fetched: readonly EntryBatch[] | null = null;
   #failed = false;
-  /** The batch whose last entry is partly applied, and the results before that entry. */
+  /** The batch that spans turns, because its last entry is long or a task applies it, and its results so far. */
   #suspended: { readonly batch: EntryBatch; readonly results: R[] } | null = null;
   /** Called once, before the next entry is applied. */
   beforeNextEntry: (() => void) | null = null;
@@ -80,12 +87,14 @@ export class ApplyStage<R> {
     position: AppliedPosition = START,
     sessions: SessionStage<R> | null = null,
     groupId = 0,
+    tasks: MachineTasks | null = null,
   ) {
+    this.#tasks = tasks;
     this.#sessions = sessions;
     this.kinds = new KindCheck(groupId, stateMachine, sessions);
     this.#cursor = new EntryCursor(sessions, this.kinds);
     this.#cursor.startAt(position.level ?? 0);
-    this.#cursor.canYield = stateMachine.yieldsTurns === true;
+    this.#cursor.canYield = stateMachine.yieldsTurns === true && tasks === null;
     this.#core = core;
     this.#log = log;
     this.#stateMachine = stateMachine;
@@ -109,13 +118,25 @@ export class ApplyStage<R> {
     this.#sessions?.abandon();
   }
 
-  /** An entry is partly applied, so the state machine is not at the applied index. */
+  /** A batch is partly applied, so the state machine is not at the applied index. */
   get isSuspended(): boolean {
     return this.#suspended !== null;
   }
 
   get appliedIndex(): number {
     return this.#appliedIndex;
+  }
+
+  /** The state machine may hold part of a snapshot. */
+  get isIncomplete(): boolean {
+    return this.#tasks !== null && this.#core.isStateMissing;
+  }
+
+  /** The applied index, or -1 while a reader could see part of an entry or of a snapshot. */
+  get readableIndex(): number {
+    return this.#tasks !== null && (this.isSuspended || this.isIncomplete)
+      ? -1
+      : this.#appliedIndex;
   }
 
   /** The feature level at the applied index. */
@@ -129,16 +150,27 @@ export class ApplyStage<R> {
    */
   run(isHurried: boolean = false): boolean {
     const core = this.#core;
-    if (this.#failed || this.#isFetching || core.isStateMissing) {
+    const tasks = this.#tasks;
+    if (this.#failed || this.#isFetching || core.isStateMissing || tasks?.isBusy === true) {
       return false;
     }
     if (this.#suspended !== null) {
-      this.#apply(this.#suspended.batch, this.#suspended.results);
+      const { batch, results } = this.#suspended;
+      if (tasks === null) {
+        this.#apply(batch, results);
+      } else {
+        this.#suspended = null;
+        this.#advance(batch, results);
+      }
       return !this.#failed && this.#appliedIndex < core.commitIndex;
     }
     const { beforeNextEntry } = this;
     this.beforeNextEntry = null;
     beforeNextEntry?.();
+    if (tasks !== null) {
+      this.#startTask(tasks);
+      return false;
+    }
     const fetched = this.#takeFetched();
     if (fetched !== null) {
       if (!this.#applyAll(fetched)) {
@@ -159,12 +191,73 @@ export class ApplyStage<R> {
     const maxBytes = isLast ? MAX_TURN_BYTES : Math.min(partBytes, MAX_TURN_BYTES);
     const batches = core.tailBatches(this.#appliedIndex + 1, core.commitIndex, maxBytes);
     if (batches === null) {
-      this.#fetch();
+      this.#fetch(READ_BYTES);
       return false;
     }
     const hasMore = this.#applyAll(batches) && this.#appliedIndex < core.commitIndex;
     this.#turnsLeft = hasMore ? Math.max(1, this.#turnsLeft - 1) : TURNS;
     return hasMore;
+  }
+
+  /** Suspends the next entries as one batch, so that a slow store gets larger transactions. A later turn completes them. */
+  #startTask(tasks: MachineTasks): void {
+    const core = this.#core;
+    // A store that got ahead of the durable log would force a reset of the log after a crash.
+    const lastIndex = Math.min(
+      core.commitIndex,
+      tasks.durable === null ? Infinity : core.durableIndex,
+    );
+    if (lastIndex <= this.#appliedIndex) {
+      return;
+    }
+    const fetched = this.#takeFetched();
+    const batches = fetched ?? core.tailBatches(this.#appliedIndex + 1, lastIndex, TASK_BYTES);
+    if (batches === null) {
+      this.#fetch(TASK_BYTES);
+      return;
+    }
+    const batch = copyFirstTerm(batches);
+    if (fetched !== null) {
+      this.#keepRest(fetched, batch.lastIndex + 1);
+    }
+    const results: R[] = [];
+    this.#suspended = { batch, results };
+    // A snapshot may replace the core's configurations while the task runs.
+    const configuration = core.configurationAt(batch.lastIndex);
+    tasks
+      .run("batch", () => this.#applyInTask(tasks, batch, results, configuration))
+      .catch((error: unknown) => this.#fail(batch.firstIndex, error));
+  }
+
+  async #applyInTask(
+    tasks: MachineTasks,
+    batch: EntryBatch,
+    results: R[],
+    configuration: Configuration,
+  ): Promise<void> {
+    const cursor = this.#cursor;
+    const { lastIndex: index, term, chain, bytes } = batch;
+    cursor.reset(batch);
+    try {
+      await tasks.durable?.begin();
+      do {
+        await tasks.awaitable(this.#stateMachine.applyBatch(cursor, results));
+      } while (this.#resumes(results));
+      this.#checkResults(batch, results);
+      await tasks.durable?.commit({
+        index,
+        term,
+        chain,
+        timestampMs: recordTimestamp(bytes, recordOffset(batch, index)),
+        level: cursor.level,
+        ...membershipOf(configuration),
+      });
+    } catch (error) {
+      // The group must stop before the next task, which could commit the open transaction.
+      this.#fail(Math.max(cursor.index, batch.firstIndex), error);
+    } finally {
+      cursor.release();
+    }
   }
 
   /** Keeps the fetched entries from `index` on for a later turn, and releases the others. */
@@ -185,11 +278,11 @@ export class ApplyStage<R> {
   /**
    * Reads entries that were evicted from memory. They are on disk, but the commit index may exceed the durable index.
    */
-  #fetch(): void {
+  #fetch(maxBytes: number): void {
     const firstIndex = this.#appliedIndex + 1;
     const lastIndex = Math.min(this.#core.commitIndex, this.#core.durableIndex);
     this.#isFetching = true;
-    this.#log.read(firstIndex, lastIndex, READ_BYTES).then(
+    this.#log.read(firstIndex, lastIndex, maxBytes).then(
       (batches) => {
         this.#isFetching = false;
         this.#fetched = batches;
@@ -221,31 +314,18 @@ export class ApplyStage<R> {
     const cursor = this.#cursor;
     let batch = whole;
     try {
-      this.#stateMachine.applyBatch(cursor, results);
-      while (cursor.isHeld && results.length === cursor.count) {
-        this.#sessions?.keep(results[results.length - 1] as R);
-        if (!cursor.resume()) {
-          break;
-        }
-        this.#stateMachine.applyBatch(cursor, results);
-      }
+      do {
+        void this.#stateMachine.applyBatch(cursor, results);
+      } while (this.#resumes(results));
       if (cursor.hasYielded) {
         batch = sliceBatch(whole, whole.firstIndex, cursor.index);
         if (results.length === cursor.count - 1) {
-          // The batch's memory may be reused before the next turn.
-          this.#suspended ??= {
-            batch: { ...batch, bytes: Buffer.from(batch.bytes), memory: undefined },
-            results,
-          };
+          this.#suspended ??= { batch: copyFirstTerm([batch]), results };
           return true;
         }
         this.#suspended = null;
       }
-      if (cursor.next() || results.length !== cursor.count) {
-        throw new Error(
-          `the state machine returned ${results.length} results for entries ${batch.firstIndex} to ${batch.lastIndex}; it must consume every entry and return one result for each`,
-        );
-      }
+      this.#checkResults(batch, results);
     } catch (error) {
       this.#sessions?.abandon();
       this.#fail(Math.max(cursor.index, batch.firstIndex), error);
@@ -253,6 +333,32 @@ export class ApplyStage<R> {
     } finally {
       cursor.release();
     }
+    this.#advance(batch, results);
+    return true;
+  }
+
+  /** Stores the result of the session call at which the cursor is held. Returns true if the batch continues after it. */
+  #resumes(results: readonly R[]): boolean {
+    const cursor = this.#cursor;
+    if (!cursor.isHeld || results.length !== cursor.count) {
+      return false;
+    }
+    this.#sessions?.keep(results[results.length - 1] as R);
+    return cursor.resume();
+  }
+
+  #checkResults(batch: EntryBatch, results: readonly R[]): void {
+    const cursor = this.#cursor;
+    if (cursor.next() || results.length !== cursor.count) {
+      throw new Error(
+        `the state machine returned ${results.length} results for entries ${batch.firstIndex} to ${batch.lastIndex}; it must consume every entry and return one result for each, and set appliesAsync if it waits`,
+      );
+    }
+  }
+
+  /** Moves the applied position to the end of the batch, and completes its proposals. */
+  #advance(batch: EntryBatch, results: readonly R[]): void {
+    const cursor = this.#cursor;
     this.#appliedIndex = batch.lastIndex;
     this.appliedTerm = batch.term;
     this.appliedChain = batch.chain;
@@ -268,7 +374,6 @@ export class ApplyStage<R> {
     } else if (this.#proposals.count > 0) {
       this.#complete(batch, cursor.denseFirstIndex, results);
     }
-    return true;
   }
 
   #complete(batch: EntryBatch, denseFirstIndex: number, results: readonly R[]): void {
@@ -300,4 +405,13 @@ export class ApplyStage<R> {
 
 function releaseBatch({ memory }: EntryBatch): void {
   memory?.release();
+}
+
+/** Joins the batches of the first term in new memory, because theirs may be reused before the next turn. */
+function copyFirstTerm(batches: readonly EntryBatch[]): EntryBatch {
+  const first = batches[0] as EntryBatch;
+  const joined = batches.filter(({ term }) => term === first.term);
+  const { lastIndex, chain } = joined.at(-1) as EntryBatch;
+  const bytes = Buffer.concat(joined.map((batch) => batch.bytes));
+  return { ...first, lastIndex, chain, bytes, memory: undefined };
 }

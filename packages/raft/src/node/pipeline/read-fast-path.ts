@@ -101,7 +101,7 @@ export class ReadFastPath<R> {
     for (const heartbeat of core.takeRound(nowMs, wallMs)) {
       executor.send(heartbeat);
     }
-    reads.queue.serve(applies.appliedIndex);
+    reads.queue.serve(applies.readableIndex);
     if (core.hasOutput || adminRequests.isBusy) {
       signal.give();
     }
@@ -128,7 +128,7 @@ export class ReadFastPath<R> {
       for (const { token, index } of grants) {
         reads.queue.grant(token, index);
       }
-      reads.queue.serve(applies.appliedIndex);
+      reads.queue.serve(applies.readableIndex);
     }
     return true;
   }

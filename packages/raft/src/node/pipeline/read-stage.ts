@@ -15,7 +15,7 @@ import type { WaiterGuard } from "./waiter-guard.ts";
 export interface ReadParts {
   readonly core: RaftCore;
   readonly clock: Clock;
-  readonly applies: Pick<ApplyStage<unknown>, "appliedIndex">;
+  readonly applies: Pick<ApplyStage<unknown>, "appliedIndex" | "isIncomplete">;
   readonly availability: GroupAvailability;
   readonly signal: TurnSignal;
   readonly options: Pick<ResolvedGroupOptions, "maxPendingReads">;
@@ -86,7 +86,7 @@ export class ReadStage {
     const freshMs = core.freshMs(nowMs);
     return {
       appliedIndex: applies.appliedIndex,
-      ageMs: freshMs < 0 ? Infinity : Math.max(0, nowMs - freshMs),
+      ageMs: freshMs < 0 || applies.isIncomplete ? Infinity : Math.max(0, nowMs - freshMs),
     };
   }
 

@@ -32,7 +32,7 @@ export interface ForcedMembers {
   readonly promotesObservers?: boolean | undefined;
   /** The group's initial members. Used only if neither the log nor the snapshot has a configuration. */
   readonly start: readonly Member[];
-  /** The configuration of the latest snapshot (see `SnapshotMeta`), or null. */
+  /** The configuration of the latest snapshot (see `SnapshotMeta`) or of the store (see `storedConfig`), or null. */
   readonly snapshotConfig: ConfigEntry | null;
   readonly wallMs: number;
   /**

@@ -18,6 +18,9 @@ import { endsBefore, FIRST_INCARNATION, type LogState } from "../../core/log/log
 import { RaftError } from "../../errors.ts";
 import { isUnrepairable, LogRepair } from "./log-repair.ts";
 import type { LostEndLog } from "./lost-end.ts";
+import { asAsync } from "../state-machine.ts";
+import { DurableState } from "../store/durable-state.ts";
+import { recoverStore } from "../store/recover-store.ts";
 
 const READ_BYTES = 4 << 20;
 
@@ -67,6 +70,8 @@ export interface OpenedState extends RecoveredState {
   readonly target: RestoreTarget | null;
   /** The sessions restored from the snapshot. */
   readonly sessions: SessionTable;
+  /** Null for a state machine without a store. */
+  readonly durable: DurableState | null;
   readonly end: LogEnd;
 }
 
@@ -78,19 +83,29 @@ export async function openState<R>(
   const { logger } = deps;
   const { groupId, log, members, nodeId, snapshots, stateMachine } = config;
   const catalog = snapshots === undefined ? null : new SnapshotCatalog(snapshots, groupId, logger);
-  const opened = await openLog(config, deps, catalog).catch(async (error: unknown) => {
+  const sessions = new SessionTable();
+  const store = asAsync(stateMachine)?.store;
+  const { incarnation = FIRST_INCARNATION } = config;
+  const durable =
+    store === undefined ? null : new DurableState(store, sessions, groupId, incarnation);
+  const opened = await openLog(config, deps, catalog, durable).catch(async (error: unknown) => {
     await snapshots?.close();
     throw error;
   });
   try {
-    const sessions = new SessionTable();
-    const target = targetOf(stateMachine, sessions);
+    if (durable !== null && stateMachine.firstRetainedIndex !== undefined) {
+      const problems = ["stateMachine: store cannot be combined with firstRetainedIndex"];
+      throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
+    }
+    const target = targetOf(stateMachine, sessions, durable);
     const start = members.map((member) => member.nodeId);
     const parts = { groupId, log, catalog, target, nodeId, start, logger };
-    const recovered = await recoverState(parts, opened);
+    const recovered = await (durable === null
+      ? recoverState(parts, opened)
+      : recoverStore(parts, opened, durable));
     const { state, snapshot, level } = recovered;
     const end = await readLogEnd(log, state, snapshot, level);
-    return { ...recovered, catalog, target, sessions, end };
+    return { ...recovered, catalog, target, sessions, durable, end };
   } catch (error) {
     await log.close();
     await snapshots?.close();
@@ -101,12 +116,14 @@ export async function openState<R>(
 export function targetOf<R>(
   stateMachine: BaseGroupConfig<R>["stateMachine"],
   sessions: SessionTable,
+  durable: DurableState | null = null,
 ): RestoreTarget | null {
   return stateMachine.restoreSnapshot === undefined
     ? null
     : {
         copiesChunks: stateMachine.copiesChunks === true,
         restoreState: stateMachine.restoreSnapshot.bind(stateMachine),
+        around: durable?.replace.bind(durable),
         checkSessions: (bytes) => void SessionTable.decode(bytes),
         restoreSessions: (bytes) => sessions.takeOver(SessionTable.decode(bytes)),
       };
@@ -120,6 +137,7 @@ export async function openLog<R>(
   config: BaseGroupConfig<R>,
   deps: GroupDeps,
   catalog: SnapshotCatalog | null,
+  durable: DurableState | null = null,
 ): Promise<LogState> {
   const { log, groupId, incarnation = FIRST_INCARNATION } = config;
   log.setIncarnation?.(incarnation);
@@ -132,6 +150,9 @@ export async function openLog<R>(
   try {
     // Snapshots provide the membership if the log has lost it.
     await catalog?.open();
+    if (durable !== null) {
+      await durable.load();
+    }
     warnOfRemoval(state, config, deps);
     const isDamaged = (state.damaged ?? []).length > 0;
     const { lostEnd = null }: RaftLog & LostEndLog = log;
@@ -142,7 +163,11 @@ export async function openLog<R>(
       throw new RaftError({ code: "DT_RAFT_LOG_FAILED", groupId });
     }
     await deps.onRepair?.();
-    return await new LogRepair(config, deps, state, catalog?.all ?? []).run();
+    // Like a snapshot, the store proves which entries are committed and who the members are.
+    const bases = [...(catalog?.all ?? []), durable?.loaded ?? null]
+      .filter((base) => base !== null)
+      .toSorted((a, b) => b.index - a.index);
+    return await new LogRepair(config, deps, state, bases).run();
   } catch (error) {
     if (isUnrepairable(error) && deps.closing?.aborted === false) {
       const onFailed = (err: unknown): void =>

@@ -1,7 +1,8 @@
 import { settled } from "@dt/codec/internal";
 import type { ConfigEntry, LogState } from "../../core/log/log-state.ts";
-import { configurationOf } from "../../core/membership/membership.ts";
+import { type Configuration, configurationOf } from "../../core/membership/membership.ts";
 import type { NodeId } from "../../core/message.ts";
+import { encodeConfigPayload } from "../../entry/config-payload.ts";
 import { RaftError } from "../../errors.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 import {
@@ -17,7 +18,7 @@ import type { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
 export interface RecoveredState {
   /** The log state after recovery. */
   readonly state: LogState;
-  /** The snapshot from which the state machine was restored, or null if it starts empty. */
+  /** The snapshot from which the state machine was restored, or the position of its store. Null if it starts empty. */
   readonly snapshot: SnapshotMeta | null;
   /** The snapshot's feature level. */
   readonly level: number;
@@ -93,10 +94,22 @@ function votersOf(config: ConfigEntry): NodeId[] {
 }
 
 /** Returns a snapshot's CONFIG entry, or null for the initial configuration. */
-export function configOf(meta: SnapshotMeta | null): ConfigEntry | null {
+export function configOf(
+  meta: Pick<SnapshotMeta, "term" | "membership" | "membershipIndex"> | null,
+): ConfigEntry | null {
   return meta === null || meta.membershipIndex === 0
     ? null
     : { index: meta.membershipIndex, term: meta.term, payload: meta.membership };
+}
+
+/** The inverse of `configOf`. */
+export function membershipOf(
+  configuration: Configuration,
+): Pick<SnapshotMeta, "membership" | "membershipIndex"> {
+  return {
+    membership: configuration.index > 0 ? encodeConfigPayload(configuration) : Buffer.alloc(0),
+    membershipIndex: configuration.index,
+  };
 }
 
 /** Restores a snapshot and returns its feature level, or null if it is unusable. */
@@ -121,7 +134,7 @@ async function restoredLevel(
   }
 }
 
-function continues(state: LogState, meta: SnapshotMeta): boolean {
+export function continues(state: LogState, meta: SnapshotMeta): boolean {
   if (meta.index === state.prevIndex) {
     return meta.term === state.prevTerm;
   }
@@ -129,7 +142,11 @@ function continues(state: LogState, meta: SnapshotMeta): boolean {
   return meta.index <= state.lastIndex && run?.term === meta.term;
 }
 
-async function resetLog(log: RaftLog, before: LogState, meta: SnapshotMeta): Promise<LogState> {
+export async function resetLog(
+  log: RaftLog,
+  before: LogState,
+  meta: SnapshotMeta,
+): Promise<LogState> {
   const { index, term, chain } = meta;
   const isNewTerm = before.hardState.term < term;
   const hardState = isNewTerm ? { term, vote: 0, commitIndex: 0 } : before.hardState;

@@ -2,7 +2,12 @@ import type { SessionCallId, SessionKey, SessionOpening } from "../../entry/sess
 import { EnvelopeFault } from "../snapshots/envelope.ts";
 import { type OwnerShare, OwnerShares } from "./owner-shares.ts";
 import { SessionClock } from "./session-clock.ts";
-import { type DecodedSession, decodeSessions, encodeSessions } from "./session-codec.ts";
+import {
+  type DecodedSession,
+  decodeSessions,
+  encodeSessions,
+  type LogTime,
+} from "./session-codec.ts";
 import type { Session } from "./session.ts";
 
 /** Limits of a group's sessions. They determine eviction on every replica, so they must be constants, not options. */
@@ -51,6 +56,8 @@ export class SessionTable {
   readonly #shares = new OwnerShares();
   readonly clock: SessionClock;
   #resultBytes = 0;
+  /** If set, collects the ids of the sessions that are opened, used or removed, most recent last. */
+  changed: Set<number> | null = null;
 
   constructor(limits: SessionLimits = SESSION_LIMITS) {
     this.#limits = limits;
@@ -73,6 +80,10 @@ export class SessionTable {
     if (this.#sessions.size > this.#limits.maxSessions) {
       this.#forgetOneOfMost();
     }
+  }
+
+  find(id: number): Session | null {
+    return this.#sessions.get(id) ?? null;
   }
 
   /** Whether the session is open and the secret matches. */
@@ -127,7 +138,8 @@ export class SessionTable {
     const table = new SessionTable(limits);
     if (bytes.length > 0) {
       try {
-        table.#read(bytes);
+        const decoded = decodeSessions(bytes);
+        table.fill(decoded, decoded.sessions);
       } catch (error) {
         throw new EnvelopeFault("malformed session table", { cause: error });
       }
@@ -137,17 +149,21 @@ export class SessionTable {
 
   /** Replaces this state with that of `other`, which must not be used afterwards. */
   takeOver(other: SessionTable): void {
+    for (const id of this.#sessions.keys()) {
+      this.#touch(id);
+    }
     this.#sessions.clear();
     for (const [id, session] of other.#sessions) {
       this.#sessions.set(id, session);
+      this.#touch(id);
     }
     this.#shares.takeOver(other.#shares);
     this.clock.set(other.clock);
     this.#resultBytes = other.#resultBytes;
   }
 
-  #read(bytes: Buffer): void {
-    const { sessions, ...clock } = decodeSessions(bytes);
+  /** Fills an empty table. The least recently used session comes first. */
+  fill(clock: LogTime, sessions: readonly DecodedSession[]): void {
     this.clock.set(clock);
     for (const { results, ...decoded } of sessions) {
       const session = this.#add({ ...decoded, results: new Map() });
@@ -160,7 +176,13 @@ export class SessionTable {
   #add({ owner, ...rest }: DecodedSession): Session {
     const session: Session = { ...rest, share: this.#shares.open(owner) };
     this.#sessions.set(session.id, session);
+    this.#touch(session.id);
     return session;
+  }
+
+  #touch(id: number): void {
+    this.changed?.delete(id);
+    this.changed?.add(id);
   }
 
   #forgetUnused(timestampMs: number): void {
@@ -174,6 +196,7 @@ export class SessionTable {
   }
 
   #use(session: Session): void {
+    this.#touch(session.id);
     session.usedMs = this.clock.logMs;
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
@@ -214,6 +237,7 @@ export class SessionTable {
     for (const result of session.results.values()) {
       this.#count(session.share, -this.#sizeOf(result));
     }
+    this.#touch(session.id);
     this.#shares.close(session.share);
     this.#sessions.delete(session.id);
   }

@@ -1,5 +1,6 @@
 import { crc32 } from "@dt/codec";
 import type { SnapshotSource } from "../state-machine.ts";
+import { SnapshotStream } from "../store/snapshot-stream.ts";
 
 /**
  * The snapshot format, on disk and on the wire. All integers are big-endian.
@@ -32,6 +33,11 @@ export class EnvelopeSource {
     this.#sessions = sessions;
     this.#source = source;
     this.#level = level;
+  }
+
+  /** The state machine's source, if the reader must wait for it. */
+  get stream(): SnapshotStream | null {
+    return this.#source instanceof SnapshotStream ? this.#source : null;
   }
 
   /** Returns the next buffers, or null at the end. They stay valid as long as those of the state machine's source. */

@@ -1,4 +1,4 @@
-import type { SnapshotReader } from "../../log/snapshot-store.ts";
+import type { SnapshotMeta, SnapshotReader } from "../../log/snapshot-store.ts";
 import { KNOWN_LEVEL } from "../../entry/level-payload.ts";
 import { EnvelopeFault, EnvelopeReader } from "./envelope.ts";
 
@@ -19,6 +19,10 @@ export class LevelFault extends Error {
 export interface RestoreTarget {
   /** `restoreState` no longer uses a chunk once it requests the next. */
   readonly copiesChunks?: boolean;
+  /** Wraps the whole restore, which resolves with the feature level. */
+  readonly around?:
+    | ((meta: SnapshotMeta, restore: () => Promise<number>) => Promise<number>)
+    | undefined;
   restoreState(chunks: AsyncIterable<Buffer>, level: number): Promise<void>;
   /** Replaces the sessions. Called last. */
   restoreSessions(bytes: Buffer): void;
@@ -30,10 +34,11 @@ export interface RestoreTarget {
  * Restores a snapshot and resolves with its feature level. Rejects with an `EnvelopeFault`, a
  * `LevelFault`, or the store's or state machine's error.
  */
-export async function restoreSnapshot(
-  reader: SnapshotReader,
-  target: RestoreTarget,
-): Promise<number> {
+export function restoreSnapshot(reader: SnapshotReader, target: RestoreTarget): Promise<number> {
+  return target.around?.(reader.meta, () => readInto(reader, target)) ?? readInto(reader, target);
+}
+
+async function readInto(reader: SnapshotReader, target: RestoreTarget): Promise<number> {
   const isReusing = target.copiesChunks === true;
   const chunks = chunksOf(reader, isReusing);
   const envelope = new EnvelopeReader(chunks, isReusing);

@@ -34,6 +34,7 @@ export async function buildSnapshot(
   group: BuildContext,
 ): Promise<SnapshotMeta | null> {
   const source = begin();
+  const { stream } = source;
   const freeUntil = group.appliedBytes() + FREE_BYTES;
   let writer: SnapshotWriter | null = null;
   try {
@@ -52,6 +53,9 @@ export async function buildSnapshot(
       if (!group.isWanted()) {
         return null;
       }
+      if (stream !== null) {
+        await stream.fill();
+      }
     }
     await group.mayEnd();
     if (!group.isWanted()) {
@@ -63,6 +67,9 @@ export async function buildSnapshot(
   } finally {
     source.close();
     await writer?.abort();
+    if (stream !== null) {
+      await stream.drain();
+    }
   }
 }
 

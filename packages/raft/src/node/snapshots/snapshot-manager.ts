@@ -1,6 +1,6 @@
-import { encodeConfigPayload } from "../../entry/config-payload.ts";
 import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
+import { membershipOf } from "../recovery/recover-state.ts";
 import { EnvelopeSource } from "./envelope.ts";
 import { buildSnapshot } from "./snapshot-build.ts";
 import type { SnapshotParts } from "./snapshot-parts.ts";
@@ -20,12 +20,18 @@ export interface SnapshotManagerEvents {
   readonly firstNeeded: () => number;
 }
 
-/** Takes snapshots on schedule or on request, retains the newest, and compacts the log up to the oldest. */
+/**
+ * Takes snapshots on schedule or on request, retains the newest, and compacts the log up to the oldest. If the state machine has a
+ * store, the schedule syncs the store instead, and the log is compacted up to that sync.
+ */
 export class SnapshotManager {
   readonly #parts: SnapshotParts;
   readonly #events: SnapshotManagerEvents;
   readonly #policy: SnapshotPolicy;
+  /** A build or a sync is running. They exclude each other, so that the log still continues from a new snapshot. */
   #isBuilding = false;
+  /** The store is durable up to this index. */
+  #syncedIndex = 0;
   #isWanted = false;
   #waiters: Waiter[] = [];
   /** The first index last passed to `log.dropHead`. */
@@ -89,8 +95,12 @@ export class SnapshotManager {
     }
     this.#dropHead();
     const { appliedIndex, appliedBytes } = this.#parts.applies;
-    if (this.#isWanted || this.#policy.isDue(appliedIndex, appliedBytes, nowMs)) {
+    const { syncState, takeState } = this.#parts;
+    const isDue = this.#policy.isDue(appliedIndex, appliedBytes, nowMs);
+    if (this.#isWanted || (isDue && syncState === undefined)) {
       this.#build(nowMs);
+    } else if (isDue && syncState !== undefined && takeState !== null && !this.#isBuilding) {
+      this.#sync(syncState, nowMs);
     }
   }
 
@@ -107,6 +117,19 @@ export class SnapshotManager {
     const waiters = this.#waiters;
     this.#waiters = [];
     waiters.forEach((waiter) => waiter.reject(this.#stopped()));
+  }
+
+  #sync(syncState: () => Promise<void>, nowMs: number): void {
+    const { appliedIndex, appliedBytes } = this.#parts.applies;
+    this.#isBuilding = true;
+    this.#policy.taken(appliedIndex, appliedBytes, nowMs);
+    syncState().then(
+      () => {
+        this.#isBuilding = false;
+        this.#syncedIndex = appliedIndex;
+      },
+      () => this.close(),
+    );
   }
 
   #build(nowMs: number): void {
@@ -130,7 +153,9 @@ export class SnapshotManager {
     this.#isBuilding = true;
     this.#isWanted = false;
     const meta = this.#describe();
-    this.#policy.taken(meta.index, applies.appliedBytes, nowMs);
+    if (this.#parts.syncState === undefined) {
+      this.#policy.taken(meta.index, applies.appliedBytes, nowMs);
+    }
     const waiters = this.#waiters;
     this.#waiters = [];
     const begin = (): EnvelopeSource =>
@@ -184,15 +209,13 @@ export class SnapshotManager {
   #describe(): Omit<SnapshotMeta, "byteLength"> {
     const { applies, core } = this.#parts;
     const { appliedIndex: index, appliedTerm: term, appliedChain: chain } = applies;
-    const configuration = core.configurationAt(index);
     return {
       id: `${index}-${chain.toString(16).padStart(8, "0")}-${core.id}`,
       index,
       term,
       chain,
       timestampMs: applies.timestampMs,
-      membership: configuration.index > 0 ? encodeConfigPayload(configuration) : Buffer.alloc(0),
-      membershipIndex: configuration.index,
+      ...membershipOf(core.configurationAt(index)),
     };
   }
 
@@ -216,8 +239,8 @@ export class SnapshotManager {
    * Applying can run ahead of the disk, which may still hold other entries at those indexes.
    */
   #dropHead(): void {
-    const { applies, catalog, core, log } = this.#parts;
-    const oldest = catalog.oldest?.index ?? 0;
+    const { applies, catalog, core, log, syncState } = this.#parts;
+    const oldest = syncState === undefined ? (catalog.oldest?.index ?? 0) : this.#syncedIndex;
     if (oldest >= this.#firstRetained) {
       return;
     }
@@ -232,6 +255,10 @@ export class SnapshotManager {
     if (first > this.#headIndex) {
       this.#headIndex = first;
       log.dropHead(first);
+      if (syncState !== undefined) {
+        // No follower can continue from an older snapshot, and the store does not need it.
+        catalog.retain(Infinity, Infinity, first - 1);
+      }
     }
   }
 

@@ -34,6 +34,8 @@ export interface SnapshotParts {
   readonly applies: Applied;
   /** Null if the state machine does not support snapshots. */
   readonly takeState: ((level: number) => SnapshotSource) | null;
+  /** Makes the applied state durable. Set for a state machine with a store. If it rejects, the group has stopped. */
+  readonly syncState?: (() => Promise<void>) | undefined;
   readonly target: RestoreTarget;
   /** The first index that must be kept regardless of snapshots, or Infinity if there is none. */
   readonly firstRetainedIndex: () => number;

@@ -65,6 +65,7 @@ function statusOf(error: RaftError): Status {
     case "DT_RAFT_GROUP_STOPPED":
     case "DT_RAFT_LOG_FAILED":
     case "DT_RAFT_APPLY_FAILED":
+    case "DT_RAFT_STORE_FAILED":
       return Status.groupStopped;
     default:
       return Status.internal;
