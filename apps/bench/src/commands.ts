@@ -34,6 +34,7 @@ import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
 import { turnsCommand } from "./suites/turns-bench.ts";
 import { upgradeCommand } from "./suites/upgrade-bench.ts";
 import { watchCommand } from "./kv/watch-bench.ts";
+import { storeCommand } from "./raft/store-bench.ts";
 import { workersCommand } from "./raft/workers-bench.ts";
 import { isInstalled } from "./peers/peer-servers.ts";
 import { printComparison } from "./peers/comparison.ts";
@@ -53,6 +54,7 @@ export function registerBenchCommands(program: Command): void {
     watchCommand(),
     keysCommand(),
     groupsCommand(),
+    storeCommand(),
     metricsCommand(),
     compareCommand(),
     crashCommand(),

@@ -13,14 +13,18 @@ export type { GroupConfig } from "./node/raft-group.ts";
 export type { GroupHooks } from "./node/group-hooks.ts";
 export type { GroupBatches, GroupEntries, GroupEntry } from "./node/pipeline/committed-entries.ts";
 export type {
+  AsyncStateMachine,
   Freshness,
   KeptResults,
   Proposal,
   ReadWaiter,
   SessionWaiter,
+  SnapshotChunks,
   SnapshotSource,
   StateMachine,
 } from "./node/state-machine.ts";
+export type { StateStore, StoreRecord, StoreRecords } from "./node/store/state-store.ts";
+export { storedConfig } from "./node/store/durable-state.ts";
 export type { SessionCallId, SessionKey } from "./entry/session-prefix.ts";
 export type { EntryCursor } from "./node/pipeline/entry-cursor.ts";
 export { DEFAULT_GROUP_OPTIONS, resolveGroupOptions } from "./node/group-options.ts";

@@ -76,7 +76,7 @@ async function run(terminal: Terminal, step: Extract<Step, { expected: string[] 
 }
 
 /** Returns the environment of a shell in the project. */
-function createProject(project: string, scratch: string): NodeJS.ProcessEnv {
+export function createProject(project: string, scratch: string): NodeJS.ProcessEnv {
   write(join(project, "package.json"), '{ "type": "module" }');
   for (const [name, source] of INSTALLED) {
     const link = join(project, "node_modules", name);
