@@ -225,6 +225,10 @@ describe("a user", () => {
     );
     await expect(mq.cancelJob("mail", "senders", "a")).rejects.toMatchObject(denied);
     expect(await mq.cancelJob("orders", "senders", "a")).toBe(false);
+    await using producer = new MqClient(connect("root")).producer();
+    await producer.send("mail", { value: "", headers: { "dead-letter-from": "orders/0/0" } });
+    expect((await mq.deadLetters("mail").next()).done).toBe(false);
+    await expect(mq.retryDeadLetters("mail")).rejects.toMatchObject(denied);
   });
 
   it("needs admin permission on a topic to delete its messages and queues", async () => {

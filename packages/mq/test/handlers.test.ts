@@ -125,6 +125,16 @@ test.each([1, 0])(
   },
 );
 
+test("dead letters in a compacted topic are not retried, because the record would stop compaction", async () => {
+  const topic = await topicWith();
+  await mq.createTopic("compacted", { cleanup: "compact" });
+  await mq
+    .topic("compacted")
+    .send(1, { key: "a", headers: { "dead-letter-from": `${topic}/0/0` } });
+  await expect(mq.retryDeadLetters("compacted")).rejects.toThrow("DT_MQ_CLEANUP_POLICY");
+  expect(await mq.describe(topic)).toMatchObject([{ nextOffset: 0 }]);
+});
+
 test("a job counts as running after its lease was renewed", async () => {
   const topic = await topicWith("a");
   const client = clientWith((command, call) =>

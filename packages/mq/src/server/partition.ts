@@ -31,6 +31,7 @@ const JOB_COMMANDS = [
   MqCommand.awaitWork,
   MqCommand.findJob,
   MqCommand.cancelJob,
+  MqCommand.markRetried,
 ];
 /** A follower that may lag by more than this serves no fetches. */
 const MAX_AGE_MS = 5000;
