@@ -31,7 +31,10 @@ interface BackupSource {
       firstIndex: number,
       maxBytes: number,
     ): Promise<{ readonly batches: readonly EntryBatch[] }>;
-    readonly stateMachine: Pick<StateMachine, "firstRetainedIndex">;
+    readonly stateMachine: Pick<StateMachine, "firstRetainedIndex"> & {
+      /** Stops `firstRetainedIndex` from advancing until the result is called. */
+      holdLog?(): () => void;
+    };
   };
   /** Must be open. */
   readonly snapshots: Pick<FileSnapshotStore, "finished" | "read">;
@@ -51,6 +54,7 @@ export function addBackupService(table: CommandTable, parts: BackupParts): void 
 async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerator<BackupPart> {
   // Read this before the snapshot is taken. A later value could exclude entries that the snapshot refers to.
   const first = firstRetainedOf(parts);
+  const release = withLog ? parts.group.stateMachine.holdLog?.() : undefined;
   const opening = open(parts);
   // Awaited below. This avoids an unhandled rejection if the caller cancels first.
   opening.catch(() => {});
@@ -67,6 +71,7 @@ async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerat
   } catch (error) {
     throw explained(error);
   } finally {
+    release?.();
     void opening.then(
       (opened) => opened.close(),
       () => {},

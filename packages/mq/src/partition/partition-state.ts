@@ -43,6 +43,8 @@ export class PartitionState implements StateMachine<number> {
   onCheckpoint: ((step: number) => void) | null = null;
   /** Set once a consumer fetches from this replica, so that the leader reports each commit immediately. */
   isAwaited = false;
+  /** The retained index at the start of each backup in progress, lowest first. */
+  readonly #holds: number[] = [];
   readonly #hasSpace: () => boolean;
 
   /** `hasSpace` returns whether this node has disk space for more messages. Default: always true. */
@@ -89,7 +91,24 @@ export class PartitionState implements StateMachine<number> {
   }
 
   firstRetainedIndex(): number {
-    return this.retainedIndex;
+    const holds = this.#holds;
+    if (holds.length > 0 && this.lacksSpace) {
+      // A stalled backup fails instead of filling the disk.
+      holds.length = 0;
+    }
+    return holds[0] ?? this.retainedIndex;
+  }
+
+  /** Keeps this replica's log for a backup until the result is called. A compaction pass would drop all of it. @internal */
+  holdLog(): () => void {
+    const index = this.retainedIndex;
+    this.#holds.push(index);
+    return () => {
+      const at = this.#holds.indexOf(index);
+      if (at >= 0) {
+        this.#holds.splice(at, 1);
+      }
+    };
   }
 
   /** Drops all messages, for a log that continues after the entry at `index`. Offsets keep increasing. */
