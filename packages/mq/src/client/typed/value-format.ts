@@ -35,6 +35,8 @@ export interface TopicOptions<In, Out = In> {
   readonly schema?: StandardSchema<In, Out> | undefined;
   /** Default: JSON. */
   readonly codec?: ValueCodec<In> | undefined;
+  /** Sends null as a tombstone, and reads a tombstone as null. A schema must accept null. Default false. */
+  readonly tombstones?: boolean | undefined;
 }
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true });
@@ -50,6 +52,7 @@ const RULES = {
     (schema: Partial<StandardSchema<unknown>> | null) =>
       typeof schema?.["~standard"]?.validate === "function",
   ),
+  tombstones: is.boolean,
   codec: is.shape({ encode: is.func, decode: is.func }, is.objectOrClass),
 };
 
@@ -57,16 +60,25 @@ const RULES = {
 export class ValueFormat<In, Out> {
   readonly #topic: string;
   readonly #codec: ValueCodec<unknown>;
+  readonly #hasTombstones: boolean;
   readonly #schema: StandardSchema<In, Out> | null;
 
   constructor(topic: string, options: TopicOptions<In, Out>) {
-    const { codec, schema } = resolveOptions(options, { codec: JSON_CODEC, schema: null }, RULES);
+    const { codec, schema, tombstones } = resolveOptions(
+      options,
+      { codec: JSON_CODEC, schema: null, tombstones: false },
+      RULES,
+    );
     this.#topic = topic;
+    this.#hasTombstones = tombstones;
     this.#codec = codec;
     this.#schema = schema;
   }
 
-  encode(value: In): BytesInput {
+  encode(value: In): BytesInput | null {
+    if (value === null && this.#hasTombstones) {
+      return null;
+    }
     let encoded: unknown;
     try {
       encoded = this.#codec.encode(value);
@@ -83,7 +95,9 @@ export class ValueFormat<In, Out> {
   check(messages: readonly { readonly value: BytesInput | null }[]): Promise<unknown> | null {
     return this.#schema === null
       ? null
-      : Promise.all(messages.map(({ value }) => this.#read(Buffer.from(value ?? ""), null)));
+      : Promise.all(
+          messages.map(({ value }) => this.#read(value === null ? null : Buffer.from(value), null)),
+        );
   }
 
   decode(message: ReceivedMessage): Promise<Out> {
@@ -91,12 +105,12 @@ export class ValueFormat<In, Out> {
   }
 
   async #read(bytes: Buffer | null, message: ReceivedMessage | null): Promise<Out> {
-    if (bytes === null) {
+    if (bytes === null && !this.#hasTombstones) {
       throw this.#invalid(["the message has no value"], message);
     }
     let result: Validated<Out>;
     try {
-      const value = this.#codec.decode(bytes);
+      const value = bytes === null ? null : this.#codec.decode(bytes);
       result = (await this.#schema?.["~standard"].validate(value)) ?? { value: value as Out };
     } catch (cause) {
       throw this.#invalid([messageOf(cause)], message, { cause });
