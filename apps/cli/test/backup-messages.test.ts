@@ -94,3 +94,24 @@ it("restores messages into a new cluster, where offsets and consumer groups cont
   await done(cluster, "cluster", "drain", "3", "--yes");
   expect(await messagesOf(cluster, "orders")).toEqual([...left, [30, "new"]]);
 });
+
+it("restores a compacted topic with its gaps, and compacts it again", async () => {
+  const put = (cluster: Cluster, key: string, ...values: string[]) =>
+    done(cluster, "mq", "produce", "users", "--key", key, ...values);
+  const flags = ["--cleanup", "compact,delete", "--tombstone-retention", "0"];
+  expect(await done(old, "mq", "topic", "create", "users", ...flags)).toContain("compact,7d");
+  await put(old, "a", "a1", "a2");
+  await put(old, "b", "b1", "b2");
+  await done(old, "mq", "topic", "compact", "users");
+  await put(old, "c", "c1");
+  await done(old, "backup", "save", "users.backup", "--messages", "users");
+
+  const cluster = await prepareNew(join(directory, "compacted"), QUICK);
+  await restore("users.backup", cluster, cluster.clusterId, directory);
+  await cluster.start();
+  await cluster.waitUntilServing();
+  expect((await messagesOf(cluster, "users")).join(" ")).toBe("1,a2 3,b2 4,c1");
+  await put(cluster, "b", "b3");
+  await done(cluster, "mq", "topic", "compact", "users");
+  expect((await messagesOf(cluster, "users")).join(" ")).toBe("1,a2 4,c1 5,b3");
+});

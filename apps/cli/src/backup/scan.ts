@@ -127,11 +127,11 @@ async function scanGroup(
   log.meet(newest.head.meta);
   if (kind === PARTITION_KIND) {
     const { state, level } = await readPartition(read(newest));
-    const { nextOffset, startOffset } = state;
+    const { nextOffset, messageCount } = state;
     const partition =
       parts.length === 1
         ? { messages: 0, nextOffset, leftOut: messagesOf(topic ?? "?", state) }
-        : { messages: nextOffset - startOffset, nextOffset, leftOut: null };
+        : { messages: messageCount, nextOffset, leftOut: null };
     return { saved, level, tree: null, partition };
   }
   let tree: TreeSurvey | null = null;

@@ -43,7 +43,7 @@ export class QueueMetrics {
       gauge(
         "dt_mq_retained_messages",
         "Messages that consumers can still read.",
-        of(({ startOffset, nextOffset }) => nextOffset - startOffset),
+        of(({ messageCount }) => messageCount),
       ),
       gauge(
         "dt_mq_retained_bytes",

@@ -56,6 +56,7 @@ async function produce(
   history: History,
   over: AbortSignal,
   pauseMs: number,
+  isCompacted: boolean,
 ): Promise<void> {
   await using producer = mq.producer({ batchBytes: 2048, timeoutMs: TIMEOUT_MS });
   let number = 0;
@@ -64,10 +65,13 @@ async function produce(
     while (!over.aborted) {
       const at = number++;
       const value = `${name}-${at}`;
-      const key = `${name}-${at % 7}`;
-      const event = { event: "send", producer: name, value, key };
+      // In a compacted topic, keys fall out of use, so that their last messages must survive many passes.
+      const key = `${name}-${(at % 7) + (isCompacted ? Math.floor(at / 10) : 0)}`;
+      const tombstone = isCompacted && at % 3 === 0;
+      const event = { event: "send", producer: name, value, key, tombstone };
+      const message = tombstone ? { key, value: null, headers: { value } } : { key, value };
       try {
-        const { partition, offset } = await producer.send(topic, { key, value });
+        const { partition, offset } = await producer.send(topic, message);
         events[at] = { ...event, outcome: "ok", partition: String(partition), offset };
         history.acknowledged++;
       } catch (error) {
@@ -98,7 +102,7 @@ async function consume(
       consumer: name,
       partition: String(partition),
       offset,
-      value: message.text(),
+      value: String(message.value ?? message.headers["value"]),
       group,
     });
   }
@@ -139,8 +143,12 @@ export class QueueLoad {
   readonly #reading: Promise<void>[];
   readonly #producing: Promise<void>[];
 
-  /** `pauseMs` between sends limits the number of events in a long test. */
-  constructor(raft: RaftClient, topic: string, pauseMs: number = 0) {
+  /** `pauseMs` between sends limits the number of events in a long test. A compacted topic must have one partition. */
+  constructor(raft: RaftClient, topic: string, pauseMs: number = 0, isCompacted: boolean = false) {
+    if (isCompacted) {
+      this.#history.add({ event: "compact", partition: "0" });
+      this.#history.add({ event: "move", consumer: "second", partition: "0", offset: 0 });
+    }
     this.#topic = topic;
     this.#raft = raft;
     this.#mq = new MqClient(raft);
@@ -148,7 +156,7 @@ export class QueueLoad {
     this.#reading = [consume(this.#first, "first", this.#history)];
     this.#join();
     this.#producing = ["p", "q"].map((name) =>
-      produce(this.#mq, topic, name, this.#history, this.#over.signal, pauseMs),
+      produce(this.#mq, topic, name, this.#history, this.#over.signal, pauseMs, isCompacted),
     );
   }
 
@@ -191,21 +199,22 @@ export class QueueLoad {
 
   /**
    * Stops the producers and reads everything twice. Resolves with the checker's output, and throws
-   * if it finds a problem.
+   * if it finds a problem. `between` runs when the first readers are done, before the second one starts.
    */
-  async check(): Promise<string> {
+  async check(between?: () => Promise<void>): Promise<string> {
     this.#over.abort();
     await Promise.all(this.#producing);
-    const second = this.#mq.consumer(this.#topic, { from: "earliest" });
-    this.#reading.push(consume(second, "second", this.#history));
     const ends = (await this.#mq.describe(this.#topic)).map(({ nextOffset }) => nextOffset);
-    const consumers = [this.#first, second];
-    await waitFor("every message at both consumers", () => {
-      const positions = consumers.map((each) => each.positions().map(({ offset }) => offset));
-      return positions.every((offsets) => offsets.every((offset, at) => offset >= (ends[at] ?? 0)))
-        ? true
-        : null;
-    });
+    const consumers = [this.#first];
+    const untilRead = () =>
+      waitFor("every message at the consumers", () => {
+        const positions = consumers.map((each) => each.positions().map(({ offset }) => offset));
+        return positions.every((offsets) =>
+          offsets.every((offset, at) => offset >= (ends[at] ?? 0)),
+        )
+          ? true
+          : null;
+      });
     await waitFor("every message in the group", () => {
       const parts = this.#members.flatMap(({ member }) => member.positions());
       const isRead = ends.every((end, at) =>
@@ -213,6 +222,12 @@ export class QueueLoad {
       );
       return isRead ? true : null;
     });
+    await untilRead();
+    await between?.();
+    const second = this.#mq.consumer(this.#topic, { from: "earliest" });
+    this.#reading.push(consume(second, "second", this.#history));
+    consumers.push(second);
+    await untilRead();
     consumers.forEach((each) => each.close());
     await Promise.all(this.#members.map(({ member }) => member.close()));
     await Promise.all(this.#reading);
