@@ -1,14 +1,19 @@
+import { Compaction } from "./compaction.ts";
 import type { GiveEvent, MoveEvent, QueueEvent, ReadEvent, SendEvent } from "./queue-event.ts";
 
 /** Returns the violations in a history of producers and consumers. The history must read every partition to its end. */
 export function checkQueueHistory(events: readonly QueueEvent[]): string[] {
   const sends = events.filter((each) => each.event === "send");
   const reads = events.filter((each) => each.event === "read");
+  const compaction = new Compaction(events);
   return [
     ...checkPositions(sends, reads),
-    ...checkOutcomes(sends, reads),
+    ...checkOutcomes(sends, reads, compaction),
     ...checkOrder(sends, reads),
-    ...checkSteps(events.filter((each) => each.event !== "send")),
+    ...checkSteps(
+      events.filter((each) => each.event !== "send" && each.event !== "compact"),
+      compaction,
+    ),
   ];
 }
 
@@ -37,11 +42,18 @@ function checkPositions(sends: readonly SendEvent[], reads: readonly ReadEvent[]
   return [...problems];
 }
 
-/** Checks that every acknowledged message was read, and that no rejected or unsent message was. */
-function checkOutcomes(sends: readonly SendEvent[], reads: readonly ReadEvent[]): string[] {
+/** Checks that every acknowledged message was read or compacted, and that no rejected or unsent message was. */
+function checkOutcomes(
+  sends: readonly SendEvent[],
+  reads: readonly ReadEvent[],
+  compaction: Compaction,
+): string[] {
   const read = new Set(reads.map(({ value }) => value));
   const outcomes = new Map(sends.map(({ value, outcome }) => [value, outcome]));
-  const lost = sends.filter(({ outcome, value }) => outcome === "ok" && !read.has(value));
+  const lost = sends.filter(
+    ({ outcome, value, partition = "", offset = 0 }) =>
+      outcome === "ok" && !read.has(value) && compaction.isRequired(partition, offset, null),
+  );
   return [
     ...lost.map((each) => `${each.value} was acknowledged at ${positionOf(each)} but never read`),
     ...[...read]
@@ -77,8 +89,12 @@ function checkOrder(sends: readonly SendEvent[], reads: readonly ReadEvent[]): s
 /**
  * Checks that a consumer reads consecutive offsets until it seeks or is assigned the partition again. A group
  * member may read only assigned partitions and may not skip messages that the group has not read.
+ * In a compacted partition, both may skip what compaction may have removed.
  */
-function checkSteps(steps: readonly (ReadEvent | MoveEvent | GiveEvent)[]): string[] {
+function checkSteps(
+  steps: readonly (ReadEvent | MoveEvent | GiveEvent)[],
+  compaction: Compaction,
+): string[] {
   const problems: string[] = [];
   /** The expected next offset, by consumer and partition. */
   const next = new Map<string, number | "anywhere" | "given">();
@@ -95,18 +111,24 @@ function checkSteps(steps: readonly (ReadEvent | MoveEvent | GiveEvent)[]): stri
     const ofGroup = JSON.stringify([group, partition]);
     const end = ends.get(ofGroup);
     if (each.event === "move") {
-      next.set(of, "anywhere");
+      next.set(of, group === undefined ? (offset ?? "anywhere") : "anywhere");
       ends.set(ofGroup, Math.max(end ?? 0, offset ?? 0));
       continue;
     }
     const expected = next.get(of) ?? (group === undefined ? "anywhere" : "nothing");
     const got = `${consumer} read offset ${each.offset} of ${partition}`;
+    const from = expected === "given" ? end : expected;
+    const skipped =
+      typeof from === "number"
+        ? compaction.firstRequired(partition, from, each.offset, consumer)
+        : null;
+    compaction.onRead(consumer, partition, each.value);
     if (expected === "nothing") {
       problems.push(`${got}, which ${group} has not assigned to it`);
-    } else if (expected === "given" && each.offset > (end ?? each.offset)) {
-      problems.push(`${got}, but group ${group} skipped offset ${end}`);
-    } else if (typeof expected === "number" && expected !== each.offset) {
-      problems.push(`${got} when ${expected} was next`);
+    } else if (expected === "given" && skipped !== null) {
+      problems.push(`${got}, but group ${group} skipped offset ${skipped}`);
+    } else if (typeof expected === "number" && (skipped !== null || each.offset < expected)) {
+      problems.push(`${got} when ${skipped ?? expected} was next`);
     }
     next.set(of, each.offset + 1);
     ends.set(ofGroup, Math.max(end ?? 0, each.offset + 1));

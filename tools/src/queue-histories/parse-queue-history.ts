@@ -38,6 +38,9 @@ function problemOf(fields: Record<string, unknown>): string | null {
       if (typeof key !== "string" && key !== null) {
         return "key must be a string or null";
       }
+      if (typeof (fields["tombstone"] ?? false) !== "boolean") {
+        return "tombstone must be a boolean";
+      }
       if (!OUTCOMES.includes(outcome)) {
         return "outcome must be ok, failed or unknown";
       }
@@ -57,7 +60,9 @@ function problemOf(fields: Record<string, unknown>): string | null {
       return typeof consumer === "string" && typeof partition === "string"
         ? null
         : "consumer and partition must be strings";
+    case "compact":
+      return typeof partition === "string" ? null : "partition must be a string";
     default:
-      return "event must be send, read, move or give";
+      return "event must be send, read, move, give or compact";
   }
 }

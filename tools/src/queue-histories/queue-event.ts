@@ -6,6 +6,8 @@ export interface SendEvent {
   readonly value: string;
   /** Messages with the same key must stay in order. Null if the message has no key. */
   readonly key: string | null;
+  /** The message deletes its key. `value` still identifies it, for example through a header. */
+  readonly tombstone?: boolean;
   /** `ok`: acknowledged. `failed`: not stored. `unknown`: may be stored, now or later. */
   readonly outcome: "ok" | "failed" | "unknown";
   /** The message's position, if the outcome is `ok`. */
@@ -24,7 +26,7 @@ export interface ReadEvent {
   readonly group?: string;
 }
 
-/** A consumer called seek, so its next read may be at any offset. */
+/** A consumer called seek, so its next read may be at any offset. Outside a group, it must continue at `offset` if there is one. */
 export interface MoveEvent {
   readonly event: "move";
   readonly consumer: string;
@@ -41,4 +43,10 @@ export interface GiveEvent {
   readonly partition: string;
 }
 
-export type QueueEvent = SendEvent | ReadEvent | MoveEvent | GiveEvent;
+/** Declares a partition as compacted, for the whole history. Its consumers must keep up with the tombstone retention. */
+interface CompactEvent {
+  readonly event: "compact";
+  readonly partition: string;
+}
+
+export type QueueEvent = CompactEvent | SendEvent | ReadEvent | MoveEvent | GiveEvent;

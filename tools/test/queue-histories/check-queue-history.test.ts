@@ -100,3 +100,35 @@ describe("queue histories", () => {
     }
   });
 });
+
+describe("histories of a compacted partition", () => {
+  const sends = [
+    sent("a1", 0, { key: "a" }),
+    sent("b1", 1, { key: "b" }),
+    sent("a2", 2, { key: "a" }),
+    sent("no b", 3, { key: "b", tombstone: true }),
+    sent("keyless", 4),
+    sent("c1", 5, { key: "c" }),
+  ];
+  const values = ["a1", "b1", "a2", "no b", "keyless", "c1"];
+  const check = (...offsets: number[]): string[] =>
+    checkQueueHistory([
+      { event: "compact", partition: "t/0" },
+      ...sends,
+      { event: "move", consumer: "c", partition: "t/0", offset: 0 },
+      ...offsets.map((at) => read(values[at] ?? "", at)),
+    ]);
+
+  it("accepts gaps for superseded messages and expired tombstones", () => {
+    expect([check(2, 4, 5), check(0, 2, 3, 4, 5), check(1, 2, 3, 4, 5)]).toEqual([[], [], []]);
+  });
+
+  it("finds a lost latest message, a lost message without a key, and a deleted value that remains", () => {
+    expect(check(4, 5)).toEqual([
+      "a2 was acknowledged at t/0/2 but never read",
+      "c read offset 4 of t/0 when 2 was next",
+    ]);
+    expect(check(2, 5)).toContain("c read offset 5 of t/0 when 4 was next");
+    expect(check(1, 2, 4, 5)).toEqual(["c read offset 4 of t/0 when 3 was next"]);
+  });
+});
