@@ -151,7 +151,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
         };
         await replica
           .compact(options, () => {
-            if (below(8) === 0) {
+            if (below(7) === 0) {
               send();
             } else if (below(8) === 0) {
               throw CRASH;
