@@ -116,7 +116,7 @@ it("frees the disk of an idle topic automatically, and applies retention only wi
     await send(name, "a=1 a=2");
   }
   await compact("expired");
-  await mq.createTopic("large", { cleanup: "compact" });
+  await mq.createTopic("large");
   await using producer = mq.producer();
   const value = randomBytes(8192);
   for (let round = 0; round < 400; round++) {
@@ -125,6 +125,7 @@ it("frees the disk of an idle topic automatically, and applies retention only wi
       ["a", "b", "c", "d"].map((key) => ({ key, value })),
     );
   }
+  await mq.alterTopic("large", { cleanup: "compact" });
   const { entry } = await new TopicAdmin(mq.raft).get("large");
   const directory = join(dataDir, String(entry.groups[0]));
   const diskBytes = (): number =>

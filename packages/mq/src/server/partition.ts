@@ -31,6 +31,7 @@ const JOB_COMMANDS = [
   MqCommand.awaitWork,
   MqCommand.findJob,
   MqCommand.cancelJob,
+  MqCommand.notRetried,
   MqCommand.markRetried,
 ];
 /** A follower that may lag by more than this serves no fetches. */

@@ -117,11 +117,14 @@ export class Compactor {
       index = await this.#propose(EntryKind.trim, NO_TRIM, term);
       await this.#hooks.confirmOptions?.();
       this.#require(term);
+      const { bytes } = this.#state;
       await this.#checkpoint(term);
       const pass = lastPass.then(() => this.#pass(term));
       // This run reports the error.
       lastPass = pass.catch(() => {});
       await pass;
+      // Batches that arrived meanwhile share a segment with the chunks.
+      this.#garbageBytes += this.#state.bytes - bytes;
       this.#last = { index, error: null };
     } catch (error) {
       this.#last = { index, error: error as Error };
