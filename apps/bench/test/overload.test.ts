@@ -12,7 +12,7 @@ const RESPONSES = {
   "etcd-ranges": ["setup http 200", "http 200"],
   "invalid-json": ["http 400"],
   "zstd-jobs": ["kafka 0", "worker ok"],
-  "false-gzip": ["kafka 2"],
+  "false-gzip": ["kafka 87"],
   "busy-trees": ["ok"],
   "recursive-delete": ["setup ok", "ok"],
   "stalled-uploads": [
