@@ -13,7 +13,7 @@ import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-const SIZE = { width: 960, height: 860 };
+const SIZE = { width: 960, height: 910 };
 /** The duration of the load that fills the charts. */
 const LOAD_MS = 135_000;
 /** The overview is captured while the load is still running. */
