@@ -15,7 +15,7 @@ export interface Query {
 /** A thrown error also becomes a response: see `HttpError`. */
 export type Handle = (query: Query) => HttpResponse | Promise<HttpResponse>;
 
-export type Method = "GET" | "PUT" | "POST" | "DELETE";
+type Method = "GET" | "PUT" | "POST" | "DELETE";
 
 /** The handlers of one path, by method. HEAD uses the GET handler. */
 export type Route = Readonly<Partial<Record<Method, Handle>>>;
