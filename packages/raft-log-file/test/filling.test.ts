@@ -19,9 +19,21 @@ test("preallocation pauses while small flushes alternate with large ones, and re
     await flush(1000);
   }
   expect(fills()).toBe(0);
-  for (let i = 0; i < 10; i++) {
+  for (let i = 0; i < 150; i++) {
     await flush(1000);
   }
   expect(fills()).toBeGreaterThan(0);
+  await log.close();
+});
+
+test("a log with small flushes takes less than twice the space of its entries", async () => {
+  const disk = newDisk();
+  const maker = new EntryMaker();
+  const { log } = await openOn(disk, { segmentBytes: 64 << 20 });
+  const emptyBytes = disk.usedBytes;
+  for (let count = 1; count <= 150; count++) {
+    await store(log, maker.write(maker.filled(1, 1, 10_000), 0, HARD_STATE));
+    expect(disk.usedBytes - emptyBytes).toBeLessThan(2 * count * 10_000);
+  }
   await log.close();
 });

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { closeAll, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
+import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { NEXT_NAME, SPARE_NAME } from "../directory/log-directory.ts";
 
 /** The zeros written and synced per step. Small enough not to delay concurrent flushes. */
@@ -12,8 +13,11 @@ export const FILL_CHUNK_BYTES = 256 << 10;
 const BUSY_FLUSH_BYTES = 64 << 10;
 /** Filling pauses for this many flushes after a large one, because under load each burst starts with a small flush. */
 const BUSY_FLUSHES = 8;
-/** Filling starts when this fraction of a segment is used, because most logs may stay small. */
-const FIRST_USED_PART = 1 / 2048;
+/** Filling starts when the small flushes add up to this fraction of a segment, because most logs may stay small. */
+const FIRST_USED_PART = 1 / 128;
+/** A log keeps this share of its small flushes' total size preallocated, up to `MAX_AHEAD_BYTES`. */
+const AHEAD_SHARE = 1 / 4;
+const MAX_AHEAD_BYTES = 4 << 20;
 const ZEROS: Buffer = Buffer.alloc(FILL_CHUNK_BYTES);
 
 /**
@@ -41,7 +45,7 @@ export interface FillerEvents {
 /**
  * Preallocates segments with zeros in the background while flushes are small. Small flushes are limited by disk
  * latency, which preallocation roughly halves. It fills the current segment and then the next, in chunks and in
- * proportion to the space used. This spreads the work evenly and keeps an idle log small.
+ * proportion to the small flushes so far. This spreads the work evenly and keeps a slow log small.
  */
 export class SegmentFiller {
   readonly #fileSystem: FileSystem;
@@ -52,6 +56,8 @@ export class SegmentFiller {
   #next: FilledFile | null = null;
   #filling: FilledFile | null = null;
   #usedBytes = 0;
+  /** The total size of the flushes since the log was opened that preallocation would speed up. */
+  #smallBytes = SEGMENT_HEADER_BYTES;
   /** The number of flushes until filling resumes. */
   #busyFlushes = 0;
   #isNextWanted = false;
@@ -92,6 +98,7 @@ export class SegmentFiller {
     this.#usedBytes = usedBytes;
     this.#busyFlushes =
       flushBytes > BUSY_FLUSH_BYTES ? BUSY_FLUSHES : Math.max(0, this.#busyFlushes - 1);
+    this.#smallBytes += this.#busyFlushes === 0 ? flushBytes : 0;
     this.#failure = null;
     this.#pump();
   }
@@ -188,10 +195,10 @@ export class SegmentFiller {
     const isBusy = this.#busyFlushes > 0;
     // Once the next segment is taken, the current segment's name may soon refer to another file.
     const mayFillCurrent = !isBusy && !this.#isTaken && current !== null;
-    if (mayFillCurrent && current.filledBytes < this.#currentGoal()) {
+    if (mayFillCurrent && current.filledBytes < Math.min(this.#segmentBytes, this.#goal())) {
       void this.#fill(current);
     } else if (!this.#isTaken && this.#next === null) {
-      if (this.#isNextWanted || this.#nextGoal() > 0) {
+      if (this.#isNextWanted || (this.#isPreparing && this.#usedBytes > this.#segmentBytes / 8)) {
         this.#create();
       }
     } else if (!isBusy && this.#next !== null && this.#next.filledBytes < this.#nextGoal()) {
@@ -199,19 +206,16 @@ export class SegmentFiller {
     }
   }
 
-  #currentGoal(): number {
-    return this.#usedBytes < this.#segmentBytes * FIRST_USED_PART
+  /** The offset up to which space should be filled. It continues in the next segment. */
+  #goal(): number {
+    return this.#smallBytes < this.#segmentBytes * FIRST_USED_PART
       ? 0
-      : Math.min(this.#segmentBytes, this.#usedBytes * 2 + 4 * FILL_CHUNK_BYTES);
+      : this.#usedBytes +
+          Math.min(MAX_AHEAD_BYTES, Math.max(FILL_CHUNK_BYTES / 2, this.#smallBytes * AHEAD_SHARE));
   }
 
-  /** Zero until an eighth of the current segment is used, and the full size from five eighths on. */
   #nextGoal(): number {
-    if (!this.#isPreparing) {
-      return 0;
-    }
-    const eighth = this.#segmentBytes / 8;
-    return Math.min(this.#segmentBytes, Math.max(0, (this.#usedBytes - eighth) * 2));
+    return this.#isPreparing ? Math.min(this.#segmentBytes, this.#goal() - this.#segmentBytes) : 0;
   }
 
   #create(): void {

@@ -18,6 +18,9 @@ import type { WrittenFlush } from "./flush-sync.ts";
 
 export const JOURNAL_NAMES: readonly string[] = ["journal-0", "journal-1"];
 
+/** A larger file, until it replaces one of the two. */
+export const JOURNAL_TEMPORARY_NAME = "journal.tmp";
+
 /** The zeros written per step when a file is created. */
 const FILL_BYTES = 1 << 20;
 /**
@@ -36,11 +39,10 @@ export interface JournaledFlush extends WrittenFlush {
  * preallocated, because a sync that commits metadata delays the writes of all segments.
  */
 export class JournalFile {
-  readonly path: string;
   /** Writes and syncs in one call, so that the event loop can prepare the next batch in the meantime. */
   readonly #file: StoredFile;
   /** The capacity for the header and frames. */
-  readonly #fileBytes: number;
+  readonly fileBytes: number;
   #staged: Buffer = Buffer.allocUnsafeSlow(64 << 10);
   #seed = 0;
   #position = JOURNAL_BLOCK_BYTES;
@@ -50,10 +52,9 @@ export class JournalFile {
   #headerBytes = 0;
   frameCount = 0;
 
-  private constructor(path: string, file: StoredFile, fileBytes: number) {
-    this.path = path;
+  private constructor(file: StoredFile, fileBytes: number) {
     this.#file = file;
-    this.#fileBytes = fileBytes;
+    this.fileBytes = fileBytes;
   }
 
   static async create(
@@ -80,7 +81,7 @@ export class JournalFile {
       throw error;
     }
     await file.close();
-    return new JournalFile(path, await fileSystem.open(path, "durable"), fileBytes);
+    return new JournalFile(await fileSystem.open(path, "durable"), fileBytes);
   }
 
   /** Starts the file over. Its contents must no longer be needed. */
@@ -94,7 +95,7 @@ export class JournalFile {
 
   /** Whether a frame with these flushes fits after the last one. */
   hasRoom(flushCount: number, bytes: number): boolean {
-    return this.#position + journalFrameBytes(flushCount, bytes) <= this.#fileBytes;
+    return this.#position + journalFrameBytes(flushCount, bytes) <= this.fileBytes;
   }
 
   /** Writes flushes as one frame and syncs it. The previous append must have completed. */
@@ -132,7 +133,7 @@ export class JournalFile {
         this.#writeSynced(at, end, position, done);
       } else {
         // Keep the old frames, because the other file records how many there must be.
-        this.#lastPosition = PARTS * this.#fileBytes;
+        this.#lastPosition = PARTS * this.fileBytes;
         done(error);
       }
     });
@@ -177,7 +178,7 @@ export class JournalFile {
 /** Removes a journal that is no longer needed. */
 export async function removeJournal(fileSystem: FileSystem, directory: string): Promise<void> {
   await removeJournalLife(fileSystem, directory);
-  for (const name of JOURNAL_NAMES) {
+  for (const name of [JOURNAL_TEMPORARY_NAME, ...JOURNAL_NAMES]) {
     await removeIfThere(fileSystem, join(directory, name));
   }
   await fileSystem.syncDirectory(directory);

@@ -2,7 +2,13 @@
 import { join } from "node:path";
 import { closeAll, removeIfThere } from "../fs/file-io.ts";
 import type { Done, FileSystem } from "../fs/file-system.ts";
-import { JOURNAL_NAMES, JournalFile, type JournaledFlush, removeJournal } from "./journal-file.ts";
+import {
+  JOURNAL_NAMES,
+  JOURNAL_TEMPORARY_NAME,
+  JournalFile,
+  type JournaledFlush,
+  removeJournal,
+} from "./journal-file.ts";
 import { writeJournalLife } from "./journal-life.ts";
 import type { Participant } from "./participant.ts";
 
@@ -10,10 +16,16 @@ import type { Participant } from "./participant.ts";
 const CHECKPOINT_WIDTH = 4;
 /** The delay before a checkpoint that ran out of space is retried. */
 const CHECKPOINT_RETRY_MS = 1000;
+/**
+ * The files double in size while one fills in less than this many times the duration of its checkpoint. A checkpoint
+ * syncs each log once, so larger files need fewer syncs.
+ */
+const FILL_TO_CHECKPOINT = 4;
 
 /** A journal file and the logs whose segments have not been synced since they wrote to it. */
 interface JournalPart {
-  readonly file: JournalFile;
+  readonly name: string;
+  file: JournalFile;
   readonly dirty: Set<Participant>;
   /** A checkpoint is in progress. */
   isBusy: boolean;
@@ -27,7 +39,9 @@ export class JournalPair {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
   readonly #storeId: Buffer;
-  readonly #fileBytes: number;
+  readonly #maxFileBytes: number;
+  /** The capacity that both files should have. */
+  #fileBytes: number;
   /** See `JournalLife`. */
   readonly #life: number;
   /** Empty until the files are needed. The first one is active. */
@@ -35,6 +49,9 @@ export class JournalPair {
   #making: Promise<void> | null = null;
   #epoch = 0;
   #isBroken = false;
+  /** The time at which the active file was started. */
+  #begunMs = 0;
+  #growing: Promise<void> | null = null;
   /** The time of the last checkpoint. */
   #checkpointMs = 0;
   /** Called when the checkpoint of the other file completes. */
@@ -44,13 +61,14 @@ export class JournalPair {
     fileSystem: FileSystem,
     directory: string,
     storeId: Buffer,
-    fileBytes: number,
+    fileBytes: { readonly initial: number; readonly max: number },
     life: number,
   ) {
     this.#fileSystem = fileSystem;
     this.#directory = directory;
     this.#storeId = storeId;
-    this.#fileBytes = fileBytes;
+    this.#fileBytes = fileBytes.initial;
+    this.#maxFileBytes = fileBytes.max;
     this.#life = life;
   }
 
@@ -62,6 +80,11 @@ export class JournalPair {
   /** True if the files could not be created or `giveUp` was called. */
   get isBroken(): boolean {
     return this.#isBroken;
+  }
+
+  /** The capacity of the smaller file. */
+  get fileBytes(): number {
+    return Math.min(this.#parts[0]?.file.fileBytes ?? 0, this.#parts[1]?.file.fileBytes ?? 0);
   }
 
   /** Starts creating the files. Idempotent. */
@@ -89,13 +112,15 @@ export class JournalPair {
     if (other.dirty.size > 0) {
       // A log that ran out of space may be idle now, so only a new checkpoint can write out its flushes.
       if (performance.now() - this.#checkpointMs >= CHECKPOINT_RETRY_MS) {
-        this.#checkpoint(other);
+        void this.#checkpoint(other, Infinity);
       }
       return false;
     }
     other.file.begin(this.#storeId, ++this.#epoch, current.file.frameCount);
     this.#parts = [other, current];
-    this.#checkpoint(current);
+    const nowMs = performance.now();
+    void this.#checkpoint(current, nowMs - this.#begunMs);
+    this.#begunMs = nowMs;
     return other.file.hasRoom(flushCount, bytes);
   }
 
@@ -154,6 +179,7 @@ export class JournalPair {
     await this.#making;
     const parts = this.#parts;
     this.#parts = [];
+    await this.#growing;
     await closeAll(
       parts.map(
         ({ file }) =>
@@ -179,7 +205,13 @@ export class JournalPair {
       const life = { id: this.#life, files: files.length };
       await writeJournalLife(this.#fileSystem, this.#directory, life);
       files[0]?.begin(this.#storeId, ++this.#epoch, 0);
-      this.#parts = files.map((file) => ({ file, dirty: new Set<Participant>(), isBusy: false }));
+      this.#begunMs = performance.now();
+      this.#parts = files.map((file, i) => ({
+        name: JOURNAL_NAMES[i] as string,
+        file,
+        dirty: new Set<Participant>(),
+        isBusy: false,
+      }));
     } catch {
       // Without a journal each flush is synced separately, which is slower but correct.
       this.#isBroken = true;
@@ -203,8 +235,9 @@ export class JournalPair {
     }
   }
 
-  /** Syncs the segments whose flushes a file holds, so that it can be reused. */
-  #checkpoint(part: JournalPart): void {
+  /** Syncs the segments whose flushes a file holds, so that it can be reused. It took `fillMs` to fill. */
+  async #checkpoint(part: JournalPart, fillMs: number): Promise<void> {
+    const startMs = performance.now();
     part.isBusy = true;
     const left = [...part.dirty];
     const next = async (): Promise<void> => {
@@ -215,12 +248,39 @@ export class JournalPair {
       }
     };
     // A log whose segment cannot be synced stays dirty, which prevents the file from being reused.
-    void Promise.all(Array.from({ length: CHECKPOINT_WIDTH }, next)).then(() => {
-      part.isBusy = false;
-      this.#checkpointMs = performance.now();
-      const onFree = this.#onFree;
-      this.#onFree = null;
-      onFree?.();
-    });
+    await Promise.all(Array.from({ length: CHECKPOINT_WIDTH }, next));
+    this.#checkpointMs = performance.now();
+    if (fillMs < FILL_TO_CHECKPOINT * (this.#checkpointMs - startMs)) {
+      this.#fileBytes = Math.min(this.#maxFileBytes, 2 * this.#fileBytes);
+    }
+    if (this.isMade && part.dirty.size === 0 && part.file.fileBytes < this.#fileBytes) {
+      this.#growing = this.#grow(part);
+      await this.#growing;
+    }
+    part.isBusy = false;
+    const onFree = this.#onFree;
+    this.#onFree = null;
+    onFree?.();
+  }
+
+  /** Replaces a checkpointed file with a larger, empty one. A crash leaves either, and recovery needs neither's frames. */
+  async #grow(part: JournalPart): Promise<void> {
+    const smaller = part.file;
+    try {
+      part.file = await this.#makeFile(JOURNAL_TEMPORARY_NAME);
+    } catch {
+      // The disk may be full. The smaller file still works.
+      this.#fileBytes = smaller.fileBytes;
+      return;
+    }
+    try {
+      await smaller.close();
+      const temporary = join(this.#directory, JOURNAL_TEMPORARY_NAME);
+      await this.#fileSystem.rename(temporary, join(this.#directory, part.name));
+      await this.#fileSystem.syncDirectory(this.#directory);
+    } catch {
+      // Recovery might not find the new file, so each flush is synced separately from now on.
+      this.giveUp();
+    }
   }
 }

@@ -17,17 +17,21 @@ export interface SharedJournalOptions {
   readonly smallWaves?: number;
   /** The capacity of each of the two files. Each takes twice this on disk. */
   readonly fileBytes: number;
+  /** The capacity at first. It grows to `fileBytes` as the write rate requires. Default: `fileBytes`. */
+  readonly initialFileBytes?: number;
 }
 
 const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
   hotFlushes: 16,
   smallWaves: 32,
   fileBytes: 32 << 20,
+  initialFileBytes: 4 << 20,
 };
 
 /** Larger flushes are limited by disk throughput, which the journal would halve. */
 const MAX_FLUSH_BYTES = 64 << 10;
-const MAX_WAVE_BYTES = 4 << 20;
+/** A batch of this size fits into a file of the default initial capacity. */
+const MAX_WAVE_BYTES = 2 << 20;
 
 /**
  * Makes the flushes of many logs durable with one sync. A batch of flushes (a wave) goes to the journal in one
@@ -63,7 +67,8 @@ export class SharedJournal implements FlushJournal {
     options: SharedJournalOptions = DEFAULT_JOURNAL_OPTIONS,
   ) {
     this.#options = options;
-    this.#files = new JournalPair(fileSystem, directory, storeId, options.fileBytes, this.life);
+    const { fileBytes: max, initialFileBytes: initial = max } = options;
+    this.#files = new JournalPair(fileSystem, directory, storeId, { initial, max }, this.life);
   }
 
   /** True while flushes share syncs. */
@@ -184,7 +189,7 @@ export class SharedJournal implements FlushJournal {
     this.#smallWavesLeft = isLarge ? smallWaves : Math.max(0, this.#smallWavesLeft - 1);
     const { count, bytes } = this.#nextWave();
     // A batch that fits into neither file would make them alternate forever.
-    const fits = JOURNAL_BLOCK_BYTES + journalFrameBytes(count, bytes) <= this.#options.fileBytes;
+    const fits = JOURNAL_BLOCK_BYTES + journalFrameBytes(count, bytes) <= this.#files.fileBytes;
     if (isMany && fits && this.#files.makeRoom(count, bytes)) {
       this.#writeWave(count);
       return;

@@ -1,0 +1,65 @@
+import { SimRandom } from "@dt/raft/testing";
+import { afterEach, expect, test, vi } from "vitest";
+import { type FaultyDisk, NOTHING_SURVIVES, randomCrash } from "../src/testing/index.ts";
+import { cutAt } from "./crash.ts";
+import { hotDirectory, reopened, writeAll, type Member } from "./hot-directory.ts";
+
+const GROWING = { hotFlushes: 1, initialFileBytes: 16 << 10, fileBytes: 32 << 10 };
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Each disk operation takes `ms`, so with 0 a checkpoint takes no time. */
+async function directory(ms: number) {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  const hot = await hotDirectory(4, GROWING);
+  now.mockImplementation(() => hot.disk.operations.length * ms);
+  return hot;
+}
+
+async function writeRounds(members: readonly Member[]) {
+  for (let round = 0; round < 12; round++) {
+    await writeAll(members, 50);
+  }
+}
+
+const replacements = (disk: FaultyDisk) =>
+  disk.operations.filter(({ kind, path }) => kind === "rename" && path.endsWith("journal.tmp"));
+
+test.each([
+  [0, 0],
+  [1, 2],
+])("with disk operations of %i ms, %i journal files grow", async (ms, count) => {
+  const { disk, data, members } = await directory(ms);
+  await writeRounds(members);
+  await data.close();
+  expect(replacements(disk)).toHaveLength(count);
+  expect(disk.openFiles).toBe(0);
+});
+
+test("a journal that has no space to grow stays in use", async () => {
+  const { disk, data, models, members } = await directory(1);
+  disk.capacityBytes = disk.usedBytes + (60 << 10);
+  const before = data.sharedSyncs.syncs;
+  await writeRounds(members);
+  expect(replacements(disk)).toEqual([]);
+  expect(data.sharedSyncs.syncs - before).toBe(12);
+  await (await reopened(disk.crash(NOTHING_SURVIVES), models)).data.close();
+});
+
+test("a power failure at any point of the growth loses nothing and leaves no file", async () => {
+  const whole = await directory(1);
+  const first = whole.disk.operations.length;
+  await writeRounds(whole.members);
+  for (let moment = first; moment < whole.disk.operations.length; moment++) {
+    const { disk, models, members } = await directory(1);
+    cutAt(disk, moment, 1000);
+    await Promise.race([writeRounds(members), disk.whenOff]);
+    const crashed = disk.crash(
+      moment % 2 === 0 ? NOTHING_SURVIVES : randomCrash(new SimRandom(moment)),
+    );
+    const { data } = await reopened(crashed, models);
+    expect(data.recovered?.damagedGroups).toEqual([]);
+    expect(crashed.paths()).not.toContain("/data/journal.tmp");
+    await data.close();
+  }
+});
