@@ -20,6 +20,7 @@ import { ETCD_MISSING } from "./peers/etcd-target.ts";
 import { groupsCommand } from "./raft/groups-command.ts";
 import { runKvBench, type KvBenchOptions } from "./kv/kv-bench.ts";
 import { keysCommand } from "./kv/keys-bench.ts";
+import { loadCommand } from "./loads/load-commands.ts";
 import { logCommands } from "./log/log-commands.ts";
 import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq/mq-command.ts";
 import { metricsCommand } from "./kv/metrics-bench.ts";
@@ -55,6 +56,7 @@ export function registerBenchCommands(program: Command): void {
     keysCommand(),
     groupsCommand(),
     storeCommand(),
+    loadCommand(),
     metricsCommand(),
     compareCommand(),
     crashCommand(),

@@ -1,7 +1,13 @@
 // This file must keep its path: `dt bench turns` of another build imports it from here.
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { CONFIG_GROUP_ID, startCluster, type Cluster, type NodeSettings } from "@dt/server";
+import {
+  CONFIG_GROUP_ID,
+  startCluster,
+  type Cluster,
+  type ClusterOptions,
+  type NodeSettings,
+} from "@dt/server";
 import { createScratch, type Scratch } from "./harness/scratch.ts";
 import { poll } from "./harness/wait.ts";
 
@@ -18,6 +24,8 @@ export interface KvTargetOptions {
   readonly nodeFlags: readonly string[];
   /** Enables the HTTP port and metrics on the started nodes. Default false. */
   readonly http?: boolean;
+  /** Further options of a started cluster. */
+  readonly cluster?: Partial<ClusterOptions>;
   /** See the `KvClient` option. Default true. */
   readonly joinPuts?: boolean;
 }
@@ -43,6 +51,7 @@ export class KvTarget {
         settings: { log: { level: "warn" }, ...options.settings },
         nodeFlags: options.nodeFlags,
         http: options.http ?? false,
+        ...options.cluster,
       });
       return new KvTarget(options, cluster.endpoints, cluster, scratch);
     } catch (error) {

@@ -5,7 +5,7 @@ import { alignRows, formatReport, type OutputFormat, type Report } from "./repor
 /** A write was lost, or logs differ. */
 const EXIT_LOST = 1;
 /** A required program or resource is not available. */
-const EXIT_MISSING = 69;
+export const EXIT_MISSING = 69;
 
 /** The options that most workloads have. */
 export interface Common {

@@ -30,6 +30,8 @@ export class EtcdTarget extends PeerServers {
   /** The address of the first node. */
   #address = "";
   #next = 0;
+  /** The client addresses of all nodes, separated by commas. */
+  endpoints = "";
 
   static open(nodes: number, directory: string): Promise<EtcdTarget> {
     const target = new EtcdTarget(directory, "etcd");
@@ -88,6 +90,7 @@ export class EtcdTarget extends PeerServers {
         ["--quota-backend-bytes", String(8 * 2 ** 30)],
       ]);
     }
+    this.endpoints = addresses.slice(0, nodes).join(",");
     this.#address = addresses[0] ?? "";
     for (let i = 0; i < CHANNELS; i++) {
       const address = addresses[i % nodes] ?? "";

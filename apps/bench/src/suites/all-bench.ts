@@ -2,12 +2,12 @@ import { Command } from "commander";
 import { duration, outputOption, positive, printProgress } from "../harness/command-options.ts";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { median } from "../harness/statistics.ts";
-import { buildOther, reportingBuildErrors } from "./other-build.ts";
+import { buildOther, reportingBuildErrors, type OtherBuild } from "./other-build.ts";
 import { alignRows, grouped, type OutputFormat, type Figures } from "../harness/report.ts";
 import {
   NO_JOIN_PUTS,
   LEASE_READS,
-  STANDARD_WORKLOADS,
+  forEachWorkload,
   knowsOption,
   measure,
   type Measured,
@@ -68,14 +68,12 @@ async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<All
   const [, program = ""] = process.argv;
   const benches: Record<string, Bench> = {};
   const ratios: Record<string, number> = {};
-  for (const [name, args] of STANDARD_WORKLOADS.filter(([each]) => each.includes(only))) {
+  await forEachWorkload(only, async (name, args) => {
     const command = `${args} --seconds ${seconds}`;
-    const theirCommand = other === null ? null : await commandFor(other.program, command);
+    const own = { program, command };
     const sides = await measureInTurn(
-      { program, command },
-      other === null || theirCommand === null
-        ? null
-        : { program: other.program, command: theirCommand },
+      own,
+      other === null ? null : await sideOf(other, own),
       rounds,
     );
     const ours = figures(sides.ours);
@@ -85,7 +83,7 @@ async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<All
       ratios[name] = Math.round((100 * ours.opsPerSec) / theirs.opsPerSec) / 100;
     }
     printProgress(`${name}: ${grouped(ours.opsPerSec)}/s, ratio ${ratios[name] ?? "-"}`);
-  }
+  });
   const environment = describeEnvironment("fsync");
   return { against: other?.commit ?? null, ratios, benches, rounds, seconds, environment };
 }
@@ -94,6 +92,16 @@ async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<All
 interface Side {
   readonly program: string;
   readonly command: string;
+}
+
+/** `dt bench load` always uses this build's clients. The first release lacks the queue and most of what those loads need. */
+async function sideOf({ program, commit }: OtherBuild, own: Side): Promise<Side | null> {
+  if (own.command.startsWith("load ")) {
+    const hasQueue = await knowsOption(program, "mq", "--replicas");
+    return hasQueue ? { ...own, command: `${own.command} --servers ${commit}` } : null;
+  }
+  const command = await commandFor(program, own.command);
+  return command === null ? null : { program, command };
 }
 
 /**

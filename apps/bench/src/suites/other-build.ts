@@ -9,7 +9,7 @@ import { printProgress, failMissing } from "../harness/command-options.ts";
 
 const runFile = promisify(execFile);
 
-/** The commit does not exist or cannot be built. */
+/** A commit does not exist, or a program cannot be built. */
 class BuildError extends Error {
   override readonly name = "BuildError";
 }
@@ -56,7 +56,7 @@ export async function buildOther(revision: string): Promise<OtherBuild> {
     try {
       await git(root, ["clone", "--quiet", "--shared", "--no-checkout", root, unfinished]);
       await git(unfinished, ["checkout", "--quiet", "--detach", commit]);
-      await run("npm", ["run", "build"], unfinished);
+      await runBuildStep("npm", ["run", "build"], unfinished);
       await rename(unfinished, directory);
     } finally {
       await rm(unfinished, { recursive: true, force: true });
@@ -66,10 +66,15 @@ export async function buildOther(revision: string): Promise<OtherBuild> {
 }
 
 async function git(cwd: string, args: readonly string[]): Promise<string> {
-  return (await run("git", args, cwd)).trim();
+  return (await runBuildStep("git", args, cwd)).trim();
 }
 
-async function run(command: string, args: readonly string[], cwd: string): Promise<string> {
+/** Resolves with the output of a command. `reportingBuildErrors` handles its failure. */
+export async function runBuildStep(
+  command: string,
+  args: readonly string[],
+  cwd: string,
+): Promise<string> {
   try {
     const { stdout } = await runFile(command, [...args], { cwd, maxBuffer: 1 << 26 });
     return stdout;

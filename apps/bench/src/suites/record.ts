@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { grouped } from "../harness/report.ts";
-import { STANDARD_WORKLOADS, measure, type Measured } from "./standard-workloads.ts";
+import { forEachWorkload, measure, type Measured } from "./standard-workloads.ts";
 import { runRounds } from "../harness/rounds.ts";
 import { printProgress } from "../harness/command-options.ts";
 import { medianRun } from "../harness/statistics.ts";
@@ -24,14 +24,14 @@ export async function recordResults(options: RecordOptions): Promise<void> {
   const { out: directory, rounds, seconds, only } = options;
   const [, program = ""] = process.argv;
   mkdirSync(directory, { recursive: true });
-  for (const [name, text] of STANDARD_WORKLOADS.filter(([each]) => each.includes(only))) {
+  await forEachWorkload(only, async (name, text) => {
     const command = `${text} --seconds ${seconds}`;
     const [runs = []] = await runRounds(rounds, [command], (args) => measure(program, args));
     const median = medianRun(runs);
     const kept = { command: `dt bench ${command}`, rounds, ...median };
     writeFileSync(join(directory, `${name}.json`), `${JSON.stringify(kept, null, 2)}\n`);
     printProgress(`${name}: ${grouped(median.opsPerSec)}/s`);
-  }
+  });
 }
 
 /** Formats the recorded results as a Markdown table. */

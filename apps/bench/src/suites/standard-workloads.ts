@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { EXIT_MISSING, printProgress } from "../harness/command-options.ts";
 import type { Figures } from "../harness/report.ts";
 
 const runFile = promisify(execFile);
@@ -9,7 +10,7 @@ export const LEASE_READS = "--lease-reads";
 export const NO_JOIN_PUTS = "--no-join-puts";
 
 /** The standard workloads, each with its name and its arguments to `dt bench`. */
-export const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
+const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ["rpc-1000", "rpc --in-flight 1000"],
   ["rpc-1", "rpc --in-flight 1"],
   ["log-2000", "log --in-flight 2000"],
@@ -37,6 +38,13 @@ export const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ["kv-get-depth-1-lease", `kv --op get --value-size 256 --in-flight 1 --nodes 3 ${LEASE_READS}`],
   ["mq-produce-1-replica", "mq --op produce --replicas 1"],
   ["mq-produce-3-replicas", "mq --op produce --replicas 3"],
+  ["watch", "watch"],
+  ["load-connections", "load connections --nodes 1"],
+  ["load-groups", "load groups"],
+  ["load-tail", "load tail"],
+  ...[1, 100, 1000].map((n) => [`load-kafka-${n}`, `load kafka --partitions ${n}`] as const),
+  ...["put", "get", "update"].map((op) => [`load-etcd-${op}`, `load etcd --op ${op}`] as const),
+  ["load-etcd-list", "load etcd --op list --in-flight 20"],
 ];
 
 export interface Measured extends Figures {
@@ -51,6 +59,24 @@ export async function measure(program: string, args: string): Promise<Measured> 
   const node = ["--min-semi-space-size=16", program, "bench", ...args.split(" "), "-o", "json"];
   const { stdout } = await runFile(process.execPath, node, { maxBuffer: 1 << 24 });
   return JSON.parse(stdout) as Measured;
+}
+
+/** Calls `run` for each workload whose name contains `only`. Skips and names those that need a missing program. */
+export async function forEachWorkload(
+  only: string,
+  run: (name: string, args: string) => Promise<void>,
+): Promise<void> {
+  for (const [name, args] of STANDARD_WORKLOADS.filter(([each]) => each.includes(only))) {
+    try {
+      await run(name, args);
+    } catch (error) {
+      const { code, stderr = "" } = error as { code?: unknown; stderr?: string };
+      if (code !== EXIT_MISSING) {
+        throw error;
+      }
+      printProgress(`${name}: skipped: ${stderr.trim()}`);
+    }
+  }
 }
 
 /** Whether `dt bench <bench>` of the build that `program` belongs to has this option. */

@@ -1,0 +1,85 @@
+import { Command } from "commander";
+import {
+  choiceOption,
+  common,
+  failMissing,
+  optionsOf,
+  positive,
+  print,
+  valueBytes,
+  type Flags,
+} from "../harness/command-options.ts";
+import { describeEnvironment } from "../harness/environment.ts";
+import { ETCD_MISSING } from "../peers/etcd-target.ts";
+import { isInstalled } from "../peers/peer-servers.ts";
+import { reportingBuildErrors } from "../suites/other-build.ts";
+import type { LoadOptions, LoadResult } from "./load.ts";
+import { footprintLoad, kafkaLoad, tailLoad } from "./queue-loads.ts";
+import { connectionsLoad, etcdLoad, groupsLoad } from "./store-loads.ts";
+
+export function loadCommand(): Command {
+  const partitions = ["--partitions <n>", "number of partitions", positive] as const;
+  const command = new Command("load").description(
+    "benchmark many connections, many groups and other systems' clients",
+  );
+  for (const load of [
+    withLoad(common("connections", "one put in flight on each connection", 100), connectionsLoad),
+    withLoad(common("groups", "many trees, with 10 % reads", 1000), groupsLoad).option(
+      "--groups <n>",
+      "number of trees",
+      positive,
+      100,
+    ),
+    withLoad(
+      common("tail", "many partitions, from the send to a tailing consumer", 2000),
+      tailLoad,
+    ).option(...partitions, 100),
+    withLoad(
+      common("footprint", "disk space of slowly written partitions", "one per partition, always"),
+      footprintLoad,
+    ).option(...partitions, 200),
+    withLoad(
+      common(
+        "kafka",
+        "a keyed, idempotent librdkafka producer; needs cc and librdkafka-dev",
+        20_000,
+      ),
+      kafkaLoad,
+    ).option(...partitions, 100),
+    withLoad(
+      common("etcd", "etcd's Go client; needs Debian's golang-go and golang-etcd-server-dev", 200),
+      etcdLoad,
+    )
+      .addOption(
+        choiceOption("--op <op>", "update compares and puts; list reads 100 keys", [
+          "put",
+          "get",
+          "update",
+          "list",
+        ]),
+      )
+      .option("--peer", "start etcd instead of dt", false),
+  ]) {
+    command.addCommand(load);
+  }
+  return command;
+}
+
+/** Adds the options that all loads have. The caller adds the others that `run` takes. */
+function withLoad(command: Command, run: (options: never) => Promise<LoadResult>): Command {
+  return command
+    .option("--nodes <n>", "number of server processes to start", positive, 3)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--servers <commit>", "run the servers of another commit")
+    .action(
+      reportingBuildErrors(async (flags: Flags<LoadOptions> & { readonly peer?: boolean }) => {
+        if (flags.peer === true && !isInstalled("etcd")) {
+          return failMissing(ETCD_MISSING);
+        }
+        const { output, dir: _dir, nodeFlags: _nodeFlags, ...config } = flags;
+        const result = await run(optionsOf(flags) as never);
+        const environment = describeEnvironment("fsync");
+        print({ workload: `load ${command.name()}`, config, ...result, environment }, output);
+      }),
+    );
+}
