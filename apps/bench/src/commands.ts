@@ -21,6 +21,7 @@ import { groupsCommand } from "./raft/groups-command.ts";
 import { runKvBench, type KvBenchOptions } from "./kv/kv-bench.ts";
 import { keysCommand } from "./kv/keys-bench.ts";
 import { loadCommand } from "./loads/load-commands.ts";
+import { zonesCommand } from "./loads/zones-bench.ts";
 import { logCommands } from "./log/log-commands.ts";
 import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq/mq-command.ts";
 import { metricsCommand } from "./kv/metrics-bench.ts";
@@ -57,6 +58,7 @@ export function registerBenchCommands(program: Command): void {
     groupsCommand(),
     storeCommand(),
     loadCommand(),
+    zonesCommand(),
     metricsCommand(),
     compareCommand(),
     crashCommand(),

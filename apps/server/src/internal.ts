@@ -11,3 +11,4 @@ export {
   writeRelease,
   type ReleaseFormat,
 } from "./http/config/release-formats.ts";
+export { simulateLinks } from "./local-cluster/link-faults.ts";

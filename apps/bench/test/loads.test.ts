@@ -1,0 +1,33 @@
+import { existsSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { expect, test } from "vitest";
+import { footprintLoad, kafkaLoad, tailLoad } from "../src/loads/queue-loads.ts";
+import { connectionsLoad, etcdLoad, groupsLoad } from "../src/loads/store-loads.ts";
+
+const OPTIONS = {
+  nodes: 1,
+  inFlight: 10,
+  seconds: 1,
+  valueSize: 256,
+  directory: tmpdir(),
+  nodeFlags: [],
+  partitions: 3,
+  groups: 3,
+  op: "update",
+  peer: false,
+};
+
+test.for([
+  ["connections", connectionsLoad, "/"],
+  ["groups", groupsLoad, "/"],
+  ["tail", tailLoad, "/"],
+  ["footprint", footprintLoad, "/"],
+  ["kafka", kafkaLoad, "/usr/include/librdkafka"],
+  ["etcd", etcdLoad, "/usr/share/gocode/src/go.etcd.io/etcd/clientv3"],
+] as const)("the %s load completes operations without errors", { timeout: 300_000 }, async ([name, load, library], { skip }) => {
+  skip(!existsSync(library), `${library} is not installed`);
+  // librdkafka can take a second to get its producer id.
+  const { opsPerSec, errors } = await load({ ...OPTIONS, seconds: name === "kafka" ? 3 : 1 });
+  expect(errors).toBe(0);
+  expect(opsPerSec).toBeGreaterThan(0);
+});
