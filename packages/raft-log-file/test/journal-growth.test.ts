@@ -8,7 +8,7 @@ const GROWING = { hotFlushes: 1, initialFileBytes: 16 << 10, fileBytes: 32 << 10
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Each disk operation takes `ms`, so with 0 a checkpoint takes no time. */
+/** Each disk operation takes `ms`. */
 async function directory(ms: number) {
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
   const hot = await hotDirectory(4, GROWING);
@@ -26,8 +26,8 @@ const replacements = (disk: FaultyDisk) =>
   disk.operations.filter(({ kind, path }) => kind === "rename" && path.endsWith("journal.tmp"));
 
 test.each([
-  [0, 0],
-  [1, 2],
+  [100, 0],
+  [0, 2],
 ])("with disk operations of %i ms, %i journal files grow", async (ms, count) => {
   const { disk, data, members } = await directory(ms);
   await writeRounds(members);
@@ -37,7 +37,7 @@ test.each([
 });
 
 test("a journal that has no space to grow stays in use", async () => {
-  const { disk, data, models, members } = await directory(1);
+  const { disk, data, models, members } = await directory(0);
   disk.capacityBytes = disk.usedBytes + (60 << 10);
   const before = data.sharedSyncs.syncs;
   await writeRounds(members);
@@ -47,11 +47,11 @@ test("a journal that has no space to grow stays in use", async () => {
 });
 
 test("a power failure at any point of the growth loses nothing and leaves no file", async () => {
-  const whole = await directory(1);
+  const whole = await directory(0);
   const first = whole.disk.operations.length;
   await writeRounds(whole.members);
   for (let moment = first; moment < whole.disk.operations.length; moment++) {
-    const { disk, models, members } = await directory(1);
+    const { disk, models, members } = await directory(0);
     cutAt(disk, moment, 1000);
     await Promise.race([writeRounds(members), disk.whenOff]);
     const crashed = disk.crash(

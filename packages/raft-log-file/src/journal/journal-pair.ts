@@ -16,11 +16,8 @@ import type { Participant } from "./participant.ts";
 const CHECKPOINT_WIDTH = 4;
 /** The delay before a checkpoint that ran out of space is retried. */
 const CHECKPOINT_RETRY_MS = 1000;
-/**
- * The files double in size while one fills in less than this many times the duration of its checkpoint. A checkpoint
- * syncs each log once, so larger files need fewer syncs.
- */
-const FILL_TO_CHECKPOINT = 4;
+/** The files double in size while checkpoints need more syncs than this. Each checkpoint syncs a log once. */
+const MAX_SYNCS_PER_SECOND = 250;
 
 /** A journal file and the logs whose segments have not been synced since they wrote to it. */
 interface JournalPart {
@@ -112,15 +109,18 @@ export class JournalPair {
     if (other.dirty.size > 0) {
       // A log that ran out of space may be idle now, so only a new checkpoint can write out its flushes.
       if (performance.now() - this.#checkpointMs >= CHECKPOINT_RETRY_MS) {
-        void this.#checkpoint(other, Infinity);
+        void this.#checkpoint(other);
       }
       return false;
     }
     other.file.begin(this.#storeId, ++this.#epoch, current.file.frameCount);
     this.#parts = [other, current];
     const nowMs = performance.now();
-    void this.#checkpoint(current, nowMs - this.#begunMs);
+    if (1000 * current.dirty.size > MAX_SYNCS_PER_SECOND * (nowMs - this.#begunMs)) {
+      this.#fileBytes = Math.min(this.#maxFileBytes, 2 * this.#fileBytes);
+    }
     this.#begunMs = nowMs;
+    void this.#checkpoint(current);
     return other.file.hasRoom(flushCount, bytes);
   }
 
@@ -235,9 +235,8 @@ export class JournalPair {
     }
   }
 
-  /** Syncs the segments whose flushes a file holds, so that it can be reused. It took `fillMs` to fill. */
-  async #checkpoint(part: JournalPart, fillMs: number): Promise<void> {
-    const startMs = performance.now();
+  /** Syncs the segments whose flushes a file holds, so that it can be reused. */
+  async #checkpoint(part: JournalPart): Promise<void> {
     part.isBusy = true;
     const left = [...part.dirty];
     const next = async (): Promise<void> => {
@@ -250,9 +249,6 @@ export class JournalPair {
     // A log whose segment cannot be synced stays dirty, which prevents the file from being reused.
     await Promise.all(Array.from({ length: CHECKPOINT_WIDTH }, next));
     this.#checkpointMs = performance.now();
-    if (fillMs < FILL_TO_CHECKPOINT * (this.#checkpointMs - startMs)) {
-      this.#fileBytes = Math.min(this.#maxFileBytes, 2 * this.#fileBytes);
-    }
     if (this.isMade && part.dirty.size === 0 && part.file.fileBytes < this.#fileBytes) {
       this.#growing = this.#grow(part);
       await this.#growing;
