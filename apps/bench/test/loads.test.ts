@@ -24,10 +24,14 @@ test.for([
   ["footprint", footprintLoad, "/"],
   ["kafka", kafkaLoad, "/usr/include/librdkafka"],
   ["etcd", etcdLoad, "/usr/share/gocode/src/go.etcd.io/etcd/clientv3"],
-] as const)("the %s load completes operations without errors", { timeout: 300_000 }, async ([name, load, library], { skip }) => {
-  skip(!existsSync(library), `${library} is not installed`);
-  // librdkafka can take a second to get its producer id.
-  const { opsPerSec, errors } = await load({ ...OPTIONS, seconds: name === "kafka" ? 3 : 1 });
-  expect(errors).toBe(0);
-  expect(opsPerSec).toBeGreaterThan(0);
-});
+] as const)(
+  "the %s load completes operations without errors",
+  { timeout: 300_000 },
+  async ([name, load, library], { skip }) => {
+    skip(!existsSync(library), `${library} is not installed`);
+    // librdkafka can take a second to get its producer id.
+    const { opsPerSec, errors } = await load({ ...OPTIONS, seconds: name === "kafka" ? 3 : 1 });
+    expect(errors).toBe(0);
+    expect(opsPerSec).toBeGreaterThan(0);
+  },
+);

@@ -4,7 +4,15 @@ import { ClusterAdmin, CONFIG_GROUP_ID, TopicAdmin, type Cluster } from "@dt/ser
 import { simulateLinks } from "@dt/server/internal";
 import type { Command } from "commander";
 import { runClosedLoop, type LoopResult, type Operation } from "../harness/closed-loop.ts";
-import { common, duration, fail, optionsOf, positive, printObject, type Flags } from "../harness/command-options.ts";
+import {
+  common,
+  duration,
+  fail,
+  optionsOf,
+  positive,
+  printObject,
+  type Flags,
+} from "../harness/command-options.ts";
 import { timing } from "../harness/rounds.ts";
 import { rounded, sum } from "../harness/statistics.ts";
 import { pause, poll } from "../harness/wait.ts";
@@ -22,14 +30,22 @@ const TIMEOUT_MS = 120_000;
 const KEY = "bench/key";
 
 export function zonesCommand(): Command {
-  return common("zones", "measure three zones with delayed links, and the loss of the leaders' zone", 128)
+  return common(
+    "zones",
+    "measure three zones with delayed links, and the loss of the leaders' zone",
+    128,
+  )
     .option("--nodes <n>", "number of server processes to start", positive, 6)
     .option("--round-trip <ms>", "round-trip time between zones", positive, 40)
     .option("--stable-seconds <s>", "time to count elections under a light load", duration, 600)
     .action(async (flags: Flags<ZonesOptions>) => {
       const report = await runZonesBench(optionsOf(flags));
       printObject(report, flags.output);
-      fail(["errors", "elections"].filter((name) => report[name] !== 0).map((name) => `${report[name]} ${name}`));
+      fail(
+        ["errors", "elections"]
+          .filter((name) => report[name] !== 0)
+          .map((name) => `${report[name]} ${name}`),
+      );
     });
 }
 
@@ -43,7 +59,9 @@ async function runZonesBench(options: ZonesOptions): Promise<Record<string, numb
   const leadersReturn = (): Promise<null> =>
     poll<null>(TIMEOUT_MS, 200, async () => {
       const { groups } = await admin.status();
-      const isBack = groups.every(({ leaderId }) => preferred.some(({ nodeId }) => nodeId === leaderId));
+      const isBack = groups.every(({ leaderId }) =>
+        preferred.some(({ nodeId }) => nodeId === leaderId),
+      );
       return isBack ? null : new Error("the leaders are not in the preferred zone");
     });
   await admin.setLeaderZones(["a"]);
@@ -54,8 +72,17 @@ async function runZonesBench(options: ZonesOptions): Promise<Record<string, numb
   const queue = new MqLoad(raft, 256, BATCH_MESSAGES);
   const both: Operation = (slot) => Promise.all([kv.put(KEY, "v"), queue.send(slot)]);
   let errors = 0;
-  const run = (operation: Operation, inFlight: number, meanwhile: () => Promise<void> = async () => {}): Promise<LoopResult> =>
-    runClosedLoop(operation, { ...timing(options.seconds), inFlight, meanwhile, onError: () => void errors++ });
+  const run = (
+    operation: Operation,
+    inFlight: number,
+    meanwhile: () => Promise<void> = async () => {},
+  ): Promise<LoopResult> =>
+    runClosedLoop(operation, {
+      ...timing(options.seconds),
+      inFlight,
+      meanwhile,
+      onError: () => void errors++,
+    });
 
   const near = await run(queue.sendBatch, options.inFlight);
   cluster.delayZones(options.roundTrip);
@@ -73,7 +100,10 @@ async function runZonesBench(options: ZonesOptions): Promise<Record<string, numb
   });
   const terms = async (): Promise<number> => {
     const replies = await Promise.all(preferred.map((node) => raft.status(node)));
-    return sum(replies.flatMap(({ groups }) => groups), ({ term }) => term);
+    return sum(
+      replies.flatMap(({ groups }) => groups),
+      ({ term }) => term,
+    );
   };
   const termsBefore = await terms();
   await run(both, 1, () => pause(options.stableSeconds * 1000));
