@@ -119,6 +119,11 @@ it.each<[ReleaseFormat, string, string]>([
   await expect(convert(text, "yaml", format)).rejects.toThrow(message);
 });
 
+it("exports every item of a list that takes several turns", async () => {
+  const document = { items: Array.from({ length: 9000 }, (_, i) => i) };
+  expect(JSON.parse(await convert(JSON.stringify(document), "json", "json"))).toEqual(document);
+});
+
 it("accepts a reserved name after a prefix", async () => {
   expect(await releaseVariables(read("path: /x", "yaml"), "APP_")).toEqual([["APP_PATH", "/x"]]);
 });

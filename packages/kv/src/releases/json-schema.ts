@@ -40,7 +40,7 @@ export async function toDocument(
   values: StoredValues,
   schema: object | null = null,
 ): Promise<unknown> {
-  const document = new SettingsDocument([values], true);
+  const document = await SettingsDocument.exact(values);
   const result = schema === null ? null : await interpret(await compile(schema), document);
   return result === null || result.issues !== undefined ? document.toObject() : result.value;
 }

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { StoredValues } from "../releases/stored-values.ts";
 
 /** A value with two possible interpretations. The schema decides between them. */
@@ -9,6 +10,7 @@ interface Leaf {
 
 type Branch = Map<string, Branch | Leaf>;
 
+const KEYS_PER_TURN = 4096;
 const LIST_ITEM = /^@\d+$/u;
 const NUMBER = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/u;
 const LONG_INTEGER = /^-?[1-9]\d{15,300}$/u;
@@ -25,14 +27,26 @@ const ESCAPE = /%([0-9A-F]{2})/gu;
  * Objects are merged, and a list is replaced whole.
  */
 export class SettingsDocument {
-  readonly #root: Branch | Leaf;
+  #root: Branch | Leaf;
 
-  /** With `isExact`, values are read for writing a file: see `readExactLeaf`. */
-  constructor(layers: readonly StoredValues[], isExact: boolean = false) {
+  constructor(layers: readonly StoredValues[]) {
     this.#root = layers
       .filter(({ size }) => size > 0)
-      .map((values) => toBranch(values, isExact ? readExactLeaf : readLeaf))
-      .reduce(overlay, new Map());
+      .map((values) => addValues(new Map(), values, readLeaf))
+      .reduce<Branch | Leaf>(overlay, new Map());
+  }
+
+  /** Reads one namespace with `readExactLeaf`. A node calls this, so a large namespace takes several turns. */
+  static async exact(values: StoredValues): Promise<SettingsDocument> {
+    const root: Branch = new Map();
+    const entries = [...values];
+    for (let at = 0; at < entries.length; at += KEYS_PER_TURN) {
+      addValues(root, entries.slice(at, at + KEYS_PER_TURN), readExactLeaf);
+      await nextTurn();
+    }
+    const document = new SettingsDocument([]);
+    document.#root = root;
+    return document;
   }
 
   /** Returns the document as a plain object. Values at the paths in `others` use their alternative interpretation. */
@@ -41,8 +55,11 @@ export class SettingsDocument {
   }
 }
 
-function toBranch(values: StoredValues, read: (bytes: Buffer) => Leaf): Branch | Leaf {
-  const root: Branch = new Map();
+function addValues(
+  root: Branch,
+  values: Iterable<[string, Buffer | null]>,
+  read: (bytes: Buffer) => Leaf,
+): Branch {
   for (const [key, value] of values) {
     const segments = key.split("/");
     const name = segments.pop() ?? "";
@@ -84,7 +101,7 @@ function branchAt(branch: Branch, segment: string): Branch {
 
 function toPlain(node: Branch | Leaf, path: string, others: ReadonlySet<string>): unknown {
   if (!(node instanceof Map)) {
-    return others.has(path) ? node.other : node.value;
+    return others.size > 0 && others.has(path) ? node.other : node.value;
   }
   const below = (name: string, child: Branch | Leaf): unknown =>
     toPlain(child, `${path}\0${name}`, others);

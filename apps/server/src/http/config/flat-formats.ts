@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   isScalar,
   leavesOf,
@@ -7,6 +8,8 @@ import {
   type Leaf,
   type Path,
 } from "./document.ts";
+
+const LEAVES_PER_TURN = 4096;
 
 /** A valid prefix for the names of environment variables. */
 export const VARIABLE_PREFIX: RegExp = /^(?:[A-Za-z_]\w{0,63})?$/u;
@@ -22,8 +25,9 @@ const PROPERTY_ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /** Returns the environment variables of a document: `db/host` is `DB_HOST`. Throws DT_KV_SETTINGS_INVALID. */
-export function variablesOf(document: Document, prefix: string): [string, string][] {
-  return flatten(document, (path) => variableName(path, prefix)).map(([name, { path, value }]) => {
+export async function variablesOf(document: Document, prefix: string): Promise<[string, string][]> {
+  const leaves = await flatten(document, (path) => variableName(path, prefix));
+  return leaves.map(([name, { path, value }]) => {
     const text = textOf(value);
     if (text.includes("\0")) {
       throw unwritable(path, "an environment variable cannot contain a NUL character");
@@ -45,8 +49,8 @@ function variableName(path: Path, prefix: string): string {
 }
 
 /** Writes assignments that a POSIX shell reads without expanding anything. */
-export function writeEnv(document: Document, prefix: string): string {
-  return variablesOf(document, prefix)
+export async function writeEnv(document: Document, prefix: string): Promise<string> {
+  return (await variablesOf(document, prefix))
     .map(([name, text]) => `${name}=${shellQuote(text)}\n`)
     .join("");
 }
@@ -60,8 +64,10 @@ function shellQuote(text: string): string {
 }
 
 /** Flattens a document as Spring Boot flattens YAML: `db.hosts[0]`, with an empty string for null and for an empty list. */
-export function propertiesOf(document: Document): [string, string | number | boolean][] {
-  return flatten(document, propertyName).map(([name, { value }]) => {
+export async function propertiesOf(
+  document: Document,
+): Promise<[string, string | number | boolean][]> {
+  return (await flatten(document, propertyName)).map(([name, { value }]) => {
     if (typeof value === "boolean" || (typeof value === "number" && Number.isFinite(value))) {
       return [name, value];
     }
@@ -76,7 +82,7 @@ function propertyName(path: Path): string {
 }
 
 /** Writes only ASCII, so Java reads the file correctly as Latin-1 and as UTF-8. */
-export function writeProperties(document: Document): string {
+export async function writeProperties(document: Document): Promise<string> {
   const escape = (text: string, special: RegExp): string =>
     text
       .replace(special, "\\$&")
@@ -84,15 +90,21 @@ export function writeProperties(document: Document): string {
         /[^ -~]/gu,
         (found) => PROPERTY_ESCAPES[found] ?? found.split("").map(unicodeEscape).join(""),
       );
-  return propertiesOf(document)
+  return (await propertiesOf(document))
     .map(([name, value]) => `${escape(name, /[\\ =:#!]/gu)}=${escape(String(value), /^ |\\/gu)}\n`)
     .join("");
 }
 
 /** Names each leaf except empty maps. Throws if two leaves get the same name. */
-function flatten(document: Document, nameOf: (path: Path) => string): [string, Leaf][] {
+async function flatten(
+  document: Document,
+  nameOf: (path: Path) => string,
+): Promise<[string, Leaf][]> {
   const named = new Map<string, Leaf>();
-  for (const leaf of leavesOf(document)) {
+  for (const [i, leaf] of leavesOf(document).entries()) {
+    if (i % LEAVES_PER_TURN === 0) {
+      await nextTurn();
+    }
     if (isScalar(leaf.value) || Array.isArray(leaf.value)) {
       const name = nameOf(leaf.path);
       const other = named.get(name);

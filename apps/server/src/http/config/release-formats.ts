@@ -38,7 +38,9 @@ export async function writeRelease(
     case "properties":
       return writeProperties(await documentOf(values, null));
     case "spring":
-      return JSON.stringify(Object.fromEntries(propertiesOf(await documentOf(values, schema))));
+      return JSON.stringify(
+        Object.fromEntries(await propertiesOf(await documentOf(values, schema))),
+      );
   }
 }
 
