@@ -43,7 +43,7 @@ const USAGES: Readonly<Record<string, Usage>> = {
   },
   "mq resolveWorkerOptions": {
     before: ["q", ["t"]],
-    derived: ["onOutage"],
+    derived: ["onOutage", "onFailure"],
     samples: { tags: ["a"] },
   },
   "raft resolveGroupOptions": { samples: { preVote: false, snapshotKeep: 5 } },

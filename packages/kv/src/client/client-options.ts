@@ -1,4 +1,4 @@
-import type { Answerer } from "@dt/raft";
+import type { Responder } from "@dt/raft";
 import { headerOf, type KvHeader } from "../command/header.ts";
 import { FLAG_LEASES, FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
 import type { SortField } from "../command/read/range.ts";
@@ -124,7 +124,7 @@ export function withOwn(
     return kind;
   }
   const onAnswer =
-    onHeader === undefined ? undefined : (responder: Answerer) => onHeader(headerOf(responder));
+    onHeader === undefined ? undefined : (responder: Responder) => onHeader(headerOf(responder));
   return { ...kind, timeoutMs, signal, onAnswer };
 }
 

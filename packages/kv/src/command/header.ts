@@ -1,5 +1,5 @@
 import { readUint64 } from "@dt/codec";
-import type { Answerer } from "@dt/raft";
+import type { Responder } from "@dt/raft";
 import type { CommandTable } from "@dt/rpc";
 import type { GroupHandle } from "../server/group-handle.ts";
 import type { KvStateMachine } from "../state-machine.ts";
@@ -33,7 +33,7 @@ export function addResponseHeaders(
   };
 }
 
-export function headerOf({ clusterId, nodeId: memberId, note }: Answerer): KvHeader {
+export function headerOf({ clusterId, nodeId: memberId, note }: Responder): KvHeader {
   return note === null || note.length < NOTE_BYTES
     ? { clusterId, memberId, revision: null, term: null }
     : { clusterId, memberId, revision: readUint64(note, 0), term: readUint64(note, 8) };

@@ -25,7 +25,7 @@ class UnsureStore implements WitnessStore {
   missing = 0;
   losesResponse: () => boolean = () => false;
   /** Swaps are executed immediately, but their responses wait for this promise. */
-  answering: Promise<void> = Promise.resolve();
+  responding: Promise<void> = Promise.resolve();
   swaps = 0;
   reads = 0;
 
@@ -46,7 +46,7 @@ class UnsureStore implements WitnessStore {
     }
     this.swaps++;
     const respond = await this.#store.swap(key, version, record);
-    await this.answering;
+    await this.responding;
     if (this.losesResponse()) {
       throw new Error("the response was lost");
     }
@@ -307,7 +307,7 @@ describe("two replicas and a witness", () => {
     const second = 3 - first;
     // The swap is executed, but its response arrives after the peer's vote.
     let respond: () => void = () => undefined;
-    pair.store.answering = new Promise((resolve) => (respond = resolve));
+    pair.store.responding = new Promise((resolve) => (respond = resolve));
     pair.travelMs = 1.5 * DEFAULT_GROUP_OPTIONS.heartbeatMs;
     const { swaps } = pair.store;
     void pair.node(first).group?.transferLeadership(second);
