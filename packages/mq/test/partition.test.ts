@@ -1,6 +1,6 @@
-import type { RaftGroup } from "@dt/raft";
+import { RaftError, type RaftGroup } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { BatchWriter, type ProducerSequence, type RecordInput } from "../src/batch/batch-writer.ts";
 import { BatchField, readInt64 } from "../src/batch/layout.ts";
 import {
@@ -291,4 +291,17 @@ describe("a partition", () => {
     }
     expect(await find("latest")).toBe(0);
   });
+});
+
+it("lets the client retry a fetch whose log entries were dropped during the read", async () => {
+  cluster = await startMqCluster(1, [GROUP_ID]);
+  await produce(batchOf(values("a")));
+  const leader = await cluster.leaderOf(GROUP_ID);
+  const group = leader.groups().find(({ groupId }) => groupId === GROUP_ID) as RaftGroup;
+  vi.spyOn(group, "entries").mockImplementationOnce(async () => {
+    await cluster.client.call(MqCommand.trim, GROUP_ID, encodeOffset, 1, decodeOffset);
+    throw new RaftError({ code: "DT_RAFT_COMPACTED", groupId: GROUP_ID, firstIndex: 4 });
+  });
+  const { parts } = await fetch([{ groupId: GROUP_ID, offset: 0 }]);
+  expect(parts).toMatchObject([{ outcome: PartOutcome.trimmed, startOffset: 1 }]);
 });

@@ -214,7 +214,10 @@ export class FetchCall implements CancelTarget {
 
   #fail(error: unknown): void {
     this.#release();
-    if (error instanceof RaftError) {
+    if (error instanceof RaftError && error.code === "DT_RAFT_COMPACTED") {
+      // A trim overtook the read, or this follower is catching up from a snapshot. The client's retry resolves both.
+      failRequest(this.#request, new RaftError({ code: "DT_RAFT_NOT_READY" }, { cause: error }));
+    } else if (error instanceof RaftError) {
       failRequest(this.#request, error);
     } else {
       this.#request.reject(error);
