@@ -6,7 +6,7 @@ import type {
   ResolvedGroupOptions,
 } from "@dt/raft";
 
-/** What a compacted partition uses of its node. */
+/** What a partition uses of its node. */
 export interface PartitionHooks {
   /** Resolves when the partition's options are up to date. */
   confirmOptions?(): Promise<void>;

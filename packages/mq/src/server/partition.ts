@@ -54,6 +54,8 @@ export class Partition {
   #isLeading = false;
   /** Null unless this node is the leader. */
   #retention: NodeJS.Timeout | null = null;
+  /** Limits the log to one warning per outage of the metadata. */
+  #isRetentionPaused = false;
   #isWaking = false;
 
   constructor(
@@ -207,25 +209,17 @@ export class Partition {
   }
 
   readonly #cleanUp = (): void => {
-    const { state } = this;
-    const hooks = this.#hooks;
-    if (this.#compactor.isScanning) {
-      return;
+    if (!this.#compactor.isScanning) {
+      this.#checkRetention();
+      this.#compactor.check();
     }
-    if (state.compacted.endOffset === 0 || hooks.confirmOptions === undefined) {
-      this.#retain();
-    } else if (retainedOffset(state, this.#options(), Date.now()) > state.startOffset) {
-      // This node may still have the settings from before the topic became a compacted one.
-      hooks.confirmOptions().then(this.#retain, (error: unknown) => hooks.onError?.(error));
-    }
-    this.#compactor.check();
   };
 
   /**
-   * Applies retention. The local clock only triggers the check. The decision uses log timestamps, which follow the
+   * The local clock only triggers the check. The decision uses log timestamps, which follow the
    * clocks of a majority. A clock that was ahead must not keep messages until its time is reached.
    */
-  readonly #retain = (): void => {
+  #checkRetention(): void {
     this.#producer.checkBacklog();
     const { startOffset, nextOffset, stampMs } = this.state;
     const nowMs = Date.now();
@@ -235,19 +229,39 @@ export class Partition {
       this.#placeholder.isExpired(nowMs) ||
       retainedOffset(this.state, this.#options(), nowMs) > startOffset
     ) {
-      // A no-op trim, which puts a current timestamp into the log.
-      this.#begin(startOffset, () => {
-        const { lastStampMs } = this.#group.status();
-        if (this.#placeholder.isExpired(lastStampMs)) {
-          this.#placeholder.remove();
-        }
-        const retained = retainedOffset(this.state, this.#options(), lastStampMs);
-        const offset = Math.min(retained, this.#placeholder.firstPendingOffset);
-        if (offset > this.state.startOffset) {
-          this.#begin(offset, () => {});
-        }
-      });
+      if (this.#hooks.confirmOptions === undefined) {
+        this.#retain();
+      } else {
+        // This node may have missed a change to the policy `compact`, or to a longer retention.
+        this.#hooks.confirmOptions().then(this.#retain, this.#onUnconfirmed);
+      }
     }
+  }
+
+  /** Retention waits for the metadata, unless that would keep a disk full. Compacted messages always wait. */
+  readonly #onUnconfirmed = (error: unknown): void => {
+    if (this.#group.lacksSpace && this.state.compacted.lastIndex === 0) {
+      this.#retain();
+    } else if (!this.#isRetentionPaused && !this.isStopped) {
+      this.#isRetentionPaused = true;
+      this.#hooks.onError?.(error);
+    }
+  };
+
+  readonly #retain = (): void => {
+    this.#isRetentionPaused = false;
+    // A no-op trim, which puts a current timestamp into the log.
+    this.#begin(this.state.startOffset, () => {
+      const { lastStampMs } = this.#group.status();
+      if (this.#placeholder.isExpired(lastStampMs)) {
+        this.#placeholder.remove();
+      }
+      const retained = retainedOffset(this.state, this.#options(), lastStampMs);
+      const offset = Math.min(retained, this.#placeholder.firstPendingOffset);
+      if (offset > this.state.startOffset) {
+        this.#begin(offset, () => {});
+      }
+    });
   };
 
   /** The start offset is replicated, so that all replicas give consumers the same result. */
