@@ -22,6 +22,8 @@ export class EtcdLogins implements EtcdAccess {
   readonly roles: EtcdRoles;
   readonly #access: ClientAccess;
   readonly #tokens: LoginTokens;
+  /** As on the native port, a certificate is examined once per connection. */
+  readonly #identities = new WeakMap<Socket, Promise<AuthIdentity | null>>();
   readonly #groupId: () => number;
 
   constructor(
@@ -42,7 +44,12 @@ export class EtcdLogins implements EtcdAccess {
   }
 
   identify(socket: Socket): Promise<AuthIdentity | null> {
-    return this.#access.identify(socket);
+    let identity = this.#identities.get(socket);
+    if (identity === undefined) {
+      identity = this.#access.identify(socket);
+      this.#identities.set(socket, identity);
+    }
+    return identity;
   }
 
   async logIn(socket: Socket, user: string, password: string): Promise<string | null> {

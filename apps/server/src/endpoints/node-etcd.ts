@@ -64,7 +64,7 @@ export class NodeEtcd implements EtcdHost {
   }
 
   async store(): Promise<KvClient> {
-    const groupId = await this.#group.find();
+    const groupId = this.#group.groupId || (await this.#group.find());
     if (this.term() === 0) {
       // Every response includes the term.
       await this.#status.read(groupId);

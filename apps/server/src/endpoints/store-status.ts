@@ -28,7 +28,7 @@ export class StoreStatus {
 
   /** Returns the last known term, or 0. */
   termOf(groupId: number): number {
-    return (this.#own(groupId) ?? this.#lastKnown).term;
+    return (this.#raft.group(groupId) ?? this.#lastKnown).term;
   }
 
   #own(groupId: number): EtcdStatus | null {

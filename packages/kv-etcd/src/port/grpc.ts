@@ -54,6 +54,12 @@ class GrpcCall {
   readonly stream: ServerHttp2Stream;
   readonly writer: ResponseWriter;
   readonly requestMemory: RequestMemory;
+  readonly #frames = new GrpcFrames();
+  /** The remaining messages of the last chunk. */
+  #messages: Iterator<Buffer> | null = null;
+  #chunkBytes = 0;
+  #wake: (() => void) | null = null;
+  readonly #onInput = (): void => this.#wake?.();
 
   constructor(stream: ServerHttp2Stream) {
     // Destroying discards unsent data, for which a graceful close would wait.
@@ -61,24 +67,41 @@ class GrpcCall {
     this.stream = stream;
     this.writer = new ResponseWriter(stream, abort);
     this.requestMemory = new RequestMemory(stream, abort);
+    // The stream's async iterator costs several times as much to set up.
+    stream.on("readable", this.#onInput).on("end", this.#onInput).on("close", this.#onInput);
   }
 
-  /** Yields the requests. Each counts in the memory budget until the next one is requested. */
+  /** Resolves with the next request, or null at the end. A request counts in the memory budget until the next call. */
+  async receive(type: protobuf.Type): Promise<Plain | null> {
+    const { stream, requestMemory: memory } = this;
+    if (this.#messages !== null) {
+      memory.release();
+    }
+    let message: Buffer | undefined;
+    while ((message = this.#messages?.next().value as Buffer | undefined) === undefined) {
+      if (this.#frames.neededBytes > 0) {
+        await memory.expect(this.#chunkBytes, this.#frames.neededBytes);
+      }
+      let chunk: Buffer | null;
+      while ((chunk = stream.destroyed ? null : (stream.read() as Buffer | null)) === null) {
+        if (stream.destroyed || stream.readableEnded) {
+          return null;
+        }
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
+      }
+      this.#chunkBytes = chunk.length;
+      this.#messages = this.#frames.add(chunk);
+    }
+    await memory.hold(message.length);
+    await pace(REQUEST_COST + Math.min(message.length, MAX_VALUES) / 10 + message.length / 1000);
+    return decodeMessage(type, message);
+  }
+
   async *requests(type: protobuf.Type): AsyncGenerator<Plain> {
-    const memory = this.requestMemory;
-    const frames = new GrpcFrames();
-    for await (const chunk of this.stream.iterator({ destroyOnReturn: false })) {
-      for (const message of frames.add(chunk as Buffer)) {
-        await memory.hold(message.length);
-        await pace(
-          REQUEST_COST + Math.min(message.length, MAX_VALUES) / 10 + message.length / 1000,
-        );
-        yield decodeMessage(type, message);
-        memory.release();
-      }
-      if (frames.neededBytes > 0) {
-        await memory.expect((chunk as Buffer).length, frames.neededBytes);
-      }
+    for (let next = await this.receive(type); next !== null; next = await this.receive(type)) {
+      yield next;
     }
   }
 
@@ -96,7 +119,7 @@ class GrpcCall {
     this.requestMemory.release();
     finish(this.stream, status, message);
     // Discard the rest of the request, so that the stream can close.
-    this.stream.resume();
+    this.stream.off("readable", this.#onInput).resume();
     this.writer.finish();
   }
 
@@ -176,12 +199,12 @@ async function route(
     rejectUnsupported(path);
     throw new EtcdError(GrpcStatus.unimplemented, `unknown method ${path}`);
   } else {
-    for await (const request of grpc.requests(method.request)) {
+    const request = await grpc.receive(method.request);
+    if (request !== null) {
       if (method.mayWait === true) {
         grpc.requestMemory.mayWait();
       }
       await grpc.send(method.response, await call(method, store, request, origin));
-      return;
     }
   }
 }

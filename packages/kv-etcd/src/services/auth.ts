@@ -37,6 +37,9 @@ export interface RequiredPermission {
   readonly isPrefix: boolean;
 }
 
+/** Reading an address through the socket proxy of HTTP/2 is slow. */
+const addresses = new WeakMap<Socket, string>();
+
 /** Identifies the caller. Rejects with an EtcdError if it is not authenticated. */
 export async function callerOf(
   { host: { access } }: EtcdStore,
@@ -53,7 +56,12 @@ export async function callerOf(
       : rejected("user name is empty");
   }
   origin.isAuthenticated = true;
-  return { identity, address: `${socket.remoteAddress}:${socket.remotePort}` };
+  let address = addresses.get(socket);
+  if (address === undefined) {
+    address = `${socket.remoteAddress}:${socket.remotePort}`;
+    addresses.set(socket, address);
+  }
+  return { identity, address };
 }
 
 /** Rejects with an EtcdError unless the caller has all the permissions. */

@@ -9,6 +9,7 @@ import { overlap, toSpan } from "./key-range.ts";
 import { toRevision } from "./numbers.ts";
 import { choose, hasBounds, pagesOf, readWhole, type RangeResult } from "./range.ts";
 import { sizeOfEntries, type EtcdStore } from "./store.ts";
+import type { TxnBatcher } from "./txn-batcher.ts";
 import { toTxn, type Operation, type TxnRequest } from "./txn-request.ts";
 
 export const RESPONSE_DROPPED = "the request was executed, but its response was dropped";
@@ -45,7 +46,7 @@ export async function runTxn(
       }
     }
   }
-  return run.inLog(request);
+  return run.inLog(request, store.txns);
 }
 
 class TxnRun {
@@ -75,7 +76,7 @@ class TxnRun {
     return { isSuccess, revision, results };
   }
 
-  async inLog(request: TxnRequest): Promise<TxnResult> {
+  async inLog(request: TxnRequest, txns: TxnBatcher): Promise<TxnResult> {
     const [success, failure] = [flatten(request.success), flatten(request.failure)];
     // A branch with an unreadable revision writes nothing, and fails the request only if it is taken.
     const errors = [await this.#readPast(success), await this.#readPast(failure)];
@@ -84,8 +85,8 @@ class TxnRun {
       ...(errors[0] === null ? {} : { success: [] }),
       ...(errors[1] === null ? {} : { failure: [] }),
     };
-    const { isSuccess, revision, results } = await this.#client
-      .txn(toTxn(valid, this.#separate))
+    const { isSuccess, revision, results } = await txns
+      .run(this.#client, toTxn(valid, this.#separate))
       .catch(async (error: unknown) => {
         if (!hasCode(error, "DT_KV_ANSWER_TOO_LARGE")) {
           throw error;

@@ -4,6 +4,7 @@ import type { EtcdHost } from "../etcd-host.ts";
 import type { Plain } from "../protocol/messages.ts";
 import type { List } from "../protocol/sliced-response.ts";
 import { fromLeaseId } from "./numbers.ts";
+import { TxnBatcher } from "./txn-batcher.ts";
 
 /** A nearly empty key range, for reading only the revision. */
 export const LITTLE = { from: "\0", to: "\0\0" } as const;
@@ -13,6 +14,7 @@ const CATCH_UP_MS = 1000;
 /** Adapts the store for the etcd services: keys are bytes, and responses have a header. */
 export class EtcdStore {
   readonly host: EtcdHost;
+  readonly txns: TxnBatcher = new TxnBatcher();
   readonly #clusterId: string;
   /** The newest revision seen in a response. An empty store has revision 1. */
   #revision = 1;
@@ -72,7 +74,7 @@ export function isReplaced(error: unknown): boolean {
  * their order. A non-ASCII byte counts as two bytes toward the key length limit.
  */
 export function toText(key: Uint8Array): string {
-  return Buffer.from(key).toString("latin1");
+  return (Buffer.isBuffer(key) ? key : Buffer.from(key)).toString("latin1");
 }
 
 export function toBytes(key: string): Buffer {

@@ -25,7 +25,7 @@ const EMPTY = new Uint8Array();
 
 export async function put(store: EtcdStore, request: PutRequest): Promise<Plain> {
   const client = await store.client();
-  const { revision, results } = await client.txn({ success: [toPut(request)] });
+  const { revision, results } = await store.txns.run(client, { success: [toPut(request)] });
   return { ...putResponse(request, results[0]), header: store.header(revision) };
 }
 

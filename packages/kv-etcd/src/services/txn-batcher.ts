@@ -1,0 +1,86 @@
+// Hot path: per write. Bench: apps/server/bench/etcd.bench.ts.
+import { KvError, type KvClient, type Txn, type TxnResult } from "@dt/kv";
+
+const MAX_TXNS = 128;
+/** A larger transaction is a batch of its own. */
+const MAX_BYTES = 256 << 10;
+/** The estimated size of a comparison or operation, without its value. */
+const PART_BYTES = 256;
+/** These reject a request before it writes, for a size that may be due to its other transactions. */
+const TOO_LARGE = new Set<unknown>([
+  "DT_RAFT_ENTRY_TOO_LARGE",
+  "DT_RPC_TOO_LARGE",
+  "DT_RAFT_NO_SPACE",
+]);
+
+interface Pending {
+  readonly txn: Txn;
+  resolve(result: TxnResult | Promise<TxnResult>): void;
+  reject(error: unknown): void;
+}
+
+/** Sends the transactions of one event loop turn in one request and log entry. Each has its own revision and outcome. */
+export class TxnBatcher {
+  #client: KvClient | null = null;
+  #pending: Pending[] = [];
+  #bytes = 0;
+
+  run(client: KvClient, txn: Txn): Promise<TxnResult> {
+    const bytes = sizeOf(txn);
+    if (
+      client !== this.#client ||
+      this.#pending.length === MAX_TXNS ||
+      this.#bytes + bytes > MAX_BYTES
+    ) {
+      this.#flush();
+    }
+    this.#client = client;
+    this.#bytes += bytes;
+    return new Promise((resolve, reject) => {
+      if (this.#pending.push({ txn, resolve, reject }) === 1) {
+        setImmediate(this.#flush);
+      }
+    });
+  }
+
+  readonly #flush = (): void => {
+    if (this.#client !== null && this.#pending.length > 0) {
+      void send(this.#client, this.#pending);
+      this.#pending = [];
+      this.#bytes = 0;
+    }
+  };
+}
+
+/** A batch shares its limits and its validation, so a rejected transaction is retried alone. It has written nothing. */
+async function send(client: KvClient, batch: readonly Pending[]): Promise<void> {
+  const runAlone = (each: Pending): void => each.resolve(client.txn(each.txn));
+  if (batch.length === 1) {
+    batch.forEach(runAlone);
+    return;
+  }
+  try {
+    const results = await client.batch(batch.map(({ txn }) => txn));
+    if (results.length !== batch.length) {
+      throw new KvError({ code: "DT_KV_BAD_REPLY" });
+    }
+    batch.forEach((each, at) => {
+      const result = results[at];
+      return result?.isOk === true ? each.resolve(result) : runAlone(each);
+    });
+  } catch (error) {
+    const { code, mayHaveExecuted } = error as { code?: unknown; mayHaveExecuted?: boolean };
+    const isRejected =
+      mayHaveExecuted === false && (error instanceof KvError || TOO_LARGE.has(code));
+    batch.forEach((each) => (isRejected ? runAlone(each) : each.reject(error)));
+  }
+}
+
+function sizeOf({ compare = [], success = [], failure = [] }: Txn): number {
+  let bytes = 0;
+  for (const part of [...compare, ...success, ...failure]) {
+    bytes += PART_BYTES + ("value" in part ? (part.value?.length ?? 0) : 0);
+    bytes += "op" in part && part.op === "txn" ? sizeOf(part) : 0;
+  }
+  return bytes;
+}
