@@ -262,6 +262,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     return this.#parts.availability.leader();
   }
 
+  /** The current term. Cheaper than `status()`. @internal */
+  get term(): number {
+    return this.#parts.core.term;
+  }
+
   /** The latest configuration in this node's log. */
   get configuration(): Configuration {
     return this.#parts.core.configuration;
