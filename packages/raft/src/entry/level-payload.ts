@@ -7,6 +7,7 @@
  *   entries and snapshots, history, transactions, leases, and values above 1 MiB.
  * - 2: `@dt/kv` limits the keys that one request of transactions scans. `@dt/mq` extends the entries and snapshots of work
  *   queues with ranges of delayed jobs, lease states, cancellations and counters.
+ *   Flat stores of `@dt/kv` accept leases of more than 366 days.
  */
 export const KNOWN_LEVEL = 2;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */
