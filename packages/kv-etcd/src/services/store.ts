@@ -7,7 +7,7 @@ import { fromLeaseId } from "./numbers.ts";
 import { TxnBatcher } from "./txn-batcher.ts";
 
 /** A nearly empty key range, for reading only the revision. */
-export const LITTLE = { from: "\0", to: "\0\0" } as const;
+const LITTLE = { from: "\0", to: "\0\0" } as const;
 /** The longest that a serializable read waits for its replica. */
 const CATCH_UP_MS = 1000;
 
