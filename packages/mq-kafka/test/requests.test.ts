@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Apis, type ApiName } from "../src/protocol/apis.ts";
 import { MessageReader } from "../src/protocol/message-reader.ts";
 import { MessageWriter } from "../src/protocol/message-writer.ts";
-import { int16, int32, openFrames, request, text } from "./frames.ts";
+import { blob, int16, int32, openFrames, request, text } from "./frames.ts";
 import { startBrokers, type Brokers } from "./start-brokers.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
@@ -238,6 +238,33 @@ test("a batch does not overtake the failed first batch of its producer", async (
   expect(await sendBatch(0)).toEqual([3]);
   await create("late");
   expect([await sendBatch(1), await sendBatch(0), await sendBatch(1)]).toEqual([[59], [], []]);
+});
+
+test("a batch does not overtake a failure that its connection had no room to record", async () => {
+  const own = connect();
+  const sendBatches = (name: string, producers: number[], sequence: number) => {
+    const partitions = producers.map((producer) => ({ records: batch({ producer, sequence }) }));
+    return errors(own("produce", { acks: -1, topics: [{ name, partitions }] }));
+  };
+  const producers = Array.from({ length: 1025 }, (_, at) => at);
+  expect(await sendBatches("crowded", producers, 0)).toHaveLength(producers.length);
+  await create("crowded");
+  expect(await sendBatches("crowded", [0], 0)).toEqual([]);
+  expect(await sendBatches("crowded", [1024], 1)).toEqual([59]);
+  expect(await sendBatches("crowded", [1024], 0)).toEqual([]);
+});
+
+test("a batch does not overtake a large request that closes the connection", async () => {
+  await create("closing");
+  const frameOf = (count: number): Buffer => {
+    const partitions = Array.from({ length: count }, () => [int32(0), blob(batch())]).flat();
+    const head = [int16(-1), int16(-1), int32(TIMEOUT_MS), int32(1), text("closing"), int32(count)];
+    return request(Apis.produce.key, 3, ...head, ...partitions);
+  };
+  const frames = openFrames("127.0.0.1", brokers.ports[0] ?? 0);
+  frames.socket.write(Buffer.concat([blob(frameOf(1100).subarray(0, -1)), blob(frameOf(1))]));
+  expect(await frames.next()).toBeNull();
+  expect(all(await produce("closing", batch()), "baseOffset")).toEqual([0]);
 });
 
 test("a fetch honors both size limits, and a backlog does not starve other partitions", async () => {

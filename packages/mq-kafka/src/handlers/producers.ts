@@ -55,7 +55,8 @@ export function noteOutcome(
   isStored: boolean,
 ): void {
   const { batch } = sent;
-  const isNeeded = isStored ? failedSequences.size > 0 : failedSequences.size < MAX_FAILURES;
+  // A full map stays full, because it may have missed a failure.
+  const isNeeded = failedSequences.size < MAX_FAILURES && (!isStored || failedSequences.size > 0);
   if (!isNeeded || batch.length < SEQUENCE_AT + 4 || batch.readInt8(PRODUCER_AT) < 0) {
     return;
   }

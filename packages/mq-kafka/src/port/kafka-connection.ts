@@ -204,6 +204,8 @@ export class KafkaConnection {
     let parts: readonly Buffer[] | null;
     if (request === null) {
       parts = await this.#handleLarge(frame, origin);
+      // After a failure, the connection stays blocked until it closes.
+      this.#unblock();
     } else {
       const turn = pace(
         REQUEST_COST + ELEMENT_COST * request.elementCount + (request.textBytes >> 9),
@@ -257,7 +259,6 @@ export class KafkaConnection {
       return await request.handle(this.#host, origin);
     } finally {
       memory.close();
-      this.#unblock();
     }
   }
 
