@@ -168,3 +168,39 @@ test("an undefined link option selects the default of member links", async () =>
   await server.addGroup({ groupId: 1, stateMachine: new Sum(), log: new MemoryLog() });
   await expect(server.listen()).resolves.toBeDefined();
 });
+
+test("a new member that loses its connection to the leader before it knows the members reconnects", async () => {
+  const [front = 0, back = 0, port = 0] = await freePorts(3);
+  const first = { nodeId: 1, host: HOST, port: front };
+  const second = { nodeId: 2, host: HOST, port };
+  const relay = await Relay.start(first, { host: HOST, port: back });
+  const old = await startNode(first, [first], back, []);
+  const leader = await leaderOf([old], 1);
+  await add(leader);
+  const lines: unknown[] = [];
+  const log = (_fields: unknown, line: unknown): void => void lines.push(line);
+  const server = new RaftServer(
+    {
+      clusterId: "test",
+      nodeId: 2,
+      members: [],
+      listen: { host: HOST, port },
+      rpcClient: { pingIntervalMs: 100, peerTimeoutMs: 1000 },
+    },
+    { logger: { debug: log, info: log, warn: log, error: log } },
+  );
+  onTestFinished(() => server.close(0));
+  await server.listen();
+  await leader.changeMembers({ voters: [first], observers: [second] });
+  await until(() => lines.includes("member connected"));
+  relay.hang();
+  await until(() => lines.includes("member disconnected"));
+  const group = await server.addGroup({
+    groupId: 1,
+    stateMachine: new Sum(),
+    log: new MemoryLog(),
+    options: OPTIONS,
+  });
+  await until(() => lastOf(group) === lastOf(leader));
+  expect(group.configuration.observers).toEqual([2]);
+});

@@ -3,6 +3,7 @@ import {
   decodeConfigPayload,
   type GroupOptions,
   MemoryLog,
+  MessageKind,
   RaftError,
   storedConfig,
 } from "../../src/index.ts";
@@ -161,6 +162,25 @@ describe("snapshots of a store", () => {
     endRestore();
     await cluster.runUntil("a fresh state", () => group.freshness().ageMs < 1000);
     expect(db.synced.items).toHaveLength(5);
+  });
+
+  test.each([
+    ["survive compaction while an interrupted transfer may resume", 0, 1],
+    ["do not hold the log for a follower that stays away", 40_000, 2],
+  ])("%s", async (_name, awayMs, builds) => {
+    const { cluster, db, other } = await started(3);
+    cluster.isolate(other);
+    await cluster.write("a", "b");
+    cluster.onWay = (message) => (message.kind === MessageKind.snapshotChunk ? null : message);
+    cluster.heal();
+    await cluster.runUntil("the snapshot", () => db.calls.includes("snapshot end"));
+    cluster.isolate(other);
+    await cluster.run(4000 + awayMs);
+    await cluster.write("c", "d");
+    cluster.onWay = (message) => message;
+    cluster.heal();
+    await cluster.runUntil("the catch-up", () => cluster.db(other).synced.items.length === 4);
+    expect(db.calls.filter((call) => call === "snapshot end")).toHaveLength(builds);
   });
 
   const steps = ["commit", "sync", "restore", "restore", "sync", "commit", "sync"];

@@ -1,11 +1,18 @@
 import type { NodeId } from "../../core/message.ts";
 
+/** After a failed transfer, the next attempt may start this many timeouts later. */
+const RETRY_TIMEOUTS = 10;
+
 interface CatchUp {
   /** The last index that the follower has, from the snapshot or from its log. */
   index: number;
   /** The leader's last index when the follower installed the snapshot; Infinity until then. */
   goalIndex: number;
   movedMs: number;
+  /** Failed transfers of this snapshot. */
+  failures: number;
+  /** The deadline for the next attempt after a failure; Infinity otherwise. */
+  retryByMs: number;
 }
 
 /**
@@ -15,15 +22,35 @@ interface CatchUp {
 export class CatchUps {
   readonly #followers = new Map<NodeId, CatchUp>();
   readonly #timeoutMs: number;
+  readonly #retries: number;
 
-  /** Entries are no longer retained for a follower that makes no progress for `timeoutMs`. */
-  constructor(timeoutMs: number) {
+  /** Entries are no longer retained for a follower that makes no progress for `timeoutMs`, or after `retries` further attempts. */
+  constructor(timeoutMs: number, retries = 0) {
+    this.#retries = retries;
     this.#timeoutMs = timeoutMs;
   }
 
   /** Starts tracking a follower that is being sent the snapshot at `index`. */
   begin(id: NodeId, index: number): void {
-    this.#followers.set(id, { index, goalIndex: Infinity, movedMs: 0 });
+    const before = this.#followers.get(id);
+    const failures = before?.index === index ? before.failures : 0;
+    this.#followers.set(id, {
+      index,
+      goalIndex: Infinity,
+      movedMs: 0,
+      failures,
+      retryByMs: Infinity,
+    });
+  }
+
+  /** The transfer failed. */
+  fail(id: NodeId, nowMs: number): void {
+    const follower = this.#followers.get(id);
+    if (follower !== undefined && follower.failures++ < this.#retries) {
+      follower.retryByMs = nowMs + RETRY_TIMEOUTS * this.#timeoutMs;
+    } else {
+      this.end(id);
+    }
   }
 
   /** The follower has installed the snapshot, and the log ends at `lastIndex`. */
@@ -54,7 +81,7 @@ export class CatchUps {
       }
       const isFollowing = follower.goalIndex < Infinity;
       const isLost = isFollowing && nowMs - follower.movedMs > this.#timeoutMs;
-      if (isLost || follower.index >= follower.goalIndex) {
+      if (isLost || nowMs > follower.retryByMs || follower.index >= follower.goalIndex) {
         this.#followers.delete(id);
       } else {
         first = Math.min(first, follower.index + 1);

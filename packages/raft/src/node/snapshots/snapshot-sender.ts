@@ -207,7 +207,7 @@ export class SnapshotSender {
       if (index > 0) {
         catchUps.follow(delivery.to, lastIndex(), nowMs());
       } else {
-        catchUps.end(delivery.to);
+        catchUps.fail(delivery.to, nowMs());
       }
       this.#parts.onInput({ kind: InputKind.snapshotSent, to: delivery.to, index });
     }

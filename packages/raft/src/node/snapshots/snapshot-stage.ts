@@ -17,6 +17,9 @@ import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 
+/** Compaction deletes a store's snapshot, so it waits while an interrupted transfer can resume. */
+const STORE_RETRIES = 5;
+
 /** Coordinates taking, retaining, sending, receiving and installing a group's snapshots. */
 export class SnapshotStage {
   readonly #parts: SnapshotParts;
@@ -29,7 +32,10 @@ export class SnapshotStage {
   constructor(parts: SnapshotParts) {
     this.#parts = parts;
     const { core, catalog, slots, options, clock, logger, groupId } = parts;
-    const catchUps = new CatchUps(options.snapshotTimeoutMs);
+    const catchUps = new CatchUps(
+      options.snapshotTimeoutMs,
+      parts.syncState === undefined ? 0 : STORE_RETRIES,
+    );
     const matchOf = (id: NodeId): number =>
       core.progress().find((peer) => peer.id === id)?.matchIndex ?? 0;
     this.#manager = new SnapshotManager(parts, {

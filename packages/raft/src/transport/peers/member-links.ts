@@ -81,6 +81,8 @@ export class MemberLinks {
   readonly #addresses: KnownAddresses;
   /** Addresses that members announced themselves, which the groups may not have yet. */
   readonly #announced = new Map<NodeId, Member>();
+  /** Guests whose connection failed, oldest first. */
+  readonly #lostGuests = new Map<NodeId, Pick<MemberLink, "member" | "sinceMs">>();
   /** The feature level of each group above level 0. */
   readonly #levels = new Map<number, number>();
   readonly #closing = new Set<Promise<void>>();
@@ -224,6 +226,17 @@ export class MemberLinks {
     this.#boundGuests();
   }
 
+  /**
+   * Reconnects to a lost guest for which there is a message. A guest announces its address only once per connection, so a new
+   * member could otherwise never respond to its leader again.
+   */
+  redial(nodeId: NodeId): void {
+    const lost = this.#lostGuests.get(nodeId);
+    if (lost !== undefined && performance.now() - lost.sinceMs >= TRY_MS) {
+      this.onCaller(lost.member);
+    }
+  }
+
   /** Uses these keys and certificates for new connections. Throws DT_RPC_OPTIONS. */
   reloadTls(tls: ClientTls): void {
     for (const { client, urgent } of this.#links) {
@@ -265,6 +278,19 @@ export class MemberLinks {
     }
   }
 
+  #loseGuest(link: MemberLink): void {
+    if (!link.isGuest || !this.#links.includes(link)) {
+      return;
+    }
+    this.#drop(link);
+    const { member, sinceMs } = link;
+    this.#lostGuests.set(member.nodeId, { member, sinceMs });
+    const [oldest] = this.#lostGuests.keys();
+    if (oldest !== undefined && this.#lostGuests.size > MAX_GUESTS) {
+      this.#lostGuests.delete(oldest);
+    }
+  }
+
   #boundGuests(): void {
     const guests = this.#links.filter((link) => link.isGuest);
     if (guests.length > MAX_GUESTS && guests[0] !== undefined) {
@@ -284,6 +310,7 @@ export class MemberLinks {
     const { nodeId, clusterId, processId, address, stores } = this.#config;
     const capabilities = [...storeCapabilities(stores), ...BUILD_CAPABILITIES];
     const { nodeId: peer, host, port } = member;
+    this.#lostGuests.delete(peer);
     const connect = (): RpcClient =>
       new RpcClient(
         {
@@ -327,9 +354,7 @@ export class MemberLinks {
       this.#logger.info({ peer, err: error }, "member disconnected");
       this.#events.onLost(peer);
       this.#notifyDisconnected();
-      if (link.isGuest && this.#links.includes(link)) {
-        this.#drop(link);
-      }
+      this.#loseGuest(link);
     });
     client.onAttemptFailed(() => {
       if (!link.isGuest && this.#links.includes(link)) {
@@ -341,9 +366,7 @@ export class MemberLinks {
     client.connect().catch((error: unknown) => {
       // This is only the first failure. The client keeps reconnecting.
       this.#logger.info({ peer, err: error }, "member is not reachable yet");
-      if (link.isGuest && this.#links.includes(link)) {
-        this.#drop(link);
-      }
+      this.#loseGuest(link);
     });
     return link;
   }

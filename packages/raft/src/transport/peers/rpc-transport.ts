@@ -218,7 +218,9 @@ export class RpcTransport implements RaftTransport {
     const link = this.#links.to(message.to);
     let isSent = false;
     try {
-      if (link !== null) {
+      if (link === null) {
+        this.#links.redial(message.to);
+      } else {
         const hasTails = (link.features & Feature.tails) !== 0;
         const encode = hasTails ? this.#encodeWithTail : encodeMessageBody;
         this.#incarnation = incarnation;
