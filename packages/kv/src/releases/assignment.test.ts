@@ -74,3 +74,20 @@ it("the moves between assignments are exactly those of all possible instances", 
     { numRuns: 500 },
   );
 });
+
+it("reads each address of a large rule only a few times", () => {
+  let reads = 0;
+  const addresses = new Proxy(
+    Array.from({ length: 100 }, (_, i) => `10.0.0.${i}`),
+    {
+      get(target, name) {
+        reads++;
+        return Reflect.get(target, name);
+      },
+    },
+  );
+  const before = stable({ addresses, release: 2 });
+  const after = canaryAssignment(before, { release: 3, only: { addresses } });
+  expect(movesBetween(before, after)).toEqual([[2, 3]]);
+  expect(reads).toBeLessThan(50 * addresses.length);
+});

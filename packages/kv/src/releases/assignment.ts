@@ -92,13 +92,14 @@ function reachable(rules: readonly CanaryRule[]): CanaryRule[] {
 function canMatch(a: CanaryTarget, b: CanaryTarget, excluded: readonly CanaryTarget[]): boolean {
   const labels = { ...a.labels, ...b.labels };
   const position = Math.min(a.percent ?? 100, b.percent ?? 100) * (1 - Number.EPSILON);
-  const choices = ({ addresses }: CanaryTarget): string[][] =>
-    addresses?.map((address) => [address]) ?? [[]];
-  return choices(a).some((first) =>
-    choices(b).some((second) => {
-      const traits = { labels, addresses: [...first, ...second] };
-      const isMatch = (target: CanaryTarget): boolean => matchesTraits(target, traits, position);
-      return isMatch(a) && !excluded.some(isMatch);
-    }),
+  const selects = (target: CanaryTarget): boolean =>
+    matchesTraits(target, { labels, addresses: target.addresses ?? [] }, position);
+  const blocking = excluded.filter(selects);
+  // One address is enough for a match, so each target needs one that is not excluded.
+  const blocked = new Set(blocking.flatMap(({ addresses = [] }) => addresses));
+  return (
+    selects(a) &&
+    blocking.every(({ addresses }) => addresses !== undefined) &&
+    [a, b].every(({ addresses }) => addresses?.some((each) => !blocked.has(each)) ?? true)
   );
 }
