@@ -14,6 +14,8 @@ import type { StoredValues } from "./stored-values.ts";
 /** A schema's regular expressions can take exponential time, and the console runs them in a node. */
 const TIMEOUT_MS = 1000;
 const MAX_PROBLEMS = 100;
+/** A node compiles a schema in one turn of its event loop. */
+const MAX_SCHEMA_VALUES = 5000;
 
 /** The specification treats unknown keywords and `format` as annotations. */
 const OPTIONS = {
@@ -22,6 +24,9 @@ const OPTIONS = {
   validateFormats: false,
   ownProperties: true,
   logger: false,
+  // Inlining would compile a definition again for each reference to it.
+  inlineRefs: false,
+  code: { optimize: false },
 } as const;
 
 /** Returns the violations of a JSON Schema. They name keys, never values. Throws DT_KV_RELEASE_INVALID for an unusable schema. */
@@ -46,6 +51,7 @@ export async function toDocument(
 }
 
 async function compile(schema: object): Promise<SettingsSchema<unknown>> {
+  orUnusable(() => checkSize(schema));
   const dialect = isRecord(schema) ? String(schema["$schema"]) : "";
   const Validator = dialect.includes("draft-07")
     ? (await import("ajv")).default.Ajv
@@ -66,6 +72,16 @@ async function compile(schema: object): Promise<SettingsSchema<unknown>> {
       ? { value }
       : { issues: (isValid.errors ?? []).map(toIssue) };
   return { "~standard": { version: 1, vendor: "ajv", validate } };
+}
+
+function checkSize(schema: object): void {
+  let count = 0;
+  JSON.stringify(schema, (_, value: unknown) => {
+    if (++count > MAX_SCHEMA_VALUES) {
+      throw new RangeError(`it has more than ${MAX_SCHEMA_VALUES} JSON values`);
+    }
+    return value;
+  });
 }
 
 /** The validator does not accept a bigint as an integer. */
