@@ -102,8 +102,8 @@ function DeadLetters({
       {sent === null ? (
         <>
           <span>
-            {letters.length} dead letters on this page. If you resend them, all consumers of{" "}
-            {origins} receive them again.
+            {letters.length} dead letters on this page. If you resend them, they return to their
+            queues, and all consumers of {origins} receive them again.
           </span>
           <button type="button" disabled={isBusy} onClick={send}>
             Resend

@@ -1,4 +1,4 @@
-import { asJob, type MqClient, type ReceivedMessage } from "@dt/mq";
+import { asJob, MqError, type MqClient, type ReceivedMessage } from "@dt/mq";
 
 /** The headers that workers add to a dead letter. */
 const FROM = "dead-letter-from";
@@ -18,11 +18,30 @@ export function originOf({ headers }: Pick<ReceivedMessage, "headers">): string 
   return POSITION.exec(headers[FROM]?.toString() ?? "")?.groups?.["topic"] ?? null;
 }
 
-/**
- * Resends dead letters to their source topics, and resolves with their number. Work queues skip a
- * letter that is resent twice within an hour.
- */
+/** Retries the dead letters among consecutive messages, unless they were retried before. Resolves with their number. */
 export async function sendBack(
+  mq: MqClient,
+  topic: string,
+  partition: number,
+  letters: readonly ReceivedMessage[],
+): Promise<number> {
+  const startOffset = letters[0]?.offset ?? 0;
+  const endOffset = (letters.at(-1)?.offset ?? -1) + 1;
+  try {
+    return await mq.retryDeadLetters(topic, { partition, startOffset, endOffset });
+  } catch (error) {
+    if (
+      error instanceof MqError &&
+      (error.code === "DT_MQ_LEVEL" || error.code === "DT_MQ_CLEANUP_POLICY")
+    ) {
+      return sendToAllQueues(mq, topic, partition, letters);
+    }
+    throw error;
+  }
+}
+
+/** Needs no record of the retries. Work queues skip a letter that is resent twice within an hour. */
+async function sendToAllQueues(
   mq: MqClient,
   topic: string,
   partition: number,

@@ -236,7 +236,8 @@ async function act(query: Query, { raft }: NodeClient, user: Admitted): Promise<
   const body = await readBody(query, MAX_ACTION_BYTES, tooLarge);
   const { partition, offset, count } = parseBody(ACTION, body);
   const topic = keyOf(query.rest);
-  checkTopic(user, "read", topic);
+  // The dead-letter topic records the retries.
+  checkTopic(user, "write", topic);
   const mq = new MqClient(raft);
   const letters = await readMessages(
     mq,
