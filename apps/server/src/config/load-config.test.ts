@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { ServerError, type ConfigProblem } from "@dt/cluster";
 import { describe, expect, it } from "vitest";
+import { parseServerCommand } from "../process/arguments.ts";
 import { loadConfig, parseConfig } from "./load-config.ts";
 
 const FILE = "/etc/dt/server.yaml";
@@ -391,5 +392,40 @@ describe("the tls and auth sections", () => {
     ]);
     expect(problems[0]?.message).toContain("/etc/dt/a cannot be read: ENOENT");
     expect(problems[1]?.message).toContain("/b cannot be read");
+  });
+});
+
+describe.each([
+  ["zone", "DT_ZONE"],
+  ["machine", "DT_MACHINE"],
+] as const)("the node's %s", (name, variable) => {
+  const labelled = MINIMAL.replace("{ id: 2 }", `{ id: 2, ${name}: file }`);
+  const read = (argv: string[], text: string): string | undefined => {
+    const command = parseServerCommand(["--config", FILE, ...argv]);
+    expect(command.kind).toBe("run");
+    const flags = command.kind === "run" ? command.flags : {};
+    return parseConfig(labelled, FILE, flags, { [variable]: text })[name];
+  };
+
+  it("comes from the flag, then the variable, then the file", () => {
+    expect(read([`--${name}`, "flag"], "variable")).toBe("flag");
+    expect(read([], "variable")).toBe("variable");
+    expect(read([], "")).toBe("file");
+  });
+
+  it("is removed by an empty flag", () => {
+    expect(read([`--${name}=`], "variable")).toBeUndefined();
+  });
+
+  it("is reported with its origin if it is invalid", () => {
+    expect([
+      ...problemsOf(MINIMAL, { [name]: "a b" }),
+      ...problemsOf(MINIMAL, {}, { [variable]: "a b" }),
+    ]).toEqual(
+      [`--${name}`, variable].map((origin) => ({
+        path: `node.${name}`,
+        message: expect.stringContaining(`(from ${origin})`),
+      })),
+    );
   });
 });
