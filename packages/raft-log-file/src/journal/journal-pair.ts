@@ -36,7 +36,7 @@ export class JournalPair {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
   readonly #storeId: Buffer;
-  readonly #maxFileBytes: number;
+  #maxFileBytes: number;
   /** The capacity that both files should have. */
   #fileBytes: number;
   /** See `JournalLife`. */
@@ -265,7 +265,8 @@ export class JournalPair {
     try {
       part.file = await this.#makeFile(JOURNAL_TEMPORARY_NAME);
     } catch {
-      // The disk may be full. The smaller file still works.
+      // The disk may be full. The smaller file still works, and another attempt would take the logs' space.
+      this.#maxFileBytes = smaller.fileBytes;
       this.#fileBytes = smaller.fileBytes;
       return;
     }

@@ -26,7 +26,9 @@ const MAX_RESERVE_BYTES = 16 << 20;
 const CHECKPOINT_BYTES = 256 << 10;
 /** An estimate of the log space that a pass and each of its messages take apart from the messages' bytes. */
 const ENTRY_BYTES = 256;
+/** The delay after a failed pass. It doubles with each further failure, because each attempt can leave copies in the log. */
 const RETRY_MS = 60_000;
+const MAX_RETRY_MS = 6 * 3_600_000;
 const POLL_MS = 250;
 
 /** The payload of a checkpoint entry. It tells each replica what to do locally. */
@@ -52,6 +54,7 @@ export class Compactor {
   /** The last run: the log index at its start, and its error or null. */
   #last: { readonly index: number; readonly error: Error | null } = { index: 0, error: null };
   #retryAtMs = 0;
+  #failures = 0;
   #deferredStampMs = 0;
   #garbageBytes = Infinity;
   #snapshot: Promise<unknown> | undefined;
@@ -126,10 +129,11 @@ export class Compactor {
       // Batches that arrived meanwhile share a segment with the chunks.
       this.#garbageBytes += this.#state.bytes - bytes;
       this.#last = { index, error: null };
+      this.#failures = 0;
     } catch (error) {
       this.#last = { index, error: error as Error };
       if (term === this.#term) {
-        this.#retryAtMs = performance.now() + RETRY_MS;
+        this.#retryAtMs = performance.now() + Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** this.#failures++);
         this.#report(error);
       }
     } finally {
