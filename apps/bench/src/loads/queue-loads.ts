@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { MqClient } from "@dt/mq";
+import { RaftClient } from "@dt/raft";
 import { TopicAdmin } from "@dt/server";
 import { throughputOnly } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
@@ -19,7 +20,8 @@ const TOPIC = "bench";
 const FOOTPRINT_ROUND_MS = 100;
 
 /** Resolves with the milliseconds that it took. */
-async function createTopic({ raft }: KvTarget, partitions: number): Promise<number> {
+async function createTopic(target: KvTarget, partitions: number): Promise<number> {
+  await using raft = new RaftClient({ endpoints: target.raft.endpoints(), timeoutMs: 120_000 });
   const startMs = performance.now();
   await new TopicAdmin(raft, { timeoutMs: 120_000 }).create({ name: TOPIC, partitions });
   return Math.round(performance.now() - startMs);

@@ -15,6 +15,7 @@ it.each([
   ["${SET:+a} ${EMPTY:+a} ${EMPTY+a} ${UNSET+a}", "a  a "],
   ["${SET:?why}${EMPTY?why}", "v"],
   ["${UNSET:-${EMPTY:-${SET}}/a}/b ${SET:-${UNSET}}", "v/a/b v"],
+  ["$ECRET pa$$Word $$X1 a==$B/c", "$ECRET pa$$Word $$X1 a==$B/c"],
   ["${TEXT} $${SET} $$SET a$B $1 $$", "${SET} ${SET} $SET a$B $1 $$"],
 ])("expands %s", (text, expected) => {
   expect(substitute(text)).toEqual([expected, ""]);
@@ -25,6 +26,7 @@ it.each([
   ["${UNSET:=d}", "assigns a variable"],
   ["${SET%/*}", "not a valid environment variable reference"],
   ["${SET/dt", "not a valid environment variable reference"],
+  ["$MISSING/dt", "$MISSING is ambiguous"],
   ["$SET/dt", "write ${SET} for the variable, or $$SET for the text"],
 ])("rejects %s", (text, reason) => {
   expect(substitute(text)[1]).toContain(reason);

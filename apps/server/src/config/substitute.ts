@@ -9,7 +9,7 @@ export function childPath(parent: string, step: string | number): string {
 }
 
 /** An escaped dollar sign, the start of a reference, or an upper-case name without braces. */
-const DOLLAR = /\$\$(?=[{A-Z_])|\$\{|(?<![\w$])\$[A-Z_][A-Z\d_]*\b/u;
+const DOLLAR = /\$\$(?=\{)|\$\{|(?<![\w$])\$\$?[A-Z_][A-Z\d_]*\b/u;
 /** A name, and then a shell operator or a plain colon with its word. */
 const REFERENCE = /^\$\{([A-Za-z_]\w*)(?:(:?[-+?=]|:)(.*))?\}$/su;
 
@@ -59,6 +59,11 @@ function substituteText(
       done += "$";
     } else if (start === "${") {
       done += expand(reference, env, report) ?? reference;
+    } else if (env[start.replaceAll("$", "")] === undefined && !text.startsWith(`${start}/`)) {
+      // This is neither a known variable nor the start of a path. It may be part of a password.
+      done += start;
+    } else if (start.startsWith("$$")) {
+      done += start.slice(1);
     } else {
       report(
         `${start} is ambiguous: write \${${start.slice(1)}} for the variable, or $${start} for the text`,

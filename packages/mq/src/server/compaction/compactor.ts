@@ -133,7 +133,8 @@ export class Compactor {
     } catch (error) {
       this.#last = { index, error: error as Error };
       if (term === this.#term) {
-        this.#retryAtMs = performance.now() + Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** this.#failures++);
+        this.#retryAtMs =
+          performance.now() + Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** this.#failures++);
         this.#report(error);
       }
     } finally {
