@@ -1,3 +1,4 @@
+import { KvError } from "@dt/kv";
 import { expect, it } from "vitest";
 import { toEtcdError } from "./etcd-error.ts";
 
@@ -16,4 +17,8 @@ it.each([
 ])("reports %s with etcd's error text", (_, facts, status, text) => {
   const error = toEtcdError(Object.assign(new Error("why"), facts));
   expect([error.status, error.message]).toEqual([status, `etcdserver: ${text}`]);
+});
+
+it("does not report a write that may have been applied as an invalid argument", () => {
+  expect(toEtcdError(new KvError({ code: "DT_KV_BAD_REPLY" })).status).toBe(14);
 });

@@ -108,7 +108,9 @@ export function toEtcdError(cause: unknown): EtcdError {
   const { code = "", message = String(cause), fault } = cause as Failure;
   const known = REJECTIONS[fault?.remoteCode ?? code];
   const [status, text] = known ?? [
-    cause instanceof KvError ? GrpcStatus.invalid : GrpcStatus.unavailable,
+    cause instanceof KvError && !cause.mayHaveExecuted
+      ? GrpcStatus.invalid
+      : GrpcStatus.unavailable,
     // Clients compare the whole text.
     ON_THE_WAY.test(code) ? "request timed out" : message,
   ];

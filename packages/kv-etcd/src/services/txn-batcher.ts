@@ -4,7 +4,7 @@ import { KvError, type KvClient, type Txn, type TxnResult } from "@dt/kv";
 const MAX_TXNS = 128;
 /** A larger transaction is a batch of its own. */
 const MAX_BYTES = 256 << 10;
-/** The estimated size of a comparison or operation, without its value. */
+/** The estimated size of a comparison or operation, without its keys and value. */
 const PART_BYTES = 256;
 /** These reject a request before it writes, for a size that may be due to its other transactions. */
 const TOO_LARGE = new Set<unknown>([
@@ -80,7 +80,16 @@ function sizeOf({ compare = [], success = [], failure = [] }: Txn): number {
   let bytes = 0;
   for (const part of [...compare, ...success, ...failure]) {
     bytes += PART_BYTES + ("value" in part ? (part.value?.length ?? 0) : 0);
-    bytes += "op" in part && part.op === "txn" ? sizeOf(part) : 0;
+    bytes +=
+      "op" in part && part.op === "txn"
+        ? sizeOf(part)
+        : keyBytes("range" in part ? part.range : part);
   }
   return bytes;
+}
+
+/** A character of an etcd key takes up to two bytes. */
+function keyBytes(target: object): number {
+  const { key = "", from = "", to = "" }: { key?: string; from?: string; to?: string } = target;
+  return 2 * (key.length + from.length + to.length);
 }
