@@ -24,13 +24,14 @@ export type KvFault =
   | { readonly code: "DT_KV_LOCK_LOST"; readonly key: string }
   /**
    * A release operation conflicted with a concurrent change, found a record that this version
-   * cannot read, violated the schema, or named an unknown release. Nothing was changed.
+   * cannot read, violated the schema, could not run the schema check, or named an unknown release. Nothing was changed.
    */
   | {
       readonly code:
         | "DT_KV_RELEASE_CONFLICT"
         | "DT_KV_RELEASE_DAMAGED"
         | "DT_KV_RELEASE_INVALID"
+        | "DT_KV_RELEASE_UNCHECKED"
         | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
     }

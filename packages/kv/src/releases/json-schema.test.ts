@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { violationsOf } from "./json-schema.ts";
+import { toDocument, violationsOf } from "./json-schema.ts";
 
 function objectOf(count: number, each: object): object {
   return {
@@ -8,16 +8,23 @@ function objectOf(count: number, each: object): object {
 }
 
 it("compiles a definition once, however often it is referenced", async () => {
-  let reads = 0;
-  const port = {
-    get maximum() {
-      reads++;
-      return 65_535;
-    },
-  };
-  const schema = { ...objectOf(100, { $ref: "#/$defs/port" }), $defs: { port } };
-  expect(await violationsOf(new Map([["k7", Buffer.from("80")]]), schema)).toEqual([]);
-  expect(reads).toBeLessThan(100);
+  const $defs = { wide: objectOf(500, { type: "integer", maximum: 9 }) };
+  const schema = { ...objectOf(500, { $ref: "#/$defs/wide" }), $defs };
+  expect(await violationsOf(new Map([["k7/k1", Buffer.from("80")]]), schema)).toEqual([
+    "k7/k1: must be <= 9",
+  ]);
+});
+
+it("keeps binary values, large integers and empty directories", async () => {
+  const binary = Buffer.from([255]);
+  const long = Buffer.from(String(2n ** 70n));
+  const values = new Map(Object.entries({ binary, long, k0: long, empty: null }));
+  expect(await toDocument(values, objectOf(1, { type: "string" }))).toEqual({
+    binary,
+    long: 2n ** 70n,
+    k0: String(long),
+    empty: {},
+  });
 });
 
 it("rejects a schema that is too large to compile", async () => {

@@ -1,5 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
+
+const KEYS_PER_TURN = 8192;
 
 /** Values by key, relative to the namespace. Null represents a directory. */
 export type StoredValues = ReadonlyMap<string, Buffer | null>;
@@ -35,6 +38,25 @@ export function toEntries(values: StoredValues): [key: string, value: ValueJson]
   return [...values]
     .toSorted(([a], [b]) => comparePaths(a, b))
     .map(([key, value]) => [key, toValueJson(value)]);
+}
+
+/** Slices of entries as JSON. They are much cheaper to send to a thread than a buffer for each key. */
+export type PackedValues = readonly string[];
+
+export async function packValues(values: StoredValues): Promise<PackedValues> {
+  const entries = [...values];
+  const packed: string[] = [];
+  for (let at = 0; at < entries.length; at += KEYS_PER_TURN) {
+    await nextTurn();
+    const slice = entries.slice(at, at + KEYS_PER_TURN);
+    packed.push(JSON.stringify(slice.map(([key, value]) => [key, toValueJson(value)])));
+  }
+  return packed;
+}
+
+export function unpackValues(packed: PackedValues): StoredValues {
+  const entries = packed.flatMap((slice) => JSON.parse(slice) as [string, ValueJson][]);
+  return new Map(entries.map(([key, value]) => [key, fromValueJson(value)]));
 }
 
 export function hashEntries(entries: readonly (readonly [string, ValueJson])[]): string {

@@ -103,7 +103,12 @@ async function load(releases: Releases, due: DueRelease, style: ReleaseStyle): P
     const hash = createHash("sha256").update(body).digest("hex");
     return { body, etag: `"${release}-${hash.slice(0, 16)}"` };
   } catch (error) {
-    if (error instanceof KvError && "problems" in error.fault) {
+    // A check that did not run may succeed later, so its error is not cached.
+    if (
+      error instanceof KvError &&
+      error.code !== "DT_KV_RELEASE_UNCHECKED" &&
+      "problems" in error.fault
+    ) {
       const what = `release ${release} of ${releases.namespace} cannot be written as ${style.format}`;
       return new HttpError("DT_HTTP_FORMAT", `${what}: ${error.fault.problems.join("; ")}`);
     }
