@@ -15,6 +15,17 @@ it("compiles a definition once, however often it is referenced", async () => {
   ]);
 });
 
+it.each([
+  [{ maximum: 9 }, "80", ["k0: must be <= 9"]],
+  [{ type: ["integer", "string"], maximum: 9 }, "80", ["k0: must be <= 9"]],
+  [{ maxLength: 2 }, "007", ["k0: must NOT have more than 2 characters"]],
+  [{ enum: ["80"] }, "80", []],
+  [{ anyOf: [{ maximum: 9 }, { type: "string" }] }, "80", []],
+])("retries a value as another type only if %j asks for one", async (each, text, violations) => {
+  const values = new Map([["k0", Buffer.from(text)]]);
+  expect(await violationsOf(values, objectOf(1, each))).toEqual(violations);
+});
+
 it("keeps binary values, large integers and empty directories", async () => {
   const binary = Buffer.from([255]);
   const long = Buffer.from(String(2n ** 70n));

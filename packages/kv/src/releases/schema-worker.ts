@@ -54,11 +54,14 @@ async function check({ schemaJson, values, isExact }: SchemaRequest): Promise<Sc
   const stored = unpackValues(values);
   const document = isExact ? await SettingsDocument.exact(stored) : new SettingsDocument([stored]);
   let rejected: SchemaIssue[] = [];
+  let attempts = 0;
   const validate = (value: unknown) => {
     if (isValid(withoutBigints(value))) {
       return { value };
     }
-    rejected = (isValid.errors ?? []).map(toIssue);
+    const errors = isValid.errors ?? [];
+    // The issues of the first attempt select the values that are retried as another type.
+    rejected = (attempts++ === 0 ? retriable(errors) : errors).map(toIssue);
     return { issues: rejected };
   };
   const { issues } = await interpret(
@@ -72,6 +75,13 @@ async function check({ schemaJson, values, isExact }: SchemaRequest): Promise<Sc
   const problems = [...new Set(issues.map(describeIssue))];
   const more = problems.splice(MAX_PROBLEMS).length;
   return { violations: more > 0 ? [...problems, `and ${more} more`] : problems, others: [] };
+}
+
+/** A keyword such as `maximum` ignores values of other types, so a retry would evade it. */
+function retriable(errors: readonly ErrorObject[]): ErrorObject[] {
+  const wrongType = errors.filter(({ keyword }) => ["type", "enum", "const"].includes(keyword));
+  const paths = new Set(wrongType.map(({ instancePath }) => instancePath));
+  return errors.filter(({ instancePath }) => paths.has(instancePath));
 }
 
 async function compile(schema: object): Promise<ValidateFunction> {
