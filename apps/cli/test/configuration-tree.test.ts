@@ -24,10 +24,10 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.close());
 
-async function run(to: Cluster | null, line: string): Promise<string> {
+async function run(to: Cluster | null, line: string, warnings: unknown = ""): Promise<string> {
   const env = to === null ? {} : { DT_ENDPOINTS: to.endpoints };
   const { code, stdout, stderr } = await dt(line.split(" "), { cwd: directory, env });
-  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  expect({ code, stderr }).toEqual({ code: 0, stderr: warnings });
   return stdout;
 }
 
@@ -86,7 +86,11 @@ async function writeSome(kv: KvClient, name: string, keys: readonly string[]): P
 
 it("stays consistent through import, concurrent writes, watches, restore and rollback", async () => {
   const [one, other, reader] = [connect(cluster), connect(cluster), connect(cluster)];
-  await run(cluster, `kv import ${FIXTURE} --prefix shop`);
+  await run(
+    cluster,
+    `kv import ${FIXTURE} --prefix shop`,
+    expect.stringContaining("0x1F is stored as the number 31"),
+  );
   const text = await run(cluster, "kv export - --prefix shop");
   const imported = await readState(reader);
   const { revision: first } = await reader.list("shop");

@@ -28,9 +28,16 @@ export async function readServices(cluster: Cluster): Promise<Record<string, unk
   await using raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
   const tree = new KvClient(raft, { groupId: 1 });
   const flat = await new KvClient(raft, { groupId: FLAT_GROUP_ID, flat: true }).get("/a/key");
+  const values = (await json("kv", "export", "-")) as { app: Record<string, unknown> };
+  // An export leaves out keys with a lease.
+  for (const { key, node } of (await tree.list("app")).entries) {
+    if (node.kind === "value" && node.lease !== undefined) {
+      values.app[key.slice("app/".length)] = node.value.toString();
+    }
+  }
   return {
     history: await runDt(cluster, "kv", "history", "app/version", "-o", "json"),
-    values: await json("kv", "export", "-"),
+    values,
     leasedKeys: (await tree.leases.list([LEASE_ID])).map(({ keys }) => keys),
     flat: flat?.kind === "value" ? flat.value.toString() : null,
     releases: await json("config", "history", "web"),
