@@ -33,7 +33,7 @@ export async function groupsLoad(
   const admin = new GroupAdmin(target.raft, { timeoutMs: 120_000 });
   const members = target.cluster?.nodes.map(({ nodeId }) => nodeId) ?? [];
   const groups = await admin.addAll(
-    Array.from({ length: options.groups }, () => ({ kind: "kv", members })),
+    Array.from({ length: options.groups }, () => ({ kind: "tree", members })),
   );
   const trees = groups.map(({ groupId }) => new KvClient(target.raft, { groupId }));
   const value = randomBytes(options.valueSize);

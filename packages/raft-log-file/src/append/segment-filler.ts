@@ -134,6 +134,8 @@ export class SegmentFiller {
 
   stopPreparing(): void {
     this.#isPreparing = false;
+    // The next segment may stay small, however much was written before it.
+    this.#smallBytes = SEGMENT_HEADER_BYTES;
   }
 
   /** Whether a deleted segment should be passed to `recycle`. At most one is kept. */
