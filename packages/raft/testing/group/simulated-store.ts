@@ -44,7 +44,7 @@ const CRASH_CHANCE = 0.001;
 const RESTORE_CRASH_CHANCE = 0.3;
 
 /**
- * Runs one member's asynchronous state machine on its real database. Virtual time stands still during each call, so real I/O does
+ * Runs one member's asynchronous state machine on its real database. Virtual time is paused during each call, so real I/O does
  * not change the order of events. Delays and crashes are injected between the calls and inside restores.
  */
 export class SimulatedStore<M extends StateMachine> {
