@@ -178,7 +178,7 @@ function drainLastCalls(session: ServerHttp2Session): void {
   };
   session.on("stream", (stream) => {
     calls++;
-    stream.once("close", end);
+    stream.on("close", end);
   });
   // Node calls this on GOAWAY. The calls after it arrive in the same chunk.
   session.close = () => {

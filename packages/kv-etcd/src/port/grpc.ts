@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { pace } from "@dt/rpc/internal";
 import type protobuf from "protobufjs";
 import { EtcdError, GrpcStatus, NO_LEADER, toEtcdError } from "../protocol/etcd-error.ts";
@@ -48,6 +48,23 @@ function watchLeader(host: EtcdHost, onLost: () => void): () => void {
 export const GRPC_TYPE = "application/grpc";
 /** The estimated time of a request in microseconds, without decoding. */
 const REQUEST_COST = 30;
+const WITH_TRAILERS = { waitForTrailers: true, sendDate: false } as const;
+
+let turnEnd: Promise<void> | null = null;
+
+/**
+ * Resolves after the event loop has read all sockets. The calls of a turn then run together, so they share one write to
+ * the leader. An idle node adds no delay.
+ */
+function endOfTurn(): Promise<void> {
+  turnEnd ??= new Promise((resolve) => {
+    setImmediate(() => {
+      turnEnd = null;
+      resolve();
+    });
+  });
+  return turnEnd;
+}
 
 /** The messages of one call in both directions. */
 class GrpcCall {
@@ -67,8 +84,6 @@ class GrpcCall {
     this.stream = stream;
     this.writer = new ResponseWriter(stream, abort);
     this.requestMemory = new RequestMemory(stream, abort);
-    // The stream's async iterator costs several times as much to set up.
-    stream.on("readable", this.#onInput).on("end", this.#onInput).on("close", this.#onInput);
   }
 
   /** Resolves with the next request, or null at the end. A request counts in the memory budget until the next call. */
@@ -87,9 +102,7 @@ class GrpcCall {
         if (stream.destroyed || stream.readableEnded) {
           return null;
         }
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
+        await this.#nextInput();
       }
       this.#chunkBytes = chunk.length;
       this.#messages = this.#frames.add(chunk);
@@ -97,6 +110,16 @@ class GrpcCall {
     await memory.hold(message.length);
     await pace(REQUEST_COST + Math.min(message.length, MAX_VALUES) / 10 + message.length / 1000);
     return decodeMessage(type, message);
+  }
+
+  /** Most requests have arrived before they are read, so the listeners are added only by the first wait. */
+  #nextInput(): Promise<void> {
+    if (this.#wake === null) {
+      this.stream.on("readable", this.#onInput).on("end", this.#onInput).on("close", this.#onInput);
+    }
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
   }
 
   async *requests(type: protobuf.Type): AsyncGenerator<Plain> {
@@ -109,7 +132,7 @@ class GrpcCall {
     const { stream } = this;
     await this.writer.sendGrpc(type, response, () => {
       if (!stream.headersSent && !isOver(stream)) {
-        stream.respond({ ":status": 200, "content-type": GRPC_TYPE }, { waitForTrailers: true });
+        stream.respond({ ":status": 200, "content-type": GRPC_TYPE }, WITH_TRAILERS);
       }
     });
   }
@@ -136,6 +159,7 @@ export async function serveGrpc(
   headers: IncomingHttpHeaders,
 ): Promise<void> {
   const { ":path": path = "", authorization = "", token = authorization } = headers;
+  await endOfTurn();
   const grpc = new GrpcCall(stream);
   try {
     const socket = stream.session?.socket;
@@ -236,12 +260,12 @@ function finish(stream: ServerHttp2Stream, status: number, message: string): voi
   if (isOver(stream) || stream.writableEnded) {
     return;
   }
-  const trailers = {
-    "grpc-status": String(status),
-    ...(message === "" ? {} : { "grpc-message": escape(message) }),
-  };
+  const trailers: OutgoingHttpHeaders = { "grpc-status": String(status) };
+  if (message !== "") {
+    trailers["grpc-message"] = escape(message);
+  }
   if (stream.headersSent) {
-    stream.once("wantTrailers", () => {
+    stream.on("wantTrailers", () => {
       if (!isOver(stream)) {
         stream.sendTrailers(trailers);
       }

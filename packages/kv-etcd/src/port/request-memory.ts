@@ -17,7 +17,7 @@ export class RequestMemory {
     if (response.destroyed) {
       this.#memory.close();
     } else {
-      response.once("close", () => this.#memory.close());
+      response.on("close", () => this.#memory.close());
     }
   }
 

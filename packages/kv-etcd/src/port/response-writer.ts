@@ -32,7 +32,7 @@ export class ResponseWriter {
     if (stream.destroyed) {
       this.memory.close();
     } else {
-      stream.once("close", () => this.memory.close());
+      stream.on("close", () => this.memory.close());
     }
   }
 

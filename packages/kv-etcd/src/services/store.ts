@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { KvClient, KvEntry, KvNode } from "@dt/kv";
 import type { EtcdHost } from "../etcd-host.ts";
-import type { Plain } from "../protocol/messages.ts";
+import { messageType, type Plain } from "../protocol/messages.ts";
 import type { List } from "../protocol/sliced-response.ts";
 import { fromLeaseId } from "./numbers.ts";
 import { TxnBatcher } from "./txn-batcher.ts";
@@ -10,6 +10,7 @@ import { TxnBatcher } from "./txn-batcher.ts";
 const LITTLE = { from: "\0", to: "\0\0" } as const;
 /** The longest that a serializable read waits for its replica. */
 const CATCH_UP_MS = 1000;
+const KEY_VALUE = messageType("KeyValue");
 
 /** Adapts the store for the etcd services: keys are bytes, and responses have a header. */
 export class EtcdStore {
@@ -81,15 +82,17 @@ export function toBytes(key: string): Buffer {
   return Buffer.from(key, "latin1");
 }
 
+/** Returns a message instance, which the encoder uses without converting it first. */
 export function toKeyValue(key: string, node: KvNode, isKeyOnly: boolean = false): Plain {
-  return {
-    key: toBytes(key),
-    create_revision: node.createRevision,
-    mod_revision: node.modRevision,
-    version: node.version,
-    value: node.kind === "value" && !isKeyOnly ? node.value : undefined,
-    lease: node.lease === undefined ? undefined : fromLeaseId(node.lease),
-  };
+  const message: object = KEY_VALUE.create();
+  const fields = message as Record<string, unknown>;
+  fields["key"] = toBytes(key);
+  fields["create_revision"] = node.createRevision;
+  fields["mod_revision"] = node.modRevision;
+  fields["version"] = node.version;
+  fields["value"] = node.kind === "value" && !isKeyOnly ? node.value : undefined;
+  fields["lease"] = node.lease === undefined ? undefined : fromLeaseId(node.lease);
+  return fields;
 }
 
 /** The estimated heap of an entry, without its key and value. */
