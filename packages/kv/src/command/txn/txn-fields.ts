@@ -69,10 +69,13 @@ export function readTxns(
     const txns: TxnFields[] = [];
     for (let i = 0; i < count; i++) {
       const txn = readTxn(reader, 0);
-      if (operationCount(txn) > MAX_TXN_OPERATIONS) {
+      const operations = operationCount(txn);
+      if (operations > MAX_TXN_OPERATIONS) {
         reader.rejectRequest(Rejection.tooManyOperations);
       }
-      writtenKeys(reader, txn);
+      if (operations > 1) {
+        writtenKeys(reader, txn);
+      }
       txns.push(txn);
     }
     return txns;
