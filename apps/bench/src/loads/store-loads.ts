@@ -36,6 +36,8 @@ export async function groupsLoad(
     Array.from({ length: options.groups }, () => ({ kind: "tree", members })),
   );
   const trees = groups.map(({ groupId }) => new KvClient(target.raft, { groupId }));
+  // The first elections can take longer than the warm-up.
+  await Promise.all(trees.map((tree) => tree.get(KEYS[0] as string, { timeoutMs: 120_000 })));
   const value = randomBytes(options.valueSize);
   let count = 0;
   return await measureLoad(target.pids, options, (slot) => {
