@@ -20,10 +20,6 @@ export type { ClusterDescription } from "./local-cluster/cluster-file.ts";
 // Re-exports from the underlying packages.
 export {
   ExitCode,
-  formatAddress,
-  parseAddress,
-  BACKUP_COMMANDS,
-  BackupDefinition,
   CONFIG_GROUP_ID,
   ClusterAdmin,
   riskOfAbsence,
@@ -34,9 +30,6 @@ export {
   PERMISSIONS,
   ServerError,
   type HostPort,
-  type BackupEntries,
-  type BackupHead,
-  type BackupPart,
   type AdminStep,
   type BalanceOptions,
   type ClusterAdminOptions,
@@ -63,6 +56,15 @@ export {
   type NodeExit,
   type ServerFault,
 } from "@dt/cluster";
+export {
+  formatAddress,
+  parseAddress,
+  BACKUP_COMMANDS,
+  BackupDefinition,
+  type BackupEntries,
+  type BackupHead,
+  type BackupPart,
+} from "@dt/cluster/internal";
 /** @internal */
 export {
   describeExitCode,

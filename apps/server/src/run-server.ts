@@ -1,5 +1,6 @@
 import { constants } from "node:os";
-import { formatAddress, ExitCode, ServerError } from "@dt/cluster";
+import { ExitCode, ServerError } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 import type { RaftError } from "@dt/raft";
 import type { Logger } from "pino";
 import { joinCluster } from "./bootstrap/join-cluster.ts";

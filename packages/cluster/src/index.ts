@@ -1,7 +1,7 @@
 export { PERMISSIONS, type Permission } from "./acl/acl-entry.ts";
 export { ClusterAcl, type Question } from "./acl/cluster-acl.ts";
 export { mayUse, type Trusted } from "./acl/command-access.ts";
-export { formatAddress, parseAddress, type HostPort } from "./address.ts";
+export type { HostPort } from "./address.ts";
 export {
   ClusterAdmin,
   type AdminStep,
@@ -18,15 +18,8 @@ export {
 } from "./admin/fault-tolerance.ts";
 export type { TakeOverPlan } from "./admin/forced-takeover.ts";
 export type { GroupHealth } from "./admin/group-health.ts";
-export { BACKUP_COMMANDS } from "./backup/backup-service.ts";
 export { ServerError, type ServerFault, type ConfigProblem, type NodeExit } from "./errors.ts";
 export { ExitCode } from "./exit-code.ts";
-export {
-  BackupDefinition,
-  type BackupEntries,
-  type BackupHead,
-  type BackupPart,
-} from "./gen/backup.ts";
 export type { CanIReply, RightsBook as AclRules } from "./gen/rights.ts";
 export type { GroupKind, GroupParts, GroupNode, KindSource } from "./groups/group-kinds.ts";
 export {

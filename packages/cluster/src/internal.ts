@@ -4,10 +4,11 @@ export { AclGuard, nameOf, type Caller } from "./acl/acl-guard.ts";
 export { DenialLog } from "./acl/denial-log.ts";
 export { FreshAcl } from "./acl/fresh-acl.ts";
 export { identitySet } from "./acl/identity-set.ts";
+export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
 export { sparesOf } from "./admin/fault-tolerance.ts";
 export { askNodes, type NodeResponse } from "./admin/node-reports.ts";
-export { backupParts } from "./backup/backup-service.ts";
+export { BACKUP_COMMANDS, backupParts } from "./backup/backup-service.ts";
 export {
   groupEntriesIn,
   isMetadataEntry,
@@ -25,6 +26,12 @@ export {
 export { errorCode } from "./error-code.ts";
 export { startStep, describeExit } from "./errors.ts";
 export { describeExitCode } from "./exit-code.ts";
+export {
+  BackupDefinition,
+  type BackupEntries,
+  type BackupHead,
+  type BackupPart,
+} from "./gen/backup.ts";
 export {
   GroupsDefinition,
   type NodeReport,

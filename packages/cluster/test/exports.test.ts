@@ -3,8 +3,6 @@ import * as cluster from "../src/index.ts";
 
 test("exports these names and no others", () => {
   expect(Object.keys(cluster).toSorted()).toEqual([
-    "BACKUP_COMMANDS",
-    "BackupDefinition",
     "CONFIG_GROUP_ID",
     "ClusterAcl",
     "ClusterAdmin",
@@ -13,9 +11,7 @@ test("exports these names and no others", () => {
     "PERMISSIONS",
     "ServerError",
     "failureDomains",
-    "formatAddress",
     "mayUse",
-    "parseAddress",
     "placeEvenly",
     "riskOfAbsence",
     "riskOfDeparture",

@@ -23,21 +23,9 @@ export { KvElection, KvLeadership } from "./client/locks/kv-election.ts";
 export type { KvLeader } from "./client/locks/kv-election.ts";
 export { acquireLock, KvLock, tryLock } from "./client/locks/kv-lock.ts";
 export type { LockOptions } from "./client/locks/kv-lock.ts";
-export { canaryAssignment } from "./releases/assignment.ts";
-export type { CanaryChange } from "./releases/assignment.ts";
-export { diffLines } from "./releases/line-diff.ts";
-export type { LineChange } from "./releases/line-diff.ts";
 export type { Audience, Preview, PublishProposal } from "./releases/preview.ts";
-export { toDocument } from "./releases/json-schema.ts";
-export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
 export { resolveRelease } from "./releases/canary-rule.ts";
 export type { Assignment, CanaryRule, CanaryTarget, Instance } from "./releases/canary-rule.ts";
-/** @internal */
-export { thisInstance } from "./releases/canary-rule.ts";
-/** @internal */
-export { PollingInstance, type DueRelease } from "./releases/polling-instance.ts";
-/** @internal */
-export type { SettingsContent } from "./settings/settings.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { Releases } from "./releases/releases.ts";
 export type {
@@ -102,7 +90,7 @@ export { onChange } from "./watch/watch-hub.ts";
 /** @internal */
 export { watchersOf } from "./watch/watch-hub.ts";
 /** @internal */
-export { changedValuesIn, valuesIn } from "./store/query/values-in.ts";
+export { valuesIn } from "./store/query/values-in.ts";
 /** @internal */
 export type { LocalValue } from "./store/query/values-in.ts";
 export { treeMemory } from "./server/tree-memory.ts";
@@ -136,5 +124,3 @@ export type { CanaryRule as GrayRule, CanaryTarget as GrayTarget } from "./relea
 export type { RejectionCode as RefusalCode } from "./rejection.ts";
 export type { KvPermission as KvRight } from "./server/guard.ts";
 export type { CountResponse as CountAnswer } from "./command/read/list.ts";
-/** @internal */
-export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";

@@ -9,12 +9,12 @@ import {
   listNamespaces,
   openSettings,
   Releases,
-  toDocument,
   type DraftEdit,
   type Instance,
   type Settings,
   type SettingsSchema,
 } from "../src/index.ts";
+import { toDocument } from "../src/internal.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";
 

@@ -1,3 +1,4 @@
 // For the other packages of this repository. These names can change in any release.
 export { findMessageTime } from "./server/find-message-time.ts";
 export { describeQueues, sumQueues } from "./partition/queue-description.ts";
+export { reservedBytes } from "./broker/reserved-bytes.ts";

@@ -39,7 +39,6 @@ test("exports these names and no others", () => {
     "LocalTopics",
     "TopicAdmin",
     "addBroker",
-    "reservedBytes",
     "startBroker",
   ]);
 });

@@ -1,5 +1,4 @@
 import {
-  canaryAssignment,
   KvError,
   type Releases,
   type Assignment,
@@ -7,6 +6,7 @@ import {
   type ReleaseChange,
   type ReleaseState,
 } from "@dt/kv";
+import { canaryAssignment } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";

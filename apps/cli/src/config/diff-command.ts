@@ -1,4 +1,5 @@
-import { diffValues, maskChanges, type StoredValues, type ValueChange } from "@dt/kv";
+import { diffValues, type StoredValues, type ValueChange } from "@dt/kv";
+import { maskChanges } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import type { ConnectOptions } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";

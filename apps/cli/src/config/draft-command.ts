@@ -1,4 +1,5 @@
-import { diffValues, maskChanges, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
+import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
+import { maskChanges } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withTree, withTreeToRead } from "../client/connect.ts";
 import { readInput } from "../input.ts";

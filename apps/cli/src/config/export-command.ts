@@ -1,4 +1,5 @@
-import { isSecret, resolveRelease, thisInstance } from "@dt/kv";
+import { resolveRelease } from "@dt/kv";
+import { isSecret, thisInstance } from "@dt/kv/internal";
 import { writeRelease } from "@dt/server/internal";
 import { formatTime } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";

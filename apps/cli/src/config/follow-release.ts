@@ -2,14 +2,8 @@ import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { ignore } from "@dt/codec/internal";
-import {
-  KvClient,
-  KvError,
-  Settings,
-  type Instance,
-  type SettingsContent,
-  type StoredValues,
-} from "@dt/kv";
+import { KvClient, KvError, Settings, type Instance, type StoredValues } from "@dt/kv";
+import type { SettingsContent } from "@dt/kv/internal";
 import { CONFIG_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { messageOf } from "../cli-error.ts";

@@ -1,12 +1,5 @@
-import {
-  isSecret,
-  KvError,
-  listNamespaces,
-  maskValues,
-  Releases,
-  type ReleaseState,
-  type StoredValues,
-} from "@dt/kv";
+import { KvError, listNamespaces, Releases, type ReleaseState, type StoredValues } from "@dt/kv";
+import { isSecret, maskValues } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";

@@ -1,12 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import {
-  diffLines,
-  type CanaryRule,
-  type CanaryTarget,
-  type ReleaseChange,
-  type ValueChange,
-} from "@dt/kv";
+import type { CanaryRule, CanaryTarget, ReleaseChange, ValueChange } from "@dt/kv";
+import { diffLines } from "@dt/kv/internal";
 import { keyName } from "../kv/node-text.ts";
 import { valueJson } from "../kv/value-json.ts";
 import { printable } from "../terminal.ts";

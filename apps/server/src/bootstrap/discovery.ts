@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { formatAddress } from "@dt/cluster";
-import { errorCode } from "@dt/cluster/internal";
+import { errorCode, formatAddress } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { RpcClient, RpcServer } from "@dt/rpc";
 import type { Logger } from "pino";

@@ -1,4 +1,5 @@
-import { formatAddress, type ConfigProblem } from "@dt/cluster";
+import type { ConfigProblem } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 
 /** A configured member and its index in the list. */
 export interface LocatedMember {

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
-import { parseAddress, type ConfigProblem } from "@dt/cluster";
+import type { ConfigProblem } from "@dt/cluster";
+import { parseAddress } from "@dt/cluster/internal";
 
 /** Values that override the file. A flag takes precedence over its environment variable. */
 export interface Overrides {

@@ -1,6 +1,6 @@
 import type { SecureContextOptions } from "node:tls";
-import { ExitCode, formatAddress, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import { startStep } from "@dt/cluster/internal";
+import { ExitCode, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
+import { startStep, formatAddress } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import type { BrokerReport, NodeEndpoints } from "../gen/endpoints.ts";
 import { tlsMaterial } from "../security/tls-options.ts";

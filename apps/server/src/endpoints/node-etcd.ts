@@ -2,7 +2,8 @@ import { readdir, stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
-import { formatAddress, type HostPort } from "@dt/cluster";
+import type { HostPort } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
 import {
   EtcdPort,

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
-import { formatAddress, type HostPort } from "@dt/cluster";
+import type { HostPort } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 
 interface NodeAddress extends HostPort {
   readonly nodeId: number;

@@ -4,8 +4,7 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { DiskSpace, nameOf, describeDifference, ENDPOINTS_ROLE } from "@dt/cluster/internal";
 import { KvStateMachine, watchersOf } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
-import { reservedBytes } from "@dt/mq/broker";
-import { describeQueues } from "@dt/mq/internal";
+import { describeQueues, reservedBytes } from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
 import type {
   LookRequest,

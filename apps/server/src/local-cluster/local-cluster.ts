@@ -1,4 +1,5 @@
-import { formatAddress, ClusterAdmin, CONFIG_GROUP_ID, ServerError } from "@dt/cluster";
+import { ClusterAdmin, CONFIG_GROUP_ID, ServerError } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
 import type { ClusterNode } from "./cluster-node.ts";

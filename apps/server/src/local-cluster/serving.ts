@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { formatAddress, ServerError, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
+import { ServerError, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
 import { KNOWN_LEVEL, RaftClient, type RaftClientOptions, type StatusReply } from "@dt/raft";
 

@@ -1,7 +1,8 @@
 import { randomBytes, randomInt } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { formatAddress, ExitCode, ServerError, type NodeExit } from "@dt/cluster";
+import { ExitCode, ServerError, type NodeExit } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 import { readClusterFile, writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
 import { ClusterNode } from "./cluster-node.ts";
 import { findFreePort } from "./free-port.ts";

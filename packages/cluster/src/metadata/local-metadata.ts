@@ -1,4 +1,5 @@
-import { changedValuesIn, valuesIn, type KvStateMachine } from "@dt/kv";
+import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { changedValuesIn } from "@dt/kv/internal";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
 import { domainsOf, type FailureDomain } from "../admin/fault-tolerance.ts";
 import { ServerError } from "../errors.ts";

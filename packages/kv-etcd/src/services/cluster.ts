@@ -1,4 +1,4 @@
-import { hasDefaultLimits, MAX_HISTORY_BYTES } from "@dt/kv";
+import { hasDefaultLimits, MAX_HISTORY_BYTES } from "@dt/kv/internal";
 import { memoryBudget } from "@dt/rpc";
 import { EtcdError, GrpcStatus, NO_LEADER } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";

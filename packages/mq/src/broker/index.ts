@@ -2,8 +2,6 @@
 export { addBroker, type Broker } from "./add-broker.ts";
 export { startBroker, type BrokerOptions, type EmbeddedBroker } from "./start-broker.ts";
 export { LocalTopics } from "./local-topics.ts";
-/** @internal */
-export { reservedBytes } from "./space-reserve.ts";
 export {
   TopicAdmin,
   type ListedTopic,

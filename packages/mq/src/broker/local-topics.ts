@@ -1,6 +1,7 @@
 import { dirname } from "node:path/posix";
 import { TOPICS } from "@dt/cluster/internal";
-import { changedValuesIn, valuesIn, type KvStateMachine } from "@dt/kv";
+import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { changedValuesIn } from "@dt/kv/internal";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
 import {

@@ -1,11 +1,9 @@
 // Hot path: per batch of messages. No closures, and one promise per second.
-import { DiskSpace, type Space } from "@dt/cluster/internal";
+import { DiskSpace } from "@dt/cluster/internal";
 import type { Logger } from "@dt/raft";
+import { reservedBytes } from "./reserved-bytes.ts";
 
 const CHECK_EVERY_MS = 1000;
-/** The reserve is this fraction of the file system, up to `MAX_RESERVED_BYTES`. */
-const RESERVED_SHARE = 0.05;
-const MAX_RESERVED_BYTES = 2 ** 30;
 
 /**
  * The disk space that messages leave free, so that the config group can still write. An operator can then delete topics
@@ -50,9 +48,4 @@ export class SpaceReserve {
       );
     }
   }
-}
-
-/** Returns the number of bytes to keep free on a file system. */
-export function reservedBytes({ sizeBytes }: Pick<Space, "sizeBytes">): number {
-  return Math.min(sizeBytes * RESERVED_SHARE, MAX_RESERVED_BYTES);
 }

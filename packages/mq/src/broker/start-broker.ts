@@ -3,15 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  ExitCode,
-  formatAddress,
-  startNode,
-  type NodeLogger,
-  type OpenNode,
-  type RunningNode,
-} from "@dt/cluster";
-import { errorCode, retryUntil, startStep } from "@dt/cluster/internal";
+import { ExitCode, startNode, type NodeLogger, type OpenNode, type RunningNode } from "@dt/cluster";
+import { errorCode, retryUntil, startStep, formatAddress } from "@dt/cluster/internal";
 import { is } from "@dt/codec/internal";
 import type { Member, RaftError, RaftGroup } from "@dt/raft";
 import { checker } from "../errors.ts";

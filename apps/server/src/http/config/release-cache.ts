@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { ignore } from "@dt/codec/internal";
-import { KvError, Releases, type DueRelease, type KvClient } from "@dt/kv";
+import { KvError, Releases, type KvClient } from "@dt/kv";
+import type { DueRelease } from "@dt/kv/internal";
 import { memoryBudget } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
 import { writeRelease, type ReleaseStyle } from "./release-formats.ts";

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { toDocument, type StoredValues } from "@dt/kv";
+import type { StoredValues } from "@dt/kv";
+import { toDocument } from "@dt/kv/internal";
 import { unwritable, type Document } from "./document.ts";
 import { propertiesOf, variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
 import { writeJson, writeToml, writeYaml } from "./nested-formats.ts";

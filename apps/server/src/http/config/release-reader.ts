@@ -1,6 +1,7 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { NodeClient } from "@dt/cluster/internal";
-import type { DueRelease, KvPermission, PollingInstance } from "@dt/kv";
+import type { KvPermission } from "@dt/kv";
+import type { DueRelease, PollingInstance } from "@dt/kv/internal";
 import type { Logger } from "pino";
 import type { Admitted } from "../console/admission.ts";
 import { HttpError } from "../http-error.ts";

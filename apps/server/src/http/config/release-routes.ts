@@ -1,5 +1,5 @@
 import type { NodeClient } from "@dt/cluster/internal";
-import { PollingInstance } from "@dt/kv";
+import { PollingInstance } from "@dt/kv/internal";
 import type { Logger } from "pino";
 import type { Admission } from "../console/admission.ts";
 import { HttpError } from "../http-error.ts";

@@ -1,4 +1,5 @@
-import { listNamespaces, PollingInstance, type KvClient } from "@dt/kv";
+import { listNamespaces, type KvClient } from "@dt/kv";
+import { PollingInstance } from "@dt/kv/internal";
 import type { Admitted } from "../console/admission.ts";
 import { Parameters } from "../parameters.ts";
 import type { HttpResponse } from "../response.ts";

@@ -1,13 +1,7 @@
 import type { NodeClient } from "@dt/cluster/internal";
 import type { Difference, Namespace, Namespaces, Preview } from "@dt/console/answers";
-import {
-  canaryAssignment,
-  Releases,
-  resolveRelease,
-  diffValues,
-  type Assignment,
-  type ReleaseState,
-} from "@dt/kv";
+import { Releases, resolveRelease, diffValues, type Assignment, type ReleaseState } from "@dt/kv";
+import { canaryAssignment } from "@dt/kv/internal";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";

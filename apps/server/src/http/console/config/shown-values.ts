@@ -1,7 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Difference, Setting, Shown } from "@dt/console/answers";
-import { diffLines, isSecret, type StoredValues, type ValueChange } from "@dt/kv";
+import type { StoredValues, ValueChange } from "@dt/kv";
+import { diffLines, isSecret } from "@dt/kv/internal";
 
 const EXCERPT_BYTES = 200;
 /** Values with more lines, or more changed lines, are shown whole. */

@@ -1,0 +1,10 @@
+// For the other packages of this repository. These names can change in any release.
+export { canaryAssignment } from "./releases/assignment.ts";
+export { thisInstance } from "./releases/canary-rule.ts";
+export { toDocument } from "./releases/json-schema.ts";
+export { diffLines } from "./releases/line-diff.ts";
+export { PollingInstance, type DueRelease } from "./releases/polling-instance.ts";
+export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
+export type { SettingsContent } from "./settings/settings.ts";
+export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
+export { changedValuesIn } from "./store/query/values-in.ts";
