@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { KvClient, KvError, type Txn } from "@dt/kv";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -62,3 +63,33 @@ test("a batch whose response is lost is not retried", async () => {
   expect(results).toMatchObject([{ reason }, { reason }]);
   expect(await store.get("a")).toMatchObject({ version: 2 });
 });
+
+test.each(["completes", "stalls"])(
+  "transactions of several turns gather behind a batch that %s",
+  async (outcome) => {
+    const { store, batch } = await observeStore();
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const stall = Promise.withResolvers<void>();
+    batch.mockImplementationOnce((txns) => stall.promise.then(() => store.batch(txns)));
+    const batcher = new TxnBatcher();
+    const first = [PUT, PUT].map((txn) => batcher.run(store, txn));
+    const later = [];
+    for (let turn = 0; turn < 3; turn++) {
+      await nextTurn();
+      later.push(batcher.run(store, PUT));
+    }
+    expect(batch).toHaveBeenCalledOnce();
+    if (outcome === "stalls") {
+      vi.advanceTimersByTime(10);
+    } else {
+      stall.resolve();
+    }
+    vi.useRealTimers();
+    await Promise.all(later);
+    expect(batch.mock.lastCall?.[0]).toHaveLength(3);
+    stall.resolve();
+    await Promise.all(first);
+    expect(await store.get("a")).toMatchObject({ version: 5 });
+  },
+);

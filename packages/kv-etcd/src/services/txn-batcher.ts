@@ -2,6 +2,8 @@
 import { KvError, type KvClient, type Txn, type TxnResult } from "@dt/kv";
 
 const MAX_TXNS = 128;
+/** The longest wait for a batch in flight, which may be slow because of a distant leader or a failover. */
+const MAX_WAIT_MS = 10;
 /** A larger transaction is a batch of its own. */
 const MAX_BYTES = 256 << 10;
 /** The estimated size of a comparison or operation, without its keys and value. */
@@ -19,11 +21,16 @@ interface Pending {
   reject(error: unknown): void;
 }
 
-/** Sends the transactions of one event loop turn in one request and log entry. Each has its own revision and outcome. */
+/**
+ * Sends the transactions of one event loop turn in one request and log entry. Each has its own revision and outcome.
+ * While a batch of several is in flight, the node is busy, so further transactions gather until a batch completes.
+ */
 export class TxnBatcher {
   #client: KvClient | null = null;
   #pending: Pending[] = [];
   #bytes = 0;
+  #inFlight = 0;
+  #timer: NodeJS.Timeout | undefined;
 
   run(client: KvClient, txn: Txn): Promise<TxnResult> {
     const bytes = sizeOf(txn);
@@ -38,14 +45,29 @@ export class TxnBatcher {
     this.#bytes += bytes;
     return new Promise((resolve, reject) => {
       if (this.#pending.push({ txn, resolve, reject }) === 1) {
-        setImmediate(this.#flush);
+        this.#flushSoon();
       }
     });
   }
 
+  #flushSoon(): void {
+    if (this.#inFlight === 0) {
+      setImmediate(this.#flush);
+    } else {
+      this.#timer = setTimeout(this.#flush, MAX_WAIT_MS);
+    }
+  }
+
+  readonly #onSent = (): void => {
+    this.#inFlight--;
+    this.#flush();
+  };
+
   readonly #flush = (): void => {
+    clearTimeout(this.#timer);
     if (this.#client !== null && this.#pending.length > 0) {
-      void send(this.#client, this.#pending);
+      this.#inFlight++;
+      void send(this.#client, this.#pending).then(this.#onSent);
       this.#pending = [];
       this.#bytes = 0;
     }
