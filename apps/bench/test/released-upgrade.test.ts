@@ -33,7 +33,10 @@ async function programOf(release: string, { skip }: TestContext): Promise<string
 async function start(program: string, options: CountersOptions): Promise<ChildProcess> {
   const server = fork(program, [JSON.stringify(options)], { execArgv: [] });
   onTestFinished(() => kill(server));
-  await once(server, "message");
+  await new Promise((resolve, reject) => {
+    server.once("message", resolve);
+    server.once("exit", (code) => reject(new Error(`node ${options.nodeId} exited with ${code}`)));
+  });
   return server;
 }
 

@@ -53,8 +53,8 @@ const WITH_TRAILERS = { waitForTrailers: true, sendDate: false } as const;
 let turnEnd: Promise<void> | null = null;
 
 /**
- * Resolves after the event loop has read all sockets. The calls of a turn then run together, so they share one write to
- * the leader. An idle node adds no delay.
+ * Resolves after the event loop has read all sockets. The calls of a turn then run together, so they share one socket
+ * write to the leader. An idle node adds no delay.
  */
 function endOfTurn(): Promise<void> {
   turnEnd ??= new Promise((resolve) => {
