@@ -49,8 +49,8 @@ const DEFAULT_NODE_COUNT = 3;
 /** Maximum number of processes on one machine. */
 const MAX_NODE_COUNT = 99;
 const READY_TIMEOUT_MS = 30_000;
-/** Below the ephemeral port ranges of Linux, macOS and Windows. */
-const RANDOM_PORTS = { from: 12_000, to: 30_000 } as const;
+/** Above the range of `freePorts`, and below the ephemeral port ranges of Linux, macOS and Windows. */
+const RANDOM_PORTS = { from: 20_000, to: 30_000 } as const;
 const PORT_ATTEMPTS = 3;
 /** Offset from a node's port to its preferred HTTP port. */
 const HTTP_DISTANCE = 100;
