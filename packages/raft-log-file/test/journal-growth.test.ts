@@ -9,9 +9,9 @@ const GROWING = { hotFlushes: 1, initialFileBytes: 16 << 10, fileBytes: 32 << 10
 afterEach(() => void vi.restoreAllMocks());
 
 /** Each disk operation takes `ms`. */
-async function directory(ms: number) {
+async function directory(ms: number, groups = 4) {
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
-  const hot = await hotDirectory(4, GROWING);
+  const hot = await hotDirectory(groups, GROWING);
   now.mockImplementation(() => hot.disk.operations.length * ms);
   return hot;
 }
@@ -34,6 +34,13 @@ test.each([
   await data.close();
   expect(replacements(disk)).toHaveLength(count);
   expect(disk.openFiles).toBe(0);
+});
+
+test("the files grow on a slow disk if flushes have to wait for a checkpoint", async () => {
+  const { disk, models, members } = await directory(100, 24);
+  await writeRounds(members);
+  expect(replacements(disk)).toHaveLength(2);
+  await (await reopened(disk.crash(NOTHING_SURVIVES), models)).data.close();
 });
 
 test("a journal that has no space to grow stays in use", async () => {

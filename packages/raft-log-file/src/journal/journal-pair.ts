@@ -17,7 +17,7 @@ const CHECKPOINT_WIDTH = 4;
 /** The delay before a checkpoint that ran out of space is retried. */
 const CHECKPOINT_RETRY_MS = 1000;
 /** The files double in size while checkpoints need more syncs than this. Each checkpoint syncs a log once. */
-const MAX_SYNCS_PER_SECOND = 250;
+const MAX_SYNCS_PER_SECOND = 1000;
 
 /** A journal file and the logs whose segments have not been synced since they wrote to it. */
 interface JournalPart {
@@ -104,6 +104,9 @@ export class JournalPair {
       return true;
     }
     if (other === undefined || other.isBusy) {
+      // Checkpoints are too slow for files of this size. A slow disk gets here below `MAX_SYNCS_PER_SECOND`.
+      const doubled = Math.min(this.#maxFileBytes, 2 * this.fileBytes);
+      this.#fileBytes = Math.max(this.#fileBytes, doubled);
       return false;
     }
     if (other.dirty.size > 0) {
