@@ -14,11 +14,11 @@ const OPTIONS = {
   partitions: 3,
   groups: 3,
   op: "update",
-  peer: false,
 };
 
 test.for([
   ["connections", connectionsLoad, "/"],
+  ["Redis", connectionsLoad, "/usr/bin/redis-server"],
   ["groups", groupsLoad, "/"],
   ["tail", tailLoad, "/"],
   ["footprint", footprintLoad, "/"],
@@ -30,7 +30,11 @@ test.for([
   async ([name, load, library], { skip }) => {
     skip(!existsSync(library), `${library} is not installed`);
     // librdkafka can take a second to get its producer id.
-    const { opsPerSec, errors } = await load({ ...OPTIONS, seconds: name === "kafka" ? 3 : 1 });
+    const { opsPerSec, errors } = await load({
+      ...OPTIONS,
+      seconds: name === "kafka" ? 3 : 1,
+      peer: name === "Redis",
+    });
     expect(errors).toBe(0);
     expect(opsPerSec).toBeGreaterThan(0);
   },

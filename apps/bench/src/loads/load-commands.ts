@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import {
   choiceOption,
   common,
@@ -12,10 +12,23 @@ import {
 import { describeEnvironment } from "../harness/environment.ts";
 import { ETCD_MISSING } from "../peers/etcd-target.ts";
 import { isInstalled } from "../peers/peer-servers.ts";
+import { REDIS_PROGRAM } from "../peers/redis-target.ts";
 import { reportingBuildErrors } from "../suites/other-build.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
 import { footprintLoad, kafkaLoad, tailLoad } from "./queue-loads.ts";
 import { connectionsLoad, etcdLoad, groupsLoad } from "./store-loads.ts";
+
+/** The server that `--peer` starts, and the message if it is not installed. */
+interface Peer {
+  readonly program: string;
+  readonly missing: string;
+}
+
+const ETCD: Peer = { program: "etcd", missing: ETCD_MISSING };
+const REDIS: Peer = {
+  program: REDIS_PROGRAM,
+  missing: `${REDIS_PROGRAM} is not installed. On Debian: apt-get install redis-server`,
+};
 
 export function loadCommand(): Command {
   const partitions = ["--partitions <n>", "number of partitions", positive] as const;
@@ -23,7 +36,15 @@ export function loadCommand(): Command {
     "benchmark many connections, many groups and other systems' clients",
   );
   for (const load of [
-    withLoad(common("connections", "one put in flight on each connection", 100), connectionsLoad),
+    withLoad(
+      common("connections", "one put in flight on each connection", 100),
+      connectionsLoad,
+      REDIS,
+    ).addOption(
+      new Option("--peer", "start one Redis server instead of dt")
+        .default(false)
+        .implies({ nodes: 1 }),
+    ),
     withLoad(common("groups", "many trees, with 10 % reads", 1000), groupsLoad).option(
       "--groups <n>",
       "number of trees",
@@ -49,6 +70,7 @@ export function loadCommand(): Command {
     withLoad(
       common("etcd", "etcd's Go client; needs Debian's golang-go and golang-etcd-server-dev", 200),
       etcdLoad,
+      ETCD,
     )
       .addOption(
         choiceOption("--op <op>", "update compares and puts; list reads 100 keys", [
@@ -66,15 +88,19 @@ export function loadCommand(): Command {
 }
 
 /** Adds the options that all loads have. The caller adds the others that `run` takes. */
-function withLoad(command: Command, run: (options: never) => Promise<LoadResult>): Command {
+function withLoad(
+  command: Command,
+  run: (options: never) => Promise<LoadResult>,
+  peer?: Peer,
+): Command {
   return command
     .option("--nodes <n>", "number of server processes to start", positive, 3)
     .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
     .option("--servers <commit>", "run the servers of another commit")
     .action(
       reportingBuildErrors(async (flags: Flags<LoadOptions> & { readonly peer?: boolean }) => {
-        if (flags.peer === true && !isInstalled("etcd")) {
-          return failMissing(ETCD_MISSING);
+        if (flags.peer === true && peer !== undefined && !isInstalled(peer.program)) {
+          return failMissing(peer.missing);
         }
         const { output, dir: _dir, nodeFlags: _nodeFlags, ...config } = flags;
         const result = await run(optionsOf(flags) as never);

@@ -4,13 +4,25 @@ import { RaftClient } from "@dt/raft";
 import { CONFIG_GROUP_ID, GroupAdmin } from "@dt/server";
 import { createScratch } from "../harness/scratch.ts";
 import { EtcdTarget } from "../peers/etcd-target.ts";
+import { REDIS_PROGRAM, RedisTarget } from "../peers/redis-target.ts";
 import { buildClient, runClient } from "./foreign-client.ts";
 import { measureLoad, startServers, type LoadOptions, type LoadResult } from "./load.ts";
 
 const KEYS = Array.from({ length: 10_000 }, (_, n) => `bench/${n}`);
 
-/** Each connection has one put in flight, as in a fleet of applications. */
-export async function connectionsLoad(options: LoadOptions): Promise<LoadResult> {
+/** Each connection has one put in flight, as in a fleet of applications. With `peer`, the server is one Redis. */
+export async function connectionsLoad(
+  options: LoadOptions & { readonly peer: boolean },
+): Promise<LoadResult> {
+  const value = randomBytes(options.valueSize);
+  let count = 0;
+  const nextKey = (): string => KEYS[count++ % KEYS.length] as string;
+  if (options.peer) {
+    await using redis = await RedisTarget.open(REDIS_PROGRAM, options.inFlight, options.directory);
+    return await measureLoad(redis.pids, options, (slot) =>
+      redis.connectionOf(slot).set(nextKey(), value),
+    );
+  }
   await using target = await startServers(options);
   await using clients = new AsyncDisposableStack();
   const endpoints = target.raft.endpoints();
@@ -18,10 +30,8 @@ export async function connectionsLoad(options: LoadOptions): Promise<LoadResult>
     { length: options.inFlight },
     () => new KvClient(clients.use(new RaftClient({ endpoints })), { groupId: CONFIG_GROUP_ID }),
   );
-  const value = randomBytes(options.valueSize);
-  let count = 0;
   return await measureLoad(target.pids, options, (slot) =>
-    (trees[slot] as KvClient).put(KEYS[count++ % KEYS.length] as string, value),
+    (trees[slot] as KvClient).put(nextKey(), value),
   );
 }
 

@@ -49,6 +49,7 @@ export async function runRpcBench({ tls, ...options }: RpcBenchOptions): Promise
     extra: {
       clientCores: result.clientCores,
       serverCores: result.serverCores,
+      serverMiB: result.serverMiB,
       clientNsPerCall: result.clientNsPerCall,
       serverNsPerCall: result.serverNsPerCall,
       ...beside("rawSocket", opsPerSec, raw),

@@ -15,7 +15,11 @@ import {
 import { runRounds } from "../harness/rounds.ts";
 
 /** Medians of the rounds. */
-type Medians = Omit<Figures, "maxUs" | "errors">;
+interface Medians extends Omit<Figures, "maxUs" | "errors"> {
+  /** Null if the workload does not measure it, as is `diskMiB`. */
+  readonly serverMiB: number | null;
+  readonly diskMiB: number | null;
+}
 
 interface Bench {
   readonly command: string;
@@ -158,11 +162,17 @@ function isUnknownThere(error: unknown): boolean {
 }
 
 function figures(runs: readonly Measured[]): Medians {
+  const optional = (name: "serverMiB" | "diskMiB"): number | null => {
+    const values = runs.flatMap((run) => run[name] ?? []);
+    return values.length === 0 ? null : median(values);
+  };
   return {
     opsPerSec: median(runs.map((run) => run.opsPerSec)),
     p50Us: median(runs.map((run) => run.p50Us)),
     p99Us: median(runs.map((run) => run.p99Us)),
     p999Us: median(runs.map((run) => run.p999Us)),
+    serverMiB: optional("serverMiB"),
+    diskMiB: optional("diskMiB"),
   };
 }
 
@@ -180,6 +190,8 @@ function format(report: AllReport, output: OutputFormat): string {
   );
 }
 
-function describe({ opsPerSec, p50Us, p99Us, p999Us }: Medians): string {
-  return `${grouped(opsPerSec)}/s, p50 ${p50Us} us, p99 ${p99Us} us, p99.9 ${p999Us} us`;
+function describe({ opsPerSec, p50Us, p99Us, p999Us, serverMiB, diskMiB }: Medians): string {
+  const memory = serverMiB === null ? "" : `, memory ${serverMiB} MiB`;
+  const disk = diskMiB === null ? "" : `, disk ${diskMiB} MiB`;
+  return `${grouped(opsPerSec)}/s, p50 ${p50Us} us, p99 ${p99Us} us, p99.9 ${p999Us} us${memory}${disk}`;
 }

@@ -42,6 +42,7 @@ const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ["load-connections", "load connections --nodes 1"],
   ["load-groups", "load groups"],
   ["load-tail", "load tail"],
+  ["load-footprint", "load footprint --value-size 1024"],
   ...[1, 100, 1000].map((n) => [`load-kafka-${n}`, `load kafka --partitions ${n}`] as const),
   ...["put", "get", "update"].map((op) => [`load-etcd-${op}`, `load etcd --op ${op}`] as const),
   ["load-etcd-list", "load etcd --op list --in-flight 20"],
@@ -50,6 +51,8 @@ const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
 export interface Measured extends Figures {
   readonly clientCores?: number | null;
   readonly serverCores?: number | null;
+  readonly serverMiB?: number | null;
+  readonly diskMiB?: number;
   readonly environment: { readonly fsync: string };
 }
 

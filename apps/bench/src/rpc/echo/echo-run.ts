@@ -3,6 +3,7 @@ import { BenchChild } from "../../harness/bench-child.ts";
 import type { HostPort } from "./echo-caller.ts";
 import type { EchoClientOptions, EchoProtocol, EchoResult } from "./echo-client.ts";
 import { generate } from "selfsigned";
+import { peakMiB } from "../../harness/process-usage.ts";
 import { timing } from "../../harness/rounds.ts";
 
 export interface EchoRunOptions {
@@ -29,7 +30,7 @@ export const ECHO_TIMEOUT_MS = 10_000;
 export async function runEcho(
   protocol: EchoProtocol,
   options: EchoRunOptions,
-): Promise<EchoResult> {
+): Promise<EchoResult & { readonly serverMiB: number | null }> {
   const { groups, seconds, size, inFlight, tls } = options;
   const nodeFlags = [LARGE_NEW_SPACE, ...options.nodeFlags];
   const serverOptions: EchoServerOptions = { groups, tls };
@@ -47,7 +48,8 @@ export async function runEcho(
     ca: tls?.cert,
   };
   await using client = new BenchChild("rpc/echo/echo-client", clientOptions, nodeFlags);
-  return await client.next<EchoResult>();
+  const result = await client.next<EchoResult>();
+  return { ...result, serverMiB: peakMiB([server.pid]) };
 }
 
 /** A self-signed certificate for 127.0.0.1 and its key, in PEM format. */
