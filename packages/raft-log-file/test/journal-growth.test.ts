@@ -1,8 +1,9 @@
+import { setImmediate } from "node:timers/promises";
 import { SimRandom } from "@dt/raft/testing";
 import { afterEach, expect, test, vi } from "vitest";
 import { type FaultyDisk, NOTHING_SURVIVES, randomCrash } from "../src/testing/index.ts";
 import { cutAt } from "./crash.ts";
-import { hotDirectory, reopened, writeAll, type Member } from "./hot-directory.ts";
+import { hotDirectory, isJournal, reopened, writeAll, type Member } from "./hot-directory.ts";
 
 const GROWING = { hotFlushes: 1, initialFileBytes: 16 << 10, fileBytes: 32 << 10 };
 
@@ -37,8 +38,23 @@ test.each([
 });
 
 test("the files grow on a slow disk if flushes have to wait for a checkpoint", async () => {
-  const { disk, models, members } = await directory(100, 24);
-  await writeRounds(members);
+  const { disk, models, members } = await directory(100);
+  // Segment syncs complete only when nothing else can proceed.
+  const held: (() => void)[] = [];
+  disk.latency = {
+    clock: { nowMs: () => 0, setTimer: (ms, end) => (ms > 0 ? held.push(end) : queueMicrotask(end)) },
+    delayMs: (operation) => Number(operation.kind === "sync" && !isJournal(operation)),
+  };
+  let isWritten = false;
+  const written = writeRounds(members).finally(() => (isWritten = true));
+  while (!isWritten || held.length > 0) {
+    for (let turn = 0; turn < 20; turn++) {
+      await setImmediate();
+    }
+    held.splice(0).forEach((end) => end());
+    await setImmediate();
+  }
+  await written;
   expect(replacements(disk)).toHaveLength(2);
   await (await reopened(disk.crash(NOTHING_SURVIVES), models)).data.close();
 });
