@@ -42,7 +42,10 @@ test("the files grow on a slow disk if flushes have to wait for a checkpoint", a
   // Segment syncs complete only when nothing else can proceed.
   const held: (() => void)[] = [];
   disk.latency = {
-    clock: { nowMs: () => 0, setTimer: (ms, end) => (ms > 0 ? held.push(end) : queueMicrotask(end)) },
+    clock: {
+      nowMs: () => 0,
+      setTimer: (ms, end) => (ms > 0 ? held.push(end) : queueMicrotask(end)),
+    },
     delayMs: (operation) => Number(operation.kind === "sync" && !isJournal(operation)),
   };
   let isWritten = false;

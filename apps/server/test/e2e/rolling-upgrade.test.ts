@@ -18,7 +18,8 @@ test("N11 no call fails during a rolling upgrade, and new features start after t
   const program = fileURLToPath(new URL("earlier-server.kit.js", import.meta.url));
   const cluster = await prepareCluster({
     directory: scratchDirectory(),
-    settings: QUICK,
+    // Level 0 cannot retry a write, so each leadership transfer must succeed. Its time limit is the election timeout.
+    settings: { raft: { electionTimeoutMinMs: 5000, electionTimeoutMaxMs: 7000 } },
     readyTimeoutMs: TIMEOUT_MS,
     program,
   });
@@ -42,14 +43,15 @@ test("N11 no call fails during a rolling upgrade, and new features start after t
       expect(await tree.get("count")).toMatchObject({ value: Buffer.from(String(writes)) });
     }
   })();
-  load.catch(() => {}); // It is awaited at the end.
+  load.catch(() => {}); // It is awaited below.
   for (const node of cluster.nodes) {
     expect(await levelsOf(cluster.nodes)).toEqual([0, 0, 0]);
     await node.stop(TIMEOUT_MS);
     rmSync(earlierFile(node));
     await node.start();
     const before = writes;
-    await waitFor("writes of both versions", () => (writes > before + 20 ? true : null));
+    const progress = waitFor("writes of both versions", () => (writes > before + 20 ? true : null));
+    await Promise.race([progress, load]);
   }
   await expect
     .poll(() => levelsOf(cluster.nodes), { timeout: TIMEOUT_MS })
