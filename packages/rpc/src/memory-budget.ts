@@ -127,7 +127,12 @@ export class MemoryBudget {
 
   /** Counts memory that is already allocated, even beyond the limit. @internal */
   charge(use: MemoryUse, bytes: number): void {
-    this.#used[use] += bytes;
+    // Every read and write of a connection gets here, and a computed property needs a lookup.
+    if (use === "rpc") {
+      this.#used.rpc += bytes;
+    } else {
+      this.#used[use] += bytes;
+    }
     this.#usedBytes += bytes;
   }
 

@@ -130,7 +130,7 @@ export class KvClient {
       const operation = { op: "put", key, value, lease, ifAbsent, previous: true } as const;
       return this.#replace(operation, options, null);
     }
-    if (options?.lease !== undefined || options?.ifAbsent === true || this.#isFlat) {
+    if (options?.lease !== undefined || options?.ifAbsent === true || this.#isFlat()) {
       const { lease, ifAbsent } = options ?? {};
       return this.#write({ op: "put", key, value, lease, ifAbsent }, options);
     }
@@ -139,7 +139,7 @@ export class KvClient {
 
   /** Reads a key. Resolves with null if it does not exist. */
   get(key: string, options?: RevisionOptions): Promise<KvNode | null> {
-    if (needsRange(options) || this.#isFlat) {
+    if (needsRange(options) || this.#isFlat()) {
       return readRange(
         this.#calls,
         { key },
@@ -179,7 +179,7 @@ export class KvClient {
       const operation = { op: "delete", key, recursive: isRecursive, previous: true } as const;
       return this.#replace(operation, options, []);
     }
-    if (this.#isFlat) {
+    if (this.#isFlat()) {
       return this.#write({ op: "delete", key }, options);
     }
     return this.#calls.call(
@@ -431,7 +431,7 @@ export class KvClient {
     return { revision: isDone(result) ? revision : 0, previous: previous as T };
   }
 
-  get #isFlat(): boolean {
+  #isFlat(): boolean {
     return !this.#rules.hasDirectories;
   }
 

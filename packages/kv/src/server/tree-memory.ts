@@ -133,7 +133,10 @@ export class TreeMemory {
     total.heapBytes += sizes.heapBytes - account.heapBytes;
     total.historyBytes += sizes.historyBytes - account.historyBytes;
     total.heldBytes += sizes.heldBytes - account.heldBytes;
-    Object.assign(account, sizes);
+    account.bytes = sizes.bytes;
+    account.heapBytes = sizes.heapBytes;
+    account.historyBytes = sizes.historyBytes;
+    account.heldBytes = sizes.heldBytes;
     const more = Math.min(total.heldBytes, memoryBudget.historyLimitBytes) - this.#chargedBytes;
     this.#chargedBytes += more;
     if (more > 0) {

@@ -79,7 +79,7 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
     if (this.isWaiting) {
       return false;
     }
-    const frameBytes = this.#frameBytes > UNRESERVED_FRAME_BYTES ? this.#frameBytes : 0;
+    const frameBytes = this.#frameBytes() > UNRESERVED_FRAME_BYTES ? this.#frameBytes() : 0;
     const bytes = this.#asReservation(Math.max(frameBytes, this.#wantedBytes));
     this.#wantedBytes = 0;
     if (memoryBudget.tryReserve("rpc", bytes)) {
@@ -128,9 +128,9 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
     this.update();
     const { bufferedBytes, writesDone, unwrittenBytes } = this.#out;
     const isReceiveSlow =
-      this.#frameBytes > 0 &&
+      this.#frameBytes() > 0 &&
       this.deferredBytes === 0 &&
-      this.#receivedBytes < this.#frameBytes * MIN_PROGRESS;
+      this.#receivedBytes < this.#frameBytes() * MIN_PROGRESS;
     const isSendSlow =
       bufferedBytes > 0 &&
       writesDone === this.#seenWrites &&
@@ -173,10 +173,11 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
 
   #onReserved(bytes: number): void {
     this.#chargedBytes += bytes;
-    this.#isFrameReserved = this.#frameBytes > UNRESERVED_FRAME_BYTES;
+    this.#isFrameReserved = this.#frameBytes() > UNRESERVED_FRAME_BYTES;
   }
 
-  get #frameBytes(): number {
+  /** Not a getter, because V8 calls into its runtime for a private getter. */
+  #frameBytes(): number {
     return this.#receiver.pendingFrameBytes;
   }
 
@@ -185,7 +186,9 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
     if (this.#isClosed) {
       return this.#lingering === null ? 0 : requestBytes;
     }
-    return (this.#isFrameReserved ? this.#frameBytes : 0) + requestBytes + this.#out.bufferedBytes;
+    return (
+      (this.#isFrameReserved ? this.#frameBytes() : 0) + requestBytes + this.#out.bufferedBytes
+    );
   }
 
   #charge(bytes: number): void {
@@ -196,7 +199,7 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
   #chargeUnadmitted(): void {
     const partBytes = this.#isFrameReserved
       ? 0
-      : Math.min(this.#frameBytes, UNRESERVED_FRAME_BYTES);
+      : Math.min(this.#frameBytes(), UNRESERVED_FRAME_BYTES);
     const bytes = this.#isClosed ? 0 : this.deferredBytes + partBytes;
     adjust("requests", bytes - this.#unadmittedBytes);
     this.#unadmittedBytes = bytes;

@@ -7,8 +7,8 @@ import { LEASE_BYTES } from "../record.ts";
 export const PAGE_CHANGES = 256;
 
 const REFS = 3;
-const INTS = 11;
-const HIGH = 2 ** 32;
+const INTS = 12;
+const DOUBLES = INTS / 2;
 /** A record up to this size is in a slab, even with a lease. */
 const SLAB_RECORD_BYTES = SLOT_MAX_BYTES - LEASE_BYTES;
 
@@ -20,10 +20,12 @@ export class ChangePage {
   /** Per slot: the changed node (null if the slot is free), and the buffers of its old and new records. */
   readonly #refs: (Node | Buffer | null)[] = emptyRefs();
   /**
-   * Per slot: the start and end of both records, the number of the key's previous change, and the revision,
-   * leader timestamp and byte offset as two halves each. See `makeSlab` for why the memory is shared.
+   * Per slot: the start and end of both records, and the number of the key's previous change.
+   * See `makeSlab` for why the memory is shared.
    */
   readonly #ints: Int32Array = new Int32Array(new SharedArrayBuffer(4 * PAGE_CHANGES * INTS));
+  /** The second half of each slot of `#ints`: the revision, the leader timestamp and the byte offset. */
+  readonly #doubles: Float64Array = new Float64Array(this.#ints.buffer);
 
   /** Records that the record of `node` replaced buf[start, end). A deleted node has no record. */
   set(
@@ -47,10 +49,8 @@ export class ChangePage {
     ints[at + 2] = node.recordStart;
     ints[at + 3] = node.recordEnd;
     ints[at + 4] = previous;
-    ints[at + 5] = revision / HIGH;
-    ints[at + 6] = revision;
-    ints[at + 7] = timestampMs / HIGH;
-    ints[at + 8] = timestampMs;
+    this.#doubles[slot * DOUBLES + 3] = revision;
+    this.#doubles[slot * DOUBLES + 4] = timestampMs;
   }
 
   /**
@@ -83,21 +83,20 @@ export class ChangePage {
   }
 
   revisionOf(slot: number): number {
-    return this.#wide(slot * INTS + 5);
+    return this.#doubles[slot * DOUBLES + 3] as number;
   }
 
   timestampOf(slot: number): number {
-    return this.#wide(slot * INTS + 7);
+    return this.#doubles[slot * DOUBLES + 4] as number;
   }
 
   /** The total size of all earlier changes. */
   offsetOf(slot: number): number {
-    return this.#wide(slot * INTS + 9);
+    return this.#doubles[slot * DOUBLES + 5] as number;
   }
 
   setOffset(slot: number, offset: number): void {
-    this.#ints[slot * INTS + 9] = offset / HIGH;
-    this.#ints[slot * INTS + 10] = offset;
+    this.#doubles[slot * DOUBLES + 5] = offset;
   }
 
   beforeStart(slot: number): number {
@@ -124,10 +123,6 @@ export class ChangePage {
 
   previousOf(slot: number): number {
     return this.#ints[slot * INTS + 4] as number;
-  }
-
-  #wide(at: number): number {
-    return (this.#ints[at] as number) * HIGH + ((this.#ints[at + 1] as number) >>> 0);
   }
 }
 
