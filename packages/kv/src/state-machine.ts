@@ -117,7 +117,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
       this.#runSlice(this.#pending.job, entries, results);
     }
     if (canYield) {
-      applyTurn.left -= granted - slice.left;
+      applyTurn.spend(this, granted - slice.left);
     }
     notify(this.tree);
     if (this.#directory !== null) {

@@ -7,24 +7,29 @@ const MIN_STORE_WORK = 4096;
 
 /** Shares the work of one turn of the event loop between the stores of a process. */
 class ApplyTurn {
-  /** The work that is left in this turn. Stores subtract what they have spent. */
-  left = TURN_WORK;
+  /** The work that is left in this turn. */
+  #left = TURN_WORK;
   /** The stores that have applied entries in this turn. */
   readonly #stores = new Set<object>();
 
   /** Returns the work that `store` may spend now. */
   grant(store: object): number {
-    if (this.#stores.has(store)) {
-      return Math.max(0, this.left);
+    return Math.max(this.#stores.has(store) ? 0 : MIN_STORE_WORK, this.#left);
+  }
+
+  /** Records work that `store` has done. A small total carries over to later turns, which saves them a timer. */
+  spend(store: object, work: number): void {
+    this.#left -= work;
+    if (this.#left < TURN_WORK - MIN_STORE_WORK) {
+      if (this.#stores.size === 0) {
+        nextTurn(this.#reset);
+      }
+      this.#stores.add(store);
     }
-    if (this.#stores.add(store).size === 1) {
-      nextTurn(this.#reset);
-    }
-    return Math.max(MIN_STORE_WORK, this.left);
   }
 
   readonly #reset = (): void => {
-    this.left = TURN_WORK;
+    this.#left = TURN_WORK;
     this.#stores.clear();
   };
 }
