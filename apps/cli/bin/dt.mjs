@@ -20,9 +20,9 @@ if (process.argv[2] === "server") {
   prepareServerProcess();
 }
 if (process.argv[2] === "bench") {
-  const { continueWith, LARGE_NEW_SPACE } =
+  const { continueWith, LARGE_NEW_SPACE, serverNodeFlags } =
     await import("./../../server/dist/src/prepare-process.js");
-  continueWith([LARGE_NEW_SPACE]);
+  continueWith([LARGE_NEW_SPACE, ...(process.argv[3] === "log" ? serverNodeFlags() : [])]);
 }
 const { programFile } = await import("./../../server/dist/src/program-file.js");
 const { main } = await import(programFile(new URL("../dist/src/main.js", import.meta.url)));

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { LARGE_NEW_SPACE, serverNodeFlags } from "@dt/server/prepare";
 import { EXIT_MISSING, printProgress } from "../harness/command-options.ts";
 import type { Figures } from "../harness/report.ts";
 
@@ -59,7 +60,9 @@ export interface Measured extends Figures {
 /** Runs `dt bench` in a separate process. `program` is the dt.mjs of a build. */
 export async function measure(program: string, args: string): Promise<Measured> {
   // Fix the size of V8's new space. Otherwise the client is slower in half of all starts.
-  const node = ["--min-semi-space-size=16", program, "bench", ...args.split(" "), "-o", "json"];
+  // A log gets the heap of a server. Otherwise full collections make its rate depend on the size of the CLI's code.
+  const flags = [LARGE_NEW_SPACE, ...(args.startsWith("log ") ? serverNodeFlags() : [])];
+  const node = [...flags, program, "bench", ...args.split(" "), "-o", "json"];
   const { stdout } = await runFile(process.execPath, node, { maxBuffer: 1 << 24 });
   return JSON.parse(stdout) as Measured;
 }
