@@ -11,8 +11,8 @@ const FORWARDED = ["SIGINT", "SIGQUIT", "SIGTERM", "SIGHUP"] as const;
 /** Default time between SIGTERM and SIGKILL. */
 export const GRACE_MS = 5000;
 const POLL_MS = 25;
-/** Kills the process or group `$0` when stdin closes, which happens if this process is killed. */
-const WATCHDOG = 'read -r line; kill -s KILL -- "$0"';
+/** Reads the id of a process or group, and kills it when stdin closes, which happens if this process is killed. */
+const WATCHDOG = 'read -r id || exit; read -r line; kill -s KILL -- "$id"';
 
 /**
  * A command with inherited stdio, together with the processes that it starts. Signals that ask this process to
@@ -58,13 +58,16 @@ export class RunningCommand {
     FORWARDED.forEach((signal) => process.on(signal, forward));
     const mark = detached ? {} : { [this.#mark]: "1" };
     const env = { ...process.env, ...terminal.env, ...variables, ...mark };
+    // The watchdog starts first, so the command is unguarded only until its id is written.
+    const watchdog = startWatchdog();
     try {
       this.#child = spawn(file, argv, { stdio: "inherit", env, detached });
     } catch (error) {
       release();
+      watchdog.stdin?.destroy();
       throw notStarted(file, error);
     }
-    this.exit = this.#wait(file).finally(release);
+    this.exit = this.#wait(file, watchdog).finally(release);
   }
 
   /** Sends a signal to all processes of the command. */
@@ -97,18 +100,11 @@ export class RunningCommand {
     setTimeout(force, graceMs).unref();
   }
 
-  async #wait(file: string): Promise<number> {
+  async #wait(file: string, watchdog: ChildProcess): Promise<number> {
     const { pid = 0 } = this.#child;
-    const target = String(this.#sharedGroup === null ? -pid : pid);
-    const watchdog =
-      pid === 0
-        ? null
-        : spawn("/bin/sh", ["-c", WATCHDOG, target], {
-            stdio: ["pipe", "ignore", "ignore"],
-            detached: true,
-          });
-    // An image without a shell has no watchdog.
-    watchdog?.on("error", () => undefined);
+    if (pid !== 0) {
+      watchdog.stdin?.write(`${this.#sharedGroup === null ? -pid : pid}\n`);
+    }
     try {
       const exitCode = await new Promise<number>((resolve, reject) => {
         this.#child.once("error", (cause) => reject(notStarted(file, cause)));
@@ -123,7 +119,7 @@ export class RunningCommand {
       return exitCode;
     } finally {
       this.#hasExited = true;
-      watchdog?.kill("SIGKILL");
+      watchdog.kill("SIGKILL");
     }
   }
 
@@ -147,6 +143,17 @@ export class RunningCommand {
     this.#known = members;
     return [...members];
   }
+}
+
+function startWatchdog(): ChildProcess {
+  const watchdog = spawn("/bin/sh", ["-c", WATCHDOG], {
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+  });
+  // An image without a shell has no watchdog.
+  watchdog.on("error", () => undefined);
+  watchdog.stdin?.on("error", () => undefined);
+  return watchdog;
 }
 
 function notStarted(file: string, cause: unknown): CliError {
