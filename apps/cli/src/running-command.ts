@@ -6,13 +6,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { errorCodeOf } from "@dt/codec/internal";
 import { CliError } from "./cli-error.ts";
 import type { Terminal } from "./terminal.ts";
+import { startWatchdog } from "./watchdog.ts";
 
 const FORWARDED = ["SIGINT", "SIGQUIT", "SIGTERM", "SIGHUP"] as const;
 /** Default time between SIGTERM and SIGKILL. */
 export const GRACE_MS = 5000;
 const POLL_MS = 25;
-/** Reads the id of a process or group, and kills it when stdin closes, which happens if this process is killed. */
-const WATCHDOG = 'read -r id || exit; read -r line; kill -s KILL -- "$id"';
 
 /**
  * A command with inherited stdio, together with the processes that it starts. Signals that ask this process to
@@ -56,15 +55,13 @@ export class RunningCommand {
     const release = (): void => FORWARDED.forEach((signal) => process.off(signal, forward));
     // Before the spawn: a signal that killed this process just after it would leave the command running.
     FORWARDED.forEach((signal) => process.on(signal, forward));
-    const mark = detached ? {} : { [this.#mark]: "1" };
-    const env = { ...process.env, ...terminal.env, ...variables, ...mark };
-    // The watchdog starts first, so the command is unguarded only until its id is written.
-    const watchdog = startWatchdog();
+    const env = { ...process.env, ...terminal.env, ...variables, [this.#mark]: "1" };
+    const watchdog = startWatchdog(this.#mark);
     try {
       this.#child = spawn(file, argv, { stdio: "inherit", env, detached });
     } catch (error) {
       release();
-      watchdog.stdin?.destroy();
+      watchdog.kill("SIGKILL");
       throw notStarted(file, error);
     }
     this.exit = this.#wait(file, watchdog).finally(release);
@@ -143,17 +140,6 @@ export class RunningCommand {
     this.#known = members;
     return [...members];
   }
-}
-
-function startWatchdog(): ChildProcess {
-  const watchdog = spawn("/bin/sh", ["-c", WATCHDOG], {
-    stdio: ["pipe", "ignore", "ignore"],
-    detached: true,
-  });
-  // An image without a shell has no watchdog.
-  watchdog.on("error", () => undefined);
-  watchdog.stdin?.on("error", () => undefined);
-  return watchdog;
 }
 
 function notStarted(file: string, cause: unknown): CliError {
