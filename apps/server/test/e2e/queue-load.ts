@@ -25,6 +25,13 @@ const CHECKER = fileURLToPath(
 const WINDOW = 50;
 /** Acknowledged messages between two faults. */
 const STEP = 200;
+/**
+ * Messages that are sent at full speed after a fault. Then the producers slow down, because a test may wait for minutes,
+ * and the checker reads the history into one string.
+ */
+const BURST = 5000;
+/** The pauses after a burst vary up to this length, so that some sends are always in flight. */
+const MAX_PAUSE_MS = 200;
 const MEMBERS = 3;
 const GROUP = "billing";
 
@@ -55,7 +62,7 @@ async function produce(
   name: string,
   history: History,
   over: AbortSignal,
-  pauseMs: number,
+  pauseAfter: (message: number) => number,
   isCompacted: boolean,
 ): Promise<void> {
   await using producer = mq.producer({ batchBytes: 2048, timeoutMs: TIMEOUT_MS });
@@ -80,6 +87,7 @@ async function produce(
         events[at] = { ...event, outcome: isSure ? "failed" : "unknown" };
         history.failures++;
       }
+      const pauseMs = pauseAfter(at);
       if (pauseMs > 0) {
         await pause(pauseMs);
       }
@@ -142,6 +150,7 @@ export class QueueLoad {
   readonly #members: { readonly member: GroupConsumer; readonly name: string }[] = [];
   readonly #reading: Promise<void>[];
   readonly #producing: Promise<void>[];
+  #burstEnd = BURST;
 
   /** `pauseMs` between sends limits the number of events in a long test. A compacted topic must have one partition. */
   constructor(raft: RaftClient, topic: string, pauseMs: number = 0, isCompacted: boolean = false) {
@@ -155,8 +164,10 @@ export class QueueLoad {
     this.#first = this.#mq.consumer(topic, { from: "earliest" });
     this.#reading = [consume(this.#first, "first", this.#history)];
     this.#join();
+    const pauseAfter = (message: number): number =>
+      pauseMs > 0 || this.acknowledged < this.#burstEnd ? pauseMs : (message * 37) % MAX_PAUSE_MS;
     this.#producing = ["p", "q"].map((name) =>
-      produce(this.#mq, topic, name, this.#history, this.#over.signal, pauseMs, isCompacted),
+      produce(this.#mq, topic, name, this.#history, this.#over.signal, pauseAfter, isCompacted),
     );
   }
 
@@ -171,6 +182,7 @@ export class QueueLoad {
   /** Resolves when `count` more messages have been acknowledged. */
   async advance(count: number = STEP): Promise<void> {
     const wanted = this.acknowledged + count;
+    this.#burstEnd = wanted + BURST;
     await waitFor("further messages", () => (this.acknowledged >= wanted ? true : null));
     const [first] = this.#members;
     if (this.#members.length < MEMBERS) {
