@@ -255,6 +255,18 @@ describe("the size limit", () => {
     await kv.put("c", value);
   });
 
+  it("counts the directories that the keys of a batch share only once", async () => {
+    const { kv } = await start({ maxTreeBytes: 50_000 });
+    const path = "d/".repeat(20);
+    const batchOf = (keyOf: (i: number) => string) =>
+      kv.batchPut(Array.from({ length: 10 }, (_, i) => ({ key: keyOf(i), value: "v" })));
+    for (const prefix of ["", "abc", "abcd", "abcdef"]) {
+      await expect(batchOf((i) => `${prefix}${i}/${path}k`)).rejects.toMatchObject(full);
+    }
+    const results = await batchOf((i) => `${path}k${i}`);
+    expect(results.filter(({ isOk }) => isOk)).toHaveLength(10);
+  });
+
   const quotas = [{ prefix: "", maxKeys: null, maxBytes: 150_000 }];
   it.each([
     ["DT_KV_STORE_FULL", { maxTreeBytes: 150_000 }],

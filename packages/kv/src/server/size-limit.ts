@@ -165,11 +165,17 @@ function maxOverhead(tree: Tree, kind: number, body: Buffer, start: number, end:
 /** Counts the directories that a key shares with the previous one only once. */
 function batchBytes(tree: Tree, body: Buffer, start: number, end: number): number {
   const walk = new BatchPutWalk(body, start, end);
+  const words = new DataView(body.buffer, body.byteOffset, end);
   let bytes = 0;
   for (let previous = 0, previousEnd = 0; walk.next();) {
     const { keyStart, keyEnd } = walk;
     let at = keyStart;
-    while (at < keyEnd && previous < previousEnd && body[at] === body[previous++]) {
+    const limit = Math.min(keyEnd, keyStart + previousEnd - previous);
+    const back = keyStart - previous;
+    while (at + 4 <= limit && words.getInt32(at, true) === words.getInt32(at - back, true)) {
+      at += 4;
+    }
+    while (at < limit && body[at] === body[at - back]) {
       at++;
     }
     bytes += pathBytes(tree, body, at, keyEnd);

@@ -126,6 +126,17 @@ describe("the record space", () => {
     expect([next.recordBuf, next.recordStart]).toEqual([recordBuf, recordStart]);
   });
 
+  it.each([10, 5000])("updates 64-bit metadata of a value of %i bytes", (bytes) => {
+    const space = new RecordSpace();
+    const node = newNode();
+    space.create(node, 2 ** 40 + 1, 1_800_000_000_123, bytesOf(bytes), 0, bytes);
+    node.recordBuf.writeBigUInt64BE(2n ** 32n - 1n, node.recordStart + 16);
+    space.replace(node, 2 ** 53 - 1, 1_900_000_000_456, bytesOf(bytes), 0, bytes, 7n);
+    expect([node.createRevision, node.modRevision]).toEqual([2 ** 40 + 1, 2 ** 53 - 1]);
+    expect([node.createdMs, node.updatedMs]).toEqual([1_800_000_000_123, 1_900_000_000_456]);
+    expect(node.version).toBe(2 ** 32);
+  });
+
   it("never overlaps two records", () => {
     const step = fc.record({
       at: fc.nat({ max: 19 }),

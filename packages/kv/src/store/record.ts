@@ -77,13 +77,23 @@ export function writeNextHead(
   revision: number,
   timestampMs: number,
 ): void {
-  for (let i = 0; i < 8; i++) {
-    buf[at + i] = old[oldAt + i] as number;
-    buf[at + CREATED_MS_AT + i] = old[oldAt + CREATED_MS_AT + i] as number;
-  }
-  writeUint64(buf, at + MOD_REVISION_AT, revision);
-  writeUint64(buf, at + VERSION_AT, readVersion(old, oldAt) + 1);
-  writeUint64(buf, at + UPDATED_MS_AT, timestampMs);
+  const from = viewOf(old);
+  const to = viewOf(buf);
+  to.setBigInt64(at, from.getBigInt64(oldAt));
+  setUint64(to, at + MOD_REVISION_AT, revision);
+  to.setBigInt64(at + VERSION_AT, BigInt.asIntN(64, from.getBigInt64(oldAt + VERSION_AT) + 1n));
+  to.setBigInt64(at + CREATED_MS_AT, from.getBigInt64(oldAt + CREATED_MS_AT));
+  setUint64(to, at + UPDATED_MS_AT, timestampMs);
+}
+
+function setUint64(view: DataView, at: number, value: number): void {
+  view.setUint32(at, value / 2 ** 32);
+  view.setUint32(at + 4, value);
+}
+
+/** Returns a view that is cached on the slab. Writing a head byte by byte takes several times as long. */
+function viewOf(slab: Buffer & { view?: DataView }): DataView {
+  return (slab.view ??= new DataView(slab.buffer, slab.byteOffset, slab.length));
 }
 
 /** The location of a node's record: recordBuf[recordStart, recordEnd). */
