@@ -13,12 +13,14 @@ vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const PROGRAM = fileURLToPath(new URL("faulty-server.kit.js", import.meta.url));
 const SEGMENTS = `/${CONFIG_GROUP_ID}/log/`;
+/** A transfer must finish within an election timeout, even if the real disk takes several hundred ms for a sync. */
+const LONG_ELECTIONS = { electionTimeoutMinMs: 3000, electionTimeoutMaxMs: 4000 };
 
-async function faultyCluster(nodeCount: number, limits: NodeSettings["limits"] = {}) {
+async function faultyCluster(nodeCount: number, limits: NodeSettings["limits"] = {}, timing = {}) {
   const cluster = await scratchCluster({
     nodeCount,
     program: PROGRAM,
-    settings: { ...QUICK, limits, raft: { ...QUICK.raft, noSpaceRetryMs: 50 } },
+    settings: { ...QUICK, limits, raft: { ...QUICK.raft, ...timing, noSpaceRetryMs: 50 } },
   });
   const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 10_000 });
   onTestFinished(() => client.close());
@@ -120,7 +122,7 @@ it("D23 a leader whose syncs take two seconds keeps leadership or transfers it o
 });
 
 it("a leader with a full disk transfers leadership, and no write fails", async () => {
-  const { cluster, client, tree } = await faultyCluster(3);
+  const { cluster, client, tree } = await faultyCluster(3, {}, LONG_ELECTIONS);
   await tree.put("before", "before");
   const leader = await waitFor("a leader", () => cluster.leader());
   const term = await highestTerm(client, cluster.nodes);
