@@ -86,6 +86,7 @@ export function writeNextHead(
   setUint64(to, at + UPDATED_MS_AT, timestampMs);
 }
 
+/** Like `writeUint64`, without its range check. */
 function setUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at, value / 2 ** 32);
   view.setUint32(at + 4, value);
