@@ -1,21 +1,40 @@
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, type DataDirectoryOptions } from "@dt/raft-log-file";
 import { keepRestored, type GroupEntry } from "@dt/server";
-import { CliError, usageError, fileError } from "../cli-error.ts";
+import { usageError, fileError } from "../cli-error.ts";
 import { storeSnapshot } from "../snapshot/snapshot-file.ts";
 
-/** Throws DT_CLI_USAGE if the directory is not empty. */
-export async function checkNew(path: string): Promise<void> {
-  const names = await unlessMissing(() => readdir(path)).catch((cause: unknown) => {
-    throw fileError(path, cause);
-  });
-  if (names !== null && names.length > 0) {
-    const message = `${path} is not empty: restore the backup into a new directory`;
-    throw usageError(message);
+/** What a file system puts on a new volume. */
+const VOLUME_NAMES: readonly string[] = ["lost+found", ".snapshot", ".zfs"];
+/** Inside an existing directory, the data is written here first. */
+const STAGING = ".restoring";
+/** A node does not start on data without this file. */
+const IDENTITY = "identity";
+/** The names that a restore moves out of `STAGING` before the identity. */
+const MOVED_NAME = /^(LOCK|peers|journal-(0|1|life)|[1-9]\d*)$/u;
+
+/**
+ * Throws DT_CLI_USAGE if the directory is not empty. Returns what an interrupted restore has left
+ * beside its staging directory, or null if the directory does not exist.
+ */
+export async function checkNew(path: string): Promise<string[] | null> {
+  const list = (directory: string): Promise<string[] | null> =>
+    unlessMissing(() => readdir(directory)).catch((cause: unknown) => {
+      throw fileError(directory, cause);
+    });
+  const all = await list(path);
+  if (all === null) {
+    return null;
   }
+  const names = all.filter((name) => name !== STAGING && !VOLUME_NAMES.includes(name));
+  const wasInterrupted = (await list(join(path, STAGING)))?.includes(IDENTITY) === true;
+  if (!names.every((name) => wasInterrupted && MOVED_NAME.test(name))) {
+    throw usageError(`${path} is not empty: restore the backup into a new directory`);
+  }
+  return names;
 }
 
 /** A snapshot, or entries that follow the previous part. */
@@ -36,17 +55,22 @@ export interface NewGroupData {
   readonly entry: GroupEntry | null;
 }
 
-/** Atomically creates a data directory from the groups' snapshots and entries. */
+/** Creates a data directory from the groups' snapshots and entries. No node can start on a partial result. */
 export async function makeDataDirectory(
   options: DataDirectoryOptions,
   groups: readonly NewGroupData[],
 ): Promise<void> {
   const { path } = options;
-  const temporary = `${path}.restoring`;
-  await rm(temporary, { recursive: true, force: true });
+  const leftovers = await checkNew(path);
+  for (const name of leftovers ?? []) {
+    await remove(join(path, name));
+  }
+  // An existing directory may be a mount point, which a rename can neither replace nor cross.
+  const staging = leftovers === null ? `${path}${STAGING}` : join(path, STAGING);
+  await remove(staging);
   try {
     await mkdir(dirname(path), { recursive: true });
-    const data = await DataDirectory.open({ ...options, path: temporary });
+    const data = await DataDirectory.open({ ...options, path: staging });
     try {
       await data.raiseLevel(Math.max(...groups.map(({ level }) => level)));
       for (const group of groups) {
@@ -55,14 +79,34 @@ export async function makeDataDirectory(
     } finally {
       await data.close();
     }
-    await rename(temporary, path).catch((cause: Error) => {
-      const reason = `${cause.message}; if it is a mount point, use a subdirectory`;
-      throw new CliError({ code: "DT_CLI_FILE", file: path, reason }, { cause });
-    });
-    await nodeFileSystem.syncDirectory(dirname(path));
-  } finally {
-    await rm(temporary, { recursive: true, force: true });
+    // A node may have been started on the directory meanwhile.
+    await checkNew(path);
+  } catch (error) {
+    await remove(staging);
+    throw error;
   }
+  try {
+    await (leftovers === null ? rename(staging, path) : moveContent(staging, path));
+    await nodeFileSystem.syncDirectory(dirname(staging));
+  } catch (cause) {
+    throw fileError(path, cause);
+  }
+}
+
+/** Moves the identity last, after the other moves are durable. */
+async function moveContent(from: string, to: string): Promise<void> {
+  for (const name of await readdir(from)) {
+    if (name !== IDENTITY) {
+      await rename(join(from, name), join(to, name));
+    }
+  }
+  await nodeFileSystem.syncDirectory(to);
+  await rename(join(from, IDENTITY), join(to, IDENTITY));
+  await remove(from);
+}
+
+function remove(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true });
 }
 
 async function fill(
