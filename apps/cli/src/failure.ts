@@ -1,3 +1,4 @@
+import { isError } from "@dt/codec/internal";
 import { KvError } from "@dt/kv";
 import { MqError } from "@dt/mq";
 import { RaftError } from "@dt/raft";
@@ -41,7 +42,7 @@ export function describeFailure(error: unknown, advice: string | null = null): F
   if (isLocal(error)) {
     return { exitCode: CliExit.failed, text: join(error.message, ADVICE[error.code]) };
   }
-  const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  const text = isError(error) ? `${error.name}: ${error.message}` : String(error);
   return { exitCode: CliExit.failed, text: `unexpected error: ${text}` };
 }
 

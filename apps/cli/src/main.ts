@@ -1,4 +1,4 @@
-import { errorCodeOf } from "@dt/codec/internal";
+import { errorCodeOf, isError } from "@dt/codec/internal";
 import { CommanderError, InvalidArgumentError } from "commander";
 import { CliContext } from "./cli-context.ts";
 import { CliExit } from "./exit-code.ts";
@@ -29,7 +29,7 @@ export async function main(
     }
     const { exitCode, text } = describeFailure(error, context.advice);
     warn(terminal.stderr, `dt: ${text}\n`);
-    if (terminal.env["DT_DEBUG"] && error instanceof Error) {
+    if (terminal.env["DT_DEBUG"] && isError(error)) {
       warn(terminal.stderr, `${traceOf(error)}\n`);
     }
     return exitCode;
@@ -43,5 +43,5 @@ function isClosedPipe(error: unknown): boolean {
 
 function traceOf(error: Error): string {
   const own = error.stack ?? error.message;
-  return error.cause instanceof Error ? `${own}\ncaused by ${traceOf(error.cause)}` : own;
+  return isError(error.cause) ? `${own}\ncaused by ${traceOf(error.cause)}` : own;
 }

@@ -1,3 +1,4 @@
+import { isError } from "@dt/codec/internal";
 import { RpcError } from "@dt/rpc";
 
 /** The most specific code of an error. For a rejected call, that is the code of the remote node. */
@@ -5,5 +6,5 @@ export function errorCode(error: unknown): string {
   if (error instanceof RpcError) {
     return error.remoteCode ?? error.code;
   }
-  return error instanceof Error && "code" in error ? String(error.code) : String(error);
+  return isError(error) && "code" in error ? String(error.code) : String(error);
 }

@@ -46,6 +46,8 @@ export type ServerFault =
       readonly option: string;
       readonly value: number;
       readonly max: number;
+      /** Set for an option that is not a number. `value` and `max` are then NaN. */
+      readonly expected?: string;
     }
   /** The directory holds a local cluster with a different number of nodes. */
   | {
@@ -162,7 +164,9 @@ function describe(fault: ServerFault, cause: unknown): string {
     case "DT_SERVER_NOT_SERVING":
       return `${fault.addresses.join(", ")} not ready after ${fault.timeoutMs} ms`;
     case "DT_SERVER_OPTION":
-      return `${fault.option}: ${fault.value} is not an integer from 1 to ${fault.max}`;
+      return fault.expected === undefined
+        ? `${fault.option}: ${fault.value} is not an integer from 1 to ${fault.max}`
+        : `${fault.option}: must be ${fault.expected}`;
     case "DT_SERVER_NODE_COUNT":
       return `${fault.directory} holds a cluster of ${fault.found} nodes, not ${fault.wanted}`;
     case "DT_SERVER_RUNNING":

@@ -6,10 +6,11 @@ export { encodeBytes, encodeNothing, writeBigUint64 } from "./bytes/encoders.ts"
 export {
   asError,
   errorCodeOf,
+  isError,
   messageOf,
   rejectAtCaller,
   settled,
   unlessMissing,
 } from "./util/thrown.ts";
-export { ignore, isCount, isRecord } from "./util/values.ts";
+export { ignore, isCount, isPromise, isRecord } from "./util/values.ts";
 export { formatAddress, parseAddress, parseAddresses, type HostPort } from "./util/address.ts";

@@ -119,8 +119,10 @@ export class RpcServer {
   /**
    * Starts listening, and resolves with the bound address. Port 0 picks a free port. A stale Unix socket file is
    * replaced. Rejects with DT_RPC_LISTEN, also if the server is closed in the meantime. A server can listen only once.
+   *
+   * Workers of `node:cluster` share the address, as with `node:net`. With `exclusive`, it belongs to this process alone.
    */
-  listen(address: Address): Promise<Address> {
+  listen(address: Address & { readonly exclusive?: boolean }): Promise<Address> {
     return this.#listener.listen(address);
   }
 

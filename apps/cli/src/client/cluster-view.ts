@@ -1,3 +1,4 @@
+import { isError } from "@dt/codec/internal";
 import { RpcError } from "@dt/rpc";
 import { formatAddress, CONFIG_GROUP_ID, type HostPort } from "@dt/server";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
@@ -70,7 +71,7 @@ function reasonOf(error: unknown): string {
     const { fault, remoteCode, code } = error;
     return fault.code === "DT_RPC_TLS" ? `${code} ${fault.reason}` : (remoteCode ?? code);
   }
-  return error instanceof Error && "code" in error ? String(error.code) : String(error);
+  return isError(error) && "code" in error ? String(error.code) : String(error);
 }
 
 function describeNode(address: string, reply: StatusReply): NodeView {

@@ -47,7 +47,7 @@ export class ControlPort {
     });
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
-      server.listen(0, HOST, resolve);
+      server.listen({ host: HOST, port: 0, exclusive: true }, resolve);
     });
     const address = server.address();
     const port = typeof address === "object" && address !== null ? address.port : 0;

@@ -90,7 +90,7 @@ export async function isBootstrapping(
   });
   try {
     if (nodeId !== 0) {
-      await server.listen(listen);
+      await server.listen({ ...listen, exclusive: true });
     }
     for (let loggedMs = -Infinity; ;) {
       signal.throwIfAborted();

@@ -5,7 +5,7 @@ import { applyOverrides, type Overrides } from "./overrides.ts";
 import { resolveConfig } from "./resolve-config.ts";
 import type { ServerConfig } from "./server-config.ts";
 import { substituteVariables } from "./substitute.ts";
-import { messageOf } from "@dt/codec/internal";
+import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import { LineCounter, isNode, parseDocument, visit, type Document, type Node } from "yaml";
 
 /** The YAML library takes quadratic time to expand aliases. */
@@ -136,7 +136,7 @@ function readText(file: string): string {
   try {
     return readFileSync(file, "utf8");
   } catch (error) {
-    const reason = error instanceof Error && "code" in error ? String(error.code) : String(error);
+    const reason = errorCodeOf(error) || String(error);
     throw configError(file, [{ path: "", message: `cannot be read: ${reason}` }], { cause: error });
   }
 }

@@ -2,6 +2,7 @@ import { readdir, stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
+import { messageOf } from "@dt/codec/internal";
 import type { HostPort } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
@@ -58,7 +59,7 @@ export class NodeEtcd implements EtcdHost {
           return null;
         } catch (error) {
           const status = error instanceof HttpError ? HTTP_REJECTIONS[error.code] : 500;
-          return { status, message: error instanceof Error ? error.message : String(error) };
+          return { status, message: messageOf(error) };
         }
       },
     });
@@ -125,7 +126,7 @@ export class NodeEtcd implements EtcdHost {
 
   /** Rejects with the system error. */
   async listen({ host, port }: HostPort): Promise<void> {
-    await this.#port.listen(host, port);
+    await this.#port.listen(host, port, { exclusive: true });
   }
 
   reloadTls(material: SecureContextOptions): void {

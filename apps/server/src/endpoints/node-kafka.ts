@@ -175,7 +175,7 @@ export class NodeKafka implements KafkaHost {
 
   /** Rejects with the system error. */
   async listen({ host, port }: HostPort): Promise<void> {
-    await this.#port.listen(host, port);
+    await this.#port.listen(host, port, { exclusive: true });
     this.#sampling = setInterval(() => this.#tracker.sample(), SAMPLE_MS).unref();
   }
 

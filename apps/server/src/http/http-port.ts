@@ -110,7 +110,7 @@ export class HttpPort {
 
   /** Rejects with the system error. */
   async listen({ host, port }: HostPort): Promise<void> {
-    await once(this.#server.listen({ host, port }), "listening");
+    await once(this.#server.listen({ host, port, exclusive: true }), "listening");
     const { logger } = this.#parts;
     this.#server.on("error", (error) => logger.error({ error }, "the HTTP port failed"));
   }

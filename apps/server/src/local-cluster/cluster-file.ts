@@ -33,6 +33,7 @@ export type ClusterDescription = z.output<typeof SCHEMA>;
  * DT_SERVER_CLUSTER_FILE.
  */
 export function readClusterFile(directory: string): ClusterDescription | null {
+  checkDirectory(directory);
   const file = join(directory, NAME);
   let text: string;
   try {
@@ -47,6 +48,15 @@ export function readClusterFile(directory: string): ClusterDescription | null {
     return SCHEMA.parse(JSON.parse(text));
   } catch (error) {
     throw new ServerError({ code: "DT_SERVER_CLUSTER_FILE", file }, { cause: error });
+  }
+}
+
+/** Throws DT_SERVER_OPTION unless `directory` is a string. */
+export function checkDirectory(directory: unknown): void {
+  if (typeof directory !== "string") {
+    const expected = "the path of a directory";
+    const fault = { option: "directory", expected, value: NaN, max: NaN };
+    throw new ServerError({ code: "DT_SERVER_OPTION", ...fault });
   }
 }
 

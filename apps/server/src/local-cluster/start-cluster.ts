@@ -3,7 +3,12 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { ExitCode, ServerError, type NodeExit } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
-import { readClusterFile, writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
+import {
+  checkDirectory,
+  readClusterFile,
+  writeClusterFile,
+  type ClusterDescription,
+} from "./cluster-file.ts";
 import { ClusterNode } from "./cluster-node.ts";
 import { findFreePort } from "./free-port.ts";
 import { checkOption, Cluster, HOST, type NodeAddress } from "./local-cluster.ts";
@@ -62,6 +67,7 @@ const ZONE_NAMES = "abcdefghijklmnopqrstuvwxyz";
  * of `signal`, and then leaves no process running.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+  checkDirectory(options?.directory);
   const { signal } = options;
   for (let attempt = 1; ; attempt++) {
     const cluster = await prepareCluster(options);
@@ -89,6 +95,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
  * DT_SERVER_RUNNING, DT_SERVER_CLUSTER_FILE or DT_SERVER_NO_PORT before it changes anything.
  */
 export async function prepareCluster(options: ClusterOptions): Promise<Cluster> {
+  checkDirectory(options?.directory);
   const directory = resolve(options.directory);
   const before = readClusterFile(directory);
   const wanted = options.nodeCount ?? before?.nodes.length ?? DEFAULT_NODE_COUNT;

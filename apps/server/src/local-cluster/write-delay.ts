@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isError } from "@dt/codec/internal";
 
 type Done = (error?: Error | null) => void;
 
@@ -53,7 +54,7 @@ export class WriteDelay {
   ): Promise<void> {
     await due;
     const error = this.#socket.destroyed ? null : await new Promise(send);
-    if (error instanceof Error) {
+    if (isError(error)) {
       this.#socket.destroy(error);
     }
     this.#count(-bytes);

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { ConfigProblem } from "@dt/cluster";
 import {
   RpcClient,
@@ -165,7 +166,7 @@ function readText(path: string, file: string, problems: ConfigProblem[]): string
   try {
     return readFileSync(file, "utf8");
   } catch (error) {
-    const reason = error instanceof Error && "code" in error ? String(error.code) : String(error);
+    const reason = errorCodeOf(error) || String(error);
     problems.push({ path, message: `${file} cannot be read: ${reason}` });
     return "";
   }

@@ -73,8 +73,8 @@ export async function startNode<S = undefined>(
   options: NodeOptions<S>,
   deps: NodeDeps = {},
 ): Promise<RunningNode<S>> {
-  const { clusterId, nodeId, dataDir } = options;
   const settings = await startStep(ExitCode.config, INVALID_OPTIONS, () => resolve(options));
+  const { clusterId, nodeId, dataDir } = options;
   const directory = await startStep(ExitCode.dataDirectory, "cannot use the data directory", () =>
     DataDirectory.open({ path: dataDir, clusterId, nodeId }, deps),
   );

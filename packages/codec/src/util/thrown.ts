@@ -1,18 +1,28 @@
+/**
+ * Use this instead of `instanceof Error`. Jest runs a program in a context of its own, where the errors of Node's
+ * built-in modules have another prototype.
+ */
+export function isError(value: unknown): value is Error {
+  if (value instanceof Error) {
+    return true;
+  }
+  const tag = Object.prototype.toString.call(value);
+  return tag === "[object Error]" || tag === "[object DOMException]";
+}
+
 /** The message of a thrown value, which need not be an Error. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return isError(error) ? error.message : String(error);
 }
 
 /** The code of an error, such as ENOENT or DT_LOG_GAP; empty if it has none. */
 export function errorCodeOf(error: unknown): string {
-  return error instanceof Error && "code" in error && typeof error.code === "string"
-    ? error.code
-    : "";
+  return isError(error) && "code" in error && typeof error.code === "string" ? error.code : "";
 }
 
 /** Wraps a thrown value that is not an Error, and keeps it as the cause. */
 export function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error), { cause: error });
+  return isError(error) ? error : new Error(String(error), { cause: error });
 }
 
 /**

@@ -8,3 +8,13 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 export function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
+
+/** Whether an application function returned a thenable, such as a promise of another context. */
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return (
+    typeof value === "object" &&
+    value !== null &&
+    "then" in value &&
+    typeof value.then === "function"
+  );
+}

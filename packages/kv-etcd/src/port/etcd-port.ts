@@ -115,11 +115,14 @@ export class EtcdPort {
     this.#server.maxConnections = maxConnections;
   }
 
-  /** Starts listening and resolves with the port. Rejects with the system error. */
-  listen(host: string, port: number): Promise<number> {
+  /**
+   * Starts listening and resolves with the port. Rejects with the system error. Workers of `node:cluster` share the
+   * port unless it is `exclusive`, which a port that serves one node must be.
+   */
+  listen(host: string, port: number, options: { exclusive?: boolean } = {}): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once("error", reject);
-      this.#server.listen({ host, port }, () => {
+      this.#server.listen({ host, port, exclusive: options.exclusive }, () => {
         this.#server.off("error", reject);
         resolve((this.#server.address() as AddressInfo).port);
       });

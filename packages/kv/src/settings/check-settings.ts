@@ -1,3 +1,4 @@
+import { isError } from "@dt/codec/internal";
 import { KvError } from "../errors.ts";
 import { isSecret, MASK } from "../releases/secrets.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
@@ -18,7 +19,7 @@ export async function checkSettings<T>(
     throw secrets.length === 0
       ? invalid([String(cause)], { cause })
       : invalid([
-          `the validator threw ${cause instanceof Error ? cause.name : "an exception"}; its message may contain a secret`,
+          `the validator threw ${isError(cause) ? cause.name : "an exception"}; its message may contain a secret`,
         ]);
   });
   if (result.issues === undefined) {

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { ignore, is } from "@dt/codec/internal";
+import { ignore, is, isError } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { checker, KvError } from "../errors.ts";
 import { thisInstance } from "../releases/canary-rule.ts";
@@ -410,10 +410,9 @@ function fallbackError(use: string, given: unknown): KvError {
   // An earlier fallback error has the original failure as its cause.
   const cause =
     given instanceof KvError && given.code === "DT_KV_SETTINGS_LOCAL" ? given.cause : given;
-  const why =
-    cause instanceof Error
-      ? cause.message
-      : "no node responded in time; check the endpoints, the TLS options and the login";
+  const why = isError(cause)
+    ? cause.message
+    : "no node responded in time; check the endpoints, the TLS options and the login";
   const problems = [`cannot load the settings from the cluster (${why})`, use];
   return new KvError({ code: "DT_KV_SETTINGS_LOCAL", problems }, { cause });
 }

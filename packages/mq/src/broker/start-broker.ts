@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ExitCode, startNode, type NodeLogger, type OpenNode, type RunningNode } from "@dt/cluster";
 import { errorCode, retryUntil, startStep, formatAddress } from "@dt/cluster/internal";
-import { is } from "@dt/codec/internal";
+import { is, isError } from "@dt/codec/internal";
 import type { Member, RaftError, RaftGroup } from "@dt/raft";
 import { checker } from "../errors.ts";
 import { addBroker, type Broker } from "./add-broker.ts";
@@ -128,7 +128,7 @@ async function listen(settings: Settings, dataDir: string): Promise<RunningNode<
         setup,
       });
     } catch (error) {
-      const isTaken = error instanceof Error && errorCode(error.cause) === "DT_RPC_LISTEN";
+      const isTaken = isError(error) && errorCode(error.cause) === "DT_RPC_LISTEN";
       if (!isTaken || settings.port !== 0 || tries === PORT_TRIES) {
         throw error;
       }

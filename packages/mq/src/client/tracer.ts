@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { isPromise } from "@dt/codec/internal";
 import { parseTraceparent, RpcError, Status, type Span, type TracingOptions } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
 import { setTraceparent, type ReceivedMessage } from "./consumer/received-message.ts";
@@ -124,7 +125,7 @@ function randomId(): string {
 function guarded(hook: () => unknown): unknown {
   try {
     const result = hook();
-    return result instanceof Promise ? result.catch(warn) : result;
+    return isPromise(result) ? result.then(undefined, warn) : result;
   } catch (error) {
     return warn(error);
   }

@@ -1,6 +1,6 @@
 // Only release a21dfb20 wrote bundles. This folder reads them; docs/internals/log-format.md describes the format.
 import { join } from "node:path";
-import { unlessMissing } from "@dt/codec/internal";
+import { isError, unlessMissing } from "@dt/codec/internal";
 import { noSpace } from "../append/write-failure.ts";
 import { segmentsPath } from "../directory/log-directory.ts";
 import { groupDirectories } from "../directory/stored-groups.ts";
@@ -78,7 +78,7 @@ export async function migrateBundles(
     const migrating = groupIds.slice(at, at + WIDTH).map(migrate);
     await Promise.allSettled(migrating); // No write may be in flight when this function rejects.
     await Promise.all(migrating).catch((error: unknown) => {
-      throw error instanceof Error && isOutOfSpace(error) ? noSpace(path, error) : error;
+      throw isError(error) && isOutOfSpace(error) ? noSpace(path, error) : error;
     });
   }
   damagedGroups.sort((a, b) => a - b);

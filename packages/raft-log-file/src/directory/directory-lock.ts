@@ -163,7 +163,8 @@ async function makeClaim(lock: string, platform: NodeJS.Platform): Promise<Claim
   try {
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
-      server.listen(join(short.path, unlisted), resolve);
+      // Under `node:cluster`, a shared socket belongs to the primary, which closes it when the worker disconnects.
+      server.listen({ path: join(short.path, unlisted), exclusive: true }, resolve);
     });
     await fs.rename(join(lock, unlisted), path);
     return claim;

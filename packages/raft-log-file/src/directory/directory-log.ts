@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { isError } from "@dt/codec/internal";
 import { KNOWN_LEVEL, type EntryBatch, type HeardCommit, type LogState } from "@dt/raft";
 import { noSpace } from "../append/write-failure.ts";
 import { FileLog, type FileLogLocation } from "../file-log.ts";
@@ -52,7 +53,7 @@ export class DirectoryLog extends FileLog {
     try {
       await this.stores.raiseLevel(level);
     } catch (error) {
-      if (error instanceof Error && isOutOfSpace(error)) {
+      if (isError(error) && isOutOfSpace(error)) {
         throw noSpace(this.#location.directory, error);
       }
       throw error;

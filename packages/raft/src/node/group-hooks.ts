@@ -1,4 +1,5 @@
 // Hot path: `afterTurn`, per turn of a group with hooks. Bench: apps/bench raft. No closures, no promises.
+import { isPromise } from "@dt/codec/internal";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { ApplyStage } from "./pipeline/apply-stage.ts";
@@ -89,8 +90,8 @@ export class HookCaller {
   #call<T>(hook: (value: T) => unknown, value: T): void {
     try {
       const outcome = hook(value);
-      if (outcome instanceof Promise) {
-        outcome.catch(this.#onFailure);
+      if (isPromise(outcome)) {
+        outcome.then(undefined, this.#onFailure);
       }
     } catch (error) {
       this.#onFailure(error);

@@ -405,7 +405,7 @@ export class RaftServer {
   async #listen(): Promise<number> {
     const own = this.#config.members.find((member) => member.nodeId === this.nodeId);
     const { host, port } = this.#config.listen ?? own ?? { host: "127.0.0.1", port: 0 };
-    const address = await this.rpc.listen({ host, port });
+    const address = await this.rpc.listen({ host, port, exclusive: true });
     return "port" in address ? address.port : port;
   }
 

@@ -1,5 +1,5 @@
 // Hot path: per request. Bench: bench/echo.bench.ts. No closures, no promises.
-import { encodeNothing } from "@dt/codec/internal";
+import { encodeNothing, isError } from "@dt/codec/internal";
 import { failRequest } from "./async-handler.ts";
 import { RpcError } from "../errors.ts";
 import { isPromise } from "../util/is-promise.ts";
@@ -146,7 +146,7 @@ export class IncomingRequest implements api.IncomingRequest {
    * Converts the abort reason of a `stopping` signal to a ServiceError, even if Node has wrapped it in an AbortError.
    */
   #asStop(error: unknown): unknown {
-    const reason = error instanceof Error && error.name === "AbortError" ? error.cause : error;
+    const reason = isError(error) && error.name === "AbortError" ? error.cause : error;
     if (reason instanceof RpcError && reason === this.connection.stopping.reason) {
       const code: RequestRejectionCode = "DT_RPC_STOPPING";
       return new ServiceError(Status.stopping, code, "the receiver is stopping");

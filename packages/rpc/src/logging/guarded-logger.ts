@@ -1,3 +1,4 @@
+import { isError } from "@dt/codec/internal";
 import { isPromise } from "../util/is-promise.ts";
 import type { Counters } from "../counters.ts";
 import type { Logger } from "./logger.ts";
@@ -47,7 +48,7 @@ export class GuardedLogger implements Logger {
     this.#counters.callbackErrors++;
     if (!this.#hasWarned) {
       this.#hasWarned = true;
-      const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      const detail = isError(error) ? (error.stack ?? error.message) : String(error);
       process.emitWarning("the logger passed to @dt/rpc failed", { code: "DT_RPC", detail });
     }
   };

@@ -1,4 +1,5 @@
 import { open, type FileHandle } from "node:fs/promises";
+import { isError } from "@dt/codec/internal";
 import { CodecError, crc32 } from "@dt/codec";
 import { RpcError } from "../errors.ts";
 import { Kind } from "../wire/frame.ts";
@@ -37,7 +38,7 @@ export class RecordingReader {
     try {
       handle = await open(file, "r");
     } catch (error) {
-      const problem = error instanceof Error && "code" in error ? String(error.code) : "unreadable";
+      const problem = isError(error) && "code" in error ? String(error.code) : "unreadable";
       throw new RpcError({ code: "DT_RPC_RECORDING", problem }, { cause: error });
     }
     const header = Buffer.alloc(RECORDING_HEADER_BYTES);

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { encodeBytes, is } from "@dt/codec/internal";
+import { encodeBytes, is, isError } from "@dt/codec/internal";
 import { Kind } from "../wire/frame.ts";
 import { CALLBACK, checkOptions } from "../util/option-check.ts";
 import { Status, statusFromWire, statusName } from "../wire/status.ts";
@@ -222,7 +222,7 @@ class Replay {
     this.#inFlight--;
     if (expected === null) {
       this.#unrecorded++;
-    } else if (response instanceof Error) {
+    } else if (isError(response)) {
       this.#missing++;
       this.#note(record, expected, { status: "", code: response.code, bodyBytes: 0 });
     } else if (isEqual(expected, response)) {

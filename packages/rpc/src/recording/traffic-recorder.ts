@@ -1,7 +1,7 @@
 // Hot path while recording: per request and response. No closures, no promises per message.
 import { open, type FileHandle } from "node:fs/promises";
 import { ByteWriter, utf8Length } from "@dt/codec";
-import { is } from "@dt/codec/internal";
+import { is, isError } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { Kind, remainingMicros } from "../wire/frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";
@@ -244,6 +244,6 @@ function sendable(code: string | null): string {
 
 /** `problem` is the system error code, such as ENOSPC. */
 function recordingError(cause: unknown): RpcError {
-  const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause);
+  const code = isError(cause) && "code" in cause ? String(cause.code) : String(cause);
   return new RpcError({ code: "DT_RPC_RECORDING", problem: code }, { cause });
 }

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { isError } from "@dt/codec/internal";
 import type { ValueInput } from "../../command/key-field.ts";
 import type { KvEntry } from "../../command/read/list.ts";
 import type { TxnOperationResult } from "../../command/txn/txn-response.ts";
@@ -136,7 +137,7 @@ export class LockQueue {
       watch.close();
       return done !== true;
     } catch (error) {
-      if (!(error instanceof Error && isCompacted(error))) {
+      if (!(isError(error) && isCompacted(error))) {
         throw error;
       }
       return false;

@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { messageOf } from "@dt/codec/internal";
 import type { Attempt } from "./attempt.ts";
 import type { DeadLetterSender } from "./dead-letter.ts";
 import { UnrecoverableError, type Job } from "./job.ts";
@@ -54,7 +55,7 @@ export class JobHandler {
         reason = "the handler requested a retry";
       } catch (error) {
         this.#options.onFailure(error, attempt);
-        reason = error instanceof Error ? error.message : String(error);
+        reason = messageOf(error);
         isFinal ||= error instanceof UnrecoverableError;
       }
     }

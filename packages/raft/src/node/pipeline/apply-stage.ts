@@ -1,3 +1,4 @@
+import { asError } from "@dt/codec/internal";
 import { EntryType, recordLength, recordTimestamp, storedBytes } from "../../entry/record.ts";
 import { recordOffset, sliceBatch, type EntryBatch } from "../../entry/entry-batch.ts";
 import type { Configuration } from "../../core/membership/membership.ts";
@@ -398,7 +399,7 @@ export class ApplyStage<R> {
   #fail(index: number, error: unknown): void {
     if (!this.#failed) {
       this.#failed = true;
-      this.#events.onFailed(index, error instanceof Error ? error : new Error(String(error)));
+      this.#events.onFailed(index, asError(error));
     }
   }
 }

@@ -1,3 +1,4 @@
+import { asError } from "@dt/codec/internal";
 import type { Write } from "../../core/output.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 
@@ -51,7 +52,7 @@ export class LevelGate implements Pick<RaftLog, "write"> {
       },
       (error: unknown) => {
         this.#isRaising = false;
-        const reason = error instanceof Error ? error : new Error(String(error));
+        const reason = asError(error);
         for (const { done } of this.#takeHeld()) {
           done(reason);
         }

@@ -1,4 +1,5 @@
 // Hot path: per write and read. Bench: apps/bench raft. No closures, no promises.
+import { isPromise } from "@dt/codec/internal";
 import type { RaftError } from "../../errors.ts";
 import type { Proposal, ReadWaiter } from "../state-machine.ts";
 
@@ -46,8 +47,8 @@ export class WaiterGuard {
   }
 
   #catchAsync(outcome: unknown): void {
-    if (outcome instanceof Promise && this.#onError !== undefined) {
-      outcome.catch(this.#onError);
+    if (isPromise(outcome) && this.#onError !== undefined) {
+      outcome.then(undefined, this.#onError);
     }
   }
 

@@ -1,3 +1,4 @@
+import { messageOf } from "@dt/codec/internal";
 import type { ConfigEntry } from "../../core/log/log-state.ts";
 import { KNOWN_LEVEL } from "../../entry/level-payload.ts";
 import { RaftError } from "../../errors.ts";
@@ -98,7 +99,7 @@ export class DurableState {
   }
 
   failure(cause: unknown): RaftError {
-    const problem = cause instanceof Error ? cause.message : String(cause);
+    const problem = messageOf(cause);
     return new RaftError(
       { code: "DT_RAFT_STORE_FAILED", groupId: this.#groupId, problem },
       { cause },
