@@ -328,6 +328,9 @@ importers:
         specifier: 'catalog:'
         version: 5.5.0
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@redis/client':
         specifier: 'catalog:'
         version: 6.4.0(@opentelemetry/api@1.10.0)
@@ -401,6 +404,9 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/cli-progress':
         specifier: 'catalog:'
         version: 3.11.6
@@ -478,6 +484,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@platformatic/kafka':
         specifier: 'catalog:'
         version: 2.15.0
@@ -534,6 +543,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -553,6 +565,9 @@ importers:
         specifier: 'catalog:'
         version: 8.8.1
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -565,6 +580,9 @@ importers:
 
   packages/fiber:
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -590,6 +608,9 @@ importers:
         specifier: 'catalog:'
         version: 8.20.0
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -615,6 +636,9 @@ importers:
       '@dt/raft':
         specifier: workspace:^
         version: link:../raft
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -652,6 +676,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -680,6 +707,9 @@ importers:
       '@dt/cluster':
         specifier: workspace:^
         version: link:../cluster
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@platformatic/kafka':
         specifier: 'catalog:'
         version: 2.15.0
@@ -708,6 +738,9 @@ importers:
         specifier: workspace:^
         version: link:../rpc
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -730,6 +763,9 @@ importers:
         specifier: workspace:^
         version: link:../raft
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -746,6 +782,9 @@ importers:
         specifier: workspace:^
         version: link:../codec
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
@@ -762,12 +801,28 @@ importers:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
 
+  test-kit:
+    dependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.6
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
+
   tools:
     dependencies:
       '@dt/raft':
         specifier: workspace:^
         version: link:../packages/raft
     devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../test-kit
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6

@@ -1,6 +1,7 @@
 packages:
   - packages/*
   - apps/*
+  - test-kit
   - tools
 
 # Checked against the pinned Node, not against the Node that runs the install.

@@ -5,7 +5,9 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 const packagesOnly = process.env["DT_TEST_SCOPE"] === "packages";
 const nightly = process.env["DT_TEST_SCOPE"] === "memory";
 const packages = "packages/*/dist";
-const workspaces = packagesOnly ? [packages] : [packages, "apps/*/dist", "tools/dist"];
+const workspaces = packagesOnly
+  ? [packages]
+  : [packages, "test-kit/dist", "apps/*/dist", "tools/dist"];
 const tests = `**/*${nightly ? ".memory" : ""}.test.js`;
 
 /**
@@ -27,6 +29,8 @@ export default defineConfig({
   test: {
     exclude: ["**/node_modules/**", ...(nightly ? [] : ["**/*.memory.test.js"])],
     pool: "forks",
+    setupFiles: ["./test-kit/dist/src/setup.js"],
+    expect: { poll: { timeout: 60_000, interval: 20 } },
     // Tests mostly wait for processes, disks and elections, so use one worker per core.
     maxWorkers: "100%",
     sequence: { sequencer: SlowFirst },

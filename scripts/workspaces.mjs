@@ -11,4 +11,4 @@ export const products = ["packages", "apps"].flatMap((group) =>
     .map((name) => join(group, name)),
 );
 
-export const workspaces = [...products, "tools"];
+export const workspaces = [...products, "test-kit", "tools"];

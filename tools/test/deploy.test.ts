@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { needsPrograms } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 
@@ -11,8 +12,6 @@ const UNIT = readFileSync(join(ROOT, "deploy/dt.service"), "utf8");
 const MANIFESTS = readFileSync(join(ROOT, "deploy/kubernetes.yaml"), "utf8");
 /** The executable path in the unit file. */
 const PROGRAM = "/usr/local/bin/dt";
-
-const hasSystemd = spawnSync("systemd-analyze", ["--version"]).status === 0;
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "dt-deploy-"));
@@ -29,7 +28,7 @@ function complaintsAbout(unit: string, name = "dt.service"): string {
   return status === 0 ? stderr : `${status}: ${stderr}`;
 }
 
-test.runIf(hasSystemd)("systemd accepts the unit without warnings", () => {
+test("systemd accepts the unit without warnings", needsPrograms("systemd-analyze"), () => {
   expect(UNIT).toContain(`ExecStart=${PROGRAM} server `);
   expect(complaintsAbout(UNIT)).toBe("");
   const template = readFileSync(join(ROOT, "deploy/dt@.service"), "utf8");

@@ -1,23 +1,25 @@
-import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { needsPrograms } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { follow, root } from "./guides/project.ts";
 import { missingLine, stepsOf } from "./guides/steps.ts";
 
 const read = (page: string): string => readFileSync(join(root, page), "utf8");
-const missingPrograms = ["kcat", "etcdctl", "openssl", "curl", "python3", "kube-apiserver"].filter(
-  (name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0,
-);
+const PROGRAMS = ["kcat", "etcdctl", "openssl", "curl", "python3", "kube-apiserver"];
 
 for (const page of globSync("docs/guides/*.md", { cwd: root })) {
   const text = read(page);
-  const cannotRun = missingPrograms.some((name) => new RegExp(`^${name} `, "mu").test(text));
-  test.skipIf(cannotRun)(`${page} works from top to bottom`, { timeout: 300_000 }, async () => {
-    const steps = stepsOf(text);
-    expect(steps.map(({ kind }) => kind)).toContain("run");
-    await follow(steps);
-  });
+  const programs = PROGRAMS.filter((name) => new RegExp(`^${name} `, "mu").test(text));
+  test(
+    `${page} works from top to bottom`,
+    { ...needsPrograms(...programs), timeout: 300_000 },
+    async () => {
+      const steps = stepsOf(text);
+      expect(steps.map(({ kind }) => kind)).toContain("run");
+      await follow(steps);
+    },
+  );
 }
 
 test("the README's examples work", async () => {

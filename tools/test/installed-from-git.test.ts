@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@dt/raft/testing";
+import { needs } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { expectServerWithAllPorts, untilPrinted } from "./start-server.kit.ts";
 
@@ -39,7 +40,7 @@ const INSTALLERS = {
   pnpm: ["npx", "-y", `pnpm@${pnpmVersion}`, "add", "--dangerously-allow-all-builds"],
 };
 
-describe.runIf(existsSync(join(root, ".git")))("installed from git", () => {
+describe("installed from git", needs("a git checkout", existsSync(join(root, ".git"))), () => {
   test.each(["npm", "pnpm"] as const)("by %s, the command and every layer work", async (by) => {
     const project = mkdtempSync(join(tmpdir(), "dt-installed-"));
     onTestFinished(() => rmSync(project, { recursive: true, force: true }));

@@ -1,11 +1,9 @@
-import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { needsPrograms } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { follow, root } from "./guides/project.ts";
 import { type Step, stepsOf } from "./guides/steps.ts";
-
-const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
 
 function shell(kind: "run" | "fails", text: string, ...expected: string[]): Step {
   return { line: 0, kind, text, expected };
@@ -26,9 +24,9 @@ const AFTER_ROTATION = [
   shell("run", 'kill -CONT "$(cat node-1.pid)"'),
 ];
 
-test.runIf(hasOpenssl)(
+test(
   "docs/operations/security.md secures a cluster and rotates its credentials",
-  { timeout: 300_000 },
+  { ...needsPrograms("openssl"), timeout: 300_000 },
   async () => {
     const steps = stepsOf(readFileSync(join(root, "docs/operations/security.md"), "utf8"));
     expect(steps.at(-1)).toMatchObject({ text: expect.stringMatching(/^kill /u) as unknown });

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { expect, onTestFinished, vi } from "vitest";
+import { expect, onTestFinished } from "vitest";
 
 const HOST = "127.0.0.1";
 
@@ -44,7 +44,7 @@ export async function expectServerWithAllPorts(dt: string, env = process.env): P
 
   const pair = { key: btoa("color"), value: btoa("blue") };
   // The first request creates the group for etcd's keys.
-  await vi.waitFor(() => postToEtcd(etcd, "put", pair), { timeout: 100_000 });
+  await expect.poll(() => postToEtcd(etcd, "put", pair)).toBeDefined();
   expect(await postToEtcd(etcd, "range", { key: pair.key })).toMatchObject({ kvs: [pair] });
 
   expect(await kafkaApiVersions(kafka, 7)).toEqual({ correlationId: 7, errorCode: 0 });

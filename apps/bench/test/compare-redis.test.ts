@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { needs } from "@dt/test-kit";
 import { describe, onTestFinished, test } from "vitest";
 import { compareWithRedis } from "../src/peers/compare-redis.ts";
 import { REDIS_PROGRAM, RedisTarget, redisVersion } from "../src/peers/redis-target.ts";
@@ -15,7 +16,7 @@ function scratch(): string {
   return directory;
 }
 
-describe.skipIf(version === null)("comparison with a real redis-server", () => {
+describe("comparison with a real redis-server", needs("redis-server", version !== null), () => {
   test.each(["put", "get"] as const)("%ss have no errors and leave no data", async (op) => {
     const directory = scratch();
     const { workload, config, ours, peer } = await compareWithRedis({

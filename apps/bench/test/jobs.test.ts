@@ -1,4 +1,5 @@
 import { tmpdir } from "node:os";
+import { needs } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
 import { runDelayedBench } from "../src/mq/delayed-bench.ts";
 import { compareWithBullMq } from "../src/peers/compare-bullmq.ts";
@@ -14,8 +15,9 @@ test("the delayed load runs its due jobs while all delayed jobs wait", async () 
   expect(report.p99Us).toBeGreaterThan(0);
 });
 
-test.skipIf(redisVersion(REDIS_PROGRAM) === null)(
+test(
   "dt and BullMQ run every job of the comparison",
+  needs("redis-server", redisVersion(REDIS_PROGRAM) !== null),
   async () => {
     const options = { ...SMALL, batch: 5, concurrency: 5, rounds: 1, redisServer: REDIS_PROGRAM };
     expect(await compareWithBullMq(options)).toMatchObject({

@@ -28,7 +28,7 @@ test.for([
   "the %s load completes operations without errors",
   { timeout: 300_000 },
   async ([name, load, library], { skip }) => {
-    skip(!existsSync(library), `${library} is not installed`);
+    skip(!existsSync(library), `needs ${library}`);
     // librdkafka can take a second to get its producer id.
     const { opsPerSec, errors } = await load({
       ...OPTIONS,

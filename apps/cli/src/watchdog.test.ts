@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
+import { NEEDS_LINUX } from "@dt/test-kit";
 import { expect, it, onTestFinished } from "vitest";
 import { startWatchdog } from "./watchdog.ts";
 
@@ -11,8 +12,9 @@ function startCommand(detached: boolean) {
   return { mark, child, exit: once(child, "exit") };
 }
 
-it.runIf(process.platform === "linux").each([true, false])(
+it.each([true, false])(
   "the watchdog kills only its command if it never receives the id (own group: %s)",
+  NEEDS_LINUX,
   async (detached) => {
     const command = startCommand(detached);
     const other = startCommand(detached);
@@ -24,5 +26,4 @@ it.runIf(process.platform === "linux").each([true, false])(
     expect(await command.exit).toEqual([null, "SIGKILL"]);
     expect(await other.exit).toEqual([null, "SIGTERM"]);
   },
-  60_000,
 );

@@ -1,9 +1,10 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { findProgram, needs, needsPrograms } from "@dt/test-kit";
 import { beforeAll, describe, expect, it } from "vitest";
 import { dt } from "./run-dt.kit.ts";
-import { hasTerminal, typeInto } from "./terminal.kit.ts";
+import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
 const SHELLS = ["bash", "zsh", "fish"] as const;
@@ -21,10 +22,6 @@ function scriptOf(shell: string): string {
   return join(directory, `dt.${shell}`);
 }
 
-function has(shell: string): boolean {
-  return spawnSync(shell, ["-c", "true"]).status === 0;
-}
-
 const LINES: readonly (readonly [line: string, replies: readonly string[]])[] = [
   ["dt kv ge", ["get"]],
   ["dt cluster re", ["remove", "remove-group", "renew-witnesses", "replace"]],
@@ -35,7 +32,7 @@ const LINES: readonly (readonly [line: string, replies: readonly string[]])[] = 
   ["dt kv import --prefix ", []],
 ];
 
-describe.runIf(has("bash"))("completion in bash", () => {
+describe("completion in bash", needsPrograms("bash"), () => {
   it.each(LINES)("completes %j", (line, replies) => {
     const words = line.split(" ");
     const setUp = `source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _dt; printf '%s\\n' "\${COMPREPLY[@]}"`;
@@ -48,7 +45,7 @@ describe.runIf(has("bash"))("completion in bash", () => {
   });
 });
 
-describe.runIf(has("fish"))("completion in fish", () => {
+describe("completion in fish", needsPrograms("fish"), () => {
   it.each(LINES)("completes %j", (line, replies) => {
     const setUp = `source ${scriptOf("fish")}; complete -C '${line}'`;
     const out = execFileSync("fish", ["--no-config", "-c", setUp], { cwd: directory });
@@ -60,17 +57,24 @@ describe.runIf(has("fish"))("completion in fish", () => {
   });
 });
 
-describe.runIf(has("zsh") && hasTerminal)("completion in zsh", () => {
-  it("completes commands, options and their values", async () => {
-    const load = `autoload -Uz compinit; compinit -u -D; source ${scriptOf("zsh")}; PS1='REA''DY>'; dt() { echo "GOT($*)"; }\r`;
-    const seen = await typeInto(
-      ["zsh", "-f", "-i"],
-      [
-        ["", load],
-        ["READY>", "dt kv ge\tx --out\tj\t\r"],
-        ["GOT", "exit\r"],
-      ],
-    );
-    expect(seen).toContain("GOT(kv get x --output json)");
-  });
-});
+describe(
+  "completion in zsh",
+  needs(
+    "zsh, and the script program of Linux",
+    findProgram("zsh") !== null && !NEEDS_TERMINAL.skip,
+  ),
+  () => {
+    it("completes commands, options and their values", async () => {
+      const load = `autoload -Uz compinit; compinit -u -D; source ${scriptOf("zsh")}; PS1='REA''DY>'; dt() { echo "GOT($*)"; }\r`;
+      const seen = await typeInto(
+        ["zsh", "-f", "-i"],
+        [
+          ["", load],
+          ["READY>", "dt kv ge\tx --out\tj\t\r"],
+          ["GOT", "exit\r"],
+        ],
+      );
+      expect(seen).toContain("GOT(kv get x --output json)");
+    });
+  },
+);

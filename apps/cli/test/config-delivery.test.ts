@@ -1,10 +1,10 @@
 import { existsSync, lstatSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startCluster } from "@dt/server";
+import { until } from "@dt/test-kit";
 import { afterAll, expect, it } from "vitest";
 import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
-import { until } from "./until.kit.ts";
 
 const cwd = sharedDirectory();
 const cluster = await startCluster({ directory: join(cwd, "data"), nodeCount: 1 });

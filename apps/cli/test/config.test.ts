@@ -2,11 +2,9 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { connectSettings, type SettingsSchema } from "@dt/kv";
 import { startCluster, type Cluster } from "@dt/server";
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
-
-const WAIT = { timeout: 60_000, interval: 50 };
 
 const directory = sharedDirectory();
 let cluster: Cluster;
@@ -50,7 +48,7 @@ async function startApplication(
     onProblem: () => undefined,
   });
   onTestFinished(() => settings.close());
-  await vi.waitFor(async () => expect(await out("who", namespace)).toContain(`web-${zone}`), WAIT);
+  await expect.poll(() => out("who", namespace)).toContain(`web-${zone}`);
   return { port: () => settings.current.port };
 }
 
@@ -65,7 +63,7 @@ it("edits a setting, publishes it as a canary, promotes it and rolls it back", a
   expect(await out("publish", "web", "-m", "first")).toBe(
     "+ db/host: a=b\n+ port: 8080\npublished release 1 for all instances\n",
   );
-  await vi.waitFor(() => expect(ports()).toEqual([8080, 8080]), WAIT);
+  await expect.poll(() => ports()).toEqual([8080, 8080]);
 
   await out("draft", "web", "port=8081", "--delete", "db");
   const difference = "- db/host: a=b\n- port: 8080\n+ port: 8081\n";
@@ -74,22 +72,24 @@ it("edits a setting, publishes it as a canary, promotes it and rolls it back", a
   expect(await out("publish", "web", "--label", "zone=eu")).toBe(
     `${difference}published release 2 for zone=eu\n`,
   );
-  await vi.waitFor(() => expect(ports()).toEqual([8081, 8080]), WAIT);
-  await vi.waitFor(async () => {
-    const lines = (await out("who", "web")).split("\n").slice(1, -1).toSorted();
-    expect(lines).toMatchObject([
+  await expect.poll(() => ports()).toEqual([8081, 8080]);
+  await expect
+    .poll(async () => {
+      const lines = (await out("who", "web")).split("\n").slice(1, -1).toSorted();
+      return lines;
+    })
+    .toMatchObject([
       expect.stringMatching(/^web-eu +10\.0\.0\.7 +zone=eu +2 /u),
       expect.stringMatching(/^web-us +10\.0\.0\.7 +zone=us +1 /u),
     ]);
-  }, WAIT);
 
   expect(await out("canary", "web")).toBe("2 for zone=eu, 1 for all others\n");
   expect(await out("canary", "web", "--all", "-m", "works")).toBe("release 2 for all\n");
-  await vi.waitFor(() => expect(ports()).toEqual([8081, 8081]), WAIT);
+  await expect.poll(() => ports()).toEqual([8081, 8081]);
   expect(await out("rollback", "web", "-m", "it does not", "--author", "ann")).toBe(
     "release 1 for all\n",
   );
-  await vi.waitFor(() => expect(ports()).toEqual([8080, 8080]), WAIT);
+  await expect.poll(() => ports()).toEqual([8080, 8080]);
 
   expect(await out("diff", "web", "1", "2")).toBe(difference);
   expect(await config("rollback", "web")).toMatchObject({ code: 2 });

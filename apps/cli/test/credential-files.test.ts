@@ -1,15 +1,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import { startCluster } from "@dt/server";
+import { until } from "@dt/test-kit";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { DtProcess, dt } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
-const PAUSE_MS = 20;
 /** Generous, because the machine may stall. */
 const PATIENCE_MS = 60_000;
 
@@ -165,10 +164,7 @@ it("a node warns before its certificate expires, and keeps its credentials if SI
       write(name, text);
     }
     process.kill(node?.pid ?? 0, "SIGHUP");
-    const deadline = performance.now() + PATIENCE_MS;
-    while (linesOf("keeping the previous").length <= index && performance.now() < deadline) {
-      await delay(PAUSE_MS);
-    }
+    await until(() => linesOf("keeping the previous").length > index);
     expect(linesOf("keeping the previous")[index]).toContain(reason);
     expect(await put()).toMatchObject({ code: 0, stderr: "" });
   }

@@ -3,14 +3,14 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { dt, DtProcess } from "./run-dt.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
-import { until, PATIENCE_MS } from "./until.kit.ts";
 
 /** Generous, because the machine may stall. */
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 interface DevNode {
   readonly nodeId: number;

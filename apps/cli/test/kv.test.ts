@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { dt as run, DtProcess, type RunOptions } from "./run-dt.kit.ts";
@@ -19,7 +19,7 @@ describe("watch", () => {
     const watch = new DtProcess(["kv", "watch", "seen", "-r", "--from", from], { env });
     await dt(["kv", "put", "seen/b", "two\nlines"]);
     await dt(["kv", "del", "seen/a"]);
-    await vi.waitFor(() => expect(watch.stdout).toContain("(deleted)\n"), 60_000);
+    await expect.poll(() => watch.stdout).toContain("(deleted)\n");
     watch.kill("SIGINT");
     const { code, stdout } = await watch.finished();
     expect(code).toBe(0);

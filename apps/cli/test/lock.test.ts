@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { startCluster, type Cluster } from "@dt/server";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { DT, dt, DtProcess } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
-import { hasTerminal, typeInto } from "./terminal.kit.ts";
+import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
 
 const directory = sharedDirectory();
 let cluster: Cluster;
@@ -14,9 +14,9 @@ beforeAll(async () => {
   cluster = await startCluster({ directory, nodeCount: 1 });
   env = { DT_ENDPOINTS: cluster.endpoints };
   // A new cluster supports locks once its members know each other's versions.
-  await vi.waitFor(async () => {
-    expect(await dt(["kv", "lock", "ready", "--", "true"], { env })).toMatchObject({ code: 0 });
-  }, 60_000);
+  await expect
+    .poll(() => dt(["kv", "lock", "ready", "--", "true"], { env }))
+    .toMatchObject({ code: 0 });
 });
 
 afterAll(() => cluster?.close());
@@ -28,7 +28,7 @@ function locked(script: string): DtProcess {
 
 it("lock runs one command at a time, passes a token and exits with the command's code", async () => {
   const first = locked("echo $DT_LOCK_TOKEN; exec sleep 1000");
-  await vi.waitFor(() => expect(first.stdout).toMatch(/^\d+\n$/u), 60_000);
+  await expect.poll(() => first.stdout).toMatch(/^\d+\n$/u);
   const rejected = await dt(["kv", "lock", "job", "--no-wait", "--", "true"], { env });
   expect(rejected).toMatchObject({ code: 4, stderr: "dt: another client holds the lock job\n" });
   const second = locked("echo $DT_LOCK_TOKEN; exit 7");
@@ -41,7 +41,7 @@ it("lock runs one command at a time, passes a token and exits with the command's
 
 it("lock terminates its command when the lock is lost", async () => {
   const holder = locked("echo $DT_LOCK_KEY; exec sleep 1000");
-  await vi.waitFor(() => expect(holder.stdout).toContain("job@"), 60_000);
+  await expect.poll(() => holder.stdout).toContain("job@");
   await dt(["kv", "del", holder.stdout.trim()], { env });
   const { code, stderr } = await holder.finished();
   expect(code).toBe(1);
@@ -55,7 +55,7 @@ function isRunning(pid: string): boolean {
 
 /** Returns the process id that the command prints. */
 async function printedPid(holder: DtProcess): Promise<string> {
-  await vi.waitFor(() => expect(holder.stdout).toContain("\n"), 60_000);
+  await expect.poll(() => holder.stdout).toContain("\n");
   return holder.stdout.trim();
 }
 
@@ -77,7 +77,7 @@ it("lock stops its command if it is killed itself", async () => {
   );
   const command = await printedPid(holder);
   holder.kill("SIGKILL");
-  await vi.waitFor(() => expect(isRunning(command)).toBe(false), 60_000);
+  await expect.poll(() => isRunning(command)).toBe(false);
 });
 
 it("lock kills a command that ignores SIGTERM if the lease cannot be renewed", async () => {
@@ -92,7 +92,7 @@ it("lock kills a command that ignores SIGTERM if the lease cannot be renewed", a
   expect(stderr).toContain("DT_KV_LOCK_LOST");
 });
 
-it.runIf(hasTerminal)("lock passes terminal input and Ctrl-C to its command", async () => {
+it("lock passes terminal input and Ctrl-C to its command", NEEDS_TERMINAL, async () => {
   // The worker ignores Ctrl-C and the terminal's hangup, and its parent has exited.
   const script = `(trap "" HUP; ${WORKER}); printf first:; read a; printf second:; read b </dev/tty; echo got $a $b; read c`;
   const argv = [process.execPath, DT, "kv", "lock", "typed", "--endpoints", cluster.endpoints];
@@ -125,10 +125,12 @@ it("elect without a command prints the leader", async () => {
   });
   const argv = ["kv", "elect", "boss", "--value", "me", "--", "sleep", "1000"];
   const leader = new DtProcess(argv, { env });
-  await vi.waitFor(async () => {
-    const { stdout } = await dt(["kv", "elect", "boss", "--limit", "1", "-o", "json"], { env });
-    expect(JSON.parse(stdout)).toMatchObject({ value: "me" });
-  }, 60_000);
+  await expect
+    .poll(async () => {
+      const { stdout } = await dt(["kv", "elect", "boss", "--limit", "1", "-o", "json"], { env });
+      return JSON.parse(stdout);
+    })
+    .toMatchObject({ value: "me" });
   leader.kill("SIGTERM");
   await leader.exit;
 });

@@ -19,10 +19,7 @@ function work(topic: string, flags: readonly string[], script: string): DtProces
 }
 
 async function untilDone(topic: string): Promise<void> {
-  await vi.waitFor(
-    async () => expect((await dt(["queue", "list", topic])).stdout).toMatch(/^q +0 +0$/mu),
-    60_000,
-  );
+  await expect.poll(async () => (await dt(["queue", "list", topic])).stdout).toMatch(/^q +0 +0$/mu);
 }
 
 it("runs jobs with any key bytes", async () => {

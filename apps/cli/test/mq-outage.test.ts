@@ -10,10 +10,7 @@ const NO_CLUSTER = ["--endpoints", `127.0.0.1:${port}`, "--timeout", "200"];
 
 it("a group member reports that the cluster is unavailable and retries until it is stopped", async () => {
   const member = new DtProcess(["mq", "consume", "orders", "--group", "billing", ...NO_CLUSTER]);
-  await vi.waitFor(
-    () => expect(member.stderr).toMatch(/^(DT_RAFT_NO_LEADER.*; retrying\n){2}/u),
-    60_000,
-  );
+  await expect.poll(() => member.stderr).toMatch(/^(DT_RAFT_NO_LEADER.*; retrying\n){2}/u);
   member.kill("SIGINT");
   expect(await member.exit).toBe(CliExit.ok);
 });

@@ -147,9 +147,9 @@ it("tails new messages", async () => {
   await dt(["produce", "live", "one", "two", "three"]);
   const argv = ["mq", "tail", "live", "-n", "2"];
   const process = new DtProcess(argv, { env: { DT_ENDPOINTS: cluster.endpoints } });
-  await vi.waitFor(() => expect(process.stdout).toBe("two\nthree\n"), 60_000);
+  await expect.poll(() => process.stdout).toBe("two\nthree\n");
   await dt(["produce", "live", "four"]);
-  await vi.waitFor(() => expect(process.stdout).toBe("two\nthree\nfour\n"), 60_000);
+  await expect.poll(() => process.stdout).toBe("two\nthree\nfour\n");
   process.kill("SIGINT");
   expect(await process.exit).not.toBe(0);
 });
@@ -190,14 +190,10 @@ it("runs a command for each message, and retries it on failure", async () => {
   const process = new DtProcess([...argv, "--dead-letters", "dead", "--", "sh", "-c", script], {
     env: { DT_ENDPOINTS: cluster.endpoints },
   });
-  await vi.waitFor(
-    async () => expect((await dt(["consume", "dead"])).stdout).toBe("bad\n"),
-    60_000,
-  );
-  await vi.waitFor(
-    async () => expect((await dt(["queue", "list", "jobs"])).stdout).toMatch(/^q +0 +0$/mu),
-    60_000,
-  );
+  await expect.poll(async () => (await dt(["consume", "dead"])).stdout).toBe("bad\n");
+  await expect
+    .poll(async () => (await dt(["queue", "list", "jobs"])).stdout)
+    .toMatch(/^q +0 +0$/mu);
   process.kill("SIGINT");
   expect(await process.exit).toBe(0);
   expect(process.stdout.split("\n").toSorted()).toEqual([
@@ -249,10 +245,7 @@ it("continues when a command temporarily cannot start, or gets SIGPIPE from its 
   });
   onTestFinished(() => void worker.kill("SIGKILL"));
   const output = Promise.all([textIn(worker.stdout), textIn(worker.stderr)]);
-  await vi.waitFor(
-    async () => expect((await dt(["queue", "list", "odd"])).stdout).toMatch(/^q +0 +0$/mu),
-    60_000,
-  );
+  await expect.poll(async () => (await dt(["queue", "list", "odd"])).stdout).toMatch(/^q +0 +0$/mu);
   worker.kill("SIGINT");
   const [stdout, stderr] = await output;
   expect(stdout.trim().split("\n").toSorted()).toEqual(words.toSorted());

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
+import { NEEDS_LINUX } from "@dt/test-kit";
 import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt, DT, DtProcess } from "./run-dt.kit.ts";
@@ -17,24 +18,21 @@ it("reports an unsupported Node version in one sentence", () => {
   expect(stderr).toMatch(/^dt needs Node 24\.11 or later, but this is Node 20\.20\.2 .*\n$/u);
 });
 
-it.runIf(process.platform === "linux")(
-  "dt server runs with the Node flags of a server process",
-  async () => {
-    const directory = scratchDirectory();
-    const [port = 0] = await freePorts(1);
-    const member = { id: 1, host: "127.0.0.1", port };
-    const config = { cluster: { id: "one", members: [member] }, node: { id: 1 }, dataDir: "data" };
-    writeFileSync(join(directory, "server.yaml"), JSON.stringify(config));
-    const server = new DtProcess(["server", "--config", "server.yaml"], { cwd: directory });
-    const env = { DT_ENDPOINTS: `127.0.0.1:${port}` };
-    while ((await dt(["cluster", "status"], { env })).code !== CliExit.ok) {
-      // Wait for the server to start.
-    }
-    const [, pid = ""] = /"pid":(\d+)/u.exec(server.stdout) ?? [];
-    const flags = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
-    expect(flags).toContain("--disable-sigusr1");
-    expect(flags.some((flag) => /^--initial-heap-size=\d+$/u.test(flag))).toBe(true);
-    server.kill("SIGTERM");
-    expect(await server.exit).toBe(CliExit.ok);
-  },
-);
+it("dt server runs with the Node flags of a server process", NEEDS_LINUX, async () => {
+  const directory = scratchDirectory();
+  const [port = 0] = await freePorts(1);
+  const member = { id: 1, host: "127.0.0.1", port };
+  const config = { cluster: { id: "one", members: [member] }, node: { id: 1 }, dataDir: "data" };
+  writeFileSync(join(directory, "server.yaml"), JSON.stringify(config));
+  const server = new DtProcess(["server", "--config", "server.yaml"], { cwd: directory });
+  const env = { DT_ENDPOINTS: `127.0.0.1:${port}` };
+  while ((await dt(["cluster", "status"], { env })).code !== CliExit.ok) {
+    // Wait for the server to start.
+  }
+  const [, pid = ""] = /"pid":(\d+)/u.exec(server.stdout) ?? [];
+  const flags = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
+  expect(flags).toContain("--disable-sigusr1");
+  expect(flags.some((flag) => /^--initial-heap-size=\d+$/u.test(flag))).toBe(true);
+  server.kill("SIGTERM");
+  expect(await server.exit).toBe(CliExit.ok);
+});

@@ -22,12 +22,12 @@ import {
   TopicAdmin,
 } from "@dt/server";
 import { COORDINATOR_KIND } from "@dt/cluster/internal";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
 
 const PATIENCE_MS = 60_000;
-const UNTIL = { timeout: 2 * PATIENCE_MS, interval: 200 };
 vi.setConfig({ testTimeout: 6 * PATIENCE_MS });
 
 async function scratch(nodeCount: number) {
@@ -86,7 +86,7 @@ async function scratch(nodeCount: number) {
     crash: async (meanwhile?: () => Promise<void>): Promise<void> => {
       const isReplicated = async (): Promise<boolean> =>
         (await groups()).every(({ leaderId, outlook }) => leaderId !== 0 && outlook.lag === 0);
-      await vi.waitUntil(isReplicated, UNTIL);
+      await until(isReplicated);
       await meanwhile?.();
       await Promise.all(cluster.nodes.map((node) => node.kill()));
     },
@@ -101,12 +101,12 @@ async function scratch(nodeCount: number) {
       ]),
     /** Waits until every group has a leader, and its voters match the cluster metadata. */
     settled: () =>
-      vi.waitUntil(async () => {
+      until(async () => {
         const rows = await groups();
         const isSettled = ({ leaderId, voters, members }: GroupRow): boolean =>
           leaderId !== 0 && String(voters.toSorted((a, b) => a - b)) === String(members);
         return rows.every(isSettled) && rows;
-      }, UNTIL),
+      }),
   };
 }
 

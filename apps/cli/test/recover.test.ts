@@ -13,6 +13,7 @@ import {
 } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
 import { formatAddress, startCluster, type GroupRow } from "@dt/server";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { SummingMachine } from "./released/summing-machine.ts";
@@ -91,7 +92,7 @@ test("M14 a two-replica group elects no leader based on a witness record from be
   await tree.put("first", "1");
   const isPair = async (): Promise<boolean> =>
     (await groups()).some(({ groupId, outlook }) => groupId === 2 && outlook.spare === 1);
-  await vi.waitUntil(isPair, { timeout: PATIENCE_MS, interval: 200 });
+  await until(isPair);
   const leaderId = (await groups()).find(({ groupId }) => groupId === 2)?.leaderId ?? 0;
 
   // The survivor receives neither the write nor the witness record that allowed it.
@@ -119,7 +120,7 @@ test("M14 a two-replica group elects no leader based on a witness record from be
       ({ groupId, leaderId: id, outlook }) =>
         groupId === 2 && (id !== 0 || outlook.advice.includes("record")),
     );
-  const pair = await vi.waitUntil(find, { timeout: PATIENCE_MS, interval: 200 });
+  const pair = await until(find);
   expect(pair).toMatchObject({ leaderId: 0 });
   expect(pair?.outlook.advice).toContain("dt cluster take-over 2 shows what would be lost");
   expect(await dt("cluster", "take-over", "2", "--yes")).toMatchObject({ code: CliExit.ok });
@@ -144,7 +145,7 @@ async function runGroup<R>(
       new Promise((resolve) => {
         group.read({ ready: () => resolve(true), fail: () => resolve(false) });
       });
-    await vi.waitUntil(isReady, { timeout: PATIENCE_MS });
+    await until(isReady);
     await use(
       (bizType, payload) =>
         new Promise((succeed, fail) => {
@@ -197,7 +198,7 @@ test("M14 recovery also discards witness records that are only in a snapshot", a
       await propose(DIRECTORY_KINDS + EntryKind.cas, entry).catch(() => {});
       return wordsIn(before).length === 1;
     };
-    await vi.waitUntil(isStored, { timeout: PATIENCE_MS });
+    await until(isStored);
     await group.takeSnapshot();
   });
   const data = await DataDirectory.open({ path, ...IDENTITY });

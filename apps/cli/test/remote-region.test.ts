@@ -1,8 +1,8 @@
 import { formatAddress, startCluster, type ClusterNode, type GroupRow } from "@dt/server";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { dt as run } from "./run-dt.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
-import { PATIENCE_MS, until } from "./until.kit.ts";
 
 function flags(flag: string, nodes: readonly ClusterNode[]): string {
   return nodes.map((node) => `${flag} ${node.nodeId}=${formatAddress(node)}`).join(" ");
@@ -10,18 +10,18 @@ function flags(flag: string, nodes: readonly ClusterNode[]): string {
 
 test(
   "remote observers take over by plan, and after the loss of the primary region",
-  { timeout: 5 * PATIENCE_MS },
+  { timeout: 5 * TIMEOUT_MS },
   async () => {
     const cluster = await startCluster({
       directory: scratchDirectory(),
       nodeCount: 4,
       zones: 2,
-      readyTimeoutMs: 2 * PATIENCE_MS,
+      readyTimeoutMs: 2 * TIMEOUT_MS,
     });
     onTestFinished(() => cluster.close());
     cluster.delayZones(40);
     const dt = async (line: string): Promise<string> => {
-      const result = await run([...line.split(" "), "--timeout", `${PATIENCE_MS}`], {
+      const result = await run([...line.split(" "), "--timeout", `${TIMEOUT_MS}`], {
         env: { DT_ENDPOINTS: cluster.endpoints },
       });
       expect(result).toMatchObject({ code: 0 });

@@ -3,17 +3,17 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { RpcClient, RpcError, RpcServer, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster, type ClusterNode } from "@dt/server";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
-import { until, PATIENCE_MS } from "./until.kit.ts";
 import { QUICK } from "./cluster.kit.ts";
 
 /** Generous, because the machine may stall. */
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS, hookTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS, hookTimeout: 2 * TIMEOUT_MS });
 
 const authority = await Authority.create();
 const directory = sharedDirectory();
@@ -66,7 +66,7 @@ beforeAll(async () => {
   );
   cluster = await startCluster({
     directory: join(directory, "cluster"),
-    readyTimeoutMs: PATIENCE_MS,
+    readyTimeoutMs: TIMEOUT_MS,
     settings: {
       ...QUICK,
       tls: { certFile: file("node.crt"), keyFile: file("node.key"), caFile: file("ca.crt") },
@@ -110,7 +110,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
   });
 
   it("lets members list groups, and only administrators change them", async () => {
-    const add = ["cluster", "add-group", "--timeout", String(PATIENCE_MS)];
+    const add = ["cluster", "add-group", "--timeout", String(TIMEOUT_MS)];
     const rejected = await dt(add, "node");
     expect(rejected).toMatchObject({ code: CliExit.failed, stdout: "" });
     expect(rejected.stderr).toContain("DT_RPC_DENIED");
@@ -159,7 +159,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     ],
   ])("immediately reports why it rejects %s", async (_name, env, reason) => {
     // Much longer than the test timeout.
-    const argv = ["kv", "get", "app/host", "--timeout", String(10 * PATIENCE_MS)];
+    const argv = ["kv", "get", "app/host", "--timeout", String(10 * TIMEOUT_MS)];
     const { code: exit, stderr } = await run(argv, {
       cwd: directory,
       env: { ...env, DT_ENDPOINTS: cluster.endpoints },
@@ -248,7 +248,7 @@ it("immediately reports a node that does not use TLS", async () => {
   const server = new RpcServer();
   const { port } = (await server.listen({ host: "127.0.0.1", port: 0 })) as { port: number };
   const env = { DT_ENDPOINTS: `127.0.0.1:${port}`, DT_TLS_CA: "ca.crt" };
-  const argv = ["kv", "get", "x", "--timeout", String(10 * PATIENCE_MS)];
+  const argv = ["kv", "get", "x", "--timeout", String(10 * TIMEOUT_MS)];
   const { code, stderr } = await run(argv, { cwd: directory, env });
   await server.close();
   expect(code).toBe(CliExit.unavailable);

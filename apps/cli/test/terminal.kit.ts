@@ -1,11 +1,15 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
+import { needs } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 
 /** From util-linux. Runs a command in a pseudo-terminal. */
 const SCRIPT = "/usr/bin/script";
 
-export const hasTerminal = process.platform === "linux" && existsSync(SCRIPT);
+export const NEEDS_TERMINAL = needs(
+  "the script program of Linux",
+  process.platform === "linux" && existsSync(SCRIPT),
+);
 
 /**
  * Runs a command in a terminal, and types each reply when its prompt appears after the previous

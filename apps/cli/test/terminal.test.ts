@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { startCluster } from "@dt/server";
 import { expect, it } from "vitest";
 import { DT } from "./run-dt.kit.ts";
-import { hasTerminal, typeInto } from "./terminal.kit.ts";
+import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
 
 const SECRET = [process.execPath, DT, "auth", "secret", "bob"];
 
-it.runIf(hasTerminal)("a password is prompted for twice and not echoed", async () => {
+it("a password is prompted for twice and not echoed", NEEDS_TERMINAL, async () => {
   const seen = await typeInto(SECRET, [
     ["Password for bob: ", "wonderland\r"],
     ["Repeat the password: ", "wonderland\r"],
@@ -17,13 +17,14 @@ it.runIf(hasTerminal)("a password is prompted for twice and not echoed", async (
   expect(seen).toMatch(/^bob SCRAM-SHA-256\$/mu);
 });
 
-it.runIf(hasTerminal)("Ctrl-C at a prompt exits with a message", async () => {
+it("Ctrl-C at a prompt exits with a message", NEEDS_TERMINAL, async () => {
   const seen = await typeInto(SECRET, [["Password for bob: ", "won\u0003"]]);
   expect(seen).toContain("DT_CLI_INTERRUPTED: interrupted; nothing was changed");
 });
 
-it.runIf(hasTerminal)(
+it(
   "Ctrl-C during an import restores the cursor and reports what was stored",
+  NEEDS_TERMINAL,
   async () => {
     const directory = scratchDirectory();
     await using cluster = await startCluster({

@@ -4,7 +4,7 @@ import { KV_GROUP_ID, startCluster } from "@dt/server";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { LoadSample } from "../src/top/sample.ts";
 import { dt, DT } from "./run-dt.kit.ts";
-import { hasTerminal, typeInto } from "./terminal.kit.ts";
+import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -51,7 +51,7 @@ it("shows the load of a cluster, and why a stopped node has no metrics", async (
   expect(table.stdout).toMatch(/^kv\.put +\d+ +[\d.]+ +[\d.]+$/mu);
 });
 
-it.runIf(hasTerminal)("redraws in a terminal until Ctrl-C", async () => {
+it("redraws in a terminal until Ctrl-C", NEEDS_TERMINAL, async () => {
   const directory = scratchDirectory();
   await using cluster = await startCluster({ directory, nodeCount: 1, http: true });
   const argv = [process.execPath, DT, "top", "--interval", "100", "--endpoints", cluster.endpoints];

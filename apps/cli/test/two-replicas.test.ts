@@ -1,6 +1,7 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { startCluster, type GroupRow } from "@dt/server";
+import { until } from "@dt/test-kit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
@@ -26,7 +27,7 @@ it("explains why a two-replica group is unavailable, and gives up a node only af
       const rows = stdout.startsWith("[") ? (JSON.parse(stdout) as GroupRow[]) : [];
       return rows.find((row) => row.groupId === 2 && isIt(row));
     };
-    return vi.waitUntil(look, { timeout: PATIENCE_MS, interval: 200 }).catch((cause: unknown) => {
+    return until(look).catch((cause: unknown) => {
       throw new Error(`the group never was ${what}`, { cause });
     }) as Promise<GroupRow>;
   };

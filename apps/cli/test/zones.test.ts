@@ -3,15 +3,15 @@ import { KvClient } from "@dt/kv";
 import { connect, MqClient, type MqChannel } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, startCluster, TopicAdmin } from "@dt/server";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { ConstantLoad } from "./constant-load.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
-import { PATIENCE_MS, until } from "./until.kit.ts";
 
-vi.setConfig({ testTimeout: 5 * PATIENCE_MS });
-const WAIT = { timeout: PATIENCE_MS, interval: 100 };
+vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
+const WAIT = { timeout: TIMEOUT_MS, interval: 100 };
 const FETCH_COMMAND = 97;
 
 const cluster = await startCluster({
@@ -19,20 +19,20 @@ const cluster = await startCluster({
   nodeCount: 6,
   zones: 3,
   http: true,
-  readyTimeoutMs: 2 * PATIENCE_MS,
+  readyTimeoutMs: 2 * TIMEOUT_MS,
   settings: { raft: { electionTimeoutMinMs: 1000, electionTimeoutMaxMs: 1300, heartbeatMs: 150 } },
 });
 afterAll(() => cluster.close());
 afterEach(() => cluster.heal());
 cluster.delayZones(40);
-const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
 afterAll(() => raft.close());
-const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
-const topics = new TopicAdmin(raft, { timeoutMs: PATIENCE_MS });
+const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
+const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
 const kv = new KvClient(raft, { groupId: 1, session: true });
 
 const dt = (line: string) =>
-  run([...line.split(" "), "--timeout", `${PATIENCE_MS}`], {
+  run([...line.split(" "), "--timeout", `${TIMEOUT_MS}`], {
     env: { DT_ENDPOINTS: cluster.endpoints },
   });
 const zoneOf = (nodeId: number) => cluster.nodes.find((node) => node.nodeId === nodeId)?.zone;
@@ -84,8 +84,8 @@ test("status names the zone that a group depends on, and balance spreads the gro
 test("the loss of any one zone loses no acknowledged key or message", async () => {
   await topics.create({ name: "triples", partitions: 2 });
   await topics.create({ name: "pairs", partitions: 3, replicas: 2 });
-  await using mq = await connect(cluster.endpoints, { timeoutMs: PATIENCE_MS, zone: "b" });
-  const producer = mq.producer({ timeoutMs: PATIENCE_MS });
+  await using mq = await connect(cluster.endpoints, { timeoutMs: TIMEOUT_MS, zone: "b" });
+  const producer = mq.producer({ timeoutMs: TIMEOUT_MS });
   const received: string[] = [];
   const consumer = mq.consumer(["triples", "pairs"], { from: "earliest" });
   const consuming = consumer.run(({ value }) => void received.push(String(value)));
@@ -146,7 +146,7 @@ test("leaders return to the preferred zone after an outage and a drain, and no c
   expect((await dt("cluster set-leader-zones a,b")).code).toBe(0);
   await Promise.all(nodesIn("a").map((node) => node.kill()));
   await expect.poll(leaderZones, WAIT).toMatch(/^b+$/u);
-  const load = new ConstantLoad(cluster, PATIENCE_MS);
+  const load = new ConstantLoad(cluster, TIMEOUT_MS);
   onTestFinished(() => load.close());
   load.begin(1);
   load.begin(2);
@@ -173,7 +173,7 @@ test("reads, watches and fetches stay in the client's zone, leave it while it is
     endpoints: [cluster.node(1)],
     zone: "c",
     refreshMs: 300,
-    timeoutMs: PATIENCE_MS,
+    timeoutMs: TIMEOUT_MS,
   });
   const served = new Set<string>();
   const recorded: MqChannel = {

@@ -17,10 +17,10 @@ import {
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import pino from "pino";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { GroupAdmin } from "../src/index.ts";
-import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
   scratch,
@@ -91,9 +91,9 @@ beforeAll(async () => {
   acl = new ClusterAcl(connect("root"));
   root = new KvClient(connect("root"), { groupId: 1 });
   alice = new KvClient(connect("alice"), { groupId: 1 });
-  await waitFor("a leader", () => root.put("app/db/host", "1").catch(() => null));
+  await until("a leader", () => root.put("app/db/host", "1").catch(() => null));
   // Permissions are available once each node knows that all others run this version.
-  await waitFor("the ACL", () => acl.grant("dev", "write", "app/db").then(String, () => null));
+  await until("the ACL", () => acl.grant("dev", "write", "app/db").then(String, () => null));
   await acl.grant("dev", "read", "public");
   await acl.assign("scram:alice", ["dev"]);
 });
@@ -167,7 +167,7 @@ describe("a user", () => {
     const groups = new GroupAdmin(connect("root"));
     const { groupId } = await groups.add({ kind: "tree", members: [1, 2] });
     const other = new KvClient(connect("alice"), { groupId });
-    await waitFor("the other tree", () =>
+    await until("the other tree", () =>
       other.get("app/db").then(
         () => null,
         (error: unknown) => (Object(error).code === "DT_KV_DENIED" ? 1 : null),
@@ -175,7 +175,7 @@ describe("a user", () => {
     );
     await acl.grant("dev", "read", "", groupId);
     // The group's leader may be a different node than the config group's.
-    await waitFor("the permission", () =>
+    await until("the permission", () =>
       other.get("app/db").then(
         () => 1,
         () => null,
@@ -194,7 +194,7 @@ describe("a user", () => {
     atEnd(() => producer.close());
     for (const name of ["orders", "orders.eu"]) {
       // The partition's node may learn of the permission slightly later.
-      await waitFor(name, () => producer.send(name, { value: "1" }).catch(() => null));
+      await until(name, () => producer.send(name, { value: "1" }).catch(() => null));
     }
     const denied = { remoteCode: "DT_SERVER_RIGHTS_DENIED" };
     await expect(mq.describe("ledger")).rejects.toMatchObject(denied);
@@ -217,7 +217,7 @@ describe("a user", () => {
     await new TopicAdmin(connect("root")).create({ name: "mail", replicas: 1 });
     await expect(mq.findJob("ledger", "senders", "a")).rejects.toMatchObject(denied);
     await acl.grant("dev", "read", "mail", "topics");
-    await waitFor("the permission", () =>
+    await until("the permission", () =>
       mq.findJob("mail", "senders", "a").then(
         () => true,
         () => null,
@@ -241,7 +241,7 @@ describe("a user", () => {
     await expect(trim()).rejects.toMatchObject(denied);
     await expect(mq.deleteQueue("orders", "mail")).rejects.toMatchObject(denied);
     await acl.grant("dev", "admin", "orders", "topics");
-    expect(await waitFor("the permission", () => trim().catch(() => null))).toBe(1);
+    expect(await until("the permission", () => trim().catch(() => null))).toBe(1);
     expect(await mq.deleteQueue("orders", "mail")).toBe(false);
   });
 
@@ -311,7 +311,7 @@ describe("a user", () => {
     await joinGroup("sales", "orders.*");
     await acl.revoke("dev", "orders", "topics");
     const heartbeat = { memberId: "m", version: 0, released: [], waitMs: 0 };
-    await waitFor("the revocation", () =>
+    await until("the revocation", () =>
       askGroup(MqCommand.heartbeat, "sales", heartbeat).then(
         () => null,
         ({ remoteCode }: { remoteCode: string }) =>

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { findChromium } from "./e2e/find-chromium.ts";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
   scratch,
@@ -37,7 +37,7 @@ beforeAll(async () => {
   node = started as MonitoredNode;
   const isReady = async (): Promise<true | null> =>
     (await ask(node.httpPort, "/readyz")).status === 200 || null;
-  await waitFor("a leader", isReady);
+  await until("a leader", isReady);
 });
 
 afterAll(async () => {
@@ -127,7 +127,7 @@ it("a user with permission on one configuration namespace can work with it", asy
   });
   atEnd(() => raft.close());
   const acl = new ClusterAcl(raft);
-  await waitFor("the ACL", () => acl.turn(true).then(String, () => null));
+  await until("the ACL", () => acl.turn(true).then(String, () => null));
   await acl.assign("scram:bob", ["web"]);
   await acl.grant("web", "read", "config/web");
   const { cookie, token } = await logIn("bob");
@@ -149,7 +149,7 @@ it("a user with permission on one configuration namespace can work with it", asy
 it("a session that ends in one tab ends in all", async (context) => {
   const executablePath = findChromium();
   if (executablePath === null) {
-    context.skip("chromium is not installed");
+    context.skip("needs Chromium");
     return;
   }
   const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });

@@ -7,13 +7,13 @@ import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
 import { chromium, type Locator, type Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { z } from "zod";
 import { findStore } from "../src/stores/store.ts";
 import { CHROMIUM } from "./e2e/scratch-page.ts";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 // The browser is logged in as bob, who has permissions on the prefix `shop` only. All other names contain "foreign".
@@ -56,7 +56,7 @@ beforeAll(async () => {
   atEnd(() => raft.close());
   kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   acl = new ClusterAcl(raft);
-  await waitFor("the ACL", () => acl.turn(true).then(String, () => null));
+  await until("the ACL", () => acl.turn(true).then(String, () => null));
   await acl.grant("shop", "write", "teams/shop");
   await acl.grant("shop", "write", "config/shop");
   await acl.grant("shop", "write", "shop", "topics");
@@ -73,7 +73,7 @@ beforeAll(async () => {
   await button("Log out").waitFor();
 });
 
-beforeEach((context) => context.skip(CHROMIUM === null, "chromium is not installed"));
+beforeEach((context) => context.skip(CHROMIUM === null, "needs Chromium"));
 afterEach(() => expect(complaints).toEqual([]));
 afterAll(async () => {
   for (const end of ends) {

@@ -1,7 +1,7 @@
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterAdmin } from "../src/index.ts";
-import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { startNodes } from "./monitored-nodes.ts";
 
 test("the leaders of a drained node are spread over the other nodes", async () => {

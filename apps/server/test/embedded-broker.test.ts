@@ -5,6 +5,7 @@ import { connect, type ConnectOptions } from "@dt/mq";
 import { startBroker } from "@dt/mq/broker";
 import { freePorts } from "@dt/raft/testing";
 import { certificateCredentials, Status, tokenDigest } from "@dt/rpc";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
@@ -12,7 +13,6 @@ import { loadConfig } from "../src/config/load-config.ts";
 import { startServer, type RunningServer } from "../src/start-server.ts";
 import { selfSignedCertificate } from "./certificate.ts";
 import { QUICK } from "./e2e/scratch.ts";
-import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
 

@@ -4,11 +4,10 @@ import { connect } from "node:http2";
 import { promisify } from "node:util";
 import { KvClient } from "@dt/kv";
 import { parseScramSecret, makeScramSecret } from "@dt/rpc";
+import { needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
 import { Etcd3, Range } from "etcd3";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { LoginTokens } from "../src/endpoints/login-tokens.ts";
-import { needPrograms } from "./e2e/need-programs.ts";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { ask, type AtEnd } from "./monitored-nodes.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
 
@@ -108,7 +107,7 @@ test("a watch ends when its permission is revoked", async () => {
   const seen: string[] = [];
   watcher.on("put", ({ value }) => seen.push(value.toString()));
   await bob.put("/app/watched").value("1");
-  await waitFor("the change", () => (seen.length === 1 ? true : null));
+  await until("the change", () => (seen.length === 1 ? true : null));
   const ended = new Promise<Error>((resolve) => {
     watcher.on("error", resolve);
   });
@@ -206,8 +205,7 @@ test("a token is valid on every node until the password changes", async () => {
   }
 });
 
-test("etcdctl logs in", async (context) => {
-  needPrograms(context, "etcdctl");
+test("etcdctl logs in", needsPrograms("etcdctl"), async () => {
   const etcdctl = async (args: readonly string[]): Promise<string> => {
     const address = `https://${node.host}:${node.port}`;
     const patient = ["--dial-timeout", "60s", "--command-timeout", "60s"];

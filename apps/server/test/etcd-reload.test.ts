@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { request as sendRequest, type IncomingMessage } from "node:http";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { ask, startNodes } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
@@ -16,7 +16,7 @@ async function watch(port: number, key: string): Promise<readonly string[]> {
   const lines: string[] = [];
   response.on("data", (chunk: Buffer) => lines.push(chunk.toString()));
   response.on("error", () => {});
-  await waitFor("the watch", () => (lines.length > 0 ? true : null));
+  await until("the watch", () => (lines.length > 0 ? true : null));
   return lines;
 }
 
@@ -28,7 +28,7 @@ test("etcd clients are still served after the node reloads its credentials", asy
     return (await ask(port, `/v3/kv/${name}`, { method: "POST", body })).status;
   };
   const read = () => call("range", {});
-  await waitFor("the store", async () => ((await read()) === 200 ? true : null));
+  await until("the store", async () => ((await read()) === 200 ? true : null));
   const heard = await watch(port, "YQ==");
   const lock = async (): Promise<string> => {
     const body = JSON.stringify({ name: "bG9jaw==" });
@@ -37,7 +37,7 @@ test("etcd clients are still served after the node reloads its credentials", asy
   const first = await lock();
   const second = lock();
   // The second lock request waits for the first.
-  await waitFor("the second in the line", async () => {
+  await until("the second in the line", async () => {
     const body = JSON.stringify({ key: "bG9jay8=", range_end: "bG9jazA=", count_only: true });
     const response = await ask(port, "/v3/kv/range", { method: "POST", body });
     return JSON.parse(response.body).count === "2" ? true : null;
@@ -52,7 +52,7 @@ test("etcd clients are still served after the node reloads its credentials", asy
   }
   expect(await read()).toBe(200);
   expect(await call("put", { value: "Yg==" })).toBe(200);
-  await waitFor("the event", () => (heard.some((line) => line.includes("Yg==")) ? true : null));
+  await until("the event", () => (heard.some((line) => line.includes("Yg==")) ? true : null));
   expect(heard.some((line) => line.includes("canceled"))).toBe(false);
   const body = JSON.stringify({ key: first });
   await ask(port, "/v3/lock/unlock", { method: "POST", body });

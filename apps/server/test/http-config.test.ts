@@ -6,7 +6,7 @@ import { KvClient, Releases, type CanaryTarget } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { load } from "cloud-config-client";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { selfSignedCertificate } from "./certificate.ts";
 import {
   ask,
@@ -18,7 +18,6 @@ import {
 } from "./monitored-nodes.ts";
 import { OpenApiPage } from "./openapi-page.ts";
 
-const WAIT = { timeout: 60_000, interval: 50 };
 const MAX_POLLS = 18;
 
 const page = await OpenApiPage.read();
@@ -50,7 +49,7 @@ beforeAll(async () => {
   atEnd(() => client.close());
   kv = new KvClient(client, { groupId: 1, session: true });
   acl = new ClusterAcl(client);
-  await vi.waitFor(() => acl.turn(true), WAIT);
+  await expect.poll(() => acl.turn(true).then(() => true)).toBe(true);
 }, 120_000);
 
 afterAll(() => cleanups.disposeAsync());
@@ -82,7 +81,7 @@ async function get(
 }
 
 function listed(releases: Releases, instances: object[]): Promise<void> {
-  return vi.waitFor(async () => expect(await releases.instances()).toMatchObject(instances), WAIT);
+  return expect.poll(() => releases.instances()).toMatchObject(instances);
 }
 
 it("serves each format, with the types of the schema", async () => {

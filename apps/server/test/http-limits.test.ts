@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { treeMemory } from "@dt/kv";
 import { memoryBudget } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
-import { waitFor } from "./e2e/wait-for.ts";
 import { ask, scratch, startNodes, type Asked, type AtEnd } from "./monitored-nodes.ts";
 
 const MIB = 1 << 20;
@@ -12,10 +12,6 @@ const VALUE = Buffer.alloc(MIB, "v");
 const ends: (() => void | Promise<void>)[] = [];
 const atEnd: AtEnd = (end) => void ends.unshift(end);
 let port = 0;
-
-function until(what: string, isTrue: () => boolean): Promise<unknown> {
-  return waitFor(what, async () => isTrue() || null);
-}
 
 function txn(body: string): Promise<Asked> {
   return ask(port, "/v1/txn", { method: "POST", body });
@@ -51,7 +47,7 @@ beforeAll(async () => {
   const sections = { http: { api: true }, memory: { budgetBytes: BUDGET, treeBytes: 16 * MIB } };
   const [node] = await startNodes(1, 1, sections, scratch(atEnd), atEnd);
   port = node?.httpPort ?? 0;
-  await waitFor("a leader", async () => (await ask(port, "/readyz")).status === 200 || null);
+  await until("a leader", async () => (await ask(port, "/readyz")).status === 200 || null);
   await ask(port, "/v1/kv/large", { method: "PUT", body: VALUE });
 });
 
@@ -112,7 +108,7 @@ it("disconnects clients that stall while the budget is exhausted", async () => {
   const reader = sendRaw(head("GET /v1/kv/large").repeat(100)).pause();
   const watcher = sendRaw(head("GET /v1/watch/watched")).pause();
   const { used } = memoryBudget;
-  await waitFor("a blocked event stream", async () => {
+  await until("a blocked event stream", async () => {
     await ask(port, "/v1/kv/watched", { method: "PUT", body: VALUE });
     return used.watches >= 4 * MIB || null;
   });

@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { KvClient, MAX_VALUE_BYTES } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { HTTP_REJECTIONS } from "../src/http/http-error.ts";
-import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
   scratch,
@@ -41,7 +41,7 @@ async function json(method: string, path: string, asking?: Asking): Promise<unkn
 
 beforeAll(async () => {
   nodes = await startNodes(3, 3, { http: { api: true } }, scratch(atEnd), atEnd);
-  await waitFor("a leader", async () => ((await send("GET", "/readyz")).status === 200 ? 1 : null));
+  await until("a leader", async () => ((await send("GET", "/readyz")).status === 200 ? 1 : null));
 });
 
 afterAll(async () => {

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { request as sendRequest, type IncomingMessage } from "node:http";
+import { until } from "@dt/test-kit";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { waitFor } from "./e2e/wait-for.ts";
 import { ask, scratch, startNodes, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 import { OpenApiPage } from "./openapi-page.ts";
 
@@ -18,7 +18,7 @@ let nodes: readonly MonitoredNode[] = [];
 
 beforeAll(async () => {
   nodes = await startNodes(2, 2, { http: { api: true } }, scratch(atEnd), atEnd);
-  await waitFor("a leader", async () => ((await put("ready")) > 0 ? 1 : null));
+  await until("a leader", async () => ((await put("ready")) > 0 ? 1 : null));
 });
 
 afterAll(async () => {
@@ -139,7 +139,7 @@ it("advances the event id while no watched key changes", async () => {
   await watch.next();
   const other = await put("elsewhere");
   const next = watch.next();
-  await waitFor("a bookmark", () => (Number(watch.lastId) >= other ? 1 : null));
+  await until("a bookmark", () => (Number(watch.lastId) >= other ? 1 : null));
   await put("silent");
   expect((await next).data.events).toMatchObject([{ key: "silent" }]);
 });

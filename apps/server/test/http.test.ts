@@ -3,9 +3,9 @@ import { connect } from "node:net";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import pino from "pino";
 import { expect, it, onTestFinished } from "vitest";
-import { waitFor } from "./e2e/wait-for.ts";
 import { HostGuard } from "../src/http/host-guard.ts";
 import { HttpPort } from "../src/http/http-port.ts";
 import type { Route } from "../src/http/route.ts";
@@ -17,9 +17,7 @@ it("serves liveness and readiness probes, and rejects other methods and paths", 
   const [node] = await startNodes(1, 1, { http: { api: true, console: true } });
   const { httpPort = 0 } = node ?? {};
   expect(await ask(httpPort, "/livez")).toMatchObject({ status: 200, body: "ok\n" });
-  await waitFor("a leader", async () =>
-    (await ask(httpPort, "/readyz")).status === 200 ? 1 : null,
-  );
+  await until("a leader", async () => ((await ask(httpPort, "/readyz")).status === 200 ? 1 : null));
   const { body } = await ask(httpPort, VERBOSE);
   expect(body).toBe(
     "[+]running ok\n[+]group ok\n[+]leader ok\n[+]applied ok\nreadyz check passed\n",
@@ -63,7 +61,7 @@ it("responds to probes despite many idle connections", async () => {
   silent.forEach((socket) => socket.on("error", () => {})); // The oldest are closed.
   await Promise.all(silent.map((socket) => once(socket, "connect")));
   expect((await ask(httpPort, "/livez")).status).toBe(200);
-  await waitFor("room", () => (silent.filter(({ closed }) => closed).length >= 50 ? true : null));
+  await until("room", () => (silent.filter(({ closed }) => closed).length >= 50 ? true : null));
 });
 
 it("applies no idle timeout while a request is processed, only while the response is sent", async () => {

@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { ConsumerGroups } from "@dt/mq";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { Producer, SASLMechanisms, stringSerializers } from "@platformatic/kafka";
 import { Kafka, logLevel, type SASLOptions } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
 import type { AtEnd } from "./monitored-nodes.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
@@ -29,7 +29,7 @@ describe.each([
     atEnd(() => admin.disconnect());
     // A new cluster can create groups shortly after it starts.
     for (const topic of ["orders", "ledger"]) {
-      await waitFor(topic, () => admin.createTopics({ topics: [{ topic }] }).catch(() => null));
+      await until(topic, () => admin.createTopics({ topics: [{ topic }] }).catch(() => null));
     }
     await node.acl.grant("dev", "write", "orders", "topics");
     await node.acl.assign("scram:alice", ["dev"]);
@@ -197,7 +197,7 @@ describe.each([
       () => false,
     );
     if (!isThere) {
-      context.skip("kcat is not installed");
+      context.skip("needs kcat");
     }
     const kcat = async (
       mechanism: string,

@@ -12,8 +12,8 @@ import {
   tokenCredentials,
   tokenDigest,
 } from "@dt/rpc";
+import { needsPrograms, until } from "@dt/test-kit";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
   scratch,
@@ -100,7 +100,7 @@ beforeAll(async () => {
     await expect(rejected).rejects.toMatchObject({ code: "DT_RPC_REMOTE" });
   }
   // The nodes store their labels although they are not administrators.
-  await waitFor("both zones", async () => {
+  await until("both zones", async () => {
     const pages = await Promise.all(nodes.map((node) => scrape(node, `Bearer ${TOKEN}`)));
     return pages.every(({ body }) => body.includes("zone-1") && body.includes("zone-2")) || null;
   });
@@ -116,7 +116,7 @@ beforeAll(async () => {
     ];
     return needed.every((series) => bodies.some((body) => body.includes(series))) ? bodies : null;
   };
-  texts = await waitFor("a snapshot, and a leader with a follower", withEverything);
+  texts = await until("a snapshot, and a leader with a follower", withEverything);
 });
 
 afterAll(async () => {
@@ -146,7 +146,7 @@ it("accepts the logins of the native port, and serves probes without a login", a
     ),
   ).toEqual([401, 401, 401, 401, 401, 401]);
   // On a busy machine an election may be in progress.
-  await waitFor("a ready response without a login", async () => {
+  await until("a ready response without a login", async () => {
     const { status } = await ask(node.httpPort, "/readyz", { ca });
     return status === 200 ? true : null;
   });
@@ -196,8 +196,6 @@ it("has every metric and label of the dashboard and of the alerts", () => {
   expect(queries.flatMap((query) => unknownIn(query, metrics))).toEqual([]);
 });
 
-const hasPromtool = spawnSync("promtool", ["--version"]).status === 0;
-
 /** Returns the problems that promtool reports. */
 function lint(what: "metrics" | "rules", input: string): string {
   const file = join(scratch(), "rules.yaml");
@@ -207,8 +205,9 @@ function lint(what: "metrics" | "rules", input: string): string {
   return status === 0 && what === "rules" ? "" : stdout + stderr;
 }
 
-it.runIf(hasPromtool)(
+it(
   "passes promtool's checks of the metrics, alerts and dashboard queries",
+  needsPrograms("promtool"),
   () => {
     expect(texts.map((text) => lint("metrics", text))).toEqual(texts.map(() => ""));
     expect(lint("metrics", "# TYPE calls counter\ncalls 1\n")).toContain('"_total" suffix');

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterAdmin, type GroupRow } from "../src/index.ts";
-import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer } from "../src/start-server.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
@@ -12,7 +13,6 @@ import { loadConfig } from "../src/config/load-config.ts";
 import { ClusterAdmin } from "../src/index.ts";
 import { Security } from "../src/security/security.ts";
 import { startServer } from "../src/start-server.ts";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 
 test("N13 every group finds a moved node once the cluster has its new address", async () => {
@@ -42,7 +42,7 @@ test("N13 every group finds a moved node once the cluster has its new address", 
     return groups.find((group) => group.groupId === groupId)?.appliedIndex ?? 0;
   };
   const applied = Math.max(...(await Promise.all(endpoints.slice(0, 2).map(lastOf))));
-  await waitFor("the write", async () => ((await lastOf({ host, port })) >= applied ? true : null));
+  await until("the write", async () => ((await lastOf({ host, port })) >= applied ? true : null));
 });
 
 test("a new node at a reused address replaces nodes that are gone, but not one that has moved", async () => {
@@ -54,7 +54,7 @@ test("a new node at a reused address replaces nodes that are gone, but not one t
   const records = new NodeRecords(raft);
   const [port = 0] = await freePorts(1);
   const first = { host, port, replaces: [] };
-  await waitFor("the directory", () => records.give(1, first).then(String, () => null));
+  await until("the directory", () => records.give(1, first).then(String, () => null));
   await records.give(2, first);
   const config = {
     ...loadConfig({ file: join(directory, "node-1.yaml") }),

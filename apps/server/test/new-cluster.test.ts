@@ -2,10 +2,10 @@ import { KvClient } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { KNOWN_LEVEL, RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { ClusterAdmin, ClusterAcl, CONFIG_GROUP_ID, TopicAdmin } from "../src/index.ts";
-import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS, hookTimeout: TIMEOUT_MS });

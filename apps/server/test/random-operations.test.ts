@@ -2,17 +2,16 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { SimRandom } from "@dt/raft/testing";
+import { SEED, TIMEOUT_MS } from "@dt/test-kit";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../src/config/load-config.ts";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../src/index.ts";
 import { startServer } from "../src/start-server.ts";
-import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 
-/** Set STEPS=500 for a longer run, and SEED for another sequence. */
+/** Set STEPS=500 for a longer run. */
 const STEPS = Number(process.env["STEPS"] ?? 20);
-const SEED = Number(process.env["SEED"] ?? 1);
 const NODES = [1, 2, 3, 4, 5];
 const MOST_GROUPS = 5;
 

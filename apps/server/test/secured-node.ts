@@ -4,7 +4,7 @@ import { ClusterAcl } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
-import { waitFor } from "./e2e/wait-for.ts";
+import { until } from "@dt/test-kit";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 import { selfSignedCertificate } from "./certificate.ts";
 
@@ -59,7 +59,7 @@ export async function startSecured(
     return client;
   };
   const acl = new ClusterAcl(connect("root"));
-  await waitFor("the ACL", () =>
+  await until("the ACL", () =>
     acl.turn(true).then(
       () => true,
       () => null,

@@ -1,6 +1,6 @@
 import { KvClient, openSettings } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { CONFIG_GROUP_ID, startCluster } from "../src/index.ts";
 import { scratchDirectory } from "./e2e/scratch.ts";
@@ -27,7 +27,7 @@ it("settings accept a zod schema, with its types, defaults and messages", async 
   const { name, db } = settings.current;
   expect(`${name.toUpperCase()} ${db.port.toFixed(1)} ${db.password}`).toBe("WEB 5432.0 1234");
   await kv.put("app/db/port", "5.5");
-  await vi.waitFor(() => expect(problems).toHaveLength(1), 30_000);
+  await expect.poll(() => problems).toHaveLength(1);
   expect(problems[0]).toContain("db/port: Invalid input: expected int, received number");
   expect(settings.current.db.port).toBe(5432);
 });

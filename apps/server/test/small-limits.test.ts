@@ -2,8 +2,8 @@ import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { blob, int16, int32, openFrames, request, text } from "./kafka-frames.ts";
 import { ask, startNodes } from "./monitored-nodes.ts";
 
@@ -23,7 +23,7 @@ async function producerOn(sections: object) {
   onTestFinished(() => raft.close());
   const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const topic = { name: "files", options: { maxBatchBytes: 6 * MIB } };
-  await waitFor("a topic", () => topics.create(topic).catch(() => null));
+  await until("a topic", () => topics.create(topic).catch(() => null));
   const producer = new MqClient(raft).producer();
   onTestFinished(() => producer.close());
   return (bytes: number) => producer.send("files", { value: Buffer.alloc(bytes) });
@@ -72,7 +72,7 @@ test("HTTP and etcd clients get a final error for a value over limits.maxFrameBy
   const [node] = await startNodes(1, 1, sections);
   const put = (value: string) =>
     ask(port, "/v3/kv/put", { method: "POST", body: JSON.stringify({ key: "YQ==", value }) });
-  await waitFor("the store", async () => ((await put("YQ==")).status === 200 ? true : null));
+  await until("the store", async () => ((await put("YQ==")).status === 200 ? true : null));
   const large = Buffer.alloc(100_000).toString("base64");
   expect((await put(large)).body).toContain("request is too large");
   const response = await ask(node?.httpPort ?? 0, "/v1/kv/a", { method: "PUT", body: large });

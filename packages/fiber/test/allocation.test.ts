@@ -1,5 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 
+import { needs } from "@dt/test-kit";
 import { expect, test } from "vitest";
 
 import { FiberCondition, sleep } from "../src/index.ts";
@@ -30,42 +31,50 @@ function bytesPerRound(world: World, body: (rounds: number) => void): number {
 
 const canCount = allocatedBytes() !== undefined;
 
-test.runIf(canCount)("waiting on a condition and waking allocates almost nothing", () => {
-  const world = new World();
-  const ping = new FiberCondition("ping");
-  const pong = new FiberCondition("pong");
-  const bytes = bytesPerRound(world, (rounds) => {
-    world.group.start("answers", function* () {
-      for (let i = 0; i < rounds; i++) {
-        yield* ping.wait();
-        pong.signal();
-      }
+test(
+  "waiting on a condition and waking allocates almost nothing",
+  needs("a Node that counts allocated bytes", canCount),
+  () => {
+    const world = new World();
+    const ping = new FiberCondition("ping");
+    const pong = new FiberCondition("pong");
+    const bytes = bytesPerRound(world, (rounds) => {
+      world.group.start("answers", function* () {
+        for (let i = 0; i < rounds; i++) {
+          yield* ping.wait();
+          pong.signal();
+        }
+      });
+      world.group.start("asks", function* () {
+        for (let i = 0; i < rounds; i++) {
+          ping.signal();
+          yield* pong.wait();
+        }
+      });
     });
-    world.group.start("asks", function* () {
-      for (let i = 0; i < rounds; i++) {
-        ping.signal();
-        yield* pong.wait();
-      }
-    });
-  });
-  expect(bytes).toBeLessThan(32);
-});
+    expect(bytes).toBeLessThan(32);
+  },
+);
 
-test.runIf(canCount)("a timeout allocates one timer object", () => {
-  const world = new World();
-  const condition = new FiberCondition("condition");
-  const bytes = bytesPerRound(world, (rounds) => {
-    world.group.start("waits", function* () {
-      for (let i = 0; i < rounds; i++) {
-        yield* condition.wait(1000);
-      }
+test(
+  "a timeout allocates one timer object",
+  needs("a Node that counts allocated bytes", canCount),
+  () => {
+    const world = new World();
+    const condition = new FiberCondition("condition");
+    const bytes = bytesPerRound(world, (rounds) => {
+      world.group.start("waits", function* () {
+        for (let i = 0; i < rounds; i++) {
+          yield* condition.wait(1000);
+        }
+      });
+      world.group.start("signals", function* () {
+        for (let i = 0; i < rounds; i++) {
+          yield* sleep(0);
+          condition.signal();
+        }
+      });
     });
-    world.group.start("signals", function* () {
-      for (let i = 0; i < rounds; i++) {
-        yield* sleep(0);
-        condition.signal();
-      }
-    });
-  });
-  expect(bytes).toBeLessThan(400);
-});
+    expect(bytes).toBeLessThan(400);
+  },
+);

@@ -1,7 +1,7 @@
 import { memoryBudget } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
+import { until } from "@dt/test-kit";
 import { onTestFinished, vi } from "vitest";
-import { waitFor } from "./wait-for.ts";
 
 /** The bytes that the port holds in the memory budget. */
 export function heldBytes(): number {
@@ -10,7 +10,7 @@ export function heldBytes(): number {
 }
 
 export function untilReleased(): Promise<true> {
-  return waitFor("the release of all memory", () => heldBytes() === 0 || null);
+  return until("the release of all memory", () => heldBytes() === 0 || null);
 }
 
 export function limitBudget(bytes: number): void {

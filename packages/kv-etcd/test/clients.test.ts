@@ -1,8 +1,8 @@
 import { connect, constants, type ClientHttp2Stream, type OutgoingHttpHeaders } from "node:http2";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startStore } from "./start-store.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -22,7 +22,7 @@ test("the npm package etcd3 elects a leader, and the next candidate after it res
   onTestFinished(() => observer.cancel());
   expect(observer.leader()).toBe("one");
   await one.proclaim("still one");
-  await waitFor("what is new", () => (observer.leader() === "still one" ? true : null));
+  await until("what is new", () => (observer.leader() === "still one" ? true : null));
 
   const two = second.campaign("two");
   const elected = two.wait();
@@ -34,7 +34,7 @@ test("the npm package etcd3 elects a leader, and the next candidate after it res
   expect([isElected, await second.leader()]).toEqual([false, "still one"]);
   await one.resign();
   await elected;
-  await waitFor("the next one", () => (observer.leader() === "two" ? true : null));
+  await until("the next one", () => (observer.leader() === "two" ? true : null));
   await two.resign();
 });
 
@@ -87,7 +87,7 @@ test("serves the lock and election services", async () => {
     return reply;
   });
   const queue = { key: encode("job/"), range_end: encode("job0") };
-  await waitFor("the second", async () =>
+  await until("the second", async () =>
     (await post("kv/range", queue)).count === "2" ? true : null,
   );
   expect(isLocked).toBe(false);
@@ -274,16 +274,16 @@ test("the gateway accepts and returns JSON", async () => {
       lines.push(...Buffer.from(chunk).toString().trim().split("\n"));
     }
   })().catch(() => {});
-  await waitFor("the begin", () => (lines.length === 1 ? true : null));
+  await until("the begin", () => (lines.length === 1 ? true : null));
   // Patroni identifies the leader by the lease.
   await post("lease/grant", { ID: "78", TTL: "60" });
   await post("kv/put", { key: encode("a"), lease: "78" });
-  await waitFor("the lease", () => (lines.length === 2 ? true : null));
+  await until("the lease", () => (lines.length === 2 ? true : null));
   expect(JSON.parse(lines[1] ?? "")).toMatchObject({
     result: { events: [{ kv: { lease: "78" } }] },
   });
   await post("kv/deleterange", { key: encode("a") });
-  await waitFor("the change", () => (lines.length === 3 ? true : null));
+  await until("the change", () => (lines.length === 3 ? true : null));
   expect(JSON.parse(lines[2] ?? "")).toMatchObject({
     result: { events: [{ type: "DELETE", kv: { key: encode("a") } }] },
   });

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { needsPrograms } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
-import { needPrograms } from "./need-programs.ts";
 import { startStore } from "./start-store.ts";
 
 /** Debian installs Go libraries here. */
@@ -15,11 +15,10 @@ const run = promisify(execFile);
 
 test(
   "etcd's Go client runs STM, locks, elections and fragmented watches",
-  { timeout: 600_000 },
+  { ...needsPrograms("go"), timeout: 600_000 },
   async (context) => {
-    needPrograms(context, "go");
     if (!existsSync(join(GOPATH, "src/go.etcd.io/etcd/clientv3"))) {
-      context.skip("not installed: golang-etcd-server-dev");
+      context.skip("needs golang-etcd-server-dev");
     }
     const directory = mkdtempSync(join(tmpdir(), "dt-go-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));

@@ -1,8 +1,8 @@
 import { memoryBudget } from "@dt/rpc";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startStore } from "./start-store.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 

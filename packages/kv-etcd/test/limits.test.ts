@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect as connectHttp2, type ClientHttp2Stream } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { memoryBudget } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { toFrame } from "../src/port/grpc-frames.ts";
 import { writeJson } from "../src/protocol/json.ts";
@@ -9,7 +10,6 @@ import { encodeMessage, MAX_VALUES, messageType, type Plain } from "../src/proto
 import { sortPaced } from "../src/services/sort-paced.ts";
 import { fillBudget, heldBytes, limitBudget, untilReleased, watchHolders } from "./budget.ts";
 import { startStore } from "./start-store.ts";
-import { waitFor } from "./wait-for.ts";
 
 interface Reply {
   readonly kvs?: readonly { readonly key: string }[];
@@ -191,7 +191,7 @@ test("at the budget, large puts wait while small requests continue", async () =>
   for (const send of [overGrpc, overJson]) {
     const { exhaustedCount } = memoryBudget;
     waiting.push(send("Put", put));
-    await waitFor("backpressure", () => memoryBudget.exhaustedCount > exhaustedCount || null);
+    await until("backpressure", () => memoryBudget.exhaustedCount > exhaustedCount || null);
   }
   expect((await overJson("Range", ALL)).kvs).toBeUndefined();
   free();
@@ -222,8 +222,8 @@ test.each<readonly [string, () => unknown]>([
     await fill(4, MIB);
     const check = watchHolders();
     stall();
-    await waitFor("the reservation", () => heldBytes() >= 2 * MIB || null);
-    await waitFor("the reset", () => (check(), heldBytes() === 0 || null));
+    await until("the reservation", () => heldBytes() >= 2 * MIB || null);
+    await until("the reset", () => (check(), heldBytes() === 0 || null));
     expect(heldBytes()).toBe(0);
   },
 );
@@ -234,7 +234,7 @@ test("an unread, half-closed watch has a bounded backlog and later delivers ever
   for (let count = 0; count < 24; count++) {
     await overJson("Put", { key: keyOf(0), value: Buffer.alloc(MIB / 2) });
   }
-  await waitFor("the backlog", () => memoryBudget.used.watches >= 4 * MIB || null);
+  await until("the backlog", () => memoryBudget.used.watches >= 4 * MIB || null);
   expect(memoryBudget.used.watches).toBeLessThan(5 * MIB);
   const versions: number[] = [];
   for await (const { events = [] } of repliesOf(stream, "Watch")) {
@@ -273,6 +273,6 @@ test("the gateway accepts 64-bit numbers, several watches in one body and pipeli
     request("lease/keepalive", `{"ID":${id}}`.repeat(2)) +
       request("watch", '{"create_request":{"key":"YQ=="}}\n'.repeat(2)),
   );
-  await waitFor("both watches", () => text.match(/"created":true/gu)?.length === 2 || null);
+  await until("both watches", () => text.match(/"created":true/gu)?.length === 2 || null);
   expect(text.match(/"TTL":"600"/gu)).toHaveLength(2);
 });

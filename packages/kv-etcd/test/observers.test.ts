@@ -1,7 +1,7 @@
 import { connect } from "node:http2";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startStore } from "./start-store.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -50,7 +50,7 @@ test("an election observer receives each leader and each proclaimed value, over 
   };
   const [grpc, json] = [observeGrpc(address), observeJson(address)];
   const bothHear = (value: string): Promise<true> =>
-    waitFor(value, () => (grpc().includes(value) && json().includes(encode(value)) ? true : null));
+    until(value, () => (grpc().includes(value) && json().includes(encode(value)) ? true : null));
   for (const ID of ["16", "17"]) {
     await post("lease/grant", { ID, TTL: "600" });
   }

@@ -1,8 +1,7 @@
+import { findPython, runPython, TIMEOUT_MS } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
-import { findPython, runPython } from "./python.ts";
 import { startEtcd } from "./start-etcd.ts";
 import { startStore } from "./start-store.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -63,7 +62,7 @@ tell([alarm for alarm in etcd.list_alarms()], len(list(etcd.members)), etcd.stat
 test("the Python client gets the same results as from etcd", async (context) => {
   const python = await findPython("etcd3");
   if (python === null) {
-    context.skip("etcd3 of Python is not installed");
+    context.skip("needs etcd3 of Python");
     return;
   }
   const etcd = await startEtcd(context);

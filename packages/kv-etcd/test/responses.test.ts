@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
 import { startEtcd } from "./start-etcd.ts";
 import { startStore } from "./start-store.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -289,7 +289,7 @@ async function watch(address: string, create: Json, count: number): Promise<read
       text += Buffer.from(chunk).toString();
     }
   })().catch(() => {});
-  const found = await waitFor(JSON.stringify(create), () => {
+  const found = await until(JSON.stringify(create), () => {
     const lines = text.split("\n").slice(0, -1);
     const [first, ...others] = lines.map((line) => toPlain(JSON.parse(line)) as unknown as Watched);
     const events = others.flatMap(({ result }) => result.events ?? []);

@@ -3,13 +3,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
+import { findProgram, until } from "@dt/test-kit";
 import { onTestFinished, type TestContext } from "vitest";
-import { needPrograms } from "./need-programs.ts";
-import { waitFor } from "./wait-for.ts";
 
 /** Starts a real etcd for comparison. Skips the test if etcd is not installed. */
 export async function startEtcd(context: TestContext): Promise<string> {
-  needPrograms(context, "etcd");
+  context.skip(findProgram("etcd") === null, "needs etcd");
   const [client = 0, peer = 0] = await freePorts(2);
   const directory = mkdtempSync(join(tmpdir(), "dt-etcd-"));
   const own = `http://127.0.0.1:${client}`;
@@ -36,7 +35,7 @@ export async function startEtcd(context: TestContext): Promise<string> {
     rmSync(directory, { recursive: true, force: true });
   });
   const address = `127.0.0.1:${client}`;
-  await waitFor("etcd", async () =>
+  await until("etcd", async () =>
     (await fetch(`http://${address}/health`).catch(() => null))?.ok === true ? true : null,
   );
   return address;

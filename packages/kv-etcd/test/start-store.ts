@@ -1,9 +1,9 @@
 import { addKvCommands, KvClient, KvStateMachine } from "@dt/kv";
 import { KNOWN_LEVEL, MemoryLog, RaftAdmin, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished } from "vitest";
 import { EtcdPort, type EtcdAccess, type EtcdHost } from "../src/index.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 const HOST = "127.0.0.1";
 const GROUP_ID = 2;

@@ -1,9 +1,9 @@
 import { once, type EventEmitter } from "node:events";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi, type TestContext } from "vitest";
 import { startEtcd } from "./start-etcd.ts";
 import { startStore } from "./start-store.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -114,7 +114,7 @@ test("never reports progress before the revision of a sent event", async () => {
     await client.put("busy").value("1");
   }
   // One event and one progress response per round.
-  await waitFor("all responses", () => (revisions.length >= 20 ? true : null));
+  await until("all responses", () => (revisions.length >= 20 ? true : null));
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
 });
 

@@ -1,7 +1,7 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { RaftClient, type GroupOptions } from "@dt/raft";
 import { CommandTable } from "@dt/rpc";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { KvChannel } from "../src/client/channel.ts";
 import type { KvClientOptions } from "../src/client/client-options.ts";
 import { KvClient } from "../src/client/kv-client.ts";
@@ -64,10 +64,12 @@ function burst(kv: KvClient, count: number): Promise<number[]> {
 /** Returns a client whose probe has succeeded after a turn with several puts. */
 async function busy(raft: RaftClient): Promise<Counted> {
   const client = counted(raft);
-  await vi.waitFor(async () => {
-    await burst(client.kv, 3);
-    expect(client.sent).toContain(joinedPuts);
-  }, 20_000);
+  await expect
+    .poll(async () => {
+      await burst(client.kv, 3);
+      return client.sent;
+    })
+    .toContain(joinedPuts);
   client.sent.length = 0;
   return client;
 }
@@ -253,10 +255,12 @@ test("a request above a lowered entry limit fails, and the client sends puts sep
   expect(await large()).toMatchObject([rejected, rejected]);
   expect(await large()).toEqual([kv.seenRevision - 1, kv.seenRevision]);
   await cluster.update({ maxEntryBytes: 1 << 20 });
-  await vi.waitFor(async () => {
-    await large();
-    expect(sent.at(-1)).toBe(joinedPuts);
-  }, 20_000);
+  await expect
+    .poll(async () => {
+      await large();
+      return sent.at(-1);
+    })
+    .toBe(joinedPuts);
 });
 
 test("a node that disallows joining still applies joined puts, since the previous leader may have allowed them", async () => {

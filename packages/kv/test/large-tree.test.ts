@@ -1,5 +1,6 @@
 import { type EntryCursor, MemoryLog, RaftServer } from "@dt/raft";
 import { freePorts, SimRandom } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";
 import { encodeBatchPut } from "../src/command/write/batch-put.ts";
@@ -61,7 +62,7 @@ test("a large tree reaches the same state with and without prefetching", async (
   const stateMachine = new Twice();
   const prefetch = vi.spyOn(stateMachine.tree, "prefetch");
   const group = await server.addGroup({ groupId: 1, stateMachine, log: new MemoryLog() });
-  await vi.waitUntil(() => group.canReadNow(), { timeout: 60_000 });
+  await until(() => group.canReadNow());
   const random = new SimRandom(1);
   const results: KvResult[] = [];
   for (let round = 0; round < 40; round++) {

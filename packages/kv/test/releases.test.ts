@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   KvClient,
   listNamespaces,
@@ -17,8 +17,6 @@ import {
 import { toDocument } from "../src/internal.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";
-
-const WAIT = { timeout: 60_000, interval: 20 };
 
 interface Web {
   readonly port: number;
@@ -104,19 +102,19 @@ describe("settings", () => {
     expect([settings.current.port, settings.releases.size]).toEqual([80, 0]);
 
     expect(await publish(releases, portIs(1))).toBe(1);
-    await vi.waitFor(() => expect(settings.current.port).toBe(1), WAIT);
+    await expect.poll(() => settings.current.port).toBe(1);
     expect(settings.releases).toEqual(new Map([["back", 1]]));
 
     await releases.edit([portIs(2)], "ann");
     const edited = await releases.state();
     expect(edited.values.get("port")?.toString()).toBe("2");
     const second = await releases.publish(edited, { author: "bob" });
-    await vi.waitFor(() => expect(settings.current.port).toBe(2), WAIT);
+    await expect.poll(() => settings.current.port).toBe(2);
     expect((await releases.state()).draft).toEqual([]);
 
     const seen = await releases.state();
     await releases.assign(seen, { release: 1, rules: [] }, { author: "ann", comment: "too slow" });
-    await vi.waitFor(() => expect(settings.current.port).toBe(1), WAIT);
+    await expect.poll(() => settings.current.port).toBe(1);
     expect(settings.releases.get("back")).toBe(1);
 
     expect(await releases.release(2)).toEqual(second);
@@ -140,7 +138,7 @@ describe("settings", () => {
     await publish(new Releases(kv, "kept"), portIs(1));
     await publish(new Releases(kv, "kept"), portIs(2));
     using settings = await openSettings(kv, options);
-    await vi.waitFor(() => expect(existsSync(options.file)).toBe(true), WAIT);
+    await expect.poll(() => existsSync(options.file)).toBe(true);
 
     const [port = 0] = await freePorts(1);
     const away = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
@@ -160,17 +158,15 @@ describe("settings", () => {
     ]);
     await publish(releases, portIs(1));
     expect(await publish(releases, portIs(2), { labels: { zone: "eu" } })).toBe(2);
-    await vi.waitFor(() => expect([eu.current.port, us.current.port]).toEqual([2, 1]), WAIT);
-    await vi.waitFor(
-      async () =>
-        expect(await releases.instances()).toEqual(
-          expect.arrayContaining([
-            expect.objectContaining({ id: "eu", release: 2, due: 2, problem: null }),
-            expect.objectContaining({ id: "us", release: 1, due: 1, problem: null }),
-          ]),
-        ),
-      WAIT,
-    );
+    await expect.poll(() => [eu.current.port, us.current.port]).toEqual([2, 1]);
+    await expect
+      .poll(() => releases.instances())
+      .toEqual(
+        expect.arrayContaining([
+          expect.objectContaining({ id: "eu", release: 2, due: 2, problem: null }),
+          expect.objectContaining({ id: "us", release: 1, due: 1, problem: null }),
+        ]),
+      );
 
     // A fix builds on the canary release and goes to the same instances.
     await publish(releases, { op: "put", key: "more", value: "x" }, { labels: { zone: "eu" } });
@@ -178,12 +174,9 @@ describe("settings", () => {
     expect([...seen.values.keys()]).toEqual(["more", "port"]);
     expect(seen.current?.rules).toEqual([{ release: 3, labels: { zone: "eu" } }]);
     await releases.assign(seen, { release: 3, rules: [] }, { author: "ann" });
-    await vi.waitFor(
-      () => expect([eu.releases.get("canary"), us.releases.get("canary")]).toEqual([3, 3]),
-      WAIT,
-    );
+    await expect.poll(() => [eu.releases.get("canary"), us.releases.get("canary")]).toEqual([3, 3]);
     us.close();
-    await vi.waitFor(async () => expect(await releases.instances()).toHaveLength(1), WAIT);
+    await expect.poll(() => releases.instances()).toHaveLength(1);
   });
 
   it("stay unchanged if a release is invalid, and the instance reports the problem", async () => {
@@ -191,13 +184,11 @@ describe("settings", () => {
     await publish(releases, portIs(1));
     const settings = await follow("broken");
     await publish(releases, portIs("many"));
-    await vi.waitFor(
-      async () =>
-        expect(await releases.instances()).toMatchObject([
-          { release: 1, due: 2, problem: "DT_KV_SETTINGS_INVALID: port: is no number" },
-        ]),
-      WAIT,
-    );
+    await expect
+      .poll(() => releases.instances())
+      .toMatchObject([
+        { release: 1, due: 2, problem: "DT_KV_SETTINGS_INVALID: port: is no number" },
+      ]);
     expect([settings.current.port, settings.releases.get("broken")]).toEqual([1, 1]);
   });
 });
@@ -208,7 +199,7 @@ it("a preview shows what each audience gets, and which instances move", async ()
   await publish(releases, portIs(1));
   await publish(releases, { op: "put", key: "payments", value: "new" }, eu);
   await Promise.all([follow("preview", { id: "eu", ...eu }), follow("preview", { id: "us" })]);
-  await vi.waitFor(async () => expect(await releases.instances()).toHaveLength(2), WAIT);
+  await expect.poll(() => releases.instances()).toHaveLength(2);
   await releases.edit([portIs(2)], "ann");
   const seen = await releases.state();
   const [port, payments] = [{ key: "port" }, { key: "payments" }];
@@ -323,16 +314,10 @@ it("an instance keeps the values of a deleted namespace, and then loads its new 
   const settings = await follow("deleted");
   await releases.delete(await releases.state());
   const problem = expect.stringContaining("DT_KV_SETTINGS_MISSING");
-  await vi.waitFor(
-    async () => expect(await releases.instances()).toMatchObject([{ release: 0, problem }]),
-    WAIT,
-  );
+  await expect.poll(() => releases.instances()).toMatchObject([{ release: 0, problem }]);
   expect([settings.current.port, await releases.history()]).toEqual([1, []]);
   expect(await publish(releases, portIs(2))).toBe(1);
-  await vi.waitFor(
-    () => expect([settings.current.port, settings.problem]).toEqual([2, null]),
-    WAIT,
-  );
+  await expect.poll(() => [settings.current.port, settings.problem]).toEqual([2, null]);
 
   // An instance that was disconnected sees both steps as one change.
   await publish(new Releases(kv, "twin"), portIs(3));
@@ -351,7 +336,7 @@ it("an instance keeps the values of a deleted namespace, and then loads its new 
     }),
   );
   await kv.batch([{ success: [{ op: "delete", key: "config/deleted/current" }] }, ...copies]);
-  await vi.waitFor(() => expect(settings.current.port).toBe(3), WAIT);
+  await expect.poll(() => settings.current.port).toBe(3);
 });
 
 describe("with two concurrent authors", () => {
@@ -448,7 +433,7 @@ describe("a release", () => {
     const releases = new Releases(kv, "listed");
     await publish(releases, portIs(1));
     await follow("listed", { id: "here" });
-    await vi.waitFor(async () => expect(await releases.instances()).toHaveLength(1), WAIT);
+    await expect.poll(() => releases.instances()).toHaveLength(1);
     const record = { format: 1, id: "x", addresses: [], labels: {}, release: 1, problem: null };
     for (const [name, text] of [
       ["a", "{"],

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   addKvCommands,
   KvClient,
@@ -138,14 +138,14 @@ describe("settings", () => {
     await kv.put("bad/port", "1");
     const { settings, problems } = await open({ namespace: "bad" });
     await kv.put("bad/port", "many");
-    await vi.waitFor(() => expect(problems).toHaveLength(1), 30_000);
+    await expect.poll(() => problems).toHaveLength(1);
     expect(problems[0]).toMatchObject({
       code: "DT_KV_SETTINGS_INVALID",
       fault: { problems: ["port: is no number"] },
     });
     expect(settings.current.port).toBe(1);
     await kv.put("bad/port", "3");
-    await vi.waitFor(() => expect(settings.current.port).toBe(3), 30_000);
+    await expect.poll(() => settings.current.port).toBe(3);
   });
 
   it("merge several namespaces, and the last one wins", async () => {
@@ -155,7 +155,7 @@ describe("settings", () => {
     const { settings } = await open({ namespace: ["common", "own"] });
     expect(settings.current).toMatchObject({ port: 2, tls: true });
     await kv.delete("own/port");
-    await vi.waitFor(() => expect(settings.current.port).toBe(1), 30_000);
+    await expect.poll(() => settings.current.port).toBe(1);
   });
 
   it.each([
@@ -187,7 +187,7 @@ describe("a missing namespace", () => {
     const { settings, problems } = await open(options);
     const saved = readFileSync(options.file, "utf8");
     await kv.delete("gone", { recursive: true });
-    await vi.waitFor(() => expect(problems).toHaveLength(1), 30_000);
+    await expect.poll(() => problems).toHaveLength(1);
     expect(problems[0]?.message).toBe(
       'DT_KV_SETTINGS_MISSING: namespace "gone" does not exist; keeping its last values',
     );
@@ -199,7 +199,7 @@ describe("a missing namespace", () => {
     expect(readFileSync(options.file, "utf8")).toBe(saved);
 
     await kv.mkdir("gone");
-    await vi.waitFor(() => expect(settings.problem).toBeNull(), 30_000);
+    await expect.poll(() => settings.problem).toBeNull();
     expect(settings.current.port).toBe(80);
   });
 
@@ -219,7 +219,7 @@ describe("a missing namespace", () => {
     await kv.put("present/port", "1");
     const { settings, problems } = await open({ namespace: ["present", "absent"] });
     await kv.put("present/port", "2");
-    await vi.waitFor(() => expect(settings.current.port).toBe(2), 30_000);
+    await expect.poll(() => settings.current.port).toBe(2);
     expect(problems).toMatchObject([{ code: "DT_KV_SETTINGS_MISSING" }]);
   });
 });
@@ -250,13 +250,10 @@ describe("without the cluster", () => {
     for (let round = 0; round < 2; round++) {
       problems.length = 0;
       await server.close();
-      await vi.waitFor(
-        () => expect(problems).toMatchObject([{ code: "DT_KV_SETTINGS_LOCAL" }]),
-        30_000,
-      );
+      await expect.poll(() => problems).toMatchObject([{ code: "DT_KV_SETTINGS_LOCAL" }]);
       expect([settings.current.port, settings.problem]).toEqual([5, problems[0]]);
       server = await startNode(port, log);
-      await vi.waitFor(() => expect(settings.problem).toBeNull(), 30_000);
+      await expect.poll(() => settings.problem).toBeNull();
     }
   });
 
@@ -264,7 +261,7 @@ describe("without the cluster", () => {
     const file = join(directory, "kept.json");
     await kv.put("kept/port", "7");
     await open({ namespace: "kept", file });
-    await vi.waitFor(() => expect(statSync(file).mode & 0o777).toBe(0o600), 30_000);
+    await expect.poll(() => statSync(file).mode & 0o777).toBe(0o600);
     const { settings, problems } = await open(
       { namespace: "kept", file, timeoutMs: 100 },
       await lonely(),
@@ -278,7 +275,7 @@ describe("without the cluster", () => {
     const file = join(directory, "changed.json");
     await kv.put("changed/port", "7");
     await open({ namespace: "changed", file });
-    await vi.waitFor(() => expect(statSync(file).size).toBeGreaterThan(64), 30_000);
+    await expect.poll(() => statSync(file).size).toBeGreaterThan(64);
     writeFileSync(file, readFileSync(file, "utf8").replace("Nw==", "OA=="));
     const { settings, problems } = await open(
       { namespace: "changed", file, timeoutMs: 100 },
@@ -302,7 +299,7 @@ describe("without the cluster", () => {
     expect(settings.source).toBe("defaults");
     await startNode(port);
     await client.put("late/port", "5");
-    await vi.waitFor(() => expect(settings.current.port).toBe(5), 30_000);
+    await expect.poll(() => settings.current.port).toBe(5);
     expect(settings.source).toBe("server");
   });
 });

@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { waitFor } from "./wait-for.ts";
+import { until } from "@dt/test-kit";
 
 /** A Kafka client that sends raw requests. */
 export interface Frames {
@@ -24,7 +24,7 @@ export function openFrames(host: string, port: number, ca: string = ""): Frames 
       socket.write(Buffer.concat([int32(message.length), message]));
     },
     next: async () => {
-      const { message } = await waitFor("a response", () => {
+      const { message } = await until("a response", () => {
         const end = bytes.length < 4 ? Infinity : 4 + bytes.readInt32BE(0);
         if (bytes.length >= end) {
           const found = bytes.subarray(4, end);

@@ -1,9 +1,9 @@
 import { crc32c } from "@dt/codec";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { blob, int16, int32, openFrames, request, text, type Frames } from "./frames.ts";
 import { startBrokers, type AtEnd } from "./start-brokers.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 

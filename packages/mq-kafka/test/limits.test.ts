@@ -2,6 +2,7 @@ import { crc32c } from "@dt/codec";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
 import { memoryBudget } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
+import { until } from "@dt/test-kit";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Apis, type ApiName } from "../src/protocol/apis.ts";
 import { MAX_ELEMENTS, MessageReader } from "../src/protocol/message-reader.ts";
@@ -9,7 +10,6 @@ import { MessageWriter } from "../src/protocol/message-writer.ts";
 import { fillBudget, heldBytes, untilReleased, watchHolders } from "./budget.ts";
 import { int32, openFrames, request, type Frames } from "./frames.ts";
 import { startBrokers } from "./start-brokers.ts";
-import { waitFor } from "./wait-for.ts";
 
 interface Partition {
   readonly errorCode: number;
@@ -193,7 +193,7 @@ test("at the budget, large produces and fetches wait while small requests contin
   ] as const) {
     const { exhaustedCount } = memoryBudget;
     waiting.push(ask(name, fields));
-    await waitFor("backpressure", () => memoryBudget.exhaustedCount > exhaustedCount || null);
+    await until("backpressure", () => memoryBudget.exhaustedCount > exhaustedCount || null);
   }
   expect(firstOf(await ask("produce", producing(small)))?.errorCode).toBe(0);
   expect(heldBytes()).toBeLessThan(large.length);
@@ -217,11 +217,11 @@ test("disconnects a client that stalls within a large request while the budget i
   const check = watchHolders();
   const client = open();
   client.socket.write(int32(30 << 20));
-  await waitFor("the first reservation", () => heldBytes() > 0 || null);
+  await until("the first reservation", () => heldBytes() > 0 || null);
   expect(heldBytes()).toBeLessThan(100_000);
   client.socket.write(Buffer.alloc(100_000));
-  await waitFor("the whole reservation", () => heldBytes() === 30 << 20 || null);
-  await waitFor("the disconnect", () => (check(), heldBytes() === 0 || null));
+  await until("the whole reservation", () => heldBytes() === 30 << 20 || null);
+  await until("the disconnect", () => (check(), heldBytes() === 0 || null));
   expect(await client.next()).toBeNull();
 });
 
@@ -230,7 +230,7 @@ test("disconnects a client that does not read its responses while the budget is 
   const client = open();
   client.socket.pause();
   times(100, await encode("fetch", fetching(1))).forEach((each) => client.send(each));
-  await waitFor("unsent responses", () => memoryBudget.used.responses > 5 * large.length || null);
-  await waitFor("the disconnect", () => (check(), heldBytes() === 0 || null));
+  await until("unsent responses", () => memoryBudget.used.responses > 5 * large.length || null);
+  await until("the disconnect", () => (check(), heldBytes() === 0 || null));
   expect(heldBytes()).toBe(0);
 });

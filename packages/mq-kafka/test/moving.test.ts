@@ -1,7 +1,7 @@
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { Kafka, logLevel, type KafkaMessage } from "kafkajs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startBrokers } from "./start-brokers.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -19,7 +19,7 @@ async function startKafka(): Promise<Kafka> {
   await admin.connect();
   onTestFinished(() => admin.disconnect());
   const topics = [{ topic: "orders", numPartitions: 2 }];
-  await waitFor("a topic", () => admin.createTopics({ topics }).catch(() => null));
+  await until("a topic", () => admin.createTopics({ topics }).catch(() => null));
   return kafka;
 }
 
@@ -66,7 +66,7 @@ test("kafkajs copies messages from another Kafka with their keys, headers and ti
   await consumer.run({
     eachMessage: async ({ partition, message }) => void seen.push([partition, message]),
   });
-  await waitFor("all messages", () => (seen.length >= messages.length ? true : null));
+  await until("all messages", () => (seen.length >= messages.length ? true : null));
   const copies = seen.map(([partition, { key, value, headers, timestamp }]) => ({
     key: key?.toString() ?? null,
     value: value?.toString() ?? null,

@@ -1,8 +1,7 @@
 import { RaftAdmin } from "@dt/raft";
+import { findPython, runPython, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
-import { findPython, runPython } from "./python.ts";
 import { startBrokers } from "./start-brokers.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
@@ -139,7 +138,7 @@ test.for(Object.entries(PROGRAMS))(
   async ([module, program], context) => {
     const python = await findPython(module);
     if (python === null) {
-      context.skip(`${module} of Python is not installed`);
+      context.skip(`needs ${module} of Python`);
       return;
     }
     const { addresses, raft, topics } = await startBrokers(3);
@@ -148,7 +147,7 @@ test.for(Object.entries(PROGRAMS))(
       const { entry } = await topics.get("orders");
       for (const groupId of entry.groups) {
         const admin = new RaftAdmin(raft, groupId);
-        await waitFor("another leader", () => admin.transferLeadership().catch(() => null));
+        await until("another leader", () => admin.transferLeadership().catch(() => null));
         changes++;
       }
     });

@@ -2,13 +2,13 @@ import { gzipSync } from "node:zlib";
 import { crc32c } from "@dt/codec";
 import { MqClient } from "@dt/mq";
 import { RaftError } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Apis, type ApiName } from "../src/protocol/apis.ts";
 import { MessageReader } from "../src/protocol/message-reader.ts";
 import { MessageWriter } from "../src/protocol/message-writer.ts";
 import { blob, int16, int32, openFrames, request, text } from "./frames.ts";
 import { startBrokers, type Brokers } from "./start-brokers.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
@@ -445,7 +445,7 @@ test("a restarted static leader keeps its generation and assignment, and fences 
 test("describes the members of a native group", async () => {
   const consumer = new MqClient(brokers.raft).group("native", "orders");
   const running = consumer.run(() => {});
-  const response = await waitFor("the member", async () => {
+  const response = await until("the member", async () => {
     const found = await send("describeGroups", { groups: ["native"] });
     return all(found, "state")[0] === "Stable" ? found : null;
   });

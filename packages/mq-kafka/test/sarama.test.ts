@@ -2,9 +2,9 @@ import { execFile, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { startBrokers } from "./start-brokers.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 /** Where Debian installs Go libraries. */
 const GOPATH = "/usr/share/gocode";
@@ -18,7 +18,7 @@ test(
       !existsSync(`${GOPATH}/src/github.com/Shopify/sarama`) ||
       spawnSync("go", ["version"]).status !== 0
     ) {
-      context.skip("golang-go or golang-github-shopify-sarama-dev is not installed");
+      context.skip("needs golang-go and golang-github-shopify-sarama-dev");
     }
     const { addresses } = await startBrokers(3);
     const env = { ...process.env, GOPATH, GO111MODULE: "off", CGO_ENABLED: "0" };

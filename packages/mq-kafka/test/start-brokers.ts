@@ -5,9 +5,9 @@ import { startNode, type RunningNode } from "@dt/cluster";
 import { addBroker, TopicAdmin, type Broker } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { KafkaPort, type KafkaAccess, type KafkaHost } from "../src/index.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const HOST = "127.0.0.1";
 
@@ -52,7 +52,7 @@ export async function startBrokers(
   atEnd(() => raft.close());
   const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const untilAll = (what: string, isDone: (node: RunningNode<Broker>) => boolean): Promise<true> =>
-    waitFor(what, () => nodes.every(isDone) || null);
+    until(what, () => nodes.every(isDone) || null);
   const leaderOf = (groupId: number): number =>
     nodes.find((node) => node.raft.group(groupId)?.status().role === "leader")?.raft.nodeId ?? 0;
   const untilLed = (name: string, groupIds: readonly number[]): Promise<true> =>

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { inspect, promisify } from "node:util";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import {
   Admin,
   Consumer,
@@ -10,7 +11,6 @@ import {
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { startBrokers, type AtEnd } from "./start-brokers.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
@@ -68,7 +68,7 @@ function kafkajs(): Client {
     if (offset > 0) {
       consumer.seek({ topic, partition: 0, offset: String(offset) });
     }
-    await waitFor("the messages", () => (seen.length >= count ? true : null));
+    await until("the messages", () => (seen.length >= count ? true : null));
     await consumer.disconnect();
     return seen;
   };
@@ -205,7 +205,7 @@ test.for([
   async ([name, open], context) => {
     const isThere = name !== "kcat" || (await run("kcat", ["-V"]).catch(() => null)) !== null;
     if (!isThere) {
-      context.skip("kcat is not installed");
+      context.skip("needs kcat");
     }
     const client = open();
     const admin = new Admin({ clientId: "admin", bootstrapBrokers: [broker] });

@@ -6,7 +6,8 @@ import { runInNewContext } from "node:vm";
 import { GroupAdmin, startNode } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
 import * as broker from "../src/broker/index.ts";
 import { MqClient } from "../src/index.ts";
 
@@ -77,13 +78,16 @@ test("releases the memory of a removed partition", async () => {
     return store;
   };
   const { groupId } = await groups.add({ kind: "partition", members: [1] });
-  const group = await vi.waitFor(() => new WeakRef(node.raft.group(groupId) as object), TIMEOUT_MS);
+  await until(() => Boolean(node.raft.group(groupId)));
+  const group = new WeakRef(node.raft.group(groupId) as object);
   await groups.remove(groupId);
-  await vi.waitFor(() => {
-    collectGarbage();
-    const kept = [group, ...stores.filter(([id]) => id === groupId).map(([, store]) => store)];
-    expect(kept.map((each) => each.deref() === undefined)).toEqual([true, true, true]);
-  }, TIMEOUT_MS);
+  await expect
+    .poll(() => {
+      collectGarbage();
+      const kept = [group, ...stores.filter(([id]) => id === groupId).map(([, store]) => store)];
+      return kept.map((each) => each.deref() === undefined);
+    })
+    .toEqual([true, true, true]);
 });
 
 test("the client entry point loads neither the broker nor its dependencies", () => {

@@ -408,7 +408,7 @@ describe("a consumer", () => {
       } else if (message.offset === 9) {
         // The consumer fetches at the end of the partition.
         const calls = call.mock.calls.length;
-        await vi.waitFor(() => expect(call.mock.calls.length).toBeGreaterThan(calls));
+        await expect.poll(() => call.mock.calls.length).toBeGreaterThan(calls);
         hasResponded = false;
         const end = (): void => void (hasResponded = true);
         void Promise.resolve(call.mock.results.at(-1)?.value).then(end, end);

@@ -3,6 +3,7 @@ import { brotliCompressSync, gzipSync } from "node:zlib";
 import { crc32c } from "@dt/codec";
 import type { RaftGroup } from "@dt/raft";
 import { memoryBudget, RpcError } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BatchWriter, type RecordInput } from "../src/batch/batch-writer.ts";
 import { BatchCodecs } from "../src/batch/compression.ts";
@@ -197,7 +198,7 @@ describe("an unreadable batch that an earlier version stored", () => {
     await using worker = mq.worker("mail", "orders", { onUnreadable });
     const handled: string[] = [];
     void worker.run((message) => void handled.push(message.text()));
-    await vi.waitFor(() => expect(handled).toEqual(texts), 20_000);
+    await expect.poll(() => handled).toEqual(texts);
     expect(skipped).toMatchObject([{ fault }, { fault }, { fault }, { fault }]);
   });
 });
@@ -229,7 +230,7 @@ describe("a work queue", () => {
       return client.call(MqCommand.queues, GROUP_ID, () => {}, null, decode);
     };
     expect([await left(), await left()]).toEqual([30_001, 20_001]);
-    await vi.waitFor(() => expect(memoryBudget.used.decompression).toBe(0), 20_000);
+    await expect.poll(() => memoryBudget.used.decompression).toBe(0);
   });
 
   it("delivers and dead-letters a job that exceeds the batch and frame limits once it is decompressed", async () => {
@@ -262,20 +263,18 @@ describe("the memory budget", () => {
     uses.forEach((use) => memoryBudget.charge(use, taken));
     const results = Promise.all([produce(batch), fetch(0)]);
     try {
-      await vi.waitFor(
-        () => expect(memoryBudget.exhaustedCount).toBeGreaterThanOrEqual(exhaustedCount + 2),
-        20_000,
-      );
+      await expect
+        .poll(() => memoryBudget.exhaustedCount)
+        .toBeGreaterThanOrEqual(exhaustedCount + 2);
     } finally {
       uses.forEach((use) => memoryBudget.release(use, taken));
     }
     const [offset, { parts }] = await results;
     expect(offset).toBe(1);
     expect(parts[0]?.bytes.length).toBeGreaterThan(500_000 + BATCH_HEADER_BYTES);
-    await vi.waitFor(
-      () => expect(memoryBudget.used).toMatchObject({ rpc: 0, responses: 0, decompression: 0 }),
-      20_000,
-    );
+    await expect
+      .poll(() => memoryBudget.used)
+      .toMatchObject({ rpc: 0, responses: 0, decompression: 0 });
   });
 
   it("stores compressed batches that fill the budget while they wait for their validation", async () => {
@@ -296,9 +295,7 @@ describe("the memory budget", () => {
     memoryBudget.charge("decompression", limitBytes);
     // Small batches do not wait for other decompressions.
     const outcome = checkPacked(zeros(2 << 20)).catch((error: unknown) => error);
-    while (memoryBudget.exhaustedCount === exhaustedCount) {
-      await new Promise(setImmediate);
-    }
+    await until(() => memoryBudget.exhaustedCount > exhaustedCount);
     vi.advanceTimersByTime(60_000);
     memoryBudget.release("decompression", limitBytes);
     expect(await outcome).toBe(0);
@@ -310,10 +307,10 @@ describe("the memory budget", () => {
     const abort = new AbortController();
     onTestFinished(() => abort.abort());
     const waiting = fetch(1, 60_000, abort.signal).catch(() => null);
-    await vi.waitFor(() => expect(memoryBudget.used.responses).toBeGreaterThan(0), 20_000);
+    await expect.poll(() => memoryBudget.used.responses).toBeGreaterThan(0);
     abort.abort();
     await waiting;
-    await vi.waitFor(() => expect(memoryBudget.used.responses).toBe(0), 20_000);
+    await expect.poll(() => memoryBudget.used.responses).toBe(0);
   });
 });
 

@@ -1,5 +1,5 @@
 import { RaftClient } from "@dt/raft";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { ConsumerGroups, decodeOffset, encodeOffset, MqClient, MqCommand } from "../src/index.ts";
 import { startMqCluster } from "./mq-cluster.ts";
 
@@ -36,20 +36,15 @@ it("reports and resets the offsets of consumer groups", async () => {
   onTestFinished(() => consumer.close());
   const seen: string[] = [];
   const reading = consumer.run((message) => void seen.push(message.text()));
-  await vi.waitFor(() => expect(seen).toHaveLength(2 * COUNT - 4), { timeout: 30_000 });
+  await expect.poll(() => seen).toHaveLength(2 * COUNT - 4);
   const member = { clientId: "till", memberId: consumer.memberId };
-  await vi.waitFor(
-    async () => {
-      const read = { ...known, ...member, offset: COUNT, lag: 0 };
-      const overview = {
-        group: "billing",
-        members: 1,
-        partitions: [{ ...read, partition: 0 }, read],
-      };
-      expect(await groups.list()).toEqual([overview]);
-    },
-    { timeout: 30_000 },
-  );
+  const read = { ...known, ...member, offset: COUNT, lag: 0 };
+  const overview = {
+    group: "billing",
+    members: 1,
+    partitions: [{ ...read, partition: 0 }, read],
+  };
+  await expect.poll(() => groups.list()).toEqual([overview]);
   await expect(groups.seek("billing", "orders", "earliest")).rejects.toMatchObject({
     code: "DT_MQ_GROUP_IN_USE",
   });
@@ -84,7 +79,7 @@ it("a member stays in its group while idle for longer than the call timeout, and
   const mq = new MqClient(impatient, { groupId: FIRST });
   const consumer = mq.group("quiet", "orders", { sessionTimeoutMs: 6000 });
   consumer.open();
-  await vi.waitFor(() => expect(consumer.positions()).toHaveLength(1), { timeout: 30_000 });
+  await expect.poll(() => consumer.positions()).toHaveLength(1);
   const { memberId } = consumer;
   const gone: number[] = [];
   for (let i = 0; i < 35; i++) {

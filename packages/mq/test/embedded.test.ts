@@ -237,7 +237,7 @@ describe("a connection", () => {
     await using worker = jobs.worker("sum", { maxTries: 1, deadLetterTopic: "dead" });
     const running = worker.run(({ value }) => void done.push(value));
     expect(await take(mq.topic("dead").consumer({ from: "earliest" }), 1)).toEqual(["seven"]);
-    await vi.waitFor(() => expect(done).toEqual([1, 3]), SLOW.timeoutMs);
+    await expect.poll(() => done).toEqual([1, 3]);
     expect(String(await warned)).toContain("invalid value at offset 0");
     await worker.close();
     await running;

@@ -1,4 +1,5 @@
 import { gzipSync } from "node:zlib";
+import { until } from "@dt/test-kit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { BatchWriter } from "../src/batch/batch-writer.ts";
 import { BATCH_HEADER_BYTES, BatchField, writeInt64 } from "../src/batch/layout.ts";
@@ -52,10 +53,6 @@ function join(topics: string | string[], options: GroupConsumerOptions = {}, cli
 async function send(topic: string, ...messages: (Message | string)[]): Promise<void> {
   await using producer = mq.producer({ batchBytes: 1024 });
   await producer.sendBatch(topic, messages);
-}
-
-function until(isTrue: () => boolean): Promise<unknown> {
-  return vi.waitUntil(isTrue, { timeout: 30_000, interval: 5 });
 }
 
 /** Holds the messages whose value starts with "slow" until the gate opens. */

@@ -1,4 +1,5 @@
 import { RaftError } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import {
   MqClient,
@@ -50,10 +51,6 @@ function join(
   const member = client.group("billing", topics, options);
   members.push(member);
   return member;
-}
-
-function until(isTrue: () => boolean): Promise<unknown> {
-  return vi.waitUntil(isTrue, { timeout: 30_000, interval: 10 });
 }
 
 describe("a group that starts at the latest message", () => {

@@ -1,5 +1,6 @@
 import { RaftClient } from "@dt/raft";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { afterEach, describe, expect, it } from "vitest";
 import { encodeJson } from "../src/group/group-request.ts";
 import {
   ConsumerGroups,
@@ -47,14 +48,6 @@ function follow(seen: string[], client: MqClient = mq, options = QUICK): GroupCo
     }
   })();
   return consumer;
-}
-
-async function until(isTrue: () => boolean): Promise<void> {
-  const endMs = performance.now() + 30_000;
-  while (!isTrue()) {
-    expect(performance.now()).toBeLessThan(endMs);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
 }
 
 function allOf(count: number): string[] {
@@ -396,7 +389,7 @@ describe("a consumer group", () => {
       await member.close();
       const groups = new ConsumerGroups(cluster.client, { groupId: GROUPS[0] as number });
       if (forgetAfterMs === 1) {
-        await vi.waitFor(async () => expect(await groups.list()).toEqual([]), 30_000);
+        await expect.poll(() => groups.list()).toEqual([]);
       } else {
         expect(await groups.list()).toHaveLength(1);
         await groups.seek("billing", "orders", "earliest");

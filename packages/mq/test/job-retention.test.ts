@@ -1,4 +1,5 @@
 import type { ByteWriter } from "@dt/codec";
+import { until } from "@dt/test-kit";
 import { afterEach, expect, it, vi } from "vitest";
 import {
   decodeGiven,
@@ -28,10 +29,7 @@ async function start(options: Partial<PartitionOptions>): Promise<void> {
   mq = new MqClient(cluster.client, { groupId: GROUP });
   producer = mq.producer();
   // The partition's leader starts the only interval of 10 seconds.
-  checkRetention = await vi.waitUntil(
-    () => intervals.mock.calls.findLast(([, ms]) => ms === 10_000)?.[0],
-    30_000,
-  );
+  checkRetention = await until(() => intervals.mock.calls.findLast(([, ms]) => ms === 10_000)?.[0]);
 }
 
 afterEach(async () => {

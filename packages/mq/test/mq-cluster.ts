@@ -6,6 +6,7 @@ import {
   type GroupOptions,
 } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import type { TopicInfo } from "../src/command/topics.ts";
 import { coordinatorParts } from "../src/group/coordinator-parts.ts";
 import { PartitionHost } from "../src/server/partition-host.ts";
@@ -83,18 +84,10 @@ export async function startMqCluster(
     topics,
     fullNodes: new Set(),
     coordinator: COORDINATOR,
-    async leaderOf(groupId) {
-      for (;;) {
-        const leading = servers.find((server) =>
-          server
-            .groups()
-            .some((group) => group.groupId === groupId && group.status().role === "leader"),
-        );
-        if (leading !== undefined) {
-          return leading;
-        }
-        await new Promise(setImmediate);
-      }
+    leaderOf(groupId) {
+      const leads = (server: RaftServer): boolean =>
+        server.group(groupId)?.status().role === "leader";
+      return until(`a leader of group ${groupId}`, () => servers.find(leads));
     },
     async close() {
       await client.close();

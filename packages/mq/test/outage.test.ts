@@ -1,4 +1,5 @@
 import { RaftError } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { MqClient, MqCommand, type MqChannel, type ReceivedMessage } from "../src/index.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
@@ -43,10 +44,6 @@ afterEach(() => cluster.close());
 async function send(value: string, partition = 0): Promise<void> {
   await using producer = mq.producer();
   await producer.send("orders", { value, partition });
-}
-
-function until(isTrue: () => boolean): Promise<unknown> {
-  return vi.waitUntil(isTrue, { timeout: 30_000, interval: 10 });
 }
 
 for (const [name, open] of Object.entries(READERS)) {

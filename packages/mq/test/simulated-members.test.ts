@@ -1,4 +1,5 @@
 import { SimRandom } from "@dt/raft/testing";
+import { RUN_FACTOR, SEED } from "@dt/test-kit";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { MqClient, type GroupConsumer } from "../src/index.ts";
 import { GroupHistory } from "./group-history.ts";
@@ -146,7 +147,7 @@ class Simulation {
   }
 }
 
-it.each(Array.from({ length: Number(process.env["DT_SEEDS"] ?? 10) }, (_, at) => at + 1))(
+it.each(Array.from({ length: 10 * RUN_FACTOR }, (_, at) => SEED + at))(
   "each partition has one reader, is reassigned within the timeouts, and is read in order (seed %i)",
   async (seed) => {
     const simulation = new Simulation(seed);

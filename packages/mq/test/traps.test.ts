@@ -1,4 +1,5 @@
 import type { RaftGroup } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import {
   decodeOffset,
@@ -71,9 +72,7 @@ describe("offsets", () => {
       }
     }
     const group = await leading(FIRST);
-    while (group.status().snapshot === null) {
-      await new Promise(setImmediate);
-    }
+    await until(() => group.status().snapshot);
     expect(group.status().lastIndex).toBeGreaterThan(count);
     for (const from of [0, 1, 11, 12, 31, 59]) {
       const consumer = open(mq.consumer("orders", { from: { offset: from }, partitions: [0] }));

@@ -1,4 +1,5 @@
 import { RaftClient } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import {
   decodeGiven,
@@ -60,10 +61,6 @@ async function send(from: number, count: number, compression = "none"): Promise<
     "orders",
     values.map((value) => ({ key: value, value })),
   );
-}
-
-async function until(isTrue: () => boolean): Promise<void> {
-  await vi.waitFor(() => expect(isTrue()).toBe(true), { timeout: 60_000, interval: 10 });
 }
 
 function allOf(count: number): string[] {
@@ -302,9 +299,7 @@ describe("a work queue", () => {
     const digger = mq.worker("graves", "dead");
     workers.push(digger);
     void digger.run((message) => void buried.push(message.text()));
-    await vi.waitFor(async () => {
-      expect(await mq.queues("dead")).toEqual([{ queue: "graves", left: 0, open: 0 }]);
-    }, 60_000);
+    await expect.poll(() => mq.queues("dead")).toEqual([{ queue: "graves", left: 0, open: 0 }]);
     expect(buried.toSorted()).toEqual(values);
   });
 
@@ -455,7 +450,7 @@ describe("a work queue", () => {
       seen.push([message.text(), Date.now()]);
     });
     const open = async (): Promise<unknown> => (await mq.queues("orders"))[0]?.open;
-    await vi.waitFor(async () => expect([seen.length, await open()]).toEqual([1, 1]), 60_000);
+    await expect.poll(async () => [seen.length, await open()]).toEqual([1, 1]);
     // The delay and the ids survive a leader change.
     await (await cluster.leaderOf(7)).close();
     await producer.send("orders", asJob({ ...at, value: "again" }, { tag: "eu", id: "1" }));
@@ -487,9 +482,7 @@ describe("a work queue", () => {
     const worker = work();
     const running = worker.run((message) => void seen.push(message.text()));
     await until(() => new Set(seen).size === ids.length);
-    await vi.waitFor(async () => {
-      expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
-    }, 60_000);
+    await expect.poll(() => mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
     expect(seen.toSorted()).toEqual(ids);
     await worker.close();
     await running;

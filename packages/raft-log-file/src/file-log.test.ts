@@ -2,6 +2,7 @@ import { runLogHeadConformance, runRaftLogConformance } from "@dt/raft/testing";
 import { mkdtemp, readdir, readlink, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { NEEDS_LINUX } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { logOn, newDisk, SMALL } from "../test/disk-log.ts";
 import { EntryMaker, store } from "../test/entry-maker.ts";
@@ -40,7 +41,7 @@ async function openFilesIn(directory: string): Promise<string[]> {
   return open;
 }
 
-test.runIf(process.platform === "linux")("no file is open after close", async () => {
+test("no file is open after close", NEEDS_LINUX, async () => {
   const directory = await mkdtemp(join(tmpdir(), "file-log-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const maker = new EntryMaker();

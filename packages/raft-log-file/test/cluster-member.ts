@@ -6,6 +6,7 @@ import {
   type StateMachine,
 } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { EntryMaker, store } from "./entry-maker.ts";
 import { FileLog } from "../src/file-log.ts";
@@ -148,12 +149,6 @@ export function pathOf(nodeId: number): string {
   return `/node-${nodeId}`;
 }
 
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
-
 function propose(group: RaftGroup<number>): Promise<number> {
   return new Promise((resolve, reject) => {
     group.propose(1, PAYLOAD, 0, PAYLOAD.length, {
@@ -169,16 +164,13 @@ export async function write(
   groupId: number,
   count: number,
 ): Promise<number> {
-  for (;;) {
-    const leader = members
+  const leader = await until(() =>
+    members
       .map((member) => member.groups.get(groupId))
-      .find((group) => group?.canReadNow() === true);
-    if (leader !== undefined) {
-      const indexes = await Promise.all(Array.from({ length: count }, () => propose(leader)));
-      return indexes.at(-1) as number;
-    }
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
+      .find((group) => group?.canReadNow() === true),
+  );
+  const indexes = await Promise.all(Array.from({ length: count }, () => propose(leader)));
+  return indexes.at(-1) as number;
 }
 
 /** A stopped three-node cluster whose groups have entries that all members have applied. */

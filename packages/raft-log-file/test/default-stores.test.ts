@@ -1,9 +1,9 @@
 import { RaftClient, type RaftGroup, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
-import { until } from "./cluster-member.ts";
 
 const GROUP = 1;
 const FAST = { electionTimeoutMinMs: 300, electionTimeoutMaxMs: 600, heartbeatMs: 50, tickMs: 10 };
@@ -59,10 +59,7 @@ test("a member without its data is rejected with the default stores, and its sta
   onTestFinished(() => client.close());
   const rejection = async () =>
     (await client.status({ host: "127.0.0.1", port: ports[2] as number })).refusals[0];
-  while ((await rejection()) === undefined) {
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  expect(await rejection()).toMatchObject({
+  expect(await until(rejection)).toMatchObject({
     nodeId: 1,
     code: "DT_RAFT_WRONG_STORE",
     message: expect.stringContaining("its data directory was replaced"),

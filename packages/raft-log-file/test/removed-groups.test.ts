@@ -8,10 +8,10 @@ import {
   type StateMachine,
 } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
-import { until } from "./cluster-member.ts";
 
 /** Set GROUP_LIVES=10000 for a longer run. */
 const LIVES = Number(process.env["GROUP_LIVES"] ?? 40);

@@ -1,13 +1,7 @@
 import { RaftClient, type RaftError, type RaftGroup } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
-import {
-  type Member,
-  startedCluster,
-  statusOf,
-  stoppedCluster,
-  until,
-  write,
-} from "./cluster-member.ts";
+import { type Member, startedCluster, statusOf, stoppedCluster, write } from "./cluster-member.ts";
 import { expectEqual } from "./equal-logs.ts";
 
 describe("a member with corrupt entries", () => {

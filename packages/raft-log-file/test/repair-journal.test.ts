@@ -1,7 +1,8 @@
+import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { decodeJournalHeader, type Extent, frameAt } from "../src/format/journal-format.ts";
 import type { FaultyDisk } from "../src/testing/index.ts";
-import { type Member, pathOf, startedCluster, statusOf, until, write } from "./cluster-member.ts";
+import { type Member, pathOf, startedCluster, statusOf, write } from "./cluster-member.ts";
 import { expectEqual } from "./equal-logs.ts";
 
 /** Every flush goes to the journal, and to no other file before the test ends. */

@@ -10,9 +10,9 @@ import {
   type StateMachine,
 } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
-import { until } from "./cluster-member.ts";
 
 const PAYLOAD_BYTES = 20_000;
 

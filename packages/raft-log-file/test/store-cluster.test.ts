@@ -1,7 +1,8 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
-import { type Member, pathOf, statusOf, stoppedCluster, until, write } from "./cluster-member.ts";
+import { type Member, pathOf, statusOf, stoppedCluster, write } from "./cluster-member.ts";
 
 /** Whether a member participates: it is the leader or knows the leader. */
 function takesPart(member: Member): boolean {

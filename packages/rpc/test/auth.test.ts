@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { encodeChallengeResponse } from "../src/handshake/auth-step-frame.ts";
 import { encodeAcceptance, encodeOffer } from "../src/handshake/handshake-frame.ts";
@@ -22,7 +23,6 @@ import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawConnect, rawServer } from "./support/raw-peer.ts";
 import { unreadableRejection } from "./support/unreadable-rejection.ts";
-import { until } from "./support/until.ts";
 
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };
 
@@ -72,7 +72,7 @@ describe("a client that authenticates", () => {
       const old = client.connection;
       const [connection] = server.connections;
       await connection?.close();
-      await until(() => client.isConnected && client.connection !== old, "a new connection");
+      await until("a new connection", () => client.isConnected && client.connection !== old);
     }
   });
 
@@ -170,7 +170,7 @@ describe("a server that requires authentication", () => {
     peer.sendBytes(Buffer.concat(frames));
     expect(await peer.frame()).toContain(hex("DT_RPC_UNAUTHENTICATED"));
     await peer.closed();
-    await until(() => server.counters.handshakesFailed === 1, "the count");
+    await until("the count", () => server.counters.handshakesFailed === 1);
   });
 
   test("reads at most 64 KiB from a peer, across any number of frames", async () => {
@@ -233,7 +233,7 @@ describe("a client with credentials", () => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address, auth: alice });
     const connecting = failureOf(client.connect());
-    await until(() => peers.length > 0, "a connection");
+    await until("a connection", () => peers.length > 0);
     await peers[0]!.frame();
     peers[0]!.sendBytes(response);
     const error = await connecting;
@@ -263,7 +263,7 @@ describe("a client with credentials", () => {
   test("rejects a real server without authentication", async () => {
     const { server, address } = await startServer();
     expect((await rejectionOf(address, alice)).code).toBe("DT_RPC_UNAUTHENTICATED");
-    await until(() => server.connections.size === 0, "the end of the connection");
+    await until("the end of the connection", () => server.connections.size === 0);
   });
 
   test("rejects a server that does not know the password", async () => {

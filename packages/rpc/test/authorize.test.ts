@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import {
   CommandTable,
@@ -11,7 +12,6 @@ import {
 import { ECHO, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 const tokens = tokenAuth([{ name: "ci", sha256: tokenDigest("t0ken") }]);
 const ci = tokenCredentials("t0ken", { allowPlaintext: true });
@@ -40,7 +40,7 @@ describe("authorize", () => {
       mayHaveExecuted: false,
     });
     client.oneWay(NOTE, 0, writeText, "");
-    await until(() => nacks.length === 1, "the nack");
+    await until("the nack", () => nacks.length === 1);
     expect(nacks).toEqual([[0, Status.denied, NOTE]]);
     expect(asked).toEqual([
       ["ci", ECHO, 5],
@@ -85,7 +85,7 @@ describe("authorize", () => {
     const denied = failureOf(client.call(HOLD, 0, 5000, writeText, "denied", readText));
     client.oneWay(NOTE, 0, writeText, "second");
     const third = client.call(ECHO, 0, 5000, writeText, "third", readText);
-    await until(() => waiting.length === 3, "the questions");
+    await until("the questions", () => waiting.length === 3);
     waiting[2]?.(true);
     waiting[1]?.(false);
     expect(await denied).toMatchObject({ status: Status.denied, remoteCode: "DT_RPC_DENIED" });
@@ -106,11 +106,11 @@ describe("authorize", () => {
     const { connection } = client;
     const call = connection?.start(ECHO, 0, 0, writeText, "", outcome) ?? 0;
     const late = failureOf(client.call(ECHO, 0, 20, writeText, "", readText));
-    await until(() => waiting.length === 2, "the questions");
+    await until("the questions", () => waiting.length === 2);
     connection?.cancel(call, null);
     expect((await late).code).toBe("DT_RPC_TIMEOUT");
     const last = client.call(ECHO, 0, 5000, writeText, "last", readText);
-    await until(() => waiting.length === 3, "the last question");
+    await until("the last question", () => waiting.length === 3);
     waiting.forEach((resolve) => resolve(true));
     expect(await last).toBe("last");
     expect(server.counters).toMatchObject({ cancelledBeforeHandling: 1, expiredBeforeHandling: 1 });
@@ -127,16 +127,16 @@ describe("authorize", () => {
     const first = client.call(ECHO, 0, 0, writeText, "first", readText);
     const call = connection?.start(HOLD, 0, 0, writeText, "", new Tally()) ?? 0;
     const held = holdOn(server.commands);
-    await until(() => waiting.length === 2, "the questions");
+    await until("the questions", () => waiting.length === 2);
     waiting[1]?.(true);
     await new Promise((resolve) => {
       setImmediate(resolve);
     });
     connection?.cancel(call, null);
-    await until(() => server.counters.framesIn === 3, "the cancellation");
+    await until("the cancellation", () => server.counters.framesIn === 3);
     waiting[0]?.(true);
     expect(await first).toBe("first");
-    await until(() => [...server.connections][0]?.inFlightRequests === 0, "the end of both");
+    await until("the end of both", () => [...server.connections][0]?.inFlightRequests === 0);
     expect(held).toEqual([]);
     expect(server.counters.cancelledBeforeHandling).toBe(1);
   });

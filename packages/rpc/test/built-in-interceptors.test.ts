@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { Registry, type Metric as PromMetric } from "prom-client";
 import { describe, expect, test } from "vitest";
 import {
@@ -16,7 +17,6 @@ import { keepLines } from "./support/log-lines.ts";
 import { failureOf } from "./support/failure.ts";
 import { LOOPBACK, holdOn, startClient, startServer } from "./support/pair.ts";
 import { rawClient } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 async function startBoth(serverSide: Interceptor[], clientSide: Interceptor[] = []) {
   const { server, address } = await startServer({}, { interceptors: serverSide }, LOOPBACK);
@@ -51,7 +51,7 @@ describe("metrics", () => {
     await failureOf(client.call(ECHO, 0, -1, writeText, "", readText));
     client.oneWay(NOTE, 0, writeText, "");
     const open = client.call(HOLD, 0, 0, writeText, "", readText);
-    await until(() => held.length === 1 && notes === 1, "the request that is held");
+    await until("the request that is held", () => held.length === 1 && notes === 1);
     const lines = (await registry.metrics()).split("\n");
     expect(lines).toEqual(
       expect.arrayContaining([
@@ -98,7 +98,7 @@ describe("metrics", () => {
     const { server, client } = await startBoth([metrics], [metrics]);
     const held = holdOn(server.commands);
     const open = client.call(HOLD, 0, 0, writeText, "", readText);
-    await until(() => held.length === 1, "the request that is held");
+    await until("the request that is held", () => held.length === 1);
     registry.resetMetrics();
     const requests = `dt_rpc_requests_in_flight{command="${HOLD}"}`;
     const calls = `dt_rpc_calls_in_flight{command="${HOLD}"}`;

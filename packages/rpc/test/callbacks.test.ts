@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { expect } from "vitest";
 import {
   CommandTable,
@@ -22,7 +23,6 @@ import {
   type Fn,
   type Row,
 } from "./support/own-functions.ts";
-import { until } from "./support/until.ts";
 
 /** The command whose handler each test provides. */
 const OWN = 300;
@@ -329,8 +329,8 @@ testFunctions([
       for (const connection of server.connections) {
         void connection.close();
       }
-      await until(() => !client.isConnected, "the end of the connection");
-      await until(() => client.isConnected, "the next connection");
+      await until("the end of the connection", () => !client.isConnected);
+      await until("the next connection", () => client.isConnected);
       return call();
     },
   },

@@ -1,12 +1,12 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CodecError, type ByteWriter } from "@dt/codec";
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { Status, asyncHandler } from "../src/index.ts";
 import { ECHO, FAIL, NOTE, readLength, readText, writeBytes, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { holdOn, startPair } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 function writeBig(writer: ByteWriter, byteCount: number): void {
   writer.ensure(byteCount);
@@ -47,7 +47,7 @@ describe("a call", () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const replies = [0, 1, 2].map(() => client.call(257, 0, 5000, writeText, "", readText));
-    await until(() => held.length === 3, "the requests");
+    await until("the requests", () => held.length === 3);
     held.reverse().forEach((request, index) => request.reply(writeText, `response ${index}`));
     expect(await Promise.all(replies)).toEqual(["response 2", "response 1", "response 0"]);
   });

@@ -1,13 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { RpcClient, RpcServer, Status } from "../src/index.ts";
 import { ECHO, HOLD, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { LOOPBACK, holdOn, startPair, startServer } from "./support/pair.ts";
 import { rawClient } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 describe("closing a server", () => {
   test("with a drain time completes requests in flight and rejects new ones", async () => {
@@ -17,12 +17,12 @@ describe("closing a server", () => {
     );
     const held = holdOn(server.commands);
     const calls = [0, 1, 2].map(() => client.call(HOLD, 0, 0, writeText, "", readText));
-    await until(() => held.length === 3, "the requests");
+    await until("the requests", () => held.length === 3);
     let isClosed = false;
     const closed = server.close({ drainMs: 20_000 }).then(() => {
       isClosed = true;
     });
-    await until(() => !near.isOpen, "the goaway");
+    await until("the goaway", () => !near.isOpen);
     expect((await failureOf(near.call(ECHO, 0, 0, writeText, "", readText))).code).toBe(
       "DT_RPC_STOPPING",
     );
@@ -30,7 +30,7 @@ describe("closing a server", () => {
     held.forEach((request, index) => request.reply(writeText, `${index}`));
     expect(await Promise.all(calls)).toEqual(["0", "1", "2"]);
     await closed;
-    await until(() => client.counters.connectionsClosed === 1, "the client's end");
+    await until("the client's end", () => client.counters.connectionsClosed === 1);
   });
 
   test("rejects requests that race with the goaway with STOPPING", async () => {
@@ -38,7 +38,7 @@ describe("closing a server", () => {
     const held = holdOn(server.commands);
     const peer = await rawClient(address);
     peer.send("0000000c 11 00 0101 00000001 00000000");
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     const closed = server.close({ drainMs: 20_000 });
     expect((await peer.frame()).slice(8, 16)).toBe("13000004");
     peer.send("0000000c 11 00 0100 00000002 00000000");
@@ -77,7 +77,7 @@ describe("closing a server", () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const call = failureOf(client.call(HOLD, 0, 0, writeText, "", readText));
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     await server.close();
     expect(await call).toMatchObject({ code: "DT_RPC_CONNECTION_LOST", mayHaveExecuted: true });
     held[0]?.replyEmpty();
@@ -99,7 +99,7 @@ describe("closing a server", () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const call = failureOf(client.call(HOLD, 0, 0, writeText, "", readText));
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     await server.close({ drainMs: 20 });
     expect((await call).code).toBe("DT_RPC_CONNECTION_LOST");
   });
@@ -110,7 +110,7 @@ describe("closing a server", () => {
     const peer = await rawClient(address);
     peer.socket.pause();
     peer.send("0000000c 11 00 012c 00000001 00000000");
-    await until(() => server.counters.framesOut > 0, "the reply");
+    await until("the reply", () => server.counters.framesOut > 0);
     await server.close();
     expect(server.connections.size).toBe(0);
   });
@@ -142,7 +142,7 @@ describe("closing a client", () => {
     const { server, client } = await startPair();
     const held = holdOn(server.commands);
     const call = client.call(HOLD, 0, 0, writeText, "", readText);
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     const { connection } = client;
     const closed = client.close({ drainMs: 20_000 });
     const late = connection?.call(ECHO, 0, 5000, writeText, "", readText) ?? closed;
@@ -174,7 +174,7 @@ describe("closing a client", () => {
     const ends: unknown[] = [];
     far.onClose((error) => ends.push(error));
     await client.close();
-    await until(() => ends.length === 1, "the end at the server");
+    await until("the end at the server", () => ends.length === 1);
     expect(ends).toEqual([null]);
   });
 });
@@ -204,10 +204,10 @@ describe("closing before there is a connection", () => {
     );
     client.onConnect((connection) => connections.push(connection));
     expect((await failureOf(client.connect())).code).toBe("DT_RPC_CLOSED");
-    await until(() => closings.length === 1, "the end of the client");
+    await until("the end of the client", () => closings.length === 1);
     await closings[0];
     expect([connections, client.connection]).toEqual([[], null]);
-    await until(() => server.connections.size === 0, "the end at the server");
+    await until("the end at the server", () => server.connections.size === 0);
   });
 });
 
@@ -226,13 +226,13 @@ describe("a drain time", () => {
     const { server, client, near } = await startPair();
     const held = holdOn(server.commands);
     const call = client.call(HOLD, 0, 0, writeText, "", readText);
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     onTestFinished(() => {
       vi.useRealTimers();
     });
     const closed = server.close({ drainMs: Infinity });
-    await until(() => !near.isOpen, "the goaway");
+    await until("the goaway", () => !near.isOpen);
     await vi.advanceTimersByTimeAsync(59_000);
     held[0]?.reply(writeText, "late");
     expect(await call).toBe("late");

@@ -1,5 +1,6 @@
 import * as zlib from "node:zlib";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { needs, until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { HAS_ZSTD } from "../src/compression/algorithm.ts";
 import { RpcMetrics, Status, type Connection, type RequestContext } from "../src/index.ts";
@@ -15,7 +16,6 @@ import {
   type RawPeer,
 } from "./support/raw-peer.ts";
 import { openStream, takeStreams } from "./support/stream-log.ts";
-import { until } from "./support/until.ts";
 
 const ON = { compressAboveBytes: 1000 };
 const LONG = "many words that come again and again, ".repeat(500);
@@ -51,7 +51,7 @@ describe("compression", () => {
     expect(client.counters.bytesOut - before).toBeLessThan(LONG.length / 10);
     expect(server.counters.compressedFramesOut).toBe(1);
     near.oneWay(NOTE, 0, writeText, LONG);
-    await until(() => notes.length === 1, "the note");
+    await until("the note", () => notes.length === 1);
     expect(notes).toEqual([LONG]);
     expect(client.counters.compressedFramesOut).toBe(2);
     expect(server.counters.compressedFramesIn).toBe(2);
@@ -90,12 +90,12 @@ describe("compression", () => {
     const { stream } = openStream(near, 300);
     const { log } = await takes.next();
     log.isSlow = true;
-    await until(() => stream.send(writeText, LONG), "credit");
+    await until("credit", () => stream.send(writeText, LONG));
     expect([1, 2, 3].map(() => stream.send(writeText, LONG))).toEqual([true, true, false]);
-    await until(() => log.messages.length === 3, "the messages");
+    await until("the messages", () => log.messages.length === 3);
     expect(log.messages).toEqual([LONG, LONG, LONG]);
     near.cancel(stream.id, null);
-    await until(() => far.streams.count === 0, "the end of the stream");
+    await until("the end of the stream", () => far.streams.count === 0);
   });
 
   test("skips incompressible bodies and bodies over 256 KiB", async () => {
@@ -120,28 +120,32 @@ describe("compression", () => {
     }
   });
 
-  test.runIf(HAS_ZSTD)("uses zstd if both sides support it, and gzip otherwise", async () => {
-    const { address, peers } = await rawServer();
-    for (const [capabilities, algorithm] of [
-      [["compression:gzip", "compression:zstd"], "02"],
-      [["compression:gzip"], "01"],
-    ] as const) {
-      const connected = startClient({ address, ...ON });
-      const peer = await rawAccept(peers, RAW_LIMITS, { ...RAW_IDENTITY, capabilities });
-      const client = await connected;
-      const call = failureOf(client.call(ECHO, 0, 0, writeText, LONG, readText));
-      const frame = await peer.frame();
-      expect([frame.slice(8, 12), frame.slice(32, 42)]).toEqual([
-        "1104",
-        `${algorithm}${hex(LONG.length, 8)}`,
-      ]);
-      if (algorithm === "01") {
-        expect(gunzipSync(Buffer.from(frame.slice(42), "hex")).toString()).toBe(LONG);
+  test(
+    "uses zstd if both sides support it, and gzip otherwise",
+    needs("a Node with zstd", HAS_ZSTD),
+    async () => {
+      const { address, peers } = await rawServer();
+      for (const [capabilities, algorithm] of [
+        [["compression:gzip", "compression:zstd"], "02"],
+        [["compression:gzip"], "01"],
+      ] as const) {
+        const connected = startClient({ address, ...ON });
+        const peer = await rawAccept(peers, RAW_LIMITS, { ...RAW_IDENTITY, capabilities });
+        const client = await connected;
+        const call = failureOf(client.call(ECHO, 0, 0, writeText, LONG, readText));
+        const frame = await peer.frame();
+        expect([frame.slice(8, 12), frame.slice(32, 42)]).toEqual([
+          "1104",
+          `${algorithm}${hex(LONG.length, 8)}`,
+        ]);
+        if (algorithm === "01") {
+          expect(gunzipSync(Buffer.from(frame.slice(42), "hex")).toString()).toBe(LONG);
+        }
+        await client.close();
+        await call;
       }
-      await client.close();
-      await call;
-    }
-  });
+    },
+  );
 });
 
 describe("a compressed body from a peer", () => {

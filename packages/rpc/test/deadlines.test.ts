@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { processWheel } from "../src/util/deadline-wheel.ts";
 import { Status } from "../src/index.ts";
@@ -6,7 +7,6 @@ import { ECHO, HOLD, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { holdOn, startClient, startPair } from "./support/pair.ts";
 import { rawAccept, rawClient, rawServer } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 describe("a deadline", () => {
   test("fails a call without a response, which may have been executed", async () => {
@@ -29,7 +29,7 @@ describe("a deadline", () => {
     const held = holdOn(server.commands);
     const call = client.call(HOLD, 0, 0, writeText, "", readText);
     await failureOf(client.call(HOLD, 0, 30, writeText, "", readText));
-    await until(() => held.length === 2, "both requests");
+    await until("both requests", () => held.length === 2);
     const [request] = held;
     expect(request?.deadlineMs).toBe(0);
     request?.reply(writeText, "late");
@@ -41,7 +41,7 @@ describe("a deadline", () => {
     const held = holdOn(server.commands);
     const sentMs = performance.now();
     const call = failureOf(client.call(HOLD, 0, 200, writeText, "", readText));
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     // Both ends are in this process, so they share a clock.
     expect(held[0]?.deadlineMs).toBeGreaterThanOrEqual(sentMs + 200);
     expect(held[0]?.deadlineMs).toBeLessThanOrEqual(performance.now() + 200);
@@ -53,7 +53,7 @@ describe("a deadline", () => {
     const held = holdOn(server.commands);
     await failureOf(client.call(HOLD, 0, 20, writeText, "", readText));
     const [request] = held;
-    await until(() => performance.now() > (request?.deadlineMs ?? 0), "the deadline");
+    await until("the deadline", () => performance.now() > (request?.deadlineMs ?? 0));
     request?.reply(writeText, "too late");
     expect(server.counters.expiredBeforeReply).toBe(1);
     expect(await client.call(ECHO, 0, 5000, writeText, "mine", readText)).toBe("mine");
@@ -134,8 +134,8 @@ describe("a deadline", () => {
     for (const outcome of outcomes) {
       client.start(300, 0, 300, writeText, "", outcome);
     }
-    await until(() => outcomes.every((outcome) => outcome.count === 1), "all outcomes");
-    await until(() => server.connections.values().next().value?.inFlightRequests === 0, "replies");
+    await until("all outcomes", () => outcomes.every((outcome) => outcome.count === 1));
+    await until("replies", () => server.connections.values().next().value?.inFlightRequests === 0);
     await client.call(ECHO, 0, 5000, writeText, "", readText);
     expect(outcomes.every((outcome) => outcome.count === 1)).toBe(true);
     const timeouts = outcomes.filter((outcome) => outcome.failures[0]?.code === "DT_RPC_TIMEOUT");
@@ -156,11 +156,11 @@ describe("a deadline", () => {
     peer.socket.pause();
     // The first reply fills the send buffer, so the second request is queued. Its timeout is 20 ms.
     peer.send("0000000c 11 00 012c 00000001 00000000 0000000c 11 00 012c 00000002 00004e20");
-    await until(() => handled === 1, "the first request");
+    await until("the first request", () => handled === 1);
     const queuedMs = performance.now();
-    await until(() => performance.now() > queuedMs + 40, "the deadline");
+    await until("the deadline", () => performance.now() > queuedMs + 40);
     peer.socket.resume();
-    await until(() => server.counters.expiredBeforeHandling === 1, "the drop");
+    await until("the drop", () => server.counters.expiredBeforeHandling === 1);
     expect(handled).toBe(1);
   });
 

@@ -1,9 +1,9 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { ECHO, HOLD, readLength, readText, writeBytes, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { holdOn, startPair } from "./support/pair.ts";
 import { rawClient } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 describe("the sender's permits", () => {
   test("queue calls in order beyond the peer's request limit", async () => {
@@ -13,7 +13,7 @@ describe("the sender's permits", () => {
       client.call(HOLD, 0, 20_000, writeText, `${index}`, readText),
     );
     for (let responded = 0; responded < 10; responded++) {
-      await until(() => held.length > responded, "the next request");
+      await until("the next request", () => held.length > responded);
       expect(held.length).toBeLessThanOrEqual(responded + 3);
       held[responded]?.reply(writeText, `response ${responded}`);
     }
@@ -32,7 +32,7 @@ describe("the sender's permits", () => {
       client.call(HOLD, 0, 20_000, writeBytes, body, readLength),
     );
     for (let responded = 0; responded < 9; responded++) {
-      await until(() => held.length > responded, "the next request");
+      await until("the next request", () => held.length > responded);
       expect(held.length).toBeLessThanOrEqual(responded + 3);
       held[responded]?.replyEmpty();
     }
@@ -51,7 +51,7 @@ describe("the sender's permits", () => {
       mayHaveExecuted: false,
       fault: { waitingCalls: 0, limit: 0 },
     });
-    await until(() => held.length === 2, "the requests");
+    await until("the requests", () => held.length === 2);
     held.forEach((request) => request.replyEmpty());
     await Promise.all(calls);
     expect(await client.call(ECHO, 0, 5000, writeText, "again", readText)).toBe("again");
@@ -66,7 +66,7 @@ describe("the sender's permits", () => {
     const error = await failureOf(client.call(HOLD, 0, 20_000, writeText, "", readText));
     expect(error.fault).toMatchObject({ waitingCalls: 5, limit: 5 });
     for (let responded = 0; responded < 6; responded++) {
-      await until(() => held.length > responded, "the next request");
+      await until("the next request", () => held.length > responded);
       held[responded]?.replyEmpty();
     }
     await Promise.all(calls);
@@ -96,7 +96,7 @@ describe("the receiver's limits", () => {
     expect(server.counters.flowControlRefusals).toBe(1);
     held[0]?.replyEmpty();
     peer.send("0000000c 11 00 0101 00000004 00000000");
-    await until(() => held.length === 3, "a request that is taken again");
+    await until("a request that is taken again", () => held.length === 3);
   });
 
   test("respond with FLOW_CONTROL beyond the byte limit", async () => {

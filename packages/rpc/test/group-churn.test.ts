@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import {
   CommandTable,
@@ -9,7 +10,6 @@ import {
 } from "../src/index.ts";
 import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
 import { startClient, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 /** Some ids share their low bits, and some use all 32 bits. */
 const GROUP_IDS = [1, 2, 3, 17, 18, 33, 0x10000, 0x10001, 0x8000_0001, 0xffff_fff1];
@@ -115,7 +115,7 @@ async function sendRound(
       }
     }
   }
-  await until(() => client.connection?.pendingCalls === 0, "the outcomes of a round");
+  await until("the outcomes of a round", () => client.connection?.pendingCalls === 0);
   return notes;
 }
 
@@ -142,7 +142,7 @@ test("each message has one outcome from its own group while groups are added and
   }
   isOver = true;
   expect(await churned).toBeGreaterThan(GROUP_IDS.length);
-  await until(() => ledger.notesHandled + nacks === notes, "the end of all one-ways");
+  await until("the end of all one-ways", () => ledger.notesHandled + nacks === notes);
   expect(ledger.misrouted).toEqual([]);
   expect(ledger.outcomes.size).toBe(clients.length * ROUNDS * GROUP_IDS.length * CALLS_PER_GROUP);
   const rejected = checkOutcomes(ledger);

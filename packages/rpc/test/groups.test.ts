@@ -1,9 +1,9 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { CommandTable, Status, type IncomingRequest } from "../src/index.ts";
 import { ECHO, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { echo, holdOn, startPair } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 describe("groups", () => {
   test("have their own command tables", async () => {
@@ -55,7 +55,7 @@ describe("groups", () => {
     const { server, client } = await startPair();
     server.groups.register(7, new CommandTable().on(ECHO, echo));
     const registeredMs = server.groups.lastActivityMs(7);
-    await until(() => performance.now() > registeredMs + 1, "the clock");
+    await until("the clock", () => performance.now() > registeredMs + 1);
     await client.call(ECHO, 7, 5000, writeText, "", readText);
     expect(server.groups.lastActivityMs(7)).toBeGreaterThan(registeredMs);
   });
@@ -70,7 +70,7 @@ describe("groups", () => {
     for (let count = 0; count < 500; count++) {
       client.start(HOLD, 7, 0, writeText, "", before);
     }
-    await until(() => held.length === 500, "the requests");
+    await until("the requests", () => held.length === 500);
     let isDrained = false;
     const drained = server.groups.drain(7).then(() => {
       isDrained = true;
@@ -78,7 +78,7 @@ describe("groups", () => {
     for (let count = 0; count < 500; count++) {
       client.start(HOLD, 7, 0, writeText, "", after);
     }
-    await until(() => after.failures.length === 500, "the rejections");
+    await until("the rejections", () => after.failures.length === 500);
     expect(new Set(after.failures.map((error) => error.status))).toEqual(
       new Set([Status.groupStopped]),
     );
@@ -91,7 +91,7 @@ describe("groups", () => {
     expect(isDrained).toBe(false);
     held[0]?.fail(Status.denied, "DT_X", "");
     await drained;
-    await until(() => before.count === 500, "the responses");
+    await until("the responses", () => before.count === 500);
     expect(before.failures.map((error) => error.remoteCode)).toEqual(["DT_X"]);
     expect(server.groups.exists(7)).toBe(true);
   });

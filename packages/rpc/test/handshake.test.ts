@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { encodeAcceptance, encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { RpcClient, Status, type PeerInfo } from "../src/index.ts";
@@ -12,7 +13,6 @@ import {
   type RawPeer,
 } from "./support/raw-peer.ts";
 import { unreadableRejection } from "./support/unreadable-rejection.ts";
-import { until } from "./support/until.ts";
 
 const OFFER = encodeOffer(RAW_IDENTITY, RAW_LIMITS);
 
@@ -92,7 +92,7 @@ describe("the handshake", () => {
     await client.close();
     expect(error).toMatchObject({ code: "DT_RPC_REJECTED", mayHaveExecuted: false });
     expect(error.fault).toMatchObject({ reason: "DT_X_WRONG_NODE", fact: "4" });
-    await until(() => server.connections.size === 0, "the end of the connection");
+    await until("the end of the connection", () => server.connections.size === 0);
   });
 
   test("agrees on the lower minor version", async () => {
@@ -144,8 +144,8 @@ describe("the handshake", () => {
       await peer.closed();
     }
     await until(
-      () => server.counters.handshakesFailed === OFFER.length,
       "the count of failed handshakes",
+      () => server.counters.handshakesFailed === OFFER.length,
     );
     const client = await startClient({ address });
     expect(await client.call(ECHO, 0, 5000, writeText, "on", readText)).toBe("on");
@@ -213,7 +213,7 @@ describe("the handshake", () => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address });
     const connecting = failureOf(client.connect());
-    await until(() => peers.length > 0, "a connection");
+    await until("a connection", () => peers.length > 0);
     peers[0]!.sendBytes(bytes);
     expect((await connecting).code).toBe("DT_RPC_PROTOCOL");
     await client.close();
@@ -224,7 +224,7 @@ describe("the handshake", () => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address });
     const connecting = failureOf(client.connect());
-    await until(() => peers.length > 0, "a connection");
+    await until("a connection", () => peers.length > 0);
     peers[0]!.sendBytes(unreadableRejection());
     expect(await connecting).toMatchObject({ code: "DT_RPC_REFUSED", remoteCode: null });
     await client.close();
@@ -237,7 +237,7 @@ describe("the handshake", () => {
     expect(client.isConnected).toBe(false);
     const early = await failureOf(client.call(ECHO, 0, 5000, writeText, "", readText));
     expect(early).toMatchObject({ code: "DT_RPC_NOT_CONNECTED", mayHaveExecuted: false });
-    await until(() => peers.length > 0, "a connection");
+    await until("a connection", () => peers.length > 0);
     await peers[0]!.frame();
     peers[0]!.sendBytes(encodeAcceptance(1, RAW_IDENTITY, RAW_LIMITS));
     await connecting;
@@ -270,7 +270,7 @@ test.each<[string, (peer: RawPeer) => void]>([
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address, reconnectMinMs: 60_000, reconnectMaxMs: 60_000 });
     const connecting = failureOf(client.connect());
-    await until(() => peers.length === 1, "the attempt");
+    await until("the attempt", () => peers.length === 1);
     await peers[0]!.frame();
     leave(peers[0]!);
     const error = await connecting;

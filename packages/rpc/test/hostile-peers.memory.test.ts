@@ -1,11 +1,11 @@
 import { connect } from "node:net";
+import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { Bystander } from "./fuzz/bystander.ts";
 import { usedBytes } from "./support/heap.ts";
 import { startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 import { RpcClient, type Address } from "../src/index.ts";
 
 const CONNECTIONS = 10_000;
@@ -41,7 +41,7 @@ test("10,000 connections that never finish the handshake use bounded resources",
       process.stderr.write(`${count + 100} connections, ${ended} closed, ${peak} bytes at most\n`);
     }
   }
-  await until(() => ended === CONNECTIONS, "the end of all connections");
+  await until("the end of all connections", () => ended === CONNECTIONS);
   const calls = await bystander.stop();
   expect(server.counters.handshakesFailed).toBe(CONNECTIONS);
   expect(calls).toBeGreaterThan(100);

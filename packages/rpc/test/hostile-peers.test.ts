@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
@@ -9,7 +10,6 @@ import {
   rawConnect,
   type RawPeer,
 } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 import type { RpcClient } from "../src/index.ts";
 
 const MIB = 1024 * 1024;
@@ -151,7 +151,7 @@ describe("peers that never finish the handshake", () => {
     );
     isOver = true;
     expect(await calling).toBeGreaterThan(0);
-    await until(() => server.connections.size === 1, "only the client that calls");
+    await until("only the client that calls", () => server.connections.size === 1);
     expect(server.counters.handshakesFailed).toBe(300);
   });
 });

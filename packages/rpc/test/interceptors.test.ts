@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import {
   Status,
@@ -9,7 +10,6 @@ import {
 import { ECHO, FAIL, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { LOOPBACK, holdOn, startClient, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 interface Seen {
   readonly log: string[];
@@ -123,10 +123,10 @@ describe("interceptors", () => {
     const { server, client } = await startWatched([interceptor]);
     const held = holdOn(server.commands);
     const call = failureOf(client.call(HOLD, 0, 0, writeText, "", readText));
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     await client.close();
     await call;
-    await until(() => server.connections.size === 0, "the end of the connection");
+    await until("the end of the connection", () => server.connections.size === 0);
     held[0]?.replyEmpty();
     expect(log.slice(1)).toEqual(["s reply 0 null false "]);
   });
@@ -200,14 +200,14 @@ describe("interceptors", () => {
     const { connection } = client;
     const names = ["first", "in its interceptor", "before its turn"];
     const calls = names.map((name) => connection?.start(300, 0, 0, writeText, name, new Tally()));
-    await until(() => gates.length === 3, "the interceptor");
+    await until("the interceptor", () => gates.length === 3);
     gates[2]?.();
-    await until(() => log.length === 1, "the third request, which is through");
+    await until("the third request, which is through", () => log.length === 1);
     const { framesIn } = server.counters;
     calls.slice(1).forEach((call) => connection?.cancel(call ?? 0, null));
-    await until(() => server.counters.framesIn === framesIn + 2, "the cancellations");
+    await until("the cancellations", () => server.counters.framesIn === framesIn + 2);
     gates.forEach((open) => open());
-    await until(() => [...server.connections][0]?.inFlightRequests === 0, "the end of all");
+    await until("the end of all", () => [...server.connections][0]?.inFlightRequests === 0);
     expect(handled).toEqual(["first"]);
     expect(server.counters).toMatchObject({ cancelledBeforeHandling: 2, lateStreamFrames: 0 });
   });
@@ -220,7 +220,7 @@ describe("interceptors", () => {
       notes.push(readText(body, start, end));
     });
     client.oneWay(NOTE, 0, writeText, "a note");
-    await until(() => notes.length === 1, "the note");
+    await until("the note", () => notes.length === 1);
     expect(log).toEqual([`s request ${NOTE} a note`]);
   });
 
@@ -342,7 +342,7 @@ describe("interceptors that only count", () => {
     const rejected = client.call(REJECTED, 0, 5000, writeText, "x", readText);
     await expect(rejected).rejects.toMatchObject({ remoteCode: "NO" });
     client.oneWay(ECHO, 0, writeText, "");
-    await until(() => log.length === 5, "the one-way");
+    await until("the one-way", () => log.length === 5);
     expect(log).toEqual([
       `arrival ${ECHO} false`,
       `response ${ECHO} ${Status.ok} null true`,

@@ -1,9 +1,9 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { writeText } from "./support/bodies.ts";
 import { Tally } from "./support/failure.ts";
 import { startPair } from "./support/pair.ts";
 import { SMALL_WINDOW, StreamLog, openStream } from "./support/stream-log.ts";
-import { until } from "./support/until.ts";
 import type { IncomingRequest, RpcError } from "../src/index.ts";
 
 const STREAM = 300;
@@ -16,9 +16,9 @@ describe("streams that are first accessed after the connection has closed", () =
       held.push(request);
     });
     const { outcome } = openStream(near, STREAM);
-    await until(() => held.length > 0, "the request");
+    await until("the request", () => held.length > 0);
     await near.close();
-    await until(() => !far.isOpen, "the end at the other side");
+    await until("the end at the other side", () => !far.isOpen);
     const [request] = held;
     const heard: RpcError[] = [];
     far.streams.listen(1, { onCancel: (error) => heard.push(error) });

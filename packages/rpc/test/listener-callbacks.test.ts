@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished } from "vitest";
 import { RpcPool, type CallCompletion, type RpcError, type StreamConsumer } from "../src/index.ts";
 import { NOTE, writeText } from "./support/bodies.ts";
@@ -13,7 +14,6 @@ import {
   type Row,
   type World,
 } from "./support/own-functions.ts";
-import { until } from "./support/until.ts";
 
 /** The command that opens a stream. */
 const OWN = 300;
@@ -62,7 +62,7 @@ function listenerRow(name: string, listen: (world: World, fn: Fn) => Promise<voi
         calls++;
         return fn(...input);
       });
-      await until(() => calls > 0, "the event");
+      await until("the event", () => calls > 0);
       return "ok";
     },
   };
@@ -124,7 +124,7 @@ function consumerRow(
         if (hook === "onAbort") {
           setImmediate(giveUp);
         }
-        void until(() => calls > 0, "the event").then(() => setTimeout(giveUp, 20));
+        void until("the event", () => calls > 0).then(() => setTimeout(giveUp, 20));
       });
     },
   };
@@ -134,7 +134,7 @@ testFunctions([
   connectionRow("RpcServer.onConnection", async ({ server, client }, fn) => {
     server.onConnection(fn);
     await client.connect();
-    await until(() => server.counters.connectionsOpened > 0, "the connection");
+    await until("the connection", () => server.counters.connectionsOpened > 0);
   }),
   connectionRow("RpcClient.onConnect", async ({ client }, fn) => {
     client.onConnect(fn);
@@ -148,7 +148,7 @@ testFunctions([
       nacks++;
     });
     client.oneWay(NOTE, 0, writeText, "");
-    await until(() => nacks === 1, "the nack");
+    await until("the nack", () => nacks === 1);
   }),
   listenerRow("Connection.onClose", async ({ client }, fn) => {
     client.connection?.onClose(fn);

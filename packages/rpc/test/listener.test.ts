@@ -1,11 +1,11 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { ECHO, FAIL, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 test("a listener that throws closes its connection with DT_RPC_LISTENER, and is logged", async () => {
   const script = fileURLToPath(new URL("support/throwing-listener.js", import.meta.url));
@@ -42,8 +42,8 @@ test("a failing logger stops nothing, is counted, and causes a process warning",
     const error = await failureOf(client.call(FAIL, 0, 5000, writeText, "", readText));
     expect(error.remoteCode).toBe("DT_RPC_HANDLER_FAILED");
     expect(await client.call(ECHO, 0, 5000, writeText, "x", readText)).toBe("x");
-    await until(() => server.counters.callbackErrors > 0, "the count");
+    await until("the count", () => server.counters.callbackErrors > 0);
   }
-  await until(() => warnings.length >= 2, "the warnings");
+  await until("the warnings", () => warnings.length >= 2);
   expect(warnings.map(({ message }) => message)).toContain("the logger passed to @dt/rpc failed");
 });

@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import * as tls from "node:tls";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { Counters } from "../src/counters.ts";
 import { ONE_WAY_BYTE } from "../src/wire/frame.ts";
 import { SendBuffer } from "../src/socket/send-buffer.ts";
 import { Authority } from "./support/certificates.ts";
-import { until } from "./support/until.ts";
 
 const ours = await Authority.create("ours");
 const certificate = await ours.issue("server");
@@ -28,14 +28,14 @@ test.each(["TCP", "TLS"])("the progress of a long write is visible over %s", asy
     accepted[0]?.destroy();
     server.close();
   });
-  await until(() => accepted.length === 1, "the connection");
+  await until("the connection", () => accepted.length === 1);
   const out = new SendBuffer(accepted[0]!, new Counters(), () => {});
   out.begin(0).bytes(Buffer.alloc(FRAME_BYTES));
   out.finish(ONE_WAY_BYTE, 256, 0, 0);
-  await until(() => out.unwrittenBytes > 0, "a write that the system has no room for");
+  await until("a write that the system has no room for", () => out.unwrittenBytes > 0);
   const sizes = new Set<number>();
   peer.on("data", () => sizes.add(out.unwrittenBytes));
-  await until(() => out.writesDone === 1, "the end of the write");
+  await until("the end of the write", () => out.writesDone === 1);
   expect(sizes.size).toBeGreaterThan(3);
   expect(out.unwrittenBytes).toBe(0);
 });

@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { encodeOffer } from "../src/handshake/handshake-frame.ts";
@@ -13,7 +14,6 @@ import {
   rawConnect,
   rawServer,
 } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 function hex(text: string): string {
   return Buffer.from(text).toString("hex");
@@ -85,7 +85,7 @@ describe("after the handshake", () => {
       expect(rejection).toContain(hex(code));
       await peer.closed();
       expect(server.counters.malformedFrames).toBe(1);
-      await until(() => server.connections.size === 0, "the end of the connection");
+      await until("the end of the connection", () => server.connections.size === 0);
     },
   );
 
@@ -156,7 +156,7 @@ describe("after the handshake", () => {
       peer.socket.end(request.subarray(0, length));
       await peer.closed();
     }
-    await until(() => server.connections.size === 0, "the end of the connections");
+    await until("the end of the connections", () => server.connections.size === 0);
     expect(server.counters.malformedFrames).toBe(0);
     const client = await startClient({ address });
     expect(await client.call(ECHO, 0, 5000, writeText, "on", readText)).toBe("on");
@@ -169,7 +169,7 @@ describe("after the handshake", () => {
     for (const peer of peers) {
       peer.send("00ffffff 11 00 0100 00000001 00000000");
     }
-    await until(() => server.counters.bytesIn === 20 * 16, "the first bytes of each frame");
+    await until("the first bytes of each frame", () => server.counters.bytesIn === 20 * 16);
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(20 * 1024 * 1024);
   });
 });
@@ -203,5 +203,5 @@ test("N6 arbitrary bytes do not stop the server from serving others", async () =
     ),
     { numRuns: 100 },
   );
-  await until(() => server.connections.size === 1, "the end of all but the good connection");
+  await until("the end of all but the good connection", () => server.connections.size === 1);
 });

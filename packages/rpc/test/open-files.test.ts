@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { needs } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 
 import { RpcClient, RpcError } from "../src/index.ts";
@@ -10,8 +11,9 @@ import { RpcClient, RpcError } from "../src/index.ts";
 const LIMIT = 100;
 const CHILD = fileURLToPath(new URL("open-files-child.js", import.meta.url));
 
-test.skipIf(process.platform === "win32")(
+test(
   "idle connections at the open file limit leave the process some file descriptors",
+  needs("a POSIX shell", process.platform !== "win32"),
   async () => {
     const script = `ulimit -n ${LIMIT}; exec "$0" "$@"`;
     const child = spawn("bash", ["-c", script, process.execPath, CHILD], {

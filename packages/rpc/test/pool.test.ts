@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   RpcError,
@@ -13,7 +14,6 @@ import { HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { ChatDefinition, plain } from "./support/chat.ts";
 import { failureOf } from "./support/failure.ts";
 import { holdOn, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 const WHO = 300;
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };
@@ -61,7 +61,7 @@ describe("a pool", () => {
     for (let count = 0; count < 6; count++) {
       expect(pool.oneWay(NOTE, 0, writeText, "")).toBe(true);
     }
-    await until(() => notes.join() === "2,2,2", "the one-ways");
+    await until("the one-ways", () => notes.join() === "2,2,2");
     const connections = new Set([pool.connection, pool.connection, pool.connection]);
     expect(connections.size).toBe(3);
   });
@@ -133,7 +133,7 @@ describe("a pool", () => {
     const back = new RpcServer();
     onTestFinished(() => back.close());
     await back.listen(gone.address);
-    await until(() => pool.endpoints.every(({ isConnected }) => isConnected), "the other one");
+    await until("the other one", () => pool.endpoints.every(({ isConnected }) => isConnected));
     expect(events).toEqual([...addresses, gone.address]);
   });
 
@@ -166,7 +166,7 @@ describe("a pool", () => {
     }
     await Promise.all(replies);
     expect(await who(pool)).toBe("2");
-    await until(() => losses.length === 2, "the ends of the connections");
+    await until("the ends of the connections", () => losses.length === 2);
   });
 
   test("reroutes unsent calls, and retries no call that was sent", async () => {
@@ -176,7 +176,7 @@ describe("a pool", () => {
     const outcomes = [1, 2, 3, 4].map((index) =>
       pool.call(HOLD, 0, 0, writeText, `${index}`, readText).catch((error: unknown) => error),
     );
-    await until(() => held.every((requests) => requests.length === 1), "a request at each server");
+    await until("a request at each server", () => held.every((requests) => requests.length === 1));
     // Call 1 is at the first server, and call 3 waits for a permit there.
     const [connection] = servers[0]?.connections ?? [];
     connection?.destroy(new RpcError({ code: "DT_RPC_SOCKET", errno: "TEST" }));
@@ -187,7 +187,7 @@ describe("a pool", () => {
     held[1]?.[0]?.reply(writeText, "second");
     expect(await outcomes[1]).toBe("second");
     let responded = 0;
-    await until(() => {
+    await until("the calls that waited", () => {
       for (const request of held.flat()) {
         if (!request.isAnswered && request.connection.isOpen) {
           request.reply(writeText, "sent on");
@@ -195,7 +195,7 @@ describe("a pool", () => {
         }
       }
       return responded === 2;
-    }, "the calls that waited");
+    });
     expect(await Promise.all(outcomes.slice(2))).toEqual(["sent on", "sent on"]);
   });
 
@@ -222,7 +222,7 @@ describe("a pool", () => {
     // An unhealthy server is better than none.
     isReady = true;
     await servers[1]?.close();
-    await until(() => pool.endpoints[1]?.isConnected === false, "the end of the other");
+    await until("the end of the other", () => pool.endpoints[1]?.isConnected === false);
     expect(await who(pool)).toBe("0");
     expect(pool.endpoints[0]?.isHealthy).toBe(true);
   });
@@ -234,10 +234,10 @@ describe("a pool", () => {
     const late = await failureOf(pool.call(HOLD, 0, 10, writeText, "", readText));
     expect(late.code).toBe("DT_RPC_TIMEOUT");
     expect(held.length).toBeLessThanOrEqual(1);
-    await until(() => {
+    await until("calls at the first server again", () => {
       void who(pool).catch(() => {});
       return (asked[0] ?? 0) > 0;
-    }, "calls at the first server again");
+    });
   });
 
   test("does not mark a server unhealthy for calls that had already expired", async () => {

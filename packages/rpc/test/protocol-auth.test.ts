@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   RpcClient,
@@ -16,7 +17,6 @@ import { failureOf } from "./support/failure.ts";
 import { LOOPBACK } from "./support/pair.ts";
 import { conversation, play, playServer } from "./support/protocol-page.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawConnect, rawServer } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 /** The example of RFC 7677, section 3. */
 const CLIENT_NONCE = "rOprNGfwEbeRWgbNEkqO";
@@ -62,7 +62,7 @@ describe("docs/internals/rpc-protocol.md", () => {
     onTestFinished(() => client.close());
     const isRejected = auth === WRONG_TOKEN;
     const connected = isRejected ? failureOf(client.connect()) : client.connect();
-    await until(() => peers.length > 0, "the client's connection");
+    await until("the client's connection", () => peers.length > 0);
     await playServer(peers[0]!, conversation(heading));
     expect(await connected).toEqual(
       isRejected ? expect.objectContaining({ remoteCode: "DT_RPC_UNAUTHENTICATED" }) : undefined,

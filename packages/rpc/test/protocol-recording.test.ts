@@ -3,6 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ByteWriter } from "@dt/codec";
+import { until } from "@dt/test-kit";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { RecordingReader, TrafficRecorder, type RecordedFrame } from "../src/index.ts";
 import { writeRecord, writeRecordingHeader } from "../src/recording/recorded-frame.ts";
@@ -10,7 +11,6 @@ import { createInteropServer } from "./interop/target.ts";
 import { LOOPBACK } from "./support/pair.ts";
 import { conversation } from "./support/protocol-page.ts";
 import { rawClient } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "dt-rpc-protocol-"));
 
@@ -80,7 +80,7 @@ describe("docs/internals/rpc-protocol.md", () => {
     first.send("00000012 11 01 0100 00000001 00000000 00000005 6869");
     await first.frame();
     first.send("0000000e 13 00 0103 00000000 00000000 6869");
-    await until(() => recorder.stats.recorded === 3, "the one-way");
+    await until("the one-way", () => recorder.stats.recorded === 3);
     const second = await rawClient(address);
     second.send("0000000c 11 00 0102 00000001 d693a400");
     await second.frame();

@@ -1,8 +1,8 @@
+import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { CommandTable } from "../src/index.ts";
 import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
 import { startPair } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 test("the server can call the client", async () => {
   const { client, far } = await startPair();
@@ -36,7 +36,7 @@ test("one-ways flow both ways, in order", async () => {
     expect(client.oneWay(NOTE, 0, writeText, text)).toBe(true);
     expect(far.oneWay(NOTE, 0, writeText, text)).toBe(true);
   }
-  await until(() => atServer.length + atClient.length === 10_000, "all one-ways");
+  await until("all one-ways", () => atServer.length + atClient.length === 10_000);
   expect(atServer).toEqual(texts);
   expect(atClient).toEqual(texts);
 });

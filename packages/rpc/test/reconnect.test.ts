@@ -1,10 +1,10 @@
+import { until } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
 import { RpcClient, RpcError, RpcServer } from "../src/index.ts";
 import { ECHO, HOLD, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startPair, startServer } from "./support/pair.ts";
 import { rawAccept, rawServer } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 /** The error with which the tests break connections. */
 const BROKEN = new RpcError({ code: "DT_RPC_SOCKET", errno: "TEST" });
@@ -21,7 +21,7 @@ test("a lost connection is reestablished, and listeners are notified of both eve
     const old = client.connection;
     const [connection] = server.connections;
     connection?.destroy(BROKEN);
-    await until(() => client.isConnected && client.connection !== old, "a new connection");
+    await until("a new connection", () => client.isConnected && client.connection !== old);
     expect(await client.call(ECHO, 0, 5000, writeText, `${round}`, readText)).toBe(`${round}`);
   }
   expect(events).toEqual([
@@ -38,7 +38,7 @@ test("a lost connection fails its calls, sent or not", async () => {
   const sent = failureOf(client.call(HOLD, 0, 0, writeText, "", readText));
   const waiting = failureOf(client.call(HOLD, 0, 0, writeText, "", readText));
   const [connection] = server.connections;
-  await until(() => connection?.inFlightRequests === 1, "the request");
+  await until("the request", () => connection?.inFlightRequests === 1);
   connection?.destroy(BROKEN);
   expect(await sent).toMatchObject({ code: "DT_RPC_CONNECTION_LOST", mayHaveExecuted: true });
   expect(await waiting).toMatchObject({ code: "DT_RPC_CONNECTION_LOST", mayHaveExecuted: false });
@@ -55,7 +55,7 @@ test("N8 a response of the old connection reaches no call of the new one", async
   client.connection?.destroy(BROKEN);
   await lost;
   const second = await rawAccept(peers);
-  await until(() => client.isConnected, "the new connection");
+  await until("the new connection", () => client.isConnected);
   const call = client.call(ECHO, 0, 0, writeText, "new", readText);
   const request = await second.frame();
   expect(request.slice(16, 24)).toBe("00000001");
@@ -74,7 +74,7 @@ test("attempts continue until a server is available, and each failure has a code
   const server = new RpcServer();
   server.commands.on(ECHO, echo);
   await server.listen(probe.address);
-  await until(() => client.isConnected, "a connection");
+  await until("a connection", () => client.isConnected);
   await client.connect();
   expect(await client.call(ECHO, 0, 5000, writeText, "x", readText)).toBe("x");
   await client.close();
@@ -101,7 +101,7 @@ async function reconnectDelays(lifetimeMs: number): Promise<number[]> {
       const old = client.connection;
       nowMs += lifetimeMs;
       server.connections.forEach((connection) => connection.destroy(BROKEN));
-      await until(() => client.isConnected && client.connection !== old, "a new connection");
+      await until("a new connection", () => client.isConnected && client.connection !== old);
     }
     expect(client.counters.attemptsFailed).toBe(0);
     return [...delays];
@@ -124,7 +124,7 @@ test("connect with a timeout continues through failed attempts", async () => {
   await probe.server.close();
   const client = new RpcClient({ address: probe.address, ...QUICK });
   const connecting = client.connect({ timeoutMs: 60_000 });
-  await until(() => client.counters.attemptsFailed > 3, "attempts that fail");
+  await until("attempts that fail", () => client.counters.attemptsFailed > 3);
   const late = await failureOf(client.connect({ timeoutMs: 20 }));
   expect(late).toMatchObject({ code: "DT_RPC_CONNECT_TIMEOUT", cause: { code: "DT_RPC_CONNECT" } });
   const aborted = failureOf(client.connect({ timeoutMs: 60_000, signal: AbortSignal.abort() }));
@@ -148,14 +148,14 @@ test("a closed client does not reconnect", async () => {
   expect(client.oneWay(ECHO, 0, writeText, "")).toBe(false);
   const late = await failureOf(near.call(ECHO, 0, 5000, writeText, "", readText));
   expect([late.code, near.oneWay(ECHO, 0, writeText, "")]).toEqual(["DT_RPC_CLOSED", false]);
-  await until(() => server.connections.size === 0, "the end of the connection");
+  await until("the end of the connection", () => server.connections.size === 0);
 });
 
 test("close cancels a connection attempt in progress", async () => {
   const { address, peers } = await rawServer();
   const client = new RpcClient({ address });
   const connecting = failureOf(client.connect());
-  await until(() => peers.length === 1, "the attempt");
+  await until("the attempt", () => peers.length === 1);
   await client.close();
   expect((await connecting).code).toBe("DT_RPC_CLOSED");
   await peers[0]!.closed();
@@ -165,9 +165,9 @@ test("a goaway from the server moves new calls to a new connection while old cal
   const { server, client, near, far } = await startPair({}, QUICK);
   const held = holdOn(server.commands);
   const old = client.call(HOLD, 0, 0, writeText, "", readText);
-  await until(() => held.length === 1, "the request");
+  await until("the request", () => held.length === 1);
   const closed = far.close({ drainMs: 20_000 });
-  await until(() => client.connection !== near && client.isConnected, "a new connection");
+  await until("a new connection", () => client.connection !== near && client.isConnected);
   expect(await client.call(ECHO, 0, 5000, writeText, "new", readText)).toBe("new");
   expect((await failureOf(near.call(ECHO, 0, 0, writeText, "", readText))).code).toBe(
     "DT_RPC_STOPPING",
@@ -178,7 +178,7 @@ test("a goaway from the server moves new calls to a new connection while old cal
   held[0]?.reply(writeText, "old");
   expect(await old).toBe("old");
   await closed;
-  await until(() => client.counters.connectionsClosed === 1, "the end of the old connection");
+  await until("the end of the old connection", () => client.counters.connectionsClosed === 1);
   expect([client.connection, losses]).toEqual([current, []]);
 });
 
@@ -190,7 +190,7 @@ test("N5 a silent half-open connection is closed", async () => {
   const losses: unknown[] = [];
   client.onDisconnect((error) => losses.push(error?.code));
   expect(await peer.frame()).toBe("0000000c" + "11" + "00" + "0002" + "7fffffff" + "00000000");
-  await until(() => losses.length === 1, "the end of the connection");
+  await until("the end of the connection", () => losses.length === 1);
   expect(losses).toEqual(["DT_RPC_PEER_SILENT"]);
   await client.close();
 });
@@ -201,7 +201,7 @@ test("an idle connection stays open while its peer responds to pings", async () 
     { pingIntervalMs: 10, peerTimeoutMs: 100 },
   );
   const startMs = performance.now();
-  await until(() => performance.now() > startMs + 300, "three times the peer timeout");
+  await until("three times the peer timeout", () => performance.now() > startMs + 300);
   expect([near.isOpen, far.isOpen]).toEqual([true, true]);
   expect(server.counters.framesIn).toBeGreaterThan(2);
   expect(server.counters.lateResponses).toBe(0);
@@ -215,7 +215,7 @@ test("a server that disappears without a goaway is detected by the socket reset"
   const losses: unknown[] = [];
   client.onDisconnect((error) => losses.push(error?.code));
   peer.socket.resetAndDestroy();
-  await until(() => losses.length === 1, "the end of the connection");
+  await until("the end of the connection", () => losses.length === 1);
   expect(losses).toEqual(["DT_RPC_SOCKET"]);
   await client.close();
 });

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { appendFile, readFile, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "@dt/test-kit";
 import { afterAll, describe, expect, test } from "vitest";
 import {
   CommandTable,
@@ -19,7 +20,6 @@ import {
 import { ECHO, FAIL, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "dt-recording-"));
 let files = 0;
@@ -56,7 +56,7 @@ async function record(): Promise<string> {
   const { server, address } = await startServer({}, { interceptors: [recorder] });
   serve(server);
   await talk(await startClient({ address }));
-  await until(() => recorder.stats.recorded === 103, "the end of the traffic");
+  await until("the end of the traffic", () => recorder.stats.recorded === 103);
   await server.close();
   expect(await recorder.close()).toEqual({ recorded: 103, dropped: 0, streams: 0, error: null });
   return file;
@@ -107,7 +107,7 @@ describe("a recording", () => {
       received.push((await failureOf(failed)).remoteCode);
     }
     await client.call(ECHO, 0, 0, writeText, "last", readText);
-    await until(() => recorder.stats.recorded === 10, "the end of the traffic");
+    await until("the end of the traffic", () => recorder.stats.recorded === 10);
     await server.close();
     await recorder.close();
     const { records, unreadBytes } = await readAll(file);
@@ -268,10 +268,10 @@ describe("a replay", () => {
     const calls = ["late response", "no response"].map((text) =>
       client.call(HOLD, 0, 0, writeText, text, readText).catch(() => "lost"),
     );
-    await until(() => recorder.stats.recorded === 2, "the requests");
+    await until("the requests", () => recorder.stats.recorded === 2);
     await client.close();
     await Promise.all(calls);
-    await until(() => server.connections.size === 0, "the end of the connection");
+    await until("the end of the connection", () => server.connections.size === 0);
     held[0]?.reply(writeText, "late");
     await recorder.close();
     const other = await startServer();
@@ -320,7 +320,7 @@ test("a running server is recorded while recording is on, with a new recording e
     held.splice(0).forEach((request) => request.replyEmpty());
     expect(await early).toBe("early");
     await Promise.all([call(first), call(second)]);
-    await until(() => recording.stats?.recorded === 4, "two calls with their responses");
+    await until("two calls with their responses", () => recording.stats?.recorded === 4);
     expect(await recording.stop()).toMatchObject({ recorded: 4, dropped: 0, error: null });
     await call("between");
     const file = newFile();
@@ -375,7 +375,7 @@ describe("a recorder", () => {
     const recorder = new TrafficRecorder(sink);
     const { address } = await startServer({}, { interceptors: [recorder] });
     const client = await startClient({ address });
-    await until(() => recorder.stats.error !== null, "the failed write");
+    await until("the failed write", () => recorder.stats.error !== null);
     expect(await client.call(ECHO, 0, 0, writeText, "hi", readText)).toBe("hi");
     expect(recorder.stats.dropped).toBe(2);
     await expect(recorder.close()).rejects.toMatchObject({

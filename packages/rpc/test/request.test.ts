@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { CommandTable, RpcClient, RpcPool, RpcServer, Status, createClient } from "../src/index.ts";
 import { ECHO, FAIL, HOLD, NOTE, writeBytes } from "./support/bodies.ts";
@@ -5,7 +6,6 @@ import { ChatDefinition, line, plain } from "./support/chat.ts";
 import { collect } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startPair, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 test("a request sends bytes or a string to its group and returns bytes, on a client, connection or pool", async () => {
   const { server, client, near, address } = await startPair();
@@ -34,7 +34,7 @@ test("a request fails on its timeout, its signal, its parent's deadline or the p
   const parent = { deadlineMs: performance.now() + 20, traceparent: null };
   const orphan = failureOf(client.request(HOLD, "", { timeoutMs: 60_000, parent }));
   // On a busy machine, the other requests may expire before they arrive.
-  await until(() => held.length > 0, "the request without a time");
+  await until("the request without a time", () => held.length > 0);
   controller.abort();
   expect((await aborted).code).toBe("DT_RPC_CANCELLED");
   expect([(await late).code, (await orphan).code]).toEqual(["DT_RPC_TIMEOUT", "DT_RPC_TIMEOUT"]);
@@ -56,7 +56,7 @@ test("calls of every kind that wait for a connection are sent once it is establi
     chat.import([line("x")]).then(({ lines }) => lines),
     collect(chat.join([line("x")])).then(([first]) => first?.text),
   ]);
-  await until(() => client.counters.attemptsFailed > 2, "attempts that fail");
+  await until("attempts that fail", () => client.counters.attemptsFailed > 2);
   const late = await failureOf(client.request(ECHO, "x", { ...waiting, timeoutMs: 20 }));
   expect(late).toMatchObject({ code: "DT_RPC_TIMEOUT", mayHaveExecuted: false });
   const left = chat.history({ room: "r" });
@@ -115,7 +115,7 @@ test("rejected pushes can resume once the peer has read", async () => {
   };
   far.onWritable(push);
   push();
-  await until(() => got === 500, "all pushes");
+  await until("all pushes", () => got === 500);
   expect(rejections).toBeGreaterThan(0);
 });
 

@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import {
   addService,
@@ -13,7 +14,6 @@ import { collect } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { forever } from "./support/forever.ts";
 import { rawClient } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 import type { Line } from "../examples/src/gen/chat.ts";
 
 describe("cancelling", () => {
@@ -62,14 +62,14 @@ describe("cancelling", () => {
     const { chat } = await startChat(implementation);
     const controller = new AbortController();
     const failure = failureOf(call(chat, { signal: controller.signal }));
-    await until(() => started() === 1, "the call");
+    await until("the call", () => started() === 1);
     controller.abort(new Error("no longer wanted"));
     expect(await failure).toMatchObject({
       code: "DT_RPC_CANCELLED",
       mayHaveExecuted: true,
       cause: { message: "no longer wanted" },
     });
-    await until(() => ends.length === 1, "the end of the implementation");
+    await until("the end of the implementation", () => ends.length === 1);
     expect(ends[0]?.code).toBe("DT_RPC_CANCELLED");
   });
 
@@ -86,8 +86,8 @@ describe("cancelling", () => {
             const startMs = performance.now();
             // A window of messages has arrived by then.
             await until(
-              () => before.count > 0 && performance.now() > startMs + 50,
               "more messages",
+              () => before.count > 0 && performance.now() > startMs + 50,
             );
             controller.abort();
           }
@@ -115,7 +115,7 @@ describe("cancelling", () => {
     const { chat: implementation, ends } = waiting();
     const { chat } = await startChat(implementation);
     expect((await failureOf(call(chat, { timeoutMs: 40 }))).code).toBe("DT_RPC_TIMEOUT");
-    await until(() => ends.length === 1, "the end of the implementation");
+    await until("the end of the implementation", () => ends.length === 1);
     expect(ends[0]?.code).toBe("DT_RPC_TIMEOUT");
   });
 
@@ -125,10 +125,10 @@ describe("cancelling", () => {
     const peer = await rawClient(address);
     const rooms = command("Rooms").toString(16).padStart(4, "0");
     peer.send(`0000000c 1100 ${rooms} 00000007 00000000`.repeat(3));
-    await until(() => started() === 3, "the calls");
+    await until("the calls", () => started() === 3);
     peer.socket.destroy();
-    await until(() => ends.length === 3, "the ends of the implementation");
-    await until(() => server.connections.size === 1, "the end of the connection");
+    await until("the ends of the implementation", () => ends.length === 3);
+    await until("the end of the connection", () => server.connections.size === 1);
   });
 
   test("is not needed for one-ways, which never invoke a method", async () => {
@@ -137,7 +137,7 @@ describe("cancelling", () => {
     for (const method of ["Rooms", "History", "Import", "Join"]) {
       client.oneWay(command(method), 0, writeText, "");
     }
-    await until(() => server.counters.droppedReplies === 4, "the one-ways");
+    await until("the one-ways", () => server.counters.droppedReplies === 4);
     expect(started()).toBe(0);
   });
 
@@ -145,10 +145,10 @@ describe("cancelling", () => {
     const { chat: implementation, ends, started } = waiting();
     const { chat, client, far } = await startChat(implementation);
     const failure = failureOf(call(chat, {}));
-    await until(() => started() === 1, "the call");
+    await until("the call", () => started() === 1);
     await client.close();
     expect((await failure).code).toBe("DT_RPC_CLOSED");
-    await until(() => ends.length === 1, "the end of the implementation");
+    await until("the end of the implementation", () => ends.length === 1);
     expect(ends[0]?.code).toMatch(/DT_RPC_(CLOSED|CONNECTION_LOST)/);
     expect(far.streams.count).toBe(0);
   });
@@ -170,7 +170,7 @@ describe("cancelling", () => {
       expect(text).toBe("more");
       break;
     }
-    await until(() => isStopped, "the end of the generator");
+    await until("the end of the generator", () => isStopped);
   });
 
   test("by the method itself stops the caller's source", async () => {
@@ -193,7 +193,7 @@ describe("cancelling", () => {
       },
     });
     expect(await chat.import(source())).toEqual({ lines: 1 });
-    await until(() => isStopped, "the end of the source");
+    await until("the end of the source", () => isStopped);
   });
 
   test("propagates to child calls, as deadlines and traces do", async () => {
@@ -217,15 +217,15 @@ describe("cancelling", () => {
     const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
     const parent = { deadlineMs: performance.now() + 20_000, traceparent };
     const failure = failureOf(chat.rooms({ prefix: "" }, { signal: controller.signal, parent }));
-    await until(() => started() === 1, "the nested call");
+    await until("the nested call", () => started() === 1);
     const [outer, inner] = contexts;
     expect(inner?.remainingMs).toBeLessThanOrEqual(20_001);
     expect(outer?.remainingMs).toBeLessThanOrEqual(20_001);
     expect([outer?.traceparent, inner?.traceparent]).toEqual([traceparent, traceparent]);
     controller.abort();
     expect((await failure).code).toBe("DT_RPC_CANCELLED");
-    await until(() => ends.length === 1, "the end of the nested call");
-    await until(() => far.pendingCalls === 0, "the end of the server's call");
+    await until("the end of the nested call", () => ends.length === 1);
+    await until("the end of the server's call", () => far.pendingCalls === 0);
   });
 
   test("from inside the request iterable ends both the call and the iterable", async () => {
@@ -245,7 +245,7 @@ describe("cancelling", () => {
     };
     const { signal } = controller;
     expect((await failureOf(chat.import(requests(), { signal }))).code).toBe("DT_RPC_CANCELLED");
-    await until(() => seen.length > 1, "the end of the iterable");
+    await until("the end of the iterable", () => seen.length > 1);
     expect(seen).toEqual(["aborted", "ended"]);
   });
 
@@ -264,7 +264,7 @@ describe("cancelling", () => {
     const controller = new AbortController();
     const { signal } = controller;
     const failure = failureOf(chat.import(requests(), { signal }));
-    await until(() => far.streams.count === 1, "the stream");
+    await until("the stream", () => far.streams.count === 1);
     controller.abort();
     expect((await failure).code).toBe("DT_RPC_CANCELLED");
   });
@@ -313,7 +313,7 @@ describe("cancelling", () => {
     });
     const outcomes = new Set(await Promise.all(ends));
     expect([...outcomes].sort()).toEqual(["DT_RPC_CANCELLED", "ok"]);
-    await until(() => far.inFlightRequests === 0, "the end of every request");
+    await until("the end of every request", () => far.inFlightRequests === 0);
     expect([near.streams.count, far.streams.count, near.pendingCalls]).toEqual([0, 0, 0]);
   });
 });

@@ -1,9 +1,9 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { line, startChat } from "./support/chat.ts";
 import { failureOf } from "./support/failure.ts";
 import { forever } from "./support/forever.ts";
-import { until } from "./support/until.ts";
 import type { Line } from "../examples/src/gen/chat.ts";
 
 describe("a slow reader", () => {
@@ -20,7 +20,7 @@ describe("a slow reader", () => {
       { streamWindowMessages: 16 },
     );
     const responses = chat.history({ room: "" });
-    await until(() => produced > 100, "the first messages");
+    await until("the first messages", () => produced > 100);
     for (let turn = 0; turn < 50; turn++) {
       await near.call(ECHO, 0, 0, writeText, "", readText);
     }
@@ -29,12 +29,12 @@ describe("a slow reader", () => {
     for (let count = 0; count < 300; count++) {
       await responses.next();
     }
-    await until(() => produced > 400, "more messages");
+    await until("more messages", () => produced > 400);
     await responses.return?.();
     produced = 0;
     const controller = new AbortController();
     const call = failureOf(chat.import(source(), { signal: controller.signal }));
-    await until(() => produced === 17, "the server's window");
+    await until("the server's window", () => produced === 17);
     for (let turn = 0; turn < 50; turn++) {
       await near.call(ECHO, 0, 0, writeText, "", readText);
     }

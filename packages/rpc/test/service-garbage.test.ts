@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { Status, createClient } from "../src/index.ts";
 import { ECHO, readText, writeBytes, writeText } from "./support/bodies.ts";
@@ -5,7 +6,6 @@ import { ChatDefinition, command, startChat } from "./support/chat.ts";
 import { collect, failureOfLoop } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { startPair } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 describe("garbage", () => {
   test("instead of a request is INVALID for that call only", async () => {
@@ -39,13 +39,13 @@ describe("garbage", () => {
     });
     const { openStream } = await import("./support/stream-log.ts");
     const { stream, outcome } = openStream(near, command("Import"));
-    await until(() => stream.send(writeBytes, Buffer.from("ffff", "hex")), "credit");
-    await until(() => outcome.count === 1, "the rejection");
+    await until("credit", () => stream.send(writeBytes, Buffer.from("ffff", "hex")));
+    await until("the rejection", () => outcome.count === 1);
     expect(outcome.failures[0]).toMatchObject({
       status: Status.invalid,
       remoteCode: "DT_RPC_STREAM_MESSAGE",
     });
-    await until(() => seen.length === 1, "the implementation's end");
+    await until("the implementation's end", () => seen.length === 1);
     expect(seen[0]).toMatchObject({ code: "DT_RPC_STREAM" });
     expect(server.connections.size).toBe(1);
   });
@@ -73,7 +73,7 @@ describe("garbage", () => {
     const { near } = await startChat();
     const { openStream } = await import("./support/stream-log.ts");
     const { outcome } = openStream(near, command("Rooms"));
-    await until(() => outcome.count === 1, "the rejection");
+    await until("the rejection", () => outcome.count === 1);
     expect(outcome.failures[0]).toMatchObject({ remoteCode: "DT_RPC_STREAM_KIND" });
     const error = await failureOf(near.call(command("Join"), 0, 0, writeText, "", readText));
     expect(error).toMatchObject({ remoteCode: "DT_RPC_STREAM_KIND", mayHaveExecuted: false });

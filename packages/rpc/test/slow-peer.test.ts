@@ -1,10 +1,10 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { Status } from "../src/index.ts";
 import { ECHO, NOTE, readLength, readText, writeBytes, writeText } from "./support/bodies.ts";
 import { Tally } from "./support/failure.ts";
 import { holdOn, startClient, startPair, startServer } from "./support/pair.ts";
 import { RAW_LIMITS, rawAccept, rawClient, rawServer } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -14,11 +14,11 @@ const LIMIT = 256 * KIB;
 async function settled(value: () => number): Promise<number> {
   let last = -1;
   let equalTurns = 0;
-  await until(() => {
+  await until("a value that stays", () => {
     equalTurns = value() === last ? equalTurns + 1 : 0;
     last = value();
     return equalTurns > 50;
-  }, "a value that stays");
+  });
   return last;
 }
 
@@ -39,7 +39,7 @@ describe("a peer that does not read", () => {
     }
     expect(sent).toBeLessThan(500);
     peer.socket.resume();
-    await until(() => client.connection?.bufferedBytes === 0, "an empty send buffer");
+    await until("an empty send buffer", () => client.connection?.bufferedBytes === 0);
     expect(client.oneWay(NOTE, 0, writeBytes, body)).toBe(true);
   });
 
@@ -63,7 +63,7 @@ describe("a peer that does not read", () => {
     for (const seq of seqs) {
       peer.send(`0000000c 12 00 0100 ${seq} 00000000`);
     }
-    await until(() => tally.replies === 1000, "all replies");
+    await until("all replies", () => tally.replies === 1000);
     expect(tally.failures).toEqual([]);
   });
 
@@ -84,7 +84,7 @@ describe("a peer that does not read", () => {
       peer.send(`0000000c 11 00 012c ${digits(seq)} 00000000`);
     }
     const [connection] = server.connections;
-    await until(() => server.counters.framesIn === 200, "the requests");
+    await until("the requests", () => server.counters.framesIn === 200);
     const handledCount = await settled(() => handled.length);
     expect(handledCount).toBeLessThan(200);
     expect(connection?.inFlightRequests).toBe(200 - handledCount);
@@ -111,13 +111,13 @@ describe("a peer that does not read", () => {
     for (let seq = 1; seq <= 200; seq++) {
       peer.send(`0000000c 11 00 012c ${digits(seq)} 00000000`);
     }
-    await until(() => server.counters.framesIn === 200, "the requests");
+    await until("the requests", () => server.counters.framesIn === 200);
     expect(await settled(() => handled.length)).toBeLessThan(199);
     // Cancel the second-to-last request twice, and then a request that does not exist.
     for (const seq of [199, 199, 201]) {
       peer.send(`0000000c 13 00 000b ${digits(seq)} 00000000`);
     }
-    await until(() => server.counters.framesIn === 203, "the cancellations");
+    await until("the cancellations", () => server.counters.framesIn === 203);
     peer.socket.resume();
     for (let seq = 1; seq <= 199; seq++) {
       await peer.frame();
@@ -146,7 +146,7 @@ describe("a peer that does not read", () => {
     for (let seq = 1; seq <= 300; seq++) {
       peer.send(`0000000c 11 00 012c ${digits(seq)} 00000000`);
     }
-    await until(() => server.counters.framesIn === 300, "the requests");
+    await until("the requests", () => server.counters.framesIn === 300);
     for (let seq = 1; seq <= 600; seq++) {
       peer.socket.resume();
       await peer.frame();
@@ -170,10 +170,10 @@ describe("a peer that does not read", () => {
       peer.send("0000000c 11 00 012c 00000001 00000000");
     }
     const [connection] = server.connections;
-    await until(() => server.counters.framesIn === 100, "the requests");
+    await until("the requests", () => server.counters.framesIn === 100);
     expect(connection?.inFlightRequests).toBeGreaterThan(0);
     peer.socket.destroy();
-    await until(() => server.connections.size === 0, "the end of the connection");
+    await until("the end of the connection", () => server.connections.size === 0);
     expect(connection?.inFlightRequests).toBe(0);
   });
 
@@ -188,7 +188,7 @@ describe("a peer that does not read", () => {
     for (let seq = 1; seq <= 500; seq++) {
       peer.send(`0000000c 11 00 0101 ${seq.toString(16).padStart(8, "0")} 00000000`);
     }
-    await until(() => held.length === 500, "the requests");
+    await until("the requests", () => held.length === 500);
     for (const request of held) {
       request.replyBytes(Buffer.alloc(100 * KIB));
     }
@@ -224,7 +224,7 @@ describe("a peer that does not read", () => {
           setImmediate(resolve);
         });
       }
-      await until(() => ends.length === 1, "the end of the connection");
+      await until("the end of the connection", () => ends.length === 1);
       expect(ends).toEqual(["DT_RPC_SLOW_PEER"]);
     },
   );
@@ -262,7 +262,7 @@ describe("a peer that does not read", () => {
     for (let count = 0; count < 100; count++) {
       slow.send("0000000c 11 00 012c 00000001 00000000");
     }
-    await until(() => server.counters.framesIn === 100, "the slow peer's requests");
+    await until("the slow peer's requests", () => server.counters.framesIn === 100);
     const client = await startClient({ address });
     expect(await client.call(ECHO, 0, 5000, writeText, "quick", readText)).toBe("quick");
   });

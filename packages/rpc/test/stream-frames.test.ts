@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { Status, type RpcError } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
@@ -18,7 +19,6 @@ import {
   openStream,
   takeStreams,
 } from "./support/stream-log.ts";
-import { until } from "./support/until.ts";
 
 const STREAM = 300;
 
@@ -65,7 +65,7 @@ describe("stream frames match the wire format", () => {
     const { peer, takes } = await rawStream();
     const taken = await takes.next();
     peer.send(streamFrame(DATA, 9, 0, "6869") + streamFrame(END, 9, 0));
-    await until(() => taken.log.hasEnded, "the end");
+    await until("the end", () => taken.log.hasEnded);
     expect(taken.log.messages).toEqual(["hi"]);
     taken.accepted.stream.send(writeText, "ho");
     taken.accepted.reply(writeText, "x");
@@ -77,7 +77,7 @@ describe("stream frames match the wire format", () => {
     const { peer, takes } = await rawStream();
     const taken = await takes.next();
     peer.send(streamFrame(CANCEL, 9, 0));
-    await until(() => taken.log.error !== null, "the cancellation");
+    await until("the cancellation", () => taken.log.error !== null);
     peer.send(ECHO_FRAME);
     expect(await peer.frame()).toBe(ECHO_REPLY);
   });
@@ -146,8 +146,8 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
       request.connection.streams.accept(request, SMALL_WINDOW, log);
     });
     const { stream, outcome } = openStream(near, STREAM);
-    await until(() => stream.send(writeText, "?"), "credit");
-    await until(() => outcome.count === 1, "the response");
+    await until("credit", () => stream.send(writeText, "?"));
+    await until("the response", () => outcome.count === 1);
     expect(outcome.failures[0]).toMatchObject({ remoteCode: "DT_RPC_HANDLER_FAILED" });
     expect(far.streams.count).toBe(0);
     expect(await near.call(ECHO, 0, 5000, writeText, "x", readText)).toBe("x");
@@ -182,7 +182,7 @@ describe("a frame that violates the stream protocol fails only that stream:", ()
       } else {
         peer.send(streamFrame(CANCEL, id, 1, "00000003 ffff 58"));
       }
-      await until(() => outcome.count === 1, fault);
+      await until(fault, () => outcome.count === 1);
       seen.push(...outcome.failures);
       if (fault === "5x" || fault === "end") {
         expect((await peer.frame()).slice(8, 16)).toBe("1300000b");
@@ -243,7 +243,7 @@ test("no messages are sent to a side that grants no window", async () => {
     false,
   ]);
   accepted.reply(writeText, "");
-  await until(() => outcome.replies === 1, "the response");
+  await until("the response", () => outcome.replies === 1);
 });
 
 test("a call that is cancelled before it is sent is not executed", async () => {

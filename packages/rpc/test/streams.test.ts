@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { Status, type Stream } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
@@ -5,7 +6,6 @@ import { Tally } from "./support/failure.ts";
 import { startPair, startClient } from "./support/pair.ts";
 import { RAW_LIMITS, SHORT_HEADER_IDENTITY, rawServer, rawAccept } from "./support/raw-peer.ts";
 import { SMALL_WINDOW, StreamLog, openStream, takeStreams } from "./support/stream-log.ts";
-import { until } from "./support/until.ts";
 
 const STREAM = 300;
 
@@ -16,15 +16,15 @@ describe("a stream", () => {
     server.commands.on(STREAM, takes.handler);
     const { stream, log, outcome } = openStream(near, STREAM);
     const taken = await takes.next();
-    await until(() => stream.send(writeText, "to 0"), "credit");
+    await until("credit", () => stream.send(writeText, "to 0"));
     for (let count = 1; count < 50; count++) {
-      await until(() => stream.send(writeText, `to ${count}`), "credit");
-      await until(() => taken.accepted.stream.send(writeText, `from ${count}`), "credit");
+      await until("credit", () => stream.send(writeText, `to ${count}`));
+      await until("credit", () => taken.accepted.stream.send(writeText, `from ${count}`));
     }
     stream.end();
-    await until(() => taken.log.hasEnded, "the end of the opener's messages");
+    await until("the end of the opener's messages", () => taken.log.hasEnded);
     taken.accepted.reply(writeText, "done");
-    await until(() => outcome.count === 1, "the response");
+    await until("the response", () => outcome.count === 1);
     expect(outcome.replies).toBe(1);
     expect(taken.log.messages).toEqual(Array.from({ length: 50 }, (_, index) => `to ${index}`));
     expect(log.messages).toEqual(Array.from({ length: 49 }, (_, index) => `from ${index + 1}`));
@@ -41,9 +41,9 @@ describe("a stream", () => {
     stream.end();
     stream.end();
     const taken = await takes.next();
-    await until(() => taken.log.hasEnded, "the end");
+    await until("the end", () => taken.log.hasEnded);
     taken.accepted.reply(writeText, "");
-    await until(() => outcome.replies === 1, "the response");
+    await until("the response", () => outcome.replies === 1);
   });
 
   test("stops at the message window of a reader that does not read", async () => {
@@ -53,7 +53,7 @@ describe("a stream", () => {
     const { stream, log } = openStream(near, STREAM);
     const taken = await takes.next();
     taken.log.isSlow = true;
-    await until(() => stream.send(writeText, "0"), "the first credit");
+    await until("the first credit", () => stream.send(writeText, "0"));
     log.writable = 0;
     expect([1, 2, 3].map((count) => stream.send(writeText, `${count}`))).toEqual([
       true,
@@ -68,7 +68,7 @@ describe("a stream", () => {
     await near.call(ECHO, 0, 5000, writeText, "less than half is not granted yet", readText);
     expect(stream.send(writeText, "4")).toBe(false);
     taken.log.stream?.consumed(1, 1);
-    await until(() => log.writable === 1, "credit");
+    await until("credit", () => log.writable === 1);
     expect(["4", "5", "6"].map((text) => stream.send(writeText, text))).toEqual([
       true,
       true,
@@ -84,12 +84,12 @@ describe("a stream", () => {
     const taken = await takes.next();
     taken.log.isSlow = true;
     const text = "x".repeat(1500);
-    await until(() => stream.send(writeText, text), "the first credit");
+    await until("the first credit", () => stream.send(writeText, text));
     log.writable = 0;
     expect([stream.send(writeText, text), stream.send(writeText, text)]).toEqual([true, false]);
-    await until(() => taken.log.unread === 3000, "two messages");
+    await until("two messages", () => taken.log.unread === 3000);
     taken.log.stream?.consumed(2, 3000);
-    await until(() => log.writable === 1, "credit");
+    await until("credit", () => log.writable === 1);
     expect(stream.send(writeText, text)).toBe(true);
   });
 
@@ -99,7 +99,7 @@ describe("a stream", () => {
     server.commands.on(STREAM, takes.handler);
     const { stream } = openStream(near, STREAM);
     const taken = await takes.next();
-    await until(() => stream.send(writeText, "x".repeat(2048)), "the first credit");
+    await until("the first credit", () => stream.send(writeText, "x".repeat(2048)));
     expect(() => stream.send(writeText, "x".repeat(2049))).toThrow(
       expect.objectContaining({ code: "DT_RPC_TOO_LARGE" }),
     );
@@ -109,7 +109,7 @@ describe("a stream", () => {
       }, null),
     ).toThrow("cannot be encoded");
     expect(stream.send(writeText, "y")).toBe(true);
-    await until(() => taken.log.messages.length === 2, "both messages");
+    await until("both messages", () => taken.log.messages.length === 2);
   });
 
   test("rejects a message that fits the receiver's window but exceeds its frame limit", async () => {
@@ -119,7 +119,7 @@ describe("a stream", () => {
     const { stream } = openStream(near, STREAM);
     const taken = await takes.next();
     const largest = "x".repeat(4096 - 12);
-    await until(() => stream.send(writeText, largest), "the first credit");
+    await until("the first credit", () => stream.send(writeText, largest));
     expect(() => stream.send(writeText, `${largest}x`)).toThrow(
       expect.objectContaining({
         code: "DT_RPC_TOO_LARGE",
@@ -127,7 +127,7 @@ describe("a stream", () => {
       }),
     );
     expect(stream.send(writeText, "y")).toBe(true);
-    await until(() => taken.log.messages.length === 2, "both messages");
+    await until("both messages", () => taken.log.messages.length === 2);
   });
 
   test("waits while the peer does not read from the connection", async () => {
@@ -143,9 +143,9 @@ describe("a stream", () => {
     }
     expect(sent).toBeLessThan(7);
     expect(far.bufferedBytes).toBeLessThan(8192);
-    await until(() => farLog.writable === 1, "room in the buffer");
+    await until("room in the buffer", () => farLog.writable === 1);
     expect(accepted.stream.send(writeText, chunk)).toBe(true);
-    await until(() => log.messages.length === sent + 1, "every message");
+    await until("every message", () => log.messages.length === sent + 1);
   });
 
   test("shares a full send buffer fairly with other streams", async () => {
@@ -165,9 +165,8 @@ describe("a stream", () => {
       log.onWritable = sendAll;
       sendAll();
     }
-    await until(
-      () => opened.every(({ log }) => log.messages.length >= 500),
-      "messages of every stream",
+    await until("messages of every stream", () =>
+      opened.every(({ log }) => log.messages.length >= 500),
     );
     const counts = opened.map(({ log }) => log.messages.length);
     expect(Math.max(...counts)).toBeLessThan(2 * Math.min(...counts));
@@ -185,9 +184,9 @@ describe("a stream", () => {
     server.commands.on(STREAM, takes.handler);
     const { stream, log, outcome } = openStream(near, STREAM);
     const { accepted, log: farLog } = await takes.next();
-    await until(() => stream.send(writeText, "before"), "credit");
+    await until("credit", () => stream.send(writeText, "before"));
     const closed = server.close({ drainMs: 20_000 });
-    await until(() => !near.isOpen, "the goaway");
+    await until("the goaway", () => !near.isOpen);
     const rejected = new Tally();
     expect(
       near.streams.open(STREAM, 0, 0, writeText, "", SMALL_WINDOW, new StreamLog(), rejected),
@@ -197,7 +196,7 @@ describe("a stream", () => {
       true,
       true,
     ]);
-    await until(() => farLog.messages.length === 2 && log.messages.length === 1, "all messages");
+    await until("all messages", () => farLog.messages.length === 2 && log.messages.length === 1);
     accepted.reply(writeText, "done");
     await closed;
     expect(outcome.replies).toBe(1);
@@ -211,16 +210,16 @@ describe("a stream", () => {
     const first = openStream(near, STREAM);
     openStream(near, STREAM);
     const third = openStream(near, STREAM);
-    await until(() => third.outcome.count === 1, "the rejection");
+    await until("the rejection", () => third.outcome.count === 1);
     expect(third.outcome.failures[0]).toMatchObject({
       status: Status.flowControl,
       remoteCode: "DT_RPC_TOO_MANY_STREAMS",
       mayHaveExecuted: false,
     });
     (await takes.next()).accepted.reply(writeText, "");
-    await until(() => first.outcome.count === 1, "the end of the first");
+    await until("the end of the first", () => first.outcome.count === 1);
     const fourth = openStream(near, STREAM);
-    await until(() => takes.taken.length === 3, "the fourth");
+    await until("the fourth", () => takes.taken.length === 3);
     expect(fourth.outcome.count).toBe(0);
   });
 
@@ -234,14 +233,14 @@ describe("a stream", () => {
     server.commands.on(STREAM, reading.handler).on(STREAM + 1, sending.handler);
     const opened = Array.from({ length: 30 }, () => openStream(near, STREAM));
     const more = [openStream(near, STREAM), openStream(near, STREAM + 1)];
-    await until(() => more.every(({ outcome }) => outcome.count === 1), "the rejections");
+    await until("the rejections", () => more.every(({ outcome }) => outcome.count === 1));
     expect([reading.taken.length, sending.taken.length]).toEqual([30, 0]);
     expect(await client.call(ECHO, 0, 5000, writeText, "a call", readText)).toBe("a call");
     near.cancel(opened[0]?.stream.id ?? 0, null);
     openStream(near, STREAM + 1);
     await sending.next();
     const second = openStream(near, STREAM + 1);
-    await until(() => second.outcome.count === 1, "the rejection of a second sending stream");
+    await until("the rejection of a second sending stream", () => second.outcome.count === 1);
     expect(far.streams.count).toBe(30);
   });
 
@@ -256,7 +255,7 @@ describe("a stream", () => {
     expect(outcome.failures).toMatchObject([
       { code: "DT_RPC_CANCELLED", mayHaveExecuted: true, cause: { message: "enough" } },
     ]);
-    await until(() => taken.log.error !== null, "the cancellation");
+    await until("the cancellation", () => taken.log.error !== null);
     expect(taken.log.error).toMatchObject({ code: "DT_RPC_CANCELLED" });
     expect([near.streams.count, far.streams.count]).toEqual([0, 0]);
     expect(far.inFlightRequests).toBe(0);
@@ -269,7 +268,7 @@ describe("a stream", () => {
     server.commands.on(STREAM, takes.handler);
     const { outcome } = openStream(near, STREAM);
     (await takes.next()).accepted.failWith(Status.denied, "NOT_YOU", "no", writeText, "detail");
-    await until(() => outcome.count === 1, "the response");
+    await until("the response", () => outcome.count === 1);
     expect(outcome.failures[0]).toMatchObject({
       status: Status.denied,
       remoteCode: "NOT_YOU",
@@ -283,10 +282,10 @@ describe("a stream", () => {
     server.commands.on(STREAM, takes.handler);
     const { outcome } = openStream(near, STREAM, SMALL_WINDOW, 30);
     const taken = await takes.next();
-    await until(() => outcome.count === 1 && taken.log.error !== null, "the deadline");
+    await until("the deadline", () => outcome.count === 1 && taken.log.error !== null);
     expect(outcome.failures[0]?.code).toBe("DT_RPC_TIMEOUT");
     expect(taken.log.error?.code).toBe("DT_RPC_TIMEOUT");
-    await until(() => near.streams.count + far.streams.count === 0, "the end of the stream");
+    await until("the end of the stream", () => near.streams.count + far.streams.count === 0);
   });
 
   test("ends with its connection, on both sides", async () => {
@@ -296,7 +295,7 @@ describe("a stream", () => {
     const { stream, outcome } = openStream(near, STREAM);
     const taken = await takes.next();
     await client.close();
-    await until(() => taken.log.error !== null, "the end of the connection");
+    await until("the end of the connection", () => taken.log.error !== null);
     expect(outcome.failures[0]?.code).toBe("DT_RPC_CLOSED");
     expect(taken.log.error?.code).toMatch(/DT_RPC_(CLOSED|CONNECTION_LOST)/);
     expect([near.streams.count, far.streams.count]).toEqual([0, 0]);
@@ -363,7 +362,7 @@ describe("a stream", () => {
       });
     }
     expect(acted).toBeGreaterThan(1000);
-    await until(() => far.streams.count === 0 && far.inFlightRequests === 0, "the server's end");
+    await until("the server's end", () => far.streams.count === 0 && far.inFlightRequests === 0);
     expect([near.streams.count, near.pendingCalls]).toEqual([0, 0]);
     expect(opened.map(({ outcome }) => outcome.count)).toEqual(opened.map(() => 1));
     expect(await client.call(ECHO, 0, 5000, writeText, "still here", readText)).toBe("still here");

@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { memoryBudget, type RpcError } from "../src/index.ts";
 import { ECHO, HOLD, NOTE } from "./support/bodies.ts";
@@ -5,7 +6,6 @@ import { Authority } from "./support/certificates.ts";
 import { holdOn, startClient } from "./support/pair.ts";
 import { rawClient } from "./support/raw-peer.ts";
 import { requestFrame, startThrottled } from "./support/throttled.ts";
-import { until } from "./support/until.ts";
 
 const MIB = 1 << 20;
 const BUDGET = 8 * MIB;
@@ -15,9 +15,9 @@ const LONG = { timeoutMs: 60_000 };
 // The budget keeps one interval timer across tests.
 vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
 
-function exhausted(): Promise<void> {
+function exhausted(): Promise<true> {
   const before = memoryBudget.exhaustedCount;
-  return until(() => memoryBudget.exhaustedCount > before, "an exhausted budget");
+  return until("an exhausted budget", () => memoryBudget.exhaustedCount > before);
 }
 
 async function transportOptions(transport: string) {
@@ -50,12 +50,12 @@ describe("memory budget", () => {
     expect(String(await other.request(ECHO, "small"))).toBe("small");
     const seqs: number[] = [];
     let mostBytes = 0;
-    await until(() => {
+    await until("all requests", () => {
       mostBytes = Math.max(mostBytes, held.length * bytes);
       const request = held.shift();
       request?.replyEmpty();
       return request !== undefined && seqs.push(request.seq) === count;
-    }, "all requests");
+    });
     await Promise.all(calls);
     expect(mostBytes).toBeLessThan(BUDGET * 1.1);
     expect(seqs).toEqual(seqs.toSorted((a, b) => a - b));
@@ -66,12 +66,12 @@ describe("memory budget", () => {
     const held = holdOn(server.commands);
     const peer = await rawClient(address);
     peer.sendBytes(requestFrame(HOLD, 1, Buffer.alloc(2 * BUDGET - 100)));
-    await until(() => held.length === 1, "the request");
+    await until("the request", () => held.length === 1);
     expect(memoryBudget.used.rpc).toBeGreaterThan(BUDGET);
     const member = await startClient({ address, identity: { role: "member" } });
     expect(await member.request(ECHO, Buffer.alloc(4 * MIB))).toHaveLength(4 * MIB);
     peer.socket.destroy();
-    await until(() => server.connections.size === 1, "the close");
+    await until("the close", () => server.connections.size === 1);
     expect(memoryBudget.used.rpc).toBeGreaterThan(BUDGET);
     held[0]?.replyEmpty();
     expect(memoryBudget.used.rpc).toBe(0);
@@ -81,7 +81,7 @@ describe("memory budget", () => {
     const { address } = await startThrottled(BUDGET);
     const peer = await rawClient(address);
     peer.sendBytes(requestFrame(ECHO, 1, Buffer.alloc(BUDGET)).subarray(0, 100));
-    await until(() => memoryBudget.used.requests > 0, "the start of the frame");
+    await until("the start of the frame", () => memoryBudget.used.requests > 0);
     expect(memoryBudget.used).toMatchObject({ rpc: 0, requests: 64 << 10 });
   });
 
@@ -99,16 +99,16 @@ describe("memory budget", () => {
       const frames = Array.from({ length: 200 }, (_, i) => requestFrame(NOTE, i + 1, NOTHING));
       peer.sendBytes(Buffer.concat(frames));
     }
-    await until(() => memoryBudget.used.rpc > 3 * MIB, "the memory of the stalled peer");
+    await until("the memory of the stalled peer", () => memoryBudget.used.rpc > 3 * MIB);
     const client = await startClient({ address });
     const full = exhausted();
     const call = client.request(ECHO, Buffer.alloc(5 * MIB), LONG);
     await full;
     expect(memoryBudget.used.rpc).toBeLessThan(BUDGET);
-    await until(() => {
+    await until("the disconnect", () => {
       vi.advanceTimersByTime(1000);
       return errors.length > 0;
-    }, "the disconnect");
+    });
     expect(await call).toHaveLength(5 * MIB);
     expect(errors).toMatchObject([{ fault: { code: "DT_RPC_MEMORY_BUDGET", isStalled: true } }]);
     expect(server.counters.closedAtBudget).toBe(1);
@@ -119,7 +119,7 @@ describe("memory budget", () => {
     const held = holdOn(server.commands);
     const client = await startClient({ address });
     const calls = Promise.allSettled(Array.from({ length: 100 }, () => client.request(HOLD)));
-    await until(() => held.length === 100, "the requests");
+    await until("the requests", () => held.length === 100);
     let encoded = 0;
     for (const request of held) {
       request.reply((writer, bytes) => {
@@ -147,23 +147,20 @@ test.each([1, 20])("slow requests on %i connections are spread over turns", asyn
   let nowMs = Math.max(performance.now(), lastFakeMs);
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => clock.mockRestore());
-  let handled = 0;
+  let inTurn = 0;
+  let mostInTurn = 0;
   server.commands.on(NOTE, (request) => {
     nowMs += 5;
     lastFakeMs = nowMs;
-    handled++;
+    if (inTurn === 0) {
+      setImmediate(() => (inTurn = 0));
+    }
+    mostInTurn = Math.max(mostInTurn, ++inTurn);
     request.replyEmpty();
   });
   const calls = clients.flatMap((client) =>
     Array.from({ length: 200 / count }, () => client.request(NOTE, "", LONG)),
   );
-  let seen = 0;
-  let mostInTurn = 0;
-  await until(() => {
-    mostInTurn = Math.max(mostInTurn, handled - seen);
-    seen = handled;
-    return handled === 200;
-  }, "all requests");
   await Promise.all(calls);
   expect(mostInTurn * 5).toBeLessThanOrEqual(100);
 });

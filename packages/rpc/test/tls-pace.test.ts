@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:tls";
 import { Worker } from "node:worker_threads";
+import { NEEDS_LINUX } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { DeadlineWheel } from "../src/util/deadline-wheel.ts";
 import { ReadPace } from "../src/tls/read-pace.ts";
@@ -15,7 +16,6 @@ const ours = await Authority.create("ours");
 const certificate = await ours.issue("server");
 const CA = { ca: ours.cert };
 const RECORD_BYTES = 16 * 1024;
-const IS_LINUX = process.platform === "linux";
 
 async function startWorker(shared: Int32Array): Promise<{ host: string; port: number }> {
   const workerData: ResponderWorkerData = { tls: certificate, shared };
@@ -66,8 +66,9 @@ describe("over TLS", () => {
     expect(mostBytes).toBeLessThan(4 * RECORD_BYTES);
   });
 
-  test.runIf(IS_LINUX)(
+  test(
     "a deadline yields to all responses that have arrived, however many",
+    NEEDS_LINUX,
     async () => {
       const shared = new Int32Array(new SharedArrayBuffer(12));
       const address = await startWorker(shared);

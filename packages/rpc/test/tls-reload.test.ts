@@ -1,4 +1,5 @@
 import { connect as connectTls } from "node:tls";
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import {
   RpcClient,
@@ -13,7 +14,6 @@ import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { Authority } from "./support/certificates.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
-import { until } from "./support/until.ts";
 
 const ours = await Authority.create("ours");
 const theirs = await Authority.create("theirs");
@@ -81,7 +81,7 @@ describe("reloading certificates", () => {
     const [connection] = server.connections;
     expect(connection?.peer.identity.name).toBe("alice");
     await connection?.close();
-    await until(() => client.isConnected, "a new connection");
+    await until("a new connection", () => client.isConnected);
     const [next] = server.connections;
     expect(next?.peer.identity.name).toBe("alicia");
   });

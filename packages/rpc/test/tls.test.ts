@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { connect as connectTls } from "node:tls";
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import {
@@ -23,7 +24,6 @@ import { Authority } from "./support/certificates.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, RawPeer, rawConnect } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 const ours = await Authority.create("ours");
 const theirs = await Authority.create("theirs");
@@ -92,7 +92,7 @@ describe("TLS", () => {
     const socket = connectTls({ ...address, ...CA });
     const peer = new RawPeer(socket);
     await peer.closed();
-    await until(() => codes.length > 0, "the end of the handshake");
+    await until("the end of the handshake", () => codes.length > 0);
     expect(server.connections.size).toBe(0);
   });
 
@@ -121,7 +121,7 @@ describe("a client rejects a server whose certificate", () => {
     const error = await rejectionOf(address, CA);
     expect(error).toMatchObject({ code: "DT_RPC_TLS", mayHaveExecuted: false, fault: { reason } });
     expect(error.cause).toBeInstanceOf(Error);
-    await until(() => server.counters.handshakesFailed === 1, "the count at the server");
+    await until("the count at the server", () => server.counters.handshakesFailed === 1);
     expect(server.connections.size).toBe(0);
   });
 
@@ -223,7 +223,7 @@ describe("TLS mismatches", () => {
     await client.close();
     expect(["DT_RPC_PROTOCOL", "DT_RPC_CONNECT"]).toContain(error.code);
     expect(error.message).toContain("may require TLS");
-    await until(() => server.counters.handshakesFailed === 1, "the count at the server");
+    await until("the count at the server", () => server.counters.handshakesFailed === 1);
   });
 
   test("a plaintext server fails with a code, and reports that the peer uses TLS", async () => {
@@ -250,7 +250,7 @@ describe("TLS mismatches", () => {
     );
     socket.on("error", resolve);
     await promise;
-    await until(() => server.counters.handshakesFailed === 1, "the count at the server");
+    await until("the count at the server", () => server.counters.handshakesFailed === 1);
   });
 });
 
@@ -265,13 +265,13 @@ describe("the lifecycle of TLS connections", () => {
     const codes = new Set<string>();
     client.onAttemptFailed(({ code }) => codes.add(code));
     client.connect().catch(() => {});
-    await until(() => client.counters.attemptsFailed >= 200, "two hundred attempts");
+    await until("two hundred attempts", () => client.counters.attemptsFailed >= 200);
     expect([...codes]).toEqual(["DT_RPC_TLS"]);
     server.reloadTls(server1);
-    await until(() => client.isConnected, "the connection with the good one");
+    await until("the connection with the good one", () => client.isConnected);
     expect(await client.call(ECHO, 0, 60_000, writeText, "in", readText)).toBe("in");
     if (process.platform === "linux") {
-      await until(() => openFiles() <= before + 4, "the end of all sockets");
+      await until("the end of all sockets", () => openFiles() <= before + 4);
     }
     expect(server.connections.size).toBe(1);
     await client.close();
@@ -284,7 +284,7 @@ describe("the lifecycle of TLS connections", () => {
     const error = await rejectionOf(address, CA);
     expect(error.code).toBe("DT_RPC_CONNECT");
     silent.socket.destroy();
-    await until(() => server.counters.handshakesFailed >= 2, "the end of the silent one");
+    await until("the end of the silent one", () => server.counters.handshakesFailed >= 2);
     await startClient({ address, tls: CA });
   });
 
@@ -295,7 +295,7 @@ describe("the lifecycle of TLS connections", () => {
     const silent = await Promise.all(Array.from({ length: 20 }, () => rawConnect(address)));
     const client = await startClient({ address, tls: CA });
     expect(await client.call(ECHO, 0, 60_000, writeText, "in", readText)).toBe("in");
-    await until(() => silent.filter(({ isClosed }) => !isClosed).length <= 4, "the oldest to go");
+    await until("the oldest to go", () => silent.filter(({ isClosed }) => !isClosed).length <= 4);
     expect(server.connections.size).toBe(1);
   });
 
@@ -304,7 +304,7 @@ describe("the lifecycle of TLS connections", () => {
     const silent = await rawConnect(address);
     const secured = new RawPeer(connectTls({ ...address, ...CA }));
     const client = await startClient({ address, tls: CA });
-    await until(() => secured.socket.readyState === "open", "the TLS connection");
+    await until("the TLS connection", () => secured.socket.readyState === "open");
     const calls = client.call(ECHO, 0, 60_000, writeText, "last", readText);
     expect(await calls).toBe("last");
     await server.close({ drainMs: 5000 });

@@ -1,10 +1,10 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { encodeAcceptance } from "../src/handshake/handshake-frame.ts";
 import { CommandTable, Status } from "../src/index.ts";
 import { ECHO, FAIL, NOTE, readText, writeText } from "./support/bodies.ts";
 import { echo, startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawAccept, rawClient, rawServer } from "./support/raw-peer.ts";
-import { until } from "./support/until.ts";
 
 // Whole frames as they appear on the wire: length, header and body. Echo is command 0x0100, with the body "hi".
 
@@ -183,7 +183,7 @@ describe("a client", () => {
     const { address, peers } = await rawServer();
     const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
     peer.send("0000000c 12 00 0100 00000063 00000000");
-    await until(() => client.counters.lateResponses === 1, "the late response");
+    await until("the late response", () => client.counters.lateResponses === 1);
     expect(client.isConnected).toBe(true);
   });
 
@@ -196,7 +196,7 @@ describe("a client", () => {
     const calls = [1, 2].map(() => client.call(ECHO, 0, 0, writeText, "", readText));
     await peer.frame();
     peer.send("0000000d 12 00 0100 00000002 00000000 78");
-    await until(() => client.counters.lateResponses === 1, "the early response");
+    await until("the early response", () => client.counters.lateResponses === 1);
     peer.send("0000000d 12 00 0100 00000001 00000000 79");
     await peer.frame();
     peer.send("0000000d 12 00 0100 00000002 00000000 7a");
@@ -206,7 +206,7 @@ describe("a client", () => {
   test("reads frames that follow the handshake in the same packet", async () => {
     const { address, peers } = await rawServer();
     const connecting = startClient({ address });
-    await until(() => peers.length > 0, "a connection");
+    await until("a connection", () => peers.length > 0);
     const [peer] = peers;
     await peer!.frame();
     const ping = Buffer.from("0000000c110000020000000100000000", "hex");

@@ -44,4 +44,6 @@ export const IMPORT_TABLE: ImportTable = {
   },
   "kv-etcd": { imports: ["rpc", "kv"] },
   "mq-kafka": { imports: ["codec", "rpc", "raft", "mq"] },
+  // No package lists the test kit, so only tests can import it.
+  "test-kit": { imports: [] },
 };

@@ -26,7 +26,7 @@ export interface Workspace {
   readonly sources: readonly string[];
 }
 
-/** Reads every workspace under `root`: packages first, then apps, then tools. */
+/** Reads every workspace under `root`: packages first, then apps, the test kit and tools. */
 export function readWorkspaces(root: string): Workspace[] {
   const dirs: { dir: string; kind: Workspace["kind"] }[] = [];
   for (const name of listFolders(join(root, "packages"))) {
@@ -35,7 +35,7 @@ export function readWorkspaces(root: string): Workspace[] {
   for (const name of listFolders(join(root, "apps"))) {
     dirs.push({ dir: `apps/${name}`, kind: "program" });
   }
-  dirs.push({ dir: "tools", kind: "program" });
+  dirs.push({ dir: "test-kit", kind: "package" }, { dir: "tools", kind: "program" });
   return dirs
     .filter(({ dir }) => existsSync(join(root, dir, "package.json")))
     .map(({ dir, kind }) => readWorkspace(root, dir, kind));

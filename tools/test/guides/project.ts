@@ -4,7 +4,8 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { onTestFinished, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { onTestFinished } from "vitest";
 import { missingLine, type Step } from "./steps.ts";
 import { Terminal } from "./terminal.ts";
 
@@ -62,16 +63,14 @@ export async function follow(steps: readonly Step[]): Promise<void> {
 async function run(terminal: Terminal, step: Extract<Step, { expected: string[] }>): Promise<void> {
   const { result, output } = await terminal.run(step.kind, step.text);
   const context = (): string => `line ${step.line}:\n${step.text}\nprinted:\n${output()}`;
-  const expectOutput = (): void => {
-    const missing = missingLine(output(), step.expected);
-    assert.ok(missing === undefined, `${context()}\nand not: ${missing}`);
-  };
+  const missing = (): string | undefined => missingLine(output(), step.expected);
+  const problem = (): string => `${context()}\nand not: ${missing()}`;
   if (step.kind === "background") {
     assert.ok(step.expected.length > 0, `line ${step.line} has no output to wait for`);
-    await vi.waitFor(expectOutput, { timeout: 60_000 });
+    await until(problem, () => missing() === undefined);
   } else {
     assert.ok((result === 0) === (step.kind === "run"), `${context()}\nexit status: ${result}`);
-    expectOutput();
+    assert.ok(missing() === undefined, problem());
   }
 }
 

@@ -140,7 +140,7 @@ test("accepts generated histories, even with many unknown outcomes", () => {
     fc.property(draws, fc.integer({ min: 2, max: 20 }), (seed, unknownEvery) => {
       expect(checkHistory(generated(seed, unknownEvery))).toBeNull();
     }),
-    { numRuns: 100, seed: 1 },
+    { numRuns: 100 },
   );
 });
 
@@ -159,7 +159,7 @@ test("detects an altered read result", () => {
       const violation = checkHistory(bad as Operation[]);
       expect(violation?.last).toEqual({ ...victim, found: "never written" });
     }),
-    { numRuns: 60, seed: 2 },
+    { numRuns: 60 },
   );
   expect(changed).toBeGreaterThan(40);
 });
@@ -192,7 +192,7 @@ test("agrees with a brute-force search", () => {
       expect(checkHistory(history) === null).toBe(isGood);
       expect(hasLinearOrder(history)).toBe(isGood);
     }),
-    { numRuns: 4000, seed: 3 },
+    { numRuns: 4000 },
   );
   expect(bad).toBeGreaterThan(500);
 });

@@ -2,7 +2,8 @@ import { DatabaseSync } from "node:sqlite";
 import { setTimeout as pause } from "node:timers/promises";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { SimRandom } from "@dt/raft/testing";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
 import { checkHistory } from "../../src/histories/check-history.ts";
 import type { Operation } from "../../src/histories/operation.ts";
 import { LedgerCluster } from "./ledger-cluster.ts";
@@ -82,10 +83,9 @@ test("the guide's ledger is linearizable and transfers exactly once under kill -
   });
   const progress = async (): Promise<void> => {
     const goal = history.length + 300;
-    await vi.waitUntil(() => history.length > goal, WAIT);
+    await until(() => history.length > goal);
   };
-  const leader = (): Promise<number> =>
-    vi.waitUntil(async () => (await admin.status()).leaderId, WAIT);
+  const leader = (): Promise<number> => until(async () => (await admin.status()).leaderId || null);
   const strike = async (ids: readonly number[]): Promise<void> => {
     await progress();
     const killed = await leader();
@@ -95,7 +95,7 @@ test("the guide's ledger is linearizable and transfers exactly once under kill -
     const isolated = await leader();
     cluster.isolate(isolated);
     await progress();
-    await vi.waitUntil(async () => (await leader()) !== isolated, WAIT);
+    await until(async () => (await leader()) !== isolated);
     cluster.isolate(0);
     await progress();
     await Promise.all(ids.map((id) => cluster.kill(id)));
@@ -107,7 +107,9 @@ test("the guide's ledger is linearizable and transfers exactly once under kill -
     await cluster.kill(3);
     await cluster.start(4);
     const voters = [1, 2, 4].map((id) => cluster.member(id));
-    await vi.waitFor(() => admin.changeMembers({ voters, observers: [] }), WAIT);
+    await expect
+      .poll(() => admin.changeMembers({ voters, observers: [] }).then(() => true))
+      .toBe(true);
     await strike([1, 2, 4]);
     stopping.abort();
   };
@@ -125,9 +127,11 @@ test("the guide's ledger is linearizable and transfers exactly once under kill -
     ),
   }));
   for (const id of [1, 2, 4]) {
-    await vi.waitFor(() => {
-      using db = new DatabaseSync(cluster.databaseOf(id), { readOnly: true });
-      expect(db.prepare("SELECT * FROM accounts ORDER BY name").all()).toEqual(balances);
-    }, WAIT);
+    await expect
+      .poll(() => {
+        using db = new DatabaseSync(cluster.databaseOf(id), { readOnly: true });
+        return db.prepare("SELECT * FROM accounts ORDER BY name").all();
+      })
+      .toEqual(balances);
   }
 }, 600_000);

@@ -9,7 +9,7 @@ import { flattenTree } from "../../src/tree/flatten-tree.ts";
 import { readTree } from "../../src/tree/read-tree.ts";
 import { startReading } from "../../src/tree/reading.ts";
 
-const SEEDED = { seed: 7, numRuns: 200 };
+const SEEDED = { numRuns: 200 };
 const PIECES = [
   "'",
   '"',

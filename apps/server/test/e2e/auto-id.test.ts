@@ -4,12 +4,12 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { stringify } from "yaml";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
 import { ServerProcess } from "./server-process.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 

@@ -1,15 +1,15 @@
 import { RaftClient, type GroupStatus } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { CONFIG_GROUP_ID, type Cluster, type ClusterNode } from "../../src/index.ts";
-import { waitFor } from "./wait-for.ts";
 
 /** Resolves with the commit index when every node has applied what the leader had committed. */
 export async function waitUntilCaughtUp(cluster: Cluster): Promise<number> {
   const client = new RaftClient({ endpoints: cluster.nodes });
   try {
-    const leader = await waitFor("a leader", () => cluster.leader());
+    const leader = await until("a leader", () => cluster.leader());
     const { commitIndex } = await groupStatus(client, leader);
     for (const node of cluster.nodes) {
-      await waitFor(`node ${node.nodeId} has applied everything`, async () => {
+      await until(`node ${node.nodeId} has applied everything`, async () => {
         const { appliedIndex } = await groupStatus(client, node);
         return appliedIndex >= commitIndex ? true : null;
       });

@@ -1,5 +1,6 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   ClusterAdmin,
@@ -10,7 +11,6 @@ import {
   type PlacementStrategy,
 } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 

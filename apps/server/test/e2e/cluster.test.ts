@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { verifyLogs } from "@dt/raft-log-file";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   CONFIG_GROUP_ID,
@@ -16,7 +17,6 @@ import {
 } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
@@ -29,7 +29,7 @@ function clientOf(cluster: Cluster): RaftClient {
 }
 
 async function leaderOf(cluster: Cluster): Promise<ClusterNode> {
-  return waitFor("a leader", () => cluster.leader());
+  return until("a leader", () => cluster.leader());
 }
 
 function isAlive(pid: number): boolean {
@@ -197,6 +197,6 @@ describe("the processes of a launcher", () => {
     expect(pids.every(isAlive)).toBe(true);
     launcher.kill("SIGKILL");
     await closed;
-    await waitFor("no server is left", () => (pids.some(isAlive) ? null : true));
+    await until("no server is left", () => (pids.some(isAlive) ? null : true));
   });
 });

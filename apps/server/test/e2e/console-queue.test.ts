@@ -1,11 +1,11 @@
 import { ConsumerGroups, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { needs, TIMEOUT_MS } from "@dt/test-kit";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 import { TopicAdmin, type Cluster } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { CHROMIUM, consoleAddress, scratchPage } from "./scratch-page.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 function clientOf({ nodes }: Cluster): RaftClient {
   const raft = new RaftClient({ endpoints: nodes, timeoutMs: TIMEOUT_MS });
@@ -21,8 +21,9 @@ async function hide(page: Page, isHidden: boolean): Promise<void> {
   })()`);
 }
 
-test.skipIf(CHROMIUM === null)(
+test(
   "a topic with many partitions opens at one with messages, and loads only the selected partitions",
+  needs("Chromium", CHROMIUM !== null),
   async () => {
     const cluster = await scratchCluster({ nodeCount: 1, http: true });
     const raft = clientOf(cluster);
@@ -52,8 +53,9 @@ test.skipIf(CHROMIUM === null)(
   },
 );
 
-test.skipIf(CHROMIUM === null)(
+test(
   "the topic list is limited and searchable, and a hidden page sends no requests",
+  needs("Chromium", CHROMIUM !== null),
   async () => {
     const cluster = await scratchCluster({ nodeCount: 1, http: true });
     const topics = new TopicAdmin(clientOf(cluster), { timeoutMs: TIMEOUT_MS });

@@ -6,12 +6,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { acquireLock, KvClient, openSettings, Releases } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium, type Page } from "playwright-core";
 import { z } from "zod";
 import { CONFIG_GROUP_ID, startCluster, TopicAdmin } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const SIZE = { width: 960, height: 910 };
 /** The duration of the load that fills the charts. */
@@ -135,7 +135,7 @@ async function take(
   await page.goto(`http://127.0.0.1:${cluster.nodes[0]?.httpPort}/console/#${place}`);
   await page.getByText(text, { exact: true }).waitFor();
   await prepare();
-  await waitFor("a stable page", async () => {
+  await until("a stable page", async () => {
     const before = await page.locator("main").innerHTML();
     await sleep(300);
     return (await page.locator("main").innerHTML()) === before ? true : null;

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret } from "@dt/rpc";
+import { needs } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { scratchDirectory } from "./scratch.ts";
 import { CHROMIUM, scratchPage } from "./scratch-page.ts";
@@ -10,8 +11,9 @@ import { ServerProcess, writeConfig } from "./server-process.ts";
 const PASSWORD = "correct-horse";
 const TYPED_WRONG = "correct-hoarse";
 
-test.skipIf(CHROMIUM === null)(
+test(
   "passwords, tokens and session ids appear neither in the server log nor in console URLs",
+  needs("Chromium", CHROMIUM !== null),
   async () => {
     const directory = scratchDirectory();
     const secret = await makeScramSecret(PASSWORD, { iterations: 4096 });

@@ -2,6 +2,7 @@ import type { Load } from "@dt/console/answers";
 import { acquireLock, KvClient, openSettings, Releases } from "@dt/kv";
 import { ConsumerGroups, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { z } from "zod";
@@ -18,7 +19,6 @@ import {
 import { findChromium } from "./find-chromium.ts";
 import { QUICK } from "./scratch.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const CHROMIUM = findChromium();
 const SCRIPT = "<script>document.title = 'hit'</script>";
@@ -59,7 +59,7 @@ afterAll(async () => {
 
 beforeEach((context) => {
   if (CHROMIUM === null) {
-    context.skip("chromium is not installed");
+    context.skip("needs Chromium");
   }
 });
 
@@ -157,7 +157,7 @@ test("a watched value updates after the leader is killed, and the earlier load i
   await open("/keys/watched%2Fvalue", other);
   const shown = (): Promise<string> => page.getByLabel("Value").inputValue();
   await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("before");
-  const { slot } = await waitFor("what the leader has done, at another node", async () => {
+  const { slot } = await until("what the leader has done, at another node", async () => {
     const question = { afterSlot: 0, copies: true };
     const [reply] = await askEach({ raft }, [other], (monitor) => monitor.load(question));
     const isWritten = ({ nodeId, writes }: LoadSlot): boolean =>
@@ -564,7 +564,7 @@ test("a late response for one key does not hide the key that is now shown", asyn
   const held: (() => Promise<void>)[] = [];
   await page.route(pattern, (route) => void held.push(() => route.continue()));
   await open("/keys/late%2Fone");
-  await waitFor("the question", async () => (held.length > 0 ? true : null));
+  await until("the question", async () => (held.length > 0 ? true : null));
   await open("/keys/late%2Ftwo");
   const value = page.getByLabel("Value", { exact: true });
   await expect.poll(() => value.inputValue(), { timeout: TIMEOUT_MS }).toBe("2");

@@ -1,9 +1,9 @@
 import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -27,7 +27,7 @@ test("a consumer group reads everything once while nodes are killed", async () =
     sent.push(...values);
     await node.restart("SIGKILL");
   }
-  await waitFor("all messages", () => (seen.length >= sent.length ? true : null));
+  await until("all messages", () => (seen.length >= sent.length ? true : null));
   await consumer.close();
   await reading;
   await producer.close();

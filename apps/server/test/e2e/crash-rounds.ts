@@ -1,9 +1,9 @@
-import { randomInt } from "node:crypto";
 import { KvClient, MAX_BATCH_KEYS } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { seededIntegers, until } from "@dt/test-kit";
 import { CONFIG_GROUP_ID, type Cluster } from "../../src/index.ts";
-import { waitFor } from "./wait-for.ts";
 
+const randomInt = seededIntegers();
 const WRITERS = 64;
 
 export interface CrashReport {
@@ -25,8 +25,8 @@ export async function runCrashRounds(cluster: Cluster, rounds: number): Promise<
   for (let round = 0; round < rounds; round++) {
     const before = acknowledged.length;
     const writers = startWriters(cluster, round, acknowledged);
-    const target = before + randomInt(1, 3000);
-    await waitFor("enough writes", () => (acknowledged.length >= target ? true : null));
+    const target = before + 1 + randomInt(2999);
+    await until("enough writes", () => (acknowledged.length >= target ? true : null));
     await Promise.all(cluster.nodes.map((node) => node.kill("SIGKILL")));
     unknown += await writers.stop();
     await cluster.start();

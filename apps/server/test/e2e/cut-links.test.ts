@@ -1,18 +1,18 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CONFIG_GROUP_ID, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 test("a partitioned leader is replaced, also after a restart, and follows when the partition heals", async () => {
   const cluster = await scratchCluster();
-  const old = await waitFor("a leader", () => cluster.leader());
+  const old = await until("a leader", () => cluster.leader());
   const others = cluster.nodes.filter((node) => node !== old);
   others.forEach(({ nodeId }) => cluster.cut(old.nodeId, nodeId));
-  const next = await waitFor("another leader", async () => {
+  const next = await until("another leader", async () => {
     const leader = await cluster.leader();
     return leader === old ? null : leader;
   });

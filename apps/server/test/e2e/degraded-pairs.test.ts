@@ -1,5 +1,6 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   ClusterAdmin,
@@ -9,7 +10,6 @@ import {
   type GroupRow,
 } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
@@ -55,7 +55,7 @@ function untilGroup(
   groupId: number,
   isIt: (row: GroupRow) => boolean,
 ): Promise<GroupRow> {
-  return waitFor(`group ${groupId} is as it should be`, async () => {
+  return until(`group ${groupId} is as it should be`, async () => {
     const { groups } = await admin.look().catch(() => ({ groups: [] }));
     return groups.find((row) => row.groupId === groupId && isIt(row)) ?? null;
   });
@@ -70,7 +70,7 @@ test("a replaced witness does not elect a replica that lacks entries, regardless
   // An operator may run the command twice.
   const { entry } = await admin.groups.renewWitness(groupId);
   const wanted = "kind" in entry ? entry.witness : 0;
-  await waitFor("the new witness", async () => {
+  await until("the new witness", async () => {
     const { groups } = await raft.status(current);
     const { configuration } = groups.find((each) => each.groupId === groupId) ?? {};
     return configuration?.voters.includes(wanted ?? 0) === true &&

@@ -3,11 +3,11 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import type { InjectedFault } from "@dt/raft-log-file/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type ClusterNode, ExitCode, CONFIG_GROUP_ID, type NodeSettings } from "../../src/index.ts";
 import type { FaultMessage } from "./faulty-server.kit.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -53,7 +53,7 @@ it("D13 exits with its code when a sync fails, acknowledges no affected write an
   const keys = Array.from({ length: 30 }, (_, i) => `before/${i}`);
   await Promise.all(keys.map((key) => tree.put(key, key)));
   inject(node, { operation: "sync", path: SEGMENTS, error: "EIO", count: 1 });
-  const acknowledged = await waitFor("a write that fails", async () => {
+  const acknowledged = await until("a write that fails", async () => {
     try {
       await tree.put("later", "later");
       return null;
@@ -75,7 +75,7 @@ it("D15 rejects writes while the disk is full, and recovers without a restart", 
   await tree.put("first", "first");
   inject(node, { operation: "write", path: SEGMENTS, error: "ENOSPC", isGrowth: true });
   const value = "x".repeat(100_000);
-  await waitFor("a write that is rejected for space", async () => {
+  await until("a write that is rejected for space", async () => {
     const key = `full/${keys.length}`;
     try {
       await tree.put(key, key);
@@ -89,7 +89,7 @@ it("D15 rejects writes while the disk is full, and recovers without a restart", 
   });
   expect(await missing(tree, keys)).toEqual([]);
   inject(node);
-  await waitFor("a write that is accepted again", async () => {
+  await until("a write that is accepted again", async () => {
     try {
       await tree.put("after", "after");
       return true;
@@ -106,7 +106,7 @@ it("D15 rejects writes while the disk is full, and recovers without a restart", 
 it("D23 a leader whose syncs take two seconds keeps leadership or transfers it once", async () => {
   const { cluster, client, tree } = await faultyCluster(3);
   await tree.put("before", "before");
-  const leader = await waitFor("a leader", () => cluster.leader());
+  const leader = await until("a leader", () => cluster.leader());
   const term = await highestTerm(client, cluster.nodes);
   inject(leader, { operation: "sync", delayMs: 2000 });
   const keys = ["before"];
@@ -124,12 +124,12 @@ it("D23 a leader whose syncs take two seconds keeps leadership or transfers it o
 it("a leader with a full disk transfers leadership, and no write fails", async () => {
   const { cluster, client, tree } = await faultyCluster(3, {}, LONG_ELECTIONS);
   await tree.put("before", "before");
-  const leader = await waitFor("a leader", () => cluster.leader());
+  const leader = await until("a leader", () => cluster.leader());
   const term = await highestTerm(client, cluster.nodes);
   inject(leader, { operation: "write", path: SEGMENTS, error: "ENOSPC", isGrowth: true });
   const keys = ["before"];
   const filler = "x".repeat(100_000);
-  await waitFor("another leader", async () => {
+  await until("another leader", async () => {
     const more = Array.from({ length: 20 }, (_, i) => `full/${keys.length + i}`);
     const writes = more.flatMap((key) => [tree.put(key, key), tree.put("filler", filler)]);
     await Promise.all(writes);
@@ -146,7 +146,7 @@ it("a leader with a full disk transfers leadership, and no write fails", async (
 it("a leader whose disk hangs stays within its limit of unsynced bytes", async () => {
   const { cluster, tree } = await faultyCluster(3, { maxUnsyncedBytes: 4 << 20 });
   await tree.put("before", "before");
-  const leader = await waitFor("a leader", () => cluster.leader());
+  const leader = await until("a leader", () => cluster.leader());
   inject(leader, { operation: "write", path: SEGMENTS, delayMs: 20_000 });
   const value = "x".repeat(100_000);
   const keys = Array.from({ length: 100 }, (_, i) => `hang/${i}`);

@@ -4,12 +4,12 @@ import { RESERVE_FILE, DiskGuard } from "@dt/cluster/internal";
 import { KvClient, KvStateMachine } from "@dt/kv";
 import { RaftAdmin, RaftClient, RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
 import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -24,7 +24,7 @@ function takeRest(file: string, disk: string): void {
 /** Waits until the node has allocated its reserve of 1% of the disk. */
 async function untilReserved(node: ClusterNode | undefined): Promise<void> {
   const file = join(node?.dataDir ?? "", RESERVE_FILE);
-  await waitFor("the reserve", () => {
+  await until("the reserve", () => {
     const bytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
     return bytes >= Math.floor(DISK_BYTES / 100) ? true : null;
   });
@@ -43,7 +43,7 @@ async function codeOf(call: Promise<unknown>): Promise<string> {
 it("accepts deletes on a full disk, and rejects puts until space is available", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
-    test.skip("a small file system cannot be mounted here");
+    test.skip("needs permission to mount a file system");
     return;
   }
   const cluster = await scratchCluster({
@@ -67,10 +67,10 @@ it("accepts deletes on a full disk, and rejects puts until space is available", 
   const ballast = join(disk, "ballast");
   fillDisk(ballast, 1 << 20);
   takeRest(join(ballast, "rest"), disk);
-  await waitFor("puts are rejected", async () =>
+  await until("puts are rejected", async () =>
     (await codeOf(tree.put("new", "x"))) === "DT_RAFT_NO_SPACE" ? true : null,
   );
-  await waitFor("deletes are taken", async () =>
+  await until("deletes are taken", async () =>
     (await codeOf(tree.delete("old/0"))) === "" ? true : null,
   );
   for (const key of keys.slice(1, 290)) {
@@ -86,7 +86,7 @@ it("accepts deletes on a full disk, and rejects puts until space is available", 
   expect(await tree.count("old")).toMatchObject({ count: 9 });
 
   rmSync(ballast, { recursive: true });
-  await waitFor("puts are accepted again", async () =>
+  await until("puts are accepted again", async () =>
     (await codeOf(tree.put("new", "x"))) === "" ? true : null,
   );
 });
@@ -94,7 +94,7 @@ it("accepts deletes on a full disk, and rejects puts until space is available", 
 it("no put fails when only the leader runs out of space, because leadership moves first", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
-    test.skip("a small file system cannot be mounted here");
+    test.skip("needs permission to mount a file system");
     return;
   }
   const cluster = await prepareCluster({
@@ -114,7 +114,7 @@ it("no put fails when only the leader runs out of space, because leadership move
   const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => client.close());
   const admin = new RaftAdmin(client, CONFIG_GROUP_ID);
-  await waitFor("the node with the small disk leads", async () => {
+  await until("the node with the small disk leads", async () => {
     const { leaderId } = await admin.status();
     if (leaderId !== small?.nodeId) {
       await admin.transferLeadership(1).catch(() => 0);
@@ -126,7 +126,7 @@ it("no put fails when only the leader runs out of space, because leadership move
   await untilReserved(small);
   fillDisk(join(disk, "ballast"), 1 << 20);
   const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
-  await waitFor("another leader", async () => {
+  await until("another leader", async () => {
     await tree.put("goes/on", "yes");
     return (await admin.status()).leaderId === small?.nodeId ? null : true;
   });
@@ -136,7 +136,7 @@ it("no put fails when only the leader runs out of space, because leadership move
 it("waits only once for an unresponsive node before rejecting puts, regardless of the number of trees", async (test) => {
   const disk = mountSmallDisk("tmpfs", 16 << 20);
   if (disk === null) {
-    test.skip("a small file system cannot be mounted here");
+    test.skip("needs permission to mount a file system");
     return;
   }
   fillDisk(join(disk, "ballast"), 0);
@@ -155,6 +155,6 @@ it("waits only once for an unresponsive node before rejecting puts, regardless o
     pino({ level: "silent" }),
   );
   onTestFinished(() => space.close());
-  await waitFor("puts are rejected", () => (space.hasSpace ? null : true));
+  await until("puts are rejected", () => (space.hasSpace ? null : true));
   expect(connectTo).toHaveBeenCalledOnce();
 });

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
@@ -34,7 +34,7 @@ it.for([
   async ([, kind], test) => {
     const disk = mountSmallDisk(kind, DISK_BYTES[kind]);
     if (disk === null) {
-      test.skip("a small file system cannot be mounted here");
+      test.skip(`needs permission and the programs to mount a ${kind} file system`);
       return;
     }
     const ballast = join(disk, "ballast");
@@ -54,7 +54,7 @@ it.for([
 
     const value = Buffer.alloc(VALUE_BYTES, 7);
     const acknowledged: string[] = [];
-    await waitFor("writes are rejected", async () => {
+    await until("writes are rejected", async () => {
       const key = `full/${acknowledged.length}`;
       try {
         await tree.put(key, value);
@@ -70,13 +70,11 @@ it.for([
 
     // The term, the vote and the leader's first entry fit into space that is already allocated.
     await cluster.nodes[0]?.restart("SIGKILL");
-    await waitFor("the node responds again", () =>
-      tree.get(acknowledged[0] ?? "").catch(() => null),
-    );
+    await until("the node responds again", () => tree.get(acknowledged[0] ?? "").catch(() => null));
     expect(await missing(tree, acknowledged, value)).toEqual([]);
 
     rmSync(ballast, { recursive: true });
-    await waitFor("writes are accepted again", async () => {
+    await until("writes are accepted again", async () => {
       try {
         await tree.put("resumed", "yes");
         return true;

@@ -1,10 +1,10 @@
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { watchWithLeader } from "./leader-watch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -21,7 +21,7 @@ test("a node without a replica of the store reports its leader, and reports when
     fetch(`http://${addresses[at]}${path}`, init);
   const status = async (at: number): Promise<Status> =>
     (await ask(at, "/v3/maintenance/status", { method: "POST" })).json() as Promise<Status>;
-  await waitFor("the store", async () => ((await ask(0, "/health")).ok ? true : null));
+  await until("the store", async () => ((await ask(0, "/health")).ok ? true : null));
 
   const raft = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => raft.close());
@@ -42,10 +42,10 @@ test("a node without a replica of the store reports its leader, and reports when
 
   let responses = 0;
   const ended = watchWithLeader(addresses[without] ?? "", () => responses++);
-  await waitFor("the watch", () => (responses > 0 ? true : null));
+  await until("the watch", () => (responses > 0 ? true : null));
 
   await Promise.all(cluster.nodes.filter((_, at) => at !== without).map((node) => node.kill()));
-  const health = await waitFor("the loss", async () => {
+  const health = await until("the loss", async () => {
     const response = await ask(without, "/health");
     return response.ok ? null : response;
   });

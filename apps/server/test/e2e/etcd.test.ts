@@ -1,10 +1,10 @@
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ask, startNodes } from "../monitored-nodes.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { watchWithLeader } from "./leader-watch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -25,7 +25,7 @@ test("the npm package etcd3 stores, watches, locks and elects through any node",
   await first.put("/app/color").value("red");
   await second.put("/other").value("1");
   await second.put("/app/size").value("9");
-  await waitFor("both changes", () => (seen.length === 2 ? true : null));
+  await until("both changes", () => (seen.length === 2 ? true : null));
   expect(seen).toEqual(["/app/color=red", "/app/size=9"]);
   await watcher.cancel();
 
@@ -45,7 +45,7 @@ test("the npm package etcd3 stores, watches, locks and elects through any node",
   const { leader, dbSize } = await maintain("status", {});
   expect(Number(dbSize)).toBeGreaterThan(0);
   const targetID = leader === "3" ? "1" : "3";
-  await waitFor("another leader", async () => {
+  await until("another leader", async () => {
     await maintain("transfer-leadership", { targetID });
     return (await maintain("status", {})).leader === targetID ? true : null;
   });
@@ -78,7 +78,7 @@ test("a watch that requires a leader ends on a member without a majority", async
   const [own = ""] = addresses;
   let responses = 0;
   const ended = watchWithLeader(own, () => responses++);
-  await waitFor("the begin", () => (responses > 0 ? true : null));
+  await until("the begin", () => (responses > 0 ? true : null));
   await Promise.all(cluster.nodes.slice(1).map((node) => node.kill()));
   expect(await ended).toBe("etcdserver: no leader");
   expect(await watchWithLeader(own)).toBe("etcdserver: no leader");

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { createClient, RpcClient } from "@dt/rpc";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   GroupAdmin,
@@ -16,7 +17,6 @@ import {
 } from "../../src/index.ts";
 import { COUNT_COMMAND } from "./counter-command.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -60,7 +60,7 @@ async function untilReported(
   groupId: number,
   phase: string | undefined,
 ): Promise<void> {
-  await waitFor(`group ${groupId} ${phase} on ${nodes.length} nodes`, async () => {
+  await until(`group ${groupId} ${phase} on ${nodes.length} nodes`, async () => {
     const reports = await Promise.all(nodes.map(reportOf));
     const phases = reports.map(({ groups }) => groups.find((each) => each.groupId === groupId));
     return phases.every((each) => each?.phase === phase) ? true : null;
@@ -132,7 +132,7 @@ test("a node that was down while a group was removed deletes the data when it re
   await clients.tree(groupId).put("a", FIRST);
   await untilReported(cluster.nodes, groupId, "running");
   const [away, ...others] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
-  await waitFor("a copy", () => (holds(away, groupId, FIRST) ? true : null));
+  await until("a copy", () => (holds(away, groupId, FIRST) ? true : null));
   await away.kill("SIGKILL");
   await clients.groups.remove(groupId);
   await untilReported(others, groupId, undefined);
@@ -178,7 +178,7 @@ test("the leader of a group changes its members to match the cluster metadata", 
   const { groupId } = await clients.groups.add({ kind: "tree", members: [1, 2, 3] });
   await clients.tree(groupId).put("a", FIRST);
   const [one, ...others] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
-  await waitFor("a copy", () => (holds(one, groupId, FIRST) ? true : null));
+  await until("a copy", () => (holds(one, groupId, FIRST) ? true : null));
   await clients.groups.change(groupId, { members: [2, 3, 4], options: { maxPendingReads: 7 } });
   await untilReported([one], groupId, "left");
   await untilReported(others, groupId, "running");
@@ -211,7 +211,7 @@ test("G7 an id is reused while a member of the old group is down, and none of th
   await clients.tree(groupId).put("a", FIRST);
   await untilReported(cluster.nodes, groupId, "running");
   const [away, ...others] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
-  await waitFor("a copy", () => (holds(away, groupId, FIRST) ? true : null));
+  await until("a copy", () => (holds(away, groupId, FIRST) ? true : null));
   await away.kill("SIGKILL");
   await clients.groups.remove(groupId);
   await untilReported(others, groupId, undefined);

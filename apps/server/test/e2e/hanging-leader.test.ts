@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type ClusterNode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
@@ -15,7 +15,7 @@ async function fixture(session = false) {
   onTestFinished(() => client.close());
   const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID, session });
   await tree.put("before", "1");
-  const leader = await waitFor("a leader", () => cluster.leader());
+  const leader = await until("a leader", () => cluster.leader());
   stop(leader);
   return tree;
 }
@@ -44,7 +44,7 @@ it("only writes already sent to a hung leader have an unknown outcome, and later
     mayHaveExecuted: true,
   });
   // While the first write waits, only the client's own probe can detect that the leader hangs.
-  await waitFor(
+  await until(
     "a write at the next leader",
     async () => {
       const put = tree.put("later", "1").then(

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { Admin } from "@platformatic/kafka";
 import { ConfigResourceTypes, Kafka, logLevel } from "kafkajs";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { int32, openFrames, request, text } from "../kafka-frames.ts";
 import { preparedCluster } from "./scratch.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 const POLL = { timeout: TIMEOUT_MS, interval: 200 };
 

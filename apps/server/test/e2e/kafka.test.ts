@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand, type BatchCodec } from "@dt/mq";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import {
   Admin,
   compressionsAlgorithms,
@@ -25,7 +26,6 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { TopicAdmin } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { int32, openFrames, request, text } from "../kafka-frames.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -94,7 +94,7 @@ test("kafkajs creates a topic, produces and consumes in a group, and other clien
       seen.push(String(message.value));
     },
   });
-  await waitFor("all messages", () => (seen.length >= values.length ? true : null));
+  await until("all messages", () => (seen.length >= values.length ? true : null));
   expect(seen.toSorted()).toEqual(values.toSorted());
   const { groups } = await admin.describeGroups(["billing"]);
   expect(groups[0]).toMatchObject({
@@ -161,7 +161,7 @@ test("a client discovers all nodes through one, and continues when that node is 
     const found = await admin.describeCluster();
     return found.brokers.map(({ host, port }) => `${host}:${port}`);
   };
-  await waitFor("all brokers", async () => ((await all()).length === 3 ? true : null));
+  await until("all brokers", async () => ((await all()).length === 3 ? true : null));
   expect(await all()).toEqual(brokers);
   await admin.createTopics({ topics: [{ topic: "orders", numPartitions: 6 }] });
 
@@ -177,9 +177,7 @@ test("a client discovers all nodes through one, and continues when that node is 
     await send(value);
   }
   // kafkajs fails this call if the leader is down, and refreshes its metadata only afterwards.
-  const offsets = await waitFor("offsets", () =>
-    admin.fetchTopicOffsets("orders").catch(() => null),
-  );
+  const offsets = await until("offsets", () => admin.fetchTopicOffsets("orders").catch(() => null));
   const count = offsets.reduce((sum, { high, low }) => sum + Number(high) - Number(low), 0);
   expect(count).toBeGreaterThanOrEqual(values.length + 1);
 });
@@ -258,7 +256,7 @@ test("each node reports the leaders of partitions that other nodes host", async 
   });
   await admins[0]?.createTopics({ topics: ["spread"], partitions: 3, replicas: 1 });
   for (const admin of admins) {
-    const leaders = await waitFor("the topic", async () => {
+    const leaders = await until("the topic", async () => {
       const { topics } = await admin.metadata({ topics: ["spread"], forceUpdate: true });
       const found = topics.get("spread")?.partitions.map(({ leader }) => leader) ?? [];
       return found.length === 3 ? found : null;
@@ -301,7 +299,7 @@ test("all clients read what any client produces with any codec, across leader ch
   const raft = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => raft.close());
   const sender = new MqClient(raft, { codecs: bringCodecs() });
-  const { groups } = await waitFor("a topic", () =>
+  const { groups } = await until("a topic", () =>
     new TopicAdmin(raft).create({ name: "all" }).catch(() => null),
   );
   const admin = new RaftAdmin(raft, groups[0] ?? 0);
@@ -340,7 +338,7 @@ test("all clients read what any client produces with any codec, across leader ch
       await send(value, codec);
       sent.push(value);
     }
-    await waitFor("another leader", () => admin.transferLeadership().catch(() => null));
+    await until("another leader", () => admin.transferLeadership().catch(() => null));
   }
   const perCodec = Object.keys(senders).length;
   expect(await codecsOf(raft, groups[0] ?? 0)).toEqual(
@@ -355,7 +353,7 @@ test("all clients read what any client produces with any codec, across leader ch
   await consumer.run({
     eachMessage: async ({ message }) => void byKafkajs.push(String(message.value)),
   });
-  await waitFor("all messages", () => (byKafkajs.length >= sent.length ? true : null));
+  await until("all messages", () => (byKafkajs.length >= sent.length ? true : null));
   expect(byKafkajs).toEqual(sent);
 
   const byOther: string[] = [];

@@ -6,10 +6,10 @@ import { get } from "node:https";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { freePorts } from "@dt/raft/testing";
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { selfSignedCertificate } from "../certificate.ts";
 import { ask, scratch, type Asked } from "../monitored-nodes.ts";
-import { waitFor } from "./wait-for.ts";
 
 export interface KubeObject {
   readonly metadata: {
@@ -91,7 +91,7 @@ export async function startKubeApi(etcdAddresses: readonly string[]): Promise<Ku
       return events;
     },
   };
-  await waitFor("kube-apiserver", async () => {
+  await until("kube-apiserver", async () => {
     if (server.exitCode !== null) {
       throw new Error(`kube-apiserver has exited: ${log}`);
     }

@@ -2,10 +2,10 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { until } from "@dt/test-kit";
 import { expect, it, onTestFinished } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { waitFor } from "./wait-for.ts";
 
 const WORKER = fileURLToPath(new URL("lock-worker.kit.js", import.meta.url));
 
@@ -46,17 +46,17 @@ it("the fencing token protects a lock whose holder pauses for longer than its TT
   onTestFinished(() => client.close());
   const kv = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   // A new cluster supports locks once its members know each other's versions.
-  await waitFor("transactions", () => kv.txn({}).catch(() => null));
+  await until("transactions", () => kv.txn({}).catch(() => null));
   const workers = [1, 2, 3].map(() => new Worker(cluster.endpoints));
   const counted = (): number => workers.reduce((sum, { counts }) => sum + counts.length, 0);
   while (!workers.some(({ lines }) => lines.includes("rejected"))) {
-    const holder = await waitFor("a holder", () => workers.find((each) => each.isHolding) ?? null);
+    const holder = await until("a holder", () => workers.find((each) => each.isHolding) ?? null);
     holder.kill("SIGSTOP");
     const before = counted();
     // The other workers continue when the holder's lease expires.
-    await waitFor("others to count", () => (counted() >= before + 5 ? true : null));
+    await until("others to count", () => (counted() >= before + 5 ? true : null));
     holder.kill("SIGCONT");
-    await waitFor("what became of its count", () => (holder.isHolding ? null : true));
+    await until("what became of its count", () => (holder.isHolding ? null : true));
   }
   workers.forEach((worker) => worker.kill("SIGKILL"));
   const node = await kv.get("count/value");

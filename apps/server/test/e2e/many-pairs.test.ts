@@ -1,9 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ClusterAdmin, CONFIG_GROUP_ID, type NodeSettings } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 /** `DT_PAIRS=10000` runs the test at a larger scale, which takes several minutes. */
 const PAIRS = Number(process.env["DT_PAIRS"] ?? 30);
@@ -44,7 +44,7 @@ test("groups with a witness cause no writes to the config group while nothing fa
       ? true
       : null;
   };
-  await waitFor("every group has both replicas", areWell, limitMs);
+  await until("every group has both replicas", areWell, limitMs);
   const lastIndexes = async (): Promise<readonly number[]> => {
     const statuses = await Promise.all(cluster.nodes.map((node) => raft.status(node)));
     return statuses.map(

@@ -5,11 +5,11 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { NEEDS_LINUX, TIMEOUT_MS, until } from "@dt/test-kit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
@@ -46,7 +46,7 @@ describe("a server process", () => {
     onTestFinished(() => void server.kill("SIGKILL"));
     let text = "";
     server.stdout.on("data", (chunk: Buffer) => (text += chunk.toString()));
-    await waitFor("a server that serves", () => (text.includes(`"serving"`) ? true : null));
+    await until("a server that serves", () => (text.includes(`"serving"`) ? true : null));
     server.stdout.pause();
     const tree = treeAt(port);
     for (let line = 1; line <= UNREAD_LINES; line++) {
@@ -56,7 +56,7 @@ describe("a server process", () => {
     }
     server.stdout.resume();
     const isMissing = /"lines":\d+,"msg":"log lines were dropped/u;
-    await waitFor("the count of missing lines", () => {
+    await until("the count of missing lines", () => {
       server.kill("SIGHUP");
       return isMissing.test(text) ? true : null;
     });
@@ -69,7 +69,7 @@ describe("a server process", () => {
     expect(server.exitCode).toBe(ExitCode.ok);
   });
 
-  it("opens no debugger on SIGUSR1, and starts with a large heap", async () => {
+  it("opens no debugger on SIGUSR1, and starts with a large heap", NEEDS_LINUX, async () => {
     const { file, port } = await configAt();
     const server = new ServerProcess(["--config", file]);
     const { pid } = (await server.untilLogged("serving")) as { pid: number };

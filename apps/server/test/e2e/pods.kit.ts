@@ -11,9 +11,9 @@ import { promisify } from "node:util";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { parseAllDocuments } from "yaml";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 const DT = fileURLToPath(new URL("../../../../cli/bin/dt.mjs", import.meta.url));
@@ -78,7 +78,7 @@ function start(pod: number, address: string): ChildProcess {
 
 async function untilLogged(pod: number, text: string, count = 1): Promise<void> {
   const log = join(directory, `dt-${pod}`, "log");
-  await waitFor(`"${text}" of dt-${pod}`, () => {
+  await until(`"${text}" of dt-${pod}`, () => {
     try {
       return readFileSync(log, "utf8").split(text).length > count ? true : null;
     } catch {
@@ -162,7 +162,7 @@ const votersOf = async (): Promise<string> => {
   const { nodes } = await admin.look();
   return String(nodes.filter(({ role }) => role === "voter").map(({ nodeId }) => nodeId));
 };
-await waitFor("the new node to replace the old one", async () =>
+await until("the new node to replace the old one", async () =>
   (await votersOf()) === "1,3,4" ? true : null,
 );
 const value = await tree.get("a");

@@ -4,12 +4,12 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { needs, TIMEOUT_MS, until } from "@dt/test-kit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ClusterAdmin, ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchDirectory } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 import type { Strange } from "./strange-server.kit.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
@@ -69,8 +69,9 @@ describe("a server process", () => {
     expect(await second.exit).toBe(ExitCode.ok);
   });
 
-  it.skipIf(process.platform === "win32")(
+  it(
     "with too many groups for its open file limit reports the failures and runs as many as it can",
+    needs("a POSIX shell", process.platform !== "win32"),
     async () => {
       const port = await freePort();
       const argv = ["--config", writeConfig(scratchDirectory(), port)];
@@ -80,7 +81,7 @@ describe("a server process", () => {
       await new ClusterAdmin(clientAt(port)).groups.addAll(groups);
       await server.untilLogged("failed to reconcile replica with the cluster metadata");
       const admin = new ClusterAdmin(clientAt(port));
-      const rows = await waitFor("each group runs or has failed", async () => {
+      const rows = await until("each group runs or has failed", async () => {
         const found = (await admin.look()).groups;
         const phases = found.flatMap(({ nodes }) => nodes.map(({ phase }) => phase));
         return phases.every((phase) => phase === "running" || phase === "failed") ? found : null;
@@ -128,7 +129,7 @@ describe("a server process", () => {
     const directory = scratchDirectory();
     const [owner, port] = await startedAt(directory);
     // Wait for the owner's last change to the file: the format version for the group's feature level.
-    await waitFor("the level in the identity", () =>
+    await until("the level in the identity", () =>
       readIdentity(directory).readUInt32BE(VERSION_AT) > 1 ? true : null,
     );
     const before = readIdentity(directory);

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs
 import { join } from "node:path";
 import { MqClient, type Producer } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { NEEDS_LINUX, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TopicAdmin, type Cluster, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 /** `DT_PARTITIONS=1000` runs the test at a larger scale, which takes several minutes. */
 const PARTITIONS = Number(process.env["DT_PARTITIONS"] ?? 20);
@@ -64,7 +64,7 @@ interface Heap {
  */
 async function heapOf({ pid }: ClusterNode, directory: string): Promise<Heap> {
   process.kill(pid, "SIGUSR2");
-  const text = await waitFor("a snapshot of the heap", () => {
+  const text = await until("a snapshot of the heap", () => {
     const [name] = readdirSync(directory);
     const found = name === undefined ? "" : readFileSync(join(directory, name), "utf8");
     return found.trimEnd().endsWith("]}") ? found : null;
@@ -113,7 +113,7 @@ test("a topic with many partitions leaks nothing when it is deleted and recreate
   for (let round = 0; round < 3; round++) {
     const { groups } = await topics.create({ name: TOPIC, partitions: PARTITIONS });
     const values = Array.from({ length: PARTITIONS }, (_, partition) => `${round}/${partition}`);
-    await waitFor("a message in each partition", async () => {
+    await until("a message in each partition", async () => {
       const messages = values.map((value, partition) => ({ value, partition }));
       return mq
         .producer({ timeoutMs: limitMs })
@@ -134,12 +134,8 @@ test("a topic with many partitions leaks nothing when it is deleted and recreate
     );
     // The term and vote are kept.
     const isGone = (directory: string): boolean => bytesBelow(directory) < TRACE_BYTES;
-    await waitFor(
-      "the messages are gone",
-      () => (directories.every(isGone) ? true : null),
-      limitMs,
-    );
-    const { bytes } = await waitFor("the partitions are gone from memory", async () => {
+    await until("the messages are gone", () => (directories.every(isGone) ? true : null), limitMs);
+    const { bytes } = await until("the partitions are gone from memory", async () => {
       const heap = await heapOf(node, snapshots);
       return heap.partitions === 0 ? heap : null;
     });
@@ -152,8 +148,9 @@ test("a topic with many partitions leaks nothing when it is deleted and recreate
   expect(last - first).toBeLessThan(2 * PARTITIONS * ENTRY_BYTES + 8 * MIB);
 });
 
-test.skipIf(MINUTES === 0)(
+test(
   "a topic's memory and disk usage stay bounded under continuous writes",
+  NEEDS_LINUX,
   async () => {
     const { cluster, topics, producer } = await fixture();
     const { groups } = await topics.create({ name: TOPIC, options: { retentionMs: 1000 } });

@@ -1,14 +1,14 @@
-import { execFile, spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ClusterAdmin, TopicAdmin } from "../../src/index.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 6 * TIMEOUT_MS });
 
@@ -27,7 +27,7 @@ test("compaction loses no key while leaders are killed, and lagging and new repl
   const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const [groupId = 0] = (await topics.create({ ...TOPIC, replicas: 3 })).groups;
   const row = async () => (await admin.look()).groups.find((each) => each.groupId === groupId);
-  const leader = () => waitFor("a leader", async () => (await row())?.leaderId || null);
+  const leader = () => until("a leader", async () => (await row())?.leaderId || null);
   const members = (await row())?.voters ?? [];
   const fresh = [1, 2, 3, 4].find((id) => !members.includes(id)) ?? 0;
   const load = new QueueLoad(raft, TOPIC.name, 50, true);
@@ -48,12 +48,12 @@ test("compaction loses no key while leaders are killed, and lagging and new repl
     await cluster.node(lagging).start();
   }
   const [leaving = 0, staying = 0] = members.filter((id) => id !== lagging);
-  await waitFor("a log without its head", () => {
+  await until("a log without its head", () => {
     const log = join(cluster.node(staying).dataDir, String(groupId), "log");
     return readdirSync(log).includes(FIRST_SEGMENT) ? null : true;
   });
   await admin.groups.change(groupId, { members: [lagging, staying, fresh] });
-  await waitFor("the new replica as a voter", async () => {
+  await until("the new replica as a voter", async () => {
     const voters = (await row())?.voters ?? [];
     return voters.includes(fresh) && !voters.includes(leaving) ? true : null;
   });
@@ -61,7 +61,7 @@ test("compaction loses no key while leaders are killed, and lagging and new repl
   await compacting;
   await admin.drain(staying);
   await admin.drain(lagging);
-  await waitFor("the new replica leads", async () => ((await leader()) === fresh ? true : null));
+  await until("the new replica leads", async () => ((await leader()) === fresh ? true : null));
   const report = await load.check(async () => {
     await topics.alter(TOPIC.name, { options: { tombstoneRetentionMs: 0 } });
     await topics.compact(TOPIC.name);
@@ -86,36 +86,33 @@ test("a cluster below feature level 2 stores no setting that an earlier version 
   ]);
 });
 
-test.skipIf(spawnSync("kcat", ["-V"]).status !== 0)(
-  "kcat reads across gaps, from any offset and time",
-  async () => {
-    const { cluster, topics } = await start({ nodeCount: 1, kafka: true });
-    await topics.create(TOPIC);
-    const kcat = async (args: readonly string[], input = ""): Promise<string> => {
-      const running = promisify(execFile)("kcat", [
-        "-b",
-        cluster.kafkaEndpoints,
-        "-t",
-        TOPIC.name,
-        "-Z",
-        ...args,
-      ]);
-      running.child.stdin?.end(input);
-      return (await running).stdout;
-    };
-    const read = (from: string, format = "%o:%k:%S "): Promise<string> =>
-      kcat(["-C", "-e", "-X", "check.crcs=true", "-o", from, "-f", format]);
-    const value = "v".repeat(500);
-    for (const codec of ["none", "snappy", "lz4", "gzip"]) {
-      await kcat(["-P", "-K=", "-z", codec], `a=${value}\n${codec}=${value}\nb=\n`);
-      await topics.compact(TOPIC.name);
-    }
-    expect(await read("beginning")).toBe(
-      "1:none:500 4:snappy:500 7:lz4:500 9:a:500 10:gzip:500 11:b:-1 ",
-    );
-    expect(await read("8", "%o ")).toBe("9 10 11 ");
-    const [timeMs] = (await read("7", "%T ")).split(" ");
-    expect(await read(`s@${timeMs}`, "%o ")).toBe("7 9 10 11 ");
-    await expect(kcat(["-P"], "no key\n")).rejects.toThrow("Broker failed to validate record");
-  },
-);
+test("kcat reads across gaps, from any offset and time", needsPrograms("kcat"), async () => {
+  const { cluster, topics } = await start({ nodeCount: 1, kafka: true });
+  await topics.create(TOPIC);
+  const kcat = async (args: readonly string[], input = ""): Promise<string> => {
+    const running = promisify(execFile)("kcat", [
+      "-b",
+      cluster.kafkaEndpoints,
+      "-t",
+      TOPIC.name,
+      "-Z",
+      ...args,
+    ]);
+    running.child.stdin?.end(input);
+    return (await running).stdout;
+  };
+  const read = (from: string, format = "%o:%k:%S "): Promise<string> =>
+    kcat(["-C", "-e", "-X", "check.crcs=true", "-o", from, "-f", format]);
+  const value = "v".repeat(500);
+  for (const codec of ["none", "snappy", "lz4", "gzip"]) {
+    await kcat(["-P", "-K=", "-z", codec], `a=${value}\n${codec}=${value}\nb=\n`);
+    await topics.compact(TOPIC.name);
+  }
+  expect(await read("beginning")).toBe(
+    "1:none:500 4:snappy:500 7:lz4:500 9:a:500 10:gzip:500 11:b:-1 ",
+  );
+  expect(await read("8", "%o ")).toBe("9 10 11 ");
+  const [timeMs] = (await read("7", "%T ")).split(" ");
+  expect(await read(`s@${timeMs}`, "%o ")).toBe("7 9 10 11 ");
+  await expect(kcat(["-P"], "no key\n")).rejects.toThrow("Broker failed to validate record");
+});

@@ -1,11 +1,11 @@
 import { fileURLToPath } from "node:url";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TopicAdmin, type ClusterNode } from "../../src/index.ts";
 import type { FaultMessage } from "./faulty-server.kit.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
@@ -40,7 +40,7 @@ test("a message is acknowledged when a majority has it on disk, and not before",
       null
     );
   };
-  const { leaderId } = await waitFor("the leader of the partition", partition);
+  const { leaderId } = await until("the leader of the partition", partition);
   const followers = cluster.nodes.filter(({ nodeId }) => nodeId !== leaderId);
   followers.forEach(hold);
   let isStored = false;
@@ -48,7 +48,7 @@ test("a message is acknowledged when a majority has it on disk, and not before",
     isStored = true;
     return stored;
   });
-  await waitFor("the message only on the leader's disk", async () => {
+  await until("the message only on the leader's disk", async () => {
     const { durableIndex = 0, commitIndex = 0 } = (await partition()) ?? {};
     return durableIndex > commitIndex ? true : null;
   });

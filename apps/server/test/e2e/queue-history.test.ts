@@ -1,9 +1,9 @@
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 

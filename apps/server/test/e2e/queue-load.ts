@@ -15,7 +15,7 @@ import {
   type Shares,
 } from "@dt/mq";
 import { RaftError, type RaftClient } from "@dt/raft";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "./scratch.ts";
 
 const CHECKER = fileURLToPath(
@@ -183,7 +183,7 @@ export class QueueLoad {
   async advance(count: number = STEP): Promise<void> {
     const wanted = this.acknowledged + count;
     this.#burstEnd = wanted + BURST;
-    await waitFor("further messages", () => (this.acknowledged >= wanted ? true : null));
+    await until("further messages", () => (this.acknowledged >= wanted ? true : null));
     const [first] = this.#members;
     if (this.#members.length < MEMBERS) {
       this.#join();
@@ -219,7 +219,7 @@ export class QueueLoad {
     const ends = (await this.#mq.describe(this.#topic)).map(({ nextOffset }) => nextOffset);
     const consumers = [this.#first];
     const untilRead = () =>
-      waitFor("every message at the consumers", () => {
+      until("every message at the consumers", () => {
         const positions = consumers.map((each) => each.positions().map(({ offset }) => offset));
         return positions.every((offsets) =>
           offsets.every((offset, at) => offset >= (ends[at] ?? 0)),
@@ -227,7 +227,7 @@ export class QueueLoad {
           ? true
           : null;
       });
-    await waitFor("every message in the group", () => {
+    await until("every message in the group", () => {
       const parts = this.#members.flatMap(({ member }) => member.positions());
       const isRead = ends.every((end, at) =>
         parts.some(({ partition, offset }) => partition === at && offset >= end),

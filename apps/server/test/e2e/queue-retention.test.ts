@@ -2,10 +2,10 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ClusterAdmin, TopicAdmin } from "../../src/index.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 6 * TIMEOUT_MS });
 
@@ -58,11 +58,11 @@ test("a new replica gets every retained message while the leader is killed and o
   const startOffset = async (): Promise<number> => (await mq.describe(TOPIC))[0]?.startOffset ?? 0;
 
   for (let round = 1; round <= 3; round++) {
-    await waitFor("further messages", () => (stored.length > 400 * round ? true : null));
+    await until("further messages", () => (stored.length > 400 * round ? true : null));
     await topics.trim(TOPIC, 0, stored.length - 200);
     await takeSnapshots(members);
   }
-  await waitFor("a log without its head", () => {
+  await until("a log without its head", () => {
     const log = join(cluster.node(members[0] ?? 0).dataDir, String(groupId), "log");
     return readdirSync(log).includes(FIRST_SEGMENT) ? null : true;
   });
@@ -74,11 +74,9 @@ test("a new replica gets every retained message while the leader is killed and o
   });
   await cluster.node(leaderId).kill("SIGKILL");
   const killedAt = stored.length;
-  await waitFor("messages at the next leader", () =>
-    stored.length > killedAt + 200 ? true : null,
-  );
+  await until("messages at the next leader", () => (stored.length > killedAt + 200 ? true : null));
   await cluster.node(leaderId).start();
-  await waitFor("the new replica as a voter", async () => {
+  await until("the new replica as a voter", async () => {
     const voters = (await row())?.voters ?? [];
     return voters.includes(fresh) && !voters.includes(leaving) ? true : null;
   });
@@ -96,7 +94,7 @@ test("a new replica gets every retained message while the leader is killed and o
   for (const id of members) {
     await admin.drain(id);
   }
-  await waitFor("the new replica leads", async () =>
+  await until("the new replica leads", async () =>
     (await row())?.leaderId === fresh ? true : null,
   );
   using consumer = mq.consumer(TOPIC, { from: "earliest" });

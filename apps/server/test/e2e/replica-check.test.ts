@@ -3,11 +3,11 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { askNodes, CONFIG_GROUP_ID, prepareCluster, type NodeReport } from "../../src/index.ts";
 import { FLIPPED_FILE, FLIPPED_KEY } from "./flipped-server.kit.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -37,7 +37,7 @@ it("detects a replica with one flipped bit in memory, and reports it until it is
     await tree.put(`${i % 2 === 0 ? "a" : "z"}/${i}`, value);
   }
   await tree.put(FLIPPED_KEY, "right");
-  const found = await waitFor("a difference", async () => {
+  const found = await until("a difference", async () => {
     await tree.put("a/0", value);
     const all = await differences();
     return all.length > 0 ? all : null;
@@ -51,5 +51,5 @@ it("detects a replica with one flipped bit in memory, and reports it until it is
   expect(log).toMatch(/"level":50.*"replica differs from the leader"/u);
 
   await tree.put(FLIPPED_KEY, "right again");
-  await waitFor("no difference", async () => ((await differences()).length === 0 ? true : null));
+  await until("no difference", async () => ((await differences()).length === 0 ? true : null));
 });

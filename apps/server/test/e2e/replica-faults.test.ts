@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   ClusterAdmin,
@@ -12,7 +13,6 @@ import {
 } from "../../src/index.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 10 * TIMEOUT_MS });
 
@@ -44,7 +44,7 @@ function untilPair({ admin }: Fixture, groupId: number): Promise<GroupRow> {
     const { groups } = await admin.look().catch(() => ({ groups: [] }));
     return groups.find((each) => each.groupId === groupId && each.outlook.spare === 1) ?? null;
   };
-  return waitFor(`both replicas of group ${groupId} are well`, isPair, 4 * TIMEOUT_MS);
+  return until(`both replicas of group ${groupId} are well`, isPair, 4 * TIMEOUT_MS);
 }
 
 async function rowOf({ admin }: Fixture, groupId: number): Promise<GroupRow | null> {
@@ -109,9 +109,7 @@ test(
       const [gone, heir, voter] = await members();
       await voter.kill("SIGKILL");
       await gone.kill("SIGKILL");
-      await waitFor(`node ${heir.nodeId} knows no leader`, () =>
-        isLeaderless(given, heir, groupId),
-      );
+      await until(`node ${heir.nodeId} knows no leader`, () => isLeaderless(given, heir, groupId));
       await voter.start();
       await load.advance();
       await gone.start();
@@ -139,7 +137,7 @@ test("a leader that is paused for three election timeouts is replaced, and the s
   const leader = given.cluster.node(leaderId);
   leader.pause();
   await load.advance();
-  const degraded = await waitFor("the status", async () => {
+  const degraded = await until("the status", async () => {
     const group = await rowOf(given, groupId);
     const isLong = (group?.outlook.aloneMs ?? 0) > 3 * ELECTION_MS;
     return isLong ? group : null;
@@ -189,7 +187,7 @@ test("a group replaces a witness that may have lost state", async () => {
   const { leaderId } = await untilPair(given, groupId);
   const { entry } = await admin.groups.renewWitness(groupId);
   const wanted = "witness" in entry ? entry.witness : 0;
-  await waitFor("the new witness", async () => {
+  await until("the new witness", async () => {
     const { groups } = await raft.status(cluster.node(leaderId));
     const { configuration } = groups.find((each) => each.groupId === groupId) ?? {};
     const isThere = configuration?.witnesses.join() === String(wanted);
@@ -216,7 +214,7 @@ test.each([
   await lost.kill("SIGKILL");
   rmSync(lost.dataDir, { recursive: true });
   await tree.put("degraded", "2");
-  const degraded = await waitFor("the status", async () => {
+  const degraded = await until("the status", async () => {
     const group = await rowOf(given, groupId);
     return (group?.outlook.aloneMs ?? 0) > 0 ? group : null;
   });

@@ -1,14 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
+import { SEED, TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { TopicAdmin } from "../../src/index.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
-/** `DT_SECONDS=600` runs for ten minutes. `DT_SEED` selects other faults. */
+/** `DT_SECONDS=600` runs for ten minutes. */
 const SECONDS = Number(process.env["DT_SECONDS"] ?? 16);
-const SEED = Number(process.env["DT_SEED"] ?? 1);
 const EVERY_MS = 2000;
 /** The pause between sends. A hundred sends are in flight. */
 const PAUSE_MS = 100;

@@ -3,11 +3,11 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { KNOWN_LEVEL, RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
 import { EARLIER_FILE } from "./earlier-wire.kit.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
@@ -50,7 +50,7 @@ test("N11 no call fails during a rolling upgrade, and new features start after t
     rmSync(earlierFile(node));
     await node.start();
     const before = writes;
-    const progress = waitFor("writes of both versions", () => (writes > before + 20 ? true : null));
+    const progress = until("writes of both versions", () => (writes > before + 20 ? true : null));
     await Promise.race([progress, load]);
   }
   await expect

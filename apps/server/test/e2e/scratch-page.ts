@@ -1,8 +1,8 @@
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { chromium, type Page } from "playwright-core";
 import { onTestFinished } from "vitest";
 import type { Cluster } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 export const CHROMIUM: string | null = findChromium();
 

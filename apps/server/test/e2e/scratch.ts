@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { afterAll, expect, onTestFinished } from "vitest";
 import {
   prepareCluster,
@@ -10,7 +11,6 @@ import {
   type ClusterOptions,
   type NodeSettings,
 } from "../../src/index.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 
 /** Elections in a fraction of a second, so that tests with crashes stay short. */
 export const QUICK: NodeSettings = {

@@ -2,9 +2,9 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { stringify } from "yaml";
-import { waitFor } from "./wait-for.ts";
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 
@@ -57,7 +57,7 @@ export class ServerProcess {
 
   /** Resolves with the first log line that has this message. */
   async untilLogged(message: string): Promise<Record<string, unknown>> {
-    return waitFor(`"${message}" in\n${this.stdout}${this.stderr}`, () => {
+    return until(`"${message}" in\n${this.stdout}${this.stderr}`, () => {
       return this.logged(message)[0] ?? null;
     });
   }

@@ -1,10 +1,10 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
@@ -26,7 +26,7 @@ describe("a cluster that takes snapshots", () => {
     onTestFinished(() => client.close());
     const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
     await tree.put("before", "1");
-    const leader = await waitFor("a leader", () => cluster.leader());
+    const leader = await until("a leader", () => cluster.leader());
     const away = cluster.nodes.find((node) => node !== leader);
     await away?.kill("SIGKILL");
     for (let round = 0; round < 5; round++) {

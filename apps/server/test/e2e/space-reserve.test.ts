@@ -4,11 +4,11 @@ import { KvClient } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory, QUICK } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -25,7 +25,7 @@ const SETTINGS = {
 it("rejects messages first when the disk fills up, and the configuration tree continues", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
-    test.skip("a small file system cannot be mounted here");
+    test.skip("needs permission to mount a file system");
     return;
   }
   const cluster = await scratchCluster({
@@ -48,7 +48,7 @@ it("rejects messages first when the disk fills up, and the configuration tree co
 
   const ballast = join(disk, "ballast");
   fillDisk(ballast, LEFT_BYTES);
-  await waitFor("messages are rejected", async () => {
+  await until("messages are rejected", async () => {
     const code = await codeOfSend();
     expect(["", "DT_MQ_NO_SPACE false"]).toContain(code);
     return code === "" ? null : true;
@@ -58,7 +58,7 @@ it("rejects messages first when the disk fills up, and the configuration tree co
   expect(await topics.trim("orders", 0, 1)).toBe(1);
 
   rmSync(ballast, { recursive: true });
-  await waitFor("messages are accepted again", async () =>
+  await until("messages are accepted again", async () =>
     (await codeOfSend()) === "" ? true : null,
   );
   const log = readFileSync(cluster.nodes[0]?.logFile ?? "", "utf8");
@@ -71,7 +71,7 @@ it("rejects messages first when the disk fills up, and the configuration tree co
 it("rejects messages for every partition with a replica on a full disk, regardless of the leader", async (test) => {
   const disk = mountSmallDisk("tmpfs", DISK_BYTES);
   if (disk === null) {
-    test.skip("a small file system cannot be mounted here");
+    test.skip("needs permission to mount a file system");
     return;
   }
   const directory = scratchDirectory();
@@ -99,11 +99,9 @@ it("rejects messages for every partition with a replica on a full disk, regardle
   const ballast = join(disk, "ballast");
   fillDisk(ballast, LEFT_BYTES);
   const rejected = "DT_MQ_NO_SPACE,DT_MQ_NO_SPACE,DT_MQ_NO_SPACE";
-  await waitFor("all are rejected", async () =>
-    (await codesOfSends()) === rejected ? true : null,
-  );
+  await until("all are rejected", async () => ((await codesOfSends()) === rejected ? true : null));
   rmSync(ballast, { recursive: true });
-  await waitFor("all are taken", async () =>
+  await until("all are taken", async () =>
     (await codesOfSends()) === "stored,stored,stored" ? true : null,
   );
 });

@@ -1,12 +1,12 @@
-import { randomInt } from "node:crypto";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { seededIntegers, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, it, onTestFinished } from "vitest";
 import { CONFIG_GROUP_ID, startCluster } from "../../src/index.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
 import { findDisorder, readTruth, startCalling, type Call } from "./store-calls.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
+const randomInt = seededIntegers();
 const ROUNDS = Number(process.env["DT_CRASH_ROUNDS"] ?? 3);
 
 it("calls on a store are linearizable across keys while processes are killed", async () => {
@@ -23,10 +23,10 @@ it("calls on a store are linearizable across keys while processes are killed", a
   const calling = startCalling(kv);
   const moreCalls = (count: number): Promise<true> => {
     const target = calling.calls.length + count;
-    return waitFor("more calls", () => (calling.calls.length > target ? true : null));
+    return until("more calls", () => (calling.calls.length > target ? true : null));
   };
   for (let round = 0; round < ROUNDS; round++) {
-    await moreCalls(randomInt(100, 500));
+    await moreCalls(100 + randomInt(400));
     const node = cluster.nodes[randomInt(cluster.nodes.length)];
     await node?.kill("SIGKILL");
     await moreCalls(200);

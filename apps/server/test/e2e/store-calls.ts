@@ -1,6 +1,7 @@
-import { randomInt } from "node:crypto";
 import type { KvChange, KvClient } from "@dt/kv";
+import { seededIntegers } from "@dt/test-kit";
 
+const randomInt = seededIntegers();
 const DIRECTORY = "store";
 const CLIENTS = 8;
 

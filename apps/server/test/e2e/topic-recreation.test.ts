@@ -1,9 +1,9 @@
 import { MqClient, MqError, type ReceivedMessage } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { GroupAdmin, TopicAdmin } from "../../src/index.ts";
 import { sharedCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
@@ -46,7 +46,7 @@ test("producers and consumers continue with a topic that was deleted and recreat
     return value;
   };
   const both = (value: string) =>
-    waitFor(`${value} at both readers`, () =>
+    until(`${value} at both readers`, () =>
       read.standalone.has(value) && read.group.has(value) ? true : null,
     );
   for (let at = 0; at < 20; at++) {
@@ -55,7 +55,7 @@ test("producers and consumers continue with a topic that was deleted and recreat
   await member.commit();
   await topics.delete(topic);
   await topics.create({ name: topic });
-  const first = await waitFor("a message in the new topic", () =>
+  const first = await until("a message in the new topic", () =>
     send("after").catch((error: unknown) => {
       expect(error).toBeInstanceOf(Error);
       return null;

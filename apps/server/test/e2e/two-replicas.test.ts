@@ -1,9 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { GroupAdmin, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
@@ -33,7 +33,7 @@ test("a group with two replicas loses nothing, whichever of its nodes is killed"
     await write();
     await node?.start();
     // The other replica may be killed once this one has caught up.
-    await waitFor(`node ${nodeId} is there again`, () => isPair(raft, cluster.nodes, groupId));
+    await until(`node ${nodeId} is there again`, () => isPair(raft, cluster.nodes, groupId));
     await write();
   }
   const found = await tree.batchGet(stored);

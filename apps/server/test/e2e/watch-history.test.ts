@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { KvChange } from "@dt/kv";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startCluster, type Cluster } from "../../src/index.ts";
 import { QUICK } from "./scratch.ts";
-import { TIMEOUT_MS } from "./wait-for.ts";
 import { watchCrashes, type WatchedRun } from "./watch-history.ts";
 
 const ROUNDS = Number(process.env["DT_CRASH_ROUNDS"] ?? 3);

@@ -1,9 +1,9 @@
-import { randomInt } from "node:crypto";
 import { KvClient, type KvChange, type WatchOptions } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { seededIntegers, until } from "@dt/test-kit";
 import { CONFIG_GROUP_ID, type Cluster } from "../../src/index.ts";
-import { waitFor } from "./wait-for.ts";
 
+const randomInt = seededIntegers();
 const WRITERS = 8;
 const DIRECTORY = "app";
 const LAST_KEY = `${DIRECTORY}/last`;
@@ -40,7 +40,7 @@ export async function watchCrashes(cluster: Cluster, rounds: number): Promise<Wa
     ];
     const writing = startWriters(connect());
     for (let round = 0; round < rounds; round++) {
-      await writing.moreThan(randomInt(50, 300));
+      await writing.moreThan(50 + randomInt(250));
       const node = cluster.nodes[randomInt(cluster.nodes.length)];
       await node?.kill("SIGKILL");
       await writing.moreThan(100);
@@ -107,7 +107,7 @@ function startWriters(kv: KvClient) {
   return {
     async moreThan(count: number): Promise<void> {
       const target = revisions.length + count;
-      await waitFor("more writes", () => (revisions.length > target ? true : null));
+      await until("more writes", () => (revisions.length > target ? true : null));
     },
     async stop(): Promise<readonly number[]> {
       isStopping = true;

@@ -3,9 +3,9 @@ import { fileURLToPath } from "node:url";
 import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { scratchCluster } from "./scratch.ts";
-import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
@@ -56,7 +56,7 @@ test("no job is lost when a worker or node is killed, and no completed job is re
   const held: string[] = [];
   const gone = new WorkerProcess(cluster.endpoints, held, "hold");
   await send(100);
-  await waitFor("a worker with messages", () => (held.length === 10 ? true : null));
+  await until("a worker with messages", () => (held.length === 10 ? true : null));
   gone.kill();
   const done: string[] = [];
   new WorkerProcess(cluster.endpoints, done);
@@ -64,12 +64,12 @@ test("no job is lost when a worker or node is killed, and no completed job is re
   for (const node of cluster.nodes) {
     const before = done.length;
     await send(200);
-    await waitFor("messages that are done", () => (done.length > before + 20 ? true : null));
+    await until("messages that are done", () => (done.length > before + 20 ? true : null));
     await node.restart("SIGKILL");
   }
-  await waitFor("every message", () => (new Set(done).size === sent.length ? true : null));
+  await until("every message", () => (new Set(done).size === sent.length ? true : null));
   expect(new Set(done)).toEqual(new Set(sent));
-  await waitFor("nothing left", async () => {
+  await until("nothing left", async () => {
     const [queue] = await mq.queues("jobs");
     return queue?.left === 0 && queue.open === 0 ? true : null;
   });
@@ -77,6 +77,6 @@ test("no job is lost when a worker or node is killed, and no completed job is re
   const before = done.length;
   await send(50);
   const last = (): Set<string> => new Set(done.slice(before));
-  await waitFor("the last messages", () => (last().size >= 50 ? true : null));
+  await until("the last messages", () => (last().size >= 50 ? true : null));
   expect(last()).toEqual(new Set(sent.slice(-50)));
 });

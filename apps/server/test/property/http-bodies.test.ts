@@ -1,3 +1,4 @@
+import { RUN_FACTOR } from "@dt/test-kit";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { CONFIG_ACTION } from "../../src/http/console/config/config-action.ts";
@@ -7,9 +8,8 @@ import { jsonExcess } from "../../src/http/json-limits.ts";
 import { parseTxn } from "../../src/http/tree/txn-json.ts";
 import { permissionsFor } from "../../src/http/tree/txn-keys.ts";
 
-const FACTOR = Number(process.env["DT_PROPERTY_RUNS"] ?? 1);
-const RUNS = { seed: Number(process.env["DT_PROPERTY_SEED"] ?? 20_261_226), numRuns: 200 * FACTOR };
-const TIMEOUT_MS = 60_000 * FACTOR;
+const RUNS = { numRuns: 200 * RUN_FACTOR };
+const TIMEOUT_MS = 60_000 * RUN_FACTOR;
 const MAX_MESSAGE_CHARACTERS = 4097;
 
 const TXN = JSON.stringify({

@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { needs } from "@dt/test-kit";
 import { expect, test } from "vitest";
 
 const run = promisify(execFile);
@@ -33,8 +34,9 @@ const SCRIPT = `
   }
 `;
 
-test.skipIf(process.platform === "win32")(
+test(
   "groups leave more file descriptors free than the server reserves from connections",
+  needs("a POSIX shell", process.platform !== "win32"),
   async () => {
     const limited = `ulimit -n 120 && exec "$0" --eval "$1"`;
     const { stdout } = await run("sh", ["-c", limited, process.execPath, SCRIPT]);

@@ -135,7 +135,7 @@ it("spreads new and existing groups over zones and machines, and leads them from
         );
       },
     ),
-    { seed: 1, numRuns: 100 },
+    { numRuns: 100 },
   );
 });
 

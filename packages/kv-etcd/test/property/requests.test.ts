@@ -1,3 +1,4 @@
+import { mutations, RUNS, split } from "@dt/test-kit/property";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { GrpcFrames, toFrame } from "../../src/port/grpc-frames.ts";
@@ -12,7 +13,6 @@ import {
   type Plain,
 } from "../../src/protocol/messages.ts";
 import { GRPC_METHODS, WATCH_REQUEST } from "../../src/services/methods.ts";
-import { mutations, RUNS, split } from "./inputs.ts";
 
 const TXN = messageType("TxnRequest");
 const TYPES = fc.constantFrom(

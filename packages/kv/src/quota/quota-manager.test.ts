@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { until } from "@dt/test-kit";
 import { beforeEach, expect, it } from "vitest";
 import { payload } from "../../test/payload.ts";
 import { encodeDelete } from "../command/write/delete.ts";
@@ -78,9 +79,7 @@ it("allows writes that fit or do not increase usage", async () => {
     }
     return manager.exceeded?.quota.prefix ?? null;
   };
-  while (!manager.begin(quotas)) {
-    await nextTurn();
-  }
+  await until(() => manager.begin(quotas));
   expect(exceeded("app/a", 15)).toBeNull();
   expect(exceeded("app/a", 16)).toBe("app");
   expect(exceeded("app/b", 5)).toBeNull();

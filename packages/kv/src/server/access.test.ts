@@ -1,5 +1,5 @@
 import type { IncomingRequest } from "@dt/rpc";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { openLink, type Link } from "../../test/direct-channel.ts";
 import { HeldGroup } from "../../test/held-group.ts";
 import { KvClient } from "../client/kv-client.ts";
@@ -111,10 +111,8 @@ describe("a quota", () => {
     guard.limit({ prefix: "app", maxKeys: 2, maxBytes: 30 });
     const full = { code: "DT_KV_QUOTA", mayHaveExecuted: false };
     // Wait for the initial count. This cas stores nothing.
-    await vi.waitFor(async () => {
-      const swap = committed(kv.cas("app/c", { revision: 99 }, ""));
-      await expect(swap).rejects.toMatchObject(full);
-    });
+    const swap = () => committed(kv.cas("app/c", { revision: 99 }, ""));
+    await expect.poll(() => swap().catch((error: unknown) => error)).toMatchObject(full);
     const reason =
       "quota exceeded: app has 2 keys with 18 bytes, and the limit is 2 keys and 30 bytes";
     await expect(kv.put("app/c", "")).rejects.toThrow(reason);

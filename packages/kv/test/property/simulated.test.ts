@@ -1,5 +1,6 @@
 import { ProcessClock, SIM_EPOCH_MS, SimNetwork, simulateStateMachine } from "@dt/raft/testing";
 import type { EntryCursor } from "@dt/raft";
+import { RUN_FACTOR, SEED } from "@dt/test-kit";
 import fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../../src/command/numbers.ts";
@@ -269,8 +270,8 @@ it("matches the model when faults strike partly applied entries", async () => {
   onTestFinished(() => void vi.restoreAllMocks());
   let pauses = 0;
   let restoresWhilePaused = 0;
-  const firstSeed = Number(process.env["DT_PROPERTY_SEED"] ?? 1);
-  const runs = 3 * Number(process.env["DT_PROPERTY_RUNS"] ?? 1);
+  const firstSeed = SEED;
+  const runs = 3 * RUN_FACTOR;
   // About one seed in four installs a snapshot during an entry, so more seeds run until one has.
   for (let run = 0; run < runs + (restoresWhilePaused === 0 ? 30 : 0); run++) {
     let created = 0;

@@ -1,3 +1,4 @@
+import { RUN_FACTOR } from "@dt/test-kit";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { isJob, TreeWriter } from "../../src/apply/tree-writer.ts";
@@ -23,8 +24,7 @@ import {
 import { txnArbitrary } from "./txns.ts";
 
 const RUNS = {
-  numRuns: 150 * Number(process.env["DT_PROPERTY_RUNS"] ?? 1),
-  seed: Number(process.env["DT_PROPERTY_SEED"] ?? 1),
+  numRuns: 150 * RUN_FACTOR,
 };
 
 function nodesOf(view: TreeReader): Node[] {

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { PartOutcome, type Fetched } from "@dt/mq";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaPort, type KafkaPortOptions } from "./kafka-port.ts";
 
@@ -13,14 +13,9 @@ interface Client {
 }
 
 const VERSIONS = 18;
-const PATIENCE_MS = 20_000;
 /** Fetches partition 0 of topic "a" from the start, and waits up to a minute for one byte. */
 const FETCH_BODY =
   "ffffffff 0000ea60 00000001 00100000 00 00000001 0001 61 00000001 00000000 0000000000000000 00100000";
-
-function waitFor(check: () => void): Promise<void> {
-  return vi.waitFor(check, PATIENCE_MS);
-}
 
 async function listen(host: object, options?: KafkaPortOptions): Promise<() => Client> {
   const access = {
@@ -63,10 +58,10 @@ it("closes a connection above the limit and serves the others", async () => {
   const openOne = await listen({}, { maxConnections: 1 });
   const first = openOne();
   first.send(VERSIONS, 0, 1);
-  await waitFor(() => expect(first.responded).toEqual([1]));
+  await expect.poll(() => first.responded).toEqual([1]);
   await once(openOne().socket, "close");
   first.send(VERSIONS, 0, 2);
-  await waitFor(() => expect(first.responded).toEqual([1, 2]));
+  await expect.poll(() => first.responded).toEqual([1, 2]);
 });
 
 it("lets one fetch per connection wait at a time, and then serves the later requests", async () => {
@@ -88,12 +83,12 @@ it("lets one fetch per connection wait at a time, and then serves the later requ
   }
   client.send(VERSIONS, 0, 3);
   // Each fetch has polled once, and the first one is waiting.
-  await waitFor(() => expect(polls).toBe(3));
+  await expect.poll(() => polls).toBe(3);
   expect(waiting).toHaveLength(1);
   expect(client.responded).toEqual([]);
   waiting.pop()?.(found(Buffer.alloc(100)));
-  await waitFor(() => expect(waiting).toHaveLength(1));
-  await waitFor(() => expect(client.responded).toEqual([1]));
+  await expect.poll(() => waiting).toHaveLength(1);
+  await expect.poll(() => client.responded).toEqual([1]);
   waiting.pop()?.(found(Buffer.alloc(100)));
-  await waitFor(() => expect(client.responded).toEqual([1, 2, 3]));
+  await expect.poll(() => client.responded).toEqual([1, 2, 3]);
 });

@@ -1,3 +1,4 @@
+import { mutations, RUNS, split } from "@dt/test-kit/property";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeRequest } from "../../src/handlers/dispatch.ts";
@@ -9,7 +10,6 @@ import { MessageWriter } from "../../src/protocol/message-writer.ts";
 import { ProtocolError } from "../../src/protocol/protocol-error.ts";
 import type { Field, Scalar } from "../../src/protocol/schema.ts";
 import { blob, request } from "../frames.ts";
-import { mutations, RUNS, split } from "./inputs.ts";
 
 const LOGIN = { isRaw: false, peer: {} } as KafkaLogin;
 const BYTES = fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes));

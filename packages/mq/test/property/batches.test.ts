@@ -1,5 +1,6 @@
 import { crc32c } from "@dt/codec";
 import { memoryBudget } from "@dt/rpc";
+import { RUN_FACTOR } from "@dt/test-kit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { BatchWriter } from "../../src/batch/batch-writer.ts";
@@ -23,9 +24,8 @@ import {
   varint,
 } from "../packers.ts";
 
-const SCALE = Number(process.env["DT_PROPERTY_RUNS"] ?? 1);
-const RUNS = { seed: Number(process.env["DT_PROPERTY_SEED"] ?? 1), numRuns: 500 * SCALE };
-const TIMEOUT = { timeout: 30_000 * SCALE };
+const RUNS = { numRuns: 500 * RUN_FACTOR };
+const TIMEOUT = { timeout: 30_000 * RUN_FACTOR };
 const MAX_BYTES = 4096;
 const SOURCE = { topic: "orders", partition: 0 };
 

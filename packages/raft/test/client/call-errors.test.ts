@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { RpcError, Status } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { MemoryLog, RaftAdmin, RaftClient, RaftServer, type Responder } from "../../src/index.ts";
 import { SILENT_LOGGER } from "../../src/node/logger.ts";
@@ -12,7 +13,6 @@ import {
   leaderOf,
   STALL,
   startNodes,
-  until,
   WRITE,
 } from "./counting-nodes.kit.ts";
 

@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { RpcError } from "@dt/rpc";
 import type { RaftClient } from "../../src/index.ts";
@@ -8,7 +9,6 @@ import {
   leaderOf,
   STALL,
   startNodes,
-  until,
   WRITE,
 } from "./counting-nodes.kit.ts";
 

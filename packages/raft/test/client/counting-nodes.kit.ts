@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Status, type IncomingRequest } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import {
   MemoryLog,
@@ -97,14 +98,6 @@ export function clientOf(
   const client = new RaftClient({ endpoints, ...options });
   onTestFinished(() => client.close());
   return client;
-}
-
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5);
-    });
-  }
 }
 
 export async function leaderOf(nodes: readonly Node[]): Promise<Node> {

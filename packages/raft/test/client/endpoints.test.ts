@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { LookupFunction } from "node:net";
 import { RpcError, type ByteWriter } from "@dt/rpc";
+import { NEEDS_LINUX, until } from "@dt/test-kit";
 import { onTestFinished, test } from "vitest";
 import {
   addLocateCommand,
@@ -13,7 +14,7 @@ import {
   type StateMachine,
 } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
-import { MemberCluster, until } from "../members/member-cluster.kit.ts";
+import { MemberCluster } from "../members/member-cluster.kit.ts";
 import { Relay } from "../server/relay.kit.ts";
 
 const COUNT = 256;
@@ -159,7 +160,7 @@ test("a client forgets the nodes of a group that was removed", async () => {
   assert.equal(await servedBy(client, 1), 1);
 });
 
-test("each address of a name is a separate node", async () => {
+test("each address of a name is a separate node", NEEDS_LINUX, async () => {
   const [port = 0] = await freePorts(1);
   const hosts = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];
   // The first address accepts connections and never responds.
@@ -175,7 +176,7 @@ test("each address of a name is a separate node", async () => {
   assert.deepEqual(await Promise.all([servedBy(client, 2), servedBy(client, 3)]), [2, 3]);
 });
 
-test("a client reconnects when a name moves away from a hung node", async () => {
+test("a client reconnects when a name moves away from a hung node", NEEDS_LINUX, async () => {
   const [port = 0, inner = 0] = await freePorts(2);
   let host = "127.0.0.2";
   const backend = { host: "127.0.0.1", port: inner };

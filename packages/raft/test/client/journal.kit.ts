@@ -243,9 +243,3 @@ export function pause(ms: number): Promise<void> {
     setTimeout(resolve, ms);
   });
 }
-
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    await pause(5);
-  }
-}

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { IncomingRequest } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import {
   failRequest,
@@ -95,9 +96,7 @@ test("a proposal after the handler's response is outside the session", async () 
     }),
   );
   expect(await write()).toBe(1);
-  while (counter.count < 3) {
-    await nextTurn();
-  }
+  await until(() => counter.count >= 3);
   expect(await write()).toBe(4);
 });
 

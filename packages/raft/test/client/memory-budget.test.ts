@@ -1,4 +1,5 @@
 import { memoryBudget } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { rejectExcessClient } from "../../src/transport/handshake/client-limit.ts";
 import {
@@ -8,7 +9,6 @@ import {
   leaderOf,
   STALL,
   startNodes,
-  until,
   WRITE,
 } from "./counting-nodes.kit.ts";
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { CommandTable, RpcError, Status } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { onTestFinished, test } from "vitest";
 import { RaftClient, RaftError } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
@@ -13,7 +14,6 @@ import {
   REJECT,
   STALL,
   startNodes,
-  until,
   WRITE,
 } from "./counting-nodes.kit.ts";
 

@@ -5,6 +5,7 @@ import {
   type AsyncAuthorize,
   type IncomingRequest,
 } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   failRequest,
@@ -157,24 +158,8 @@ async function callIn(rpc: RpcClient, key: SessionKey, sequence: number): Promis
   );
 }
 
-async function leaderOf(nodes: readonly Node[]): Promise<Node> {
-  for (;;) {
-    const leader = nodes.find(({ group }) => group?.canReadNow() === true);
-    if (leader !== undefined) {
-      return leader;
-    }
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5);
-    });
-  }
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5);
-    });
-  }
+function leaderOf(nodes: readonly Node[]): Promise<Node> {
+  return until(() => nodes.find(({ group }) => group?.canReadNow() === true));
 }
 
 describe("a write in a session", () => {

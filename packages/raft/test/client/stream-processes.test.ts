@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
+import { until } from "@dt/test-kit";
 import { onTestFinished, test } from "vitest";
 import type { Member, RaftClient } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
@@ -10,7 +11,6 @@ import {
   Journal,
   journalClient,
   take,
-  until,
   write,
   type Line,
   type WatchRequest,
@@ -39,16 +39,14 @@ async function startProcesses(
   return [members, children];
 }
 
-async function leaderId(client: RaftClient, members: readonly Member[]): Promise<number> {
-  for (;;) {
+function leaderId(client: RaftClient, members: readonly Member[]): Promise<number> {
+  return until("a leader", async () => {
     const replies = await Promise.allSettled(members.map((member) => client.status(member, 1000)));
-    for (const reply of replies) {
-      const group = reply.status === "fulfilled" ? reply.value.groups[0] : undefined;
-      if (group !== undefined && group.role === 3) {
-        return group.nodeId;
-      }
-    }
-  }
+    const groups = replies.flatMap((reply) =>
+      reply.status === "fulfilled" ? reply.value.groups : [],
+    );
+    return groups.find(({ role }) => role === 3)?.nodeId;
+  });
 }
 
 for (const signal of ["SIGKILL", "SIGSTOP"] as const) {

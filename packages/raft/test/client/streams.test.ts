@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Status, ServiceError } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { onTestFinished, test } from "vitest";
 import {
   RaftError,
@@ -14,7 +15,6 @@ import {
   JournalNode,
   journalClient,
   take,
-  until,
   write,
   type Line,
   type Renewal,

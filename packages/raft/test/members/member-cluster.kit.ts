@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { RpcError } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import {
   failRequest,
@@ -171,14 +172,6 @@ export class Writer {
         return;
       }
     }
-  }
-}
-
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5);
-    });
   }
 }
 

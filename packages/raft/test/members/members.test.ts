@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { RpcError } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { test } from "vitest";
-import { MemberCluster, until, Writer } from "./member-cluster.kit.ts";
+import { MemberCluster, Writer } from "./member-cluster.kit.ts";
 
 test("T1 no call fails during leadership transfers, and each acknowledged write counts once", async () => {
   const cluster = await MemberCluster.start(3);

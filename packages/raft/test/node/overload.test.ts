@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type Message, MessageKind } from "../../src/core/message.ts";
 import type { Write } from "../../src/core/output.ts";
@@ -194,11 +195,7 @@ test("R16 a state machine that throws stops only its own group", async () => {
       });
     });
   };
-  while (!bad.canReadNow() || !good.canReadNow()) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5);
-    });
-  }
+  await until(() => bad.canReadNow() && good.canReadNow());
   expect((await send(bad, "fine")).text).toBe("result 1");
   expect((await send(bad, "poison")).text).toBe("DT_RAFT_APPLY_FAILED");
   expect((await send(bad, "late")).text).toBe("DT_RAFT_APPLY_FAILED");

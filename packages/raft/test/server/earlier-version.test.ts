@@ -1,4 +1,5 @@
 import { RpcClient, RpcServer } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import {
   KNOWN_LEVEL,
@@ -46,11 +47,7 @@ test("a group at a feature level rejects members of an earlier version and repor
   })) as [Member, Member, Member];
   const group = await startNode(one, [one]);
   await startNode(two, []);
-  while (group.status().level === 0) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5);
-    });
-  }
+  await until(() => group.status().level > 0);
   await group.changeMembers({ voters: [one], observers: [two] });
   // Node 2 returns with the earlier version.
   const client = new RpcClient({ address: one, identity: earlier(2) });

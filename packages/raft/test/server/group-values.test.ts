@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   failRequest,
@@ -7,7 +8,6 @@ import {
   type Member,
   type ServedGroup,
 } from "../../src/index.ts";
-import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 
 const ADD = 256;

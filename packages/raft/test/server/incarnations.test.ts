@@ -1,6 +1,6 @@
+import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { MemoryLog, type RaftGroup, type RaftServer } from "../../src/index.ts";
-import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 
 const FAST = { electionTimeoutMinMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40, tickMs: 10 };

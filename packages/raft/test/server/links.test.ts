@@ -1,7 +1,7 @@
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { MemoryLog, RaftServer, type Member, type RaftGroup } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
-import { until } from "../members/member-cluster.kit.ts";
 import { Relay } from "./relay.kit.ts";
 import { Sum } from "./server.kit.ts";
 

@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import {
   MemoryLog,
@@ -8,7 +9,6 @@ import {
   type SnapshotSource,
   type StateMachine,
 } from "../../src/index.ts";
-import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 
 /** Set GROUPS=1000 for a larger run. */

@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import {
   MemoryLog,
@@ -7,7 +8,6 @@ import {
   type RaftServer,
   type GroupOptions,
 } from "../../src/index.ts";
-import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 
 const FAST = { electionTimeoutMinMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40, tickMs: 10 };

@@ -1,4 +1,5 @@
 import { RpcServer } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { MessageKind } from "../../src/core/message.ts";
 import { singleEntry } from "../../src/entry/batch-builder.ts";
@@ -37,11 +38,7 @@ test("a message larger than a peer's frame limit is dropped without a crash", as
       sentAtMs: 1,
       readToken: 0,
     });
-  while (!append(100)) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5);
-    });
-  }
+  await until(() => append(100));
   const { dropped } = transport.counters;
   expect(append(2000)).toBe(false);
   expect(transport.counters.dropped).toBe(dropped + 1);

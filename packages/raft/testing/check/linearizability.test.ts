@@ -80,7 +80,7 @@ test("agrees with a brute-force search", () => {
       bad += isGood ? 0 : 1;
       expect(checkLinearizable(history) === null).toBe(isGood);
     }),
-    { numRuns: 3000, seed: 1 },
+    { numRuns: 3000 },
   );
   expect(bad).toBeGreaterThan(300);
 });

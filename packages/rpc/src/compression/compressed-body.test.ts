@@ -1,4 +1,5 @@
 import * as zlib from "node:zlib";
+import { needs } from "@dt/test-kit";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Algorithm, HAS_ZSTD } from "./algorithm.ts";
@@ -61,8 +62,12 @@ describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
   });
 });
 
-test.runIf(HAS_ZSTD)("reads zstd with an 8 MiB window, which other encoders use", () => {
-  const compressed = Buffer.from("28b52ffd00684d00001061610100b3f30116", "hex");
-  const body = compressedBody(Algorithm.zstd, 3000, compressed);
-  expect(expand(body, 0, body.length, MIB)).toEqual(Buffer.alloc(3000, "a"));
-});
+test(
+  "reads zstd with an 8 MiB window, which other encoders use",
+  needs("a Node with zstd", HAS_ZSTD),
+  () => {
+    const compressed = Buffer.from("28b52ffd00684d00001061610100b3f30116", "hex");
+    const body = compressedBody(Algorithm.zstd, 3000, compressed);
+    expect(expand(body, 0, body.length, MIB)).toEqual(Buffer.alloc(3000, "a"));
+  },
+);

@@ -1,9 +1,9 @@
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { once } from "node:events";
 import { FrameDecoder } from "@dt/codec";
+import { until } from "@dt/test-kit";
 import { RpcError, type RpcClient, type RpcServer } from "../../src/index.ts";
 import { ECHO, FAIL, NOTE, readText, writeText } from "../support/bodies.ts";
-import { until } from "../support/until.ts";
 import { openStream } from "../support/stream-log.ts";
 import { COUNT, GROUP, type Scenario } from "./scenario.ts";
 import type { Frames } from "./mutation.ts";
@@ -43,14 +43,14 @@ async function streamOf(client: RpcClient): Promise<void> {
   const { stream, log, outcome } = openStream(connection, COUNT);
   for (const text of ["first", "second"]) {
     await until(
-      () => outcome.count > 0 || stream.send(writeText, text),
       "credit, or the end of the stream",
+      () => outcome.count > 0 || stream.send(writeText, text),
     );
   }
   stream.end();
   await until(
-    () => outcome.count > 0,
     `the end of a stream that has brought ${log.messages.length}`,
+    () => outcome.count > 0,
   );
 }
 

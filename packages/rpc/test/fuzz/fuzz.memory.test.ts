@@ -1,6 +1,4 @@
-// The long run: `DT_TEST_SCOPE=memory npx --no-install vitest run packages/rpc/dist/test/fuzz`.
-// FUZZ_SEED replays a run, and FUZZ_MUTATIONS sets its length.
-import { randomInt } from "node:crypto";
+import { RUN_FACTOR, SEED } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { usedBytes } from "../support/heap.ts";
 import { fuzzClient } from "./client-fuzz.ts";
@@ -8,8 +6,7 @@ import { capture } from "./conversation.ts";
 import { OPEN } from "./scenario.ts";
 import { fuzzServer } from "./server-fuzz.ts";
 
-const SEED = Number(process.env["FUZZ_SEED"] ?? randomInt(2 ** 31));
-const MUTATIONS = Number(process.env["FUZZ_MUTATIONS"] ?? 100_000);
+const MUTATIONS = 100_000 * RUN_FACTOR;
 const MIB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
 

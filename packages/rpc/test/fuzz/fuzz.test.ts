@@ -1,3 +1,4 @@
+import { SEED } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { fuzzClient } from "./client-fuzz.ts";
 import { capture } from "./conversation.ts";
@@ -5,7 +6,6 @@ import { AUTHENTICATED, OPEN, type Scenario } from "./scenario.ts";
 import { fuzzServer } from "./server-fuzz.ts";
 
 // The long run is fuzz.memory.test.ts.
-const SEED = 20_261_121;
 
 const SCENARIOS: readonly (readonly [string, Scenario])[] = [
   ["an open conversation", OPEN],

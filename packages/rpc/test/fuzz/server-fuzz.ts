@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { until } from "../support/until.ts";
+import { until } from "@dt/test-kit";
 import { Bystander } from "./bystander.ts";
 import { everyByteAndLength, randomMutation, type Frames, type Mutation } from "./mutation.ts";
 import { Replay, runAll, expectedReplies } from "./replay.ts";
@@ -47,7 +47,7 @@ export async function fuzzServer(options: ServerFuzzOptions): Promise<ServerFuzz
       options.onProgress?.(++count);
     });
     const bystanderCalls = await bystander.stop();
-    await until(() => server.connections.size === 0, "the end of all connections");
+    await until("the end of all connections", () => server.connections.size === 0);
     const { malformedFrames, handshakesFailed, connectionsOpened, connectionsClosed } =
       server.counters;
     if (connectionsOpened !== connectionsClosed) {

@@ -2,6 +2,7 @@ import { execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { needsPrograms } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 
 const CLIENT = fileURLToPath(new URL("../../../test/interop/client.py", import.meta.url));
@@ -12,8 +13,9 @@ if (!hasPython) {
   process.stderr.write("SKIPPED: python3 is not installed, so the Python client is not tested\n");
 }
 
-test.skipIf(!hasPython)(
+test(
   "serves a Python client that implements docs/internals/rpc-protocol.md",
+  needsPrograms("python3"),
   async () => {
     const server = spawn(process.execPath, [SERVER], { stdio: ["pipe", "pipe", "inherit"] });
     onTestFinished(() => {

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { RUN_FACTOR, until } from "@dt/test-kit";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { memoryBudget } from "../../src/index.ts";
@@ -6,11 +7,8 @@ import { HEADER_BYTES } from "../../src/wire/frame.ts";
 import { ECHO } from "../support/bodies.ts";
 import { rawClient, type RawPeer } from "../support/raw-peer.ts";
 import { requestFrame, startThrottled } from "../support/throttled.ts";
-import { until } from "../support/until.ts";
 
-const FACTOR = Number(process.env["DT_PROPERTY_RUNS"] ?? 1);
-const SEED = Number(process.env["DT_PROPERTY_SEED"] ?? 20_261_226);
-const TIMEOUT_MS = 60_000 * FACTOR;
+const TIMEOUT_MS = 60_000 * RUN_FACTOR;
 const MAX_FRAME_BYTES = 512 << 10;
 /** Small enough that most runs are paused at least once. */
 const BUDGET = 64 << 10;
@@ -50,11 +48,11 @@ test(
         const peer = await rawClient(address);
         const frames = bodies.map((body, i) => requestFrame(ECHO, i + 1, body));
         await sendInPieces(peer, Buffer.concat(frames), at);
-        await until(() => received.length === bodies.length, "all requests");
+        await until("all requests", () => received.length === bodies.length);
         expect(bodies.findIndex((body, i) => !received[i]?.equals(body))).toBe(-1);
         peer.socket.destroy();
       }),
-      { seed: SEED, numRuns: 25 * FACTOR },
+      { numRuns: 25 * RUN_FACTOR },
     );
     expect(memoryBudget.exhaustedCount).toBeGreaterThan(before);
   },
@@ -89,11 +87,11 @@ test(
         expect(memoryBudget.used.rpc).toBeLessThan(BUDGET + 2 * MAX_FRAME_BYTES);
         peer.socket.end();
         await peer.closed();
-        await until(() => server.connections.size === 0, "the end of the connection");
+        await until("the end of the connection", () => server.connections.size === 0);
         expect(peer.socket.bytesRead).toBeLessThan(1024 + 16 * bytes.length);
         expect(memoryBudget.used.rpc).toBe(0);
       }),
-      { seed: SEED, numRuns: 60 * FACTOR },
+      { numRuns: 60 * RUN_FACTOR },
     );
     expect(codes).toContain("DT_RPC_PROTOCOL");
     expect(server.counters).toMatchObject({ callbackErrors: 0, handlerErrors: 0 });

@@ -1,9 +1,9 @@
+import { until } from "@dt/test-kit";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { CommandTable, type IncomingRequest } from "../../src/index.ts";
 import { readText, writeText } from "../support/bodies.ts";
 import { startPair } from "../support/pair.ts";
-import { until } from "../support/until.ts";
 
 /** A call and its expected reply. */
 interface Expected {
@@ -73,12 +73,12 @@ test("every call gets the reply to its own request, however calls and replies in
       }
       let settledCount = 0;
       const all = Promise.all(expected.map(({ actual }) => actual.then(() => settledCount++)));
-      await until(() => {
+      await until("all replies", () => {
         while (kept.length > 0) {
           response(settledCount);
         }
         return settledCount === expected.length;
-      }, "all replies");
+      });
       await all;
       for (const { reply, actual } of expected) {
         expect(await actual).toBe(reply);

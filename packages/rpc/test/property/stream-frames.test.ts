@@ -1,10 +1,10 @@
+import { until } from "@dt/test-kit";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createClient, methodCommand } from "../../src/index.ts";
 import { ArchiveDefinition, ChatDefinition, type Line } from "../../examples/src/gen/chat.ts";
 import { startPair } from "../support/pair.ts";
 import { rawClient } from "../support/raw-peer.ts";
-import { until } from "../support/until.ts";
 
 function hex(value: number, digits: number): string {
   return value.toString(16).padStart(digits, "0");
@@ -86,7 +86,7 @@ test("stream frames in any order and state close no connection and leak nothing"
     }),
     { numRuns: 150 },
   );
-  await until(() => server.connections.size === 1, "the end of the raw connections");
+  await until("the end of the raw connections", () => server.connections.size === 1);
   const [left] = server.connections;
   expect(left?.streams.count).toBe(0);
   const mine: Line = { room: "r", author: "a", text: "still here" };

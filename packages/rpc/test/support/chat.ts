@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import {
   createClient,
@@ -11,7 +12,6 @@ import {
   type Line,
 } from "../../examples/src/gen/chat.ts";
 import { startPair, type Pair } from "./pair.ts";
-import { until } from "./until.ts";
 
 /** One service with a method of each kind. */
 export const ChatDefinition = {
@@ -64,12 +64,12 @@ export async function startChat(
 ): Promise<Pair & { readonly chat: ServiceClient<typeof ChatDefinition> }> {
   const pair = await startPair(serverOptions);
   const { near, far } = pair;
-  onTestFinished(() =>
-    until(
-      () => near.streams.count + far.streams.count + near.pendingCalls + far.inFlightRequests === 0,
+  onTestFinished(async () => {
+    await until(
       "the end of every call",
-    ),
-  );
+      () => near.streams.count + far.streams.count + near.pendingCalls + far.inFlightRequests === 0,
+    );
+  });
   pair.server.addService(ChatDefinition, { ...plain, ...implementation });
   return { ...pair, chat: createClient(ChatDefinition, pair.client) };
 }

@@ -1,8 +1,8 @@
 // Runs as a separate process. It uses a server and a client, closes them, prints the remaining
 // resources, and must exit without help.
+import { until } from "@dt/test-kit";
 import { RpcClient, RpcServer } from "../../src/index.ts";
 import { ECHO, readText, writeText } from "./bodies.ts";
-import { until } from "./until.ts";
 
 const server = new RpcServer();
 server.commands.on(ECHO, (request, body, start, end) => {
@@ -25,5 +25,5 @@ function resources(): string[] {
 }
 
 // A handle leaves the list one turn after its close is reported.
-await until(() => resources().length === 0, "the end of all resources");
+await until("the end of all resources", () => resources().length === 0);
 process.stdout.write(`replies ${replies.length}, resources: none\n`);

@@ -1,3 +1,4 @@
+import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   RpcClient,
@@ -14,7 +15,6 @@ import {
 import { ECHO, readText, writeText } from "./bodies.ts";
 import { keepLines, type LogLine } from "./log-lines.ts";
 import { LOOPBACK, echo } from "./pair.ts";
-import { until } from "./until.ts";
 
 /** The message that application callbacks throw. It must never reach the peer. */
 const SECRET = "the password of the database";
@@ -155,7 +155,7 @@ export function testFunctions(rows: readonly Row[]): void {
           return;
         }
         const { counter } = row;
-        await until(() => countOf(trace, counter) > 0, "the failure is counted");
+        await until("the failure is counted", () => countOf(trace, counter) > 0);
         const failures = failuresIn(trace);
         expect(new Set(failures.map(({ message }) => message)).size).toBe(1);
         expect(failures[0]?.facts["err"]).toBeInstanceOf(Error);

@@ -1,8 +1,8 @@
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { FrameDecoder, type FrameSink } from "@dt/codec";
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { encodeAcceptance, encodeOffer } from "../../src/handshake/handshake-frame.ts";
-import { until } from "./until.ts";
 import type { Address, Identity, PeerLimits } from "../../src/index.ts";
 
 export const RAW_IDENTITY: Identity = {
@@ -59,7 +59,7 @@ export class RawPeer implements FrameSink {
 
   /** The next frame with its length field, as hexadecimal digits. */
   async frame(): Promise<string> {
-    await until(() => this.#frames.length > 0 || this.isClosed, "a frame for the raw peer");
+    await until("a frame for the raw peer", () => this.#frames.length > 0 || this.isClosed);
     const frame = this.#frames.shift();
     if (frame === undefined) {
       throw new Error("the connection was closed before a frame arrived");
@@ -68,7 +68,7 @@ export class RawPeer implements FrameSink {
   }
 
   async closed(): Promise<void> {
-    await until(() => this.isClosed, "the end of the raw peer's connection");
+    await until("the end of the raw peer's connection", () => this.isClosed);
   }
 }
 
@@ -76,7 +76,7 @@ export class RawPeer implements FrameSink {
 export async function rawConnect(address: Address): Promise<RawPeer> {
   const socket = connect({ ...address });
   const peer = new RawPeer(socket);
-  await until(() => socket.readyState === "open", "the raw peer's connection");
+  await until("the raw peer's connection", () => socket.readyState === "open");
   return peer;
 }
 
@@ -114,7 +114,7 @@ export async function rawAccept(
   limits = RAW_LIMITS,
   identity = RAW_IDENTITY,
 ): Promise<RawPeer> {
-  await until(() => peers.length > 0, "a connection to the raw server");
+  await until("a connection to the raw server", () => peers.length > 0);
   const peer = peers.shift();
   if (peer === undefined) {
     throw new Error("no peer");

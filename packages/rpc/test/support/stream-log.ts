@@ -1,6 +1,6 @@
+import { until } from "@dt/test-kit";
 import { readText, writeText } from "./bodies.ts";
 import { Tally } from "./failure.ts";
-import { until } from "./until.ts";
 import type {
   AcceptedStream,
   Connection,
@@ -95,7 +95,7 @@ export function takeStreams(window: StreamWindow = SMALL_WINDOW): {
       }
     },
     async next() {
-      await until(() => taken.length > given, "a stream that is opened");
+      await until("a stream that is opened", () => taken.length > given);
       return taken[given++] as Taken;
     },
   };

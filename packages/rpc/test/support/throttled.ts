@@ -1,8 +1,8 @@
+import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { memoryBudget, type ServerOptions } from "../../src/index.ts";
 import { HEADER_BYTES, REQUEST_BYTE, writeHeader } from "../../src/wire/frame.ts";
 import { startServer } from "./pair.ts";
-import { until } from "./until.ts";
 
 /** Starts a server that throttles every peer except those of the role "member". The budget must be free at the end. */
 export function startThrottled(
@@ -14,8 +14,8 @@ export function startThrottled(
   onTestFinished(async () => {
     memoryBudget.limitBytes = before;
     await until(
-      () => memoryBudget.used.rpc + memoryBudget.used.requests === 0,
       "the release of the budget",
+      () => memoryBudget.used.rpc + memoryBudget.used.requests === 0,
     );
   });
   return startServer(options, { isThrottled: (peer) => peer.role !== "member" });

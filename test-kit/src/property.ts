@@ -1,9 +1,7 @@
 import fc from "fast-check";
+import { RUN_FACTOR } from "./seed.ts";
 
-export const RUNS: { readonly seed: number; readonly numRuns: number } = {
-  seed: Number(process.env["DT_PROPERTY_SEED"] ?? 1),
-  numRuns: 500 * Number(process.env["DT_PROPERTY_RUNS"] ?? 1),
-};
+export const RUNS: { readonly numRuns: number } = { numRuns: 500 * RUN_FACTOR };
 
 /** Generates valid inputs with a few bytes overwritten, some of them truncated. */
 export function mutations(valid: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {

@@ -1,0 +1,6 @@
+// Child processes of tests also import this file, so it must not load vitest or fast-check.
+export { findProgram, needs, NEEDS_LINUX, needsPrograms, type Requirement } from "./needs.ts";
+export { findPython, runPython } from "./python.ts";
+export { RUN_FACTOR, SEED, seededIntegers } from "./seed.ts";
+export { QUICK, STEADY, type Timing } from "./timing.ts";
+export { TIMEOUT_MS, until } from "./until.ts";

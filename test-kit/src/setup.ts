@@ -1,0 +1,5 @@
+// Vitest runs this file before each test file.
+import fc from "fast-check";
+import { RUN_FACTOR, SEED } from "./seed.ts";
+
+fc.configureGlobal({ seed: SEED, numRuns: 100 * RUN_FACTOR });
