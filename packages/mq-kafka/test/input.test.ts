@@ -128,6 +128,18 @@ test("rejects a sequence gap and an old producer epoch", async () => {
   expect(await codeFor(client, batchOf(1, 1, 1))).toBe(0);
 });
 
+test("keeps a producer's order when it raises its epoch after its first batch was rejected", async () => {
+  const client = open();
+  const corrupt = batchOf(2, 0, 0);
+  corrupt.writeUInt32BE(0, 17);
+  expect(await codeFor(client, corrupt)).toBe(2);
+  expect(await codeFor(client, batchOf(2, 0, 1))).toBe(59);
+  // The third batch is renumbered before the second is retried.
+  expect(await codeFor(client, batchOf(2, 1, 1))).toBe(59);
+  expect(await codeFor(client, batchOf(2, 1, 0))).toBe(0);
+  expect(await codeFor(client, batchOf(2, 1, 1))).toBe(0);
+});
+
 test.each(["", "a topic", "x".repeat(250)])("rejects the topic name %j", async (name) => {
   const client = open();
   client.send(request(3, 0, int32(1), text(name)));

@@ -21,7 +21,7 @@ export interface Origin {
   readonly client: {
     /** The name of the client library, or empty if it has sent none. */
     software: string;
-    /** The lowest sequence number that has failed since the last success, by producer and partition. */
+    /** The lowest epoch and sequence number that has failed since the last success, by producer and partition. */
     readonly failedSequences: Map<string, number>;
   };
 }

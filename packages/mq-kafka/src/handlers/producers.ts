@@ -15,8 +15,9 @@ const UNSUPPORTED_FEATURE = -165;
 const LIBRDKAFKA = /rdkafka|^confluent-kafka/u;
 /** A connection that has recorded this many failures resumes no producer. */
 const MAX_FAILURES = 1024;
-/** The positions of the producer ID and epoch, and of the sequence number, in a batch. */
+/** The positions of the producer ID, the epoch and the sequence number in a batch. */
 const PRODUCER_AT = 43;
+const EPOCH_AT = 51;
 const SEQUENCE_AT = 53;
 
 /** Assigns a producer ID of 53 random bits. */
@@ -45,7 +46,12 @@ export interface SentBatch {
 }
 
 function keyOf({ topic, index, batch }: SentBatch): string {
-  return hash("sha256", `${batch.toString("hex", PRODUCER_AT, SEQUENCE_AT)}/${index}/${topic}`);
+  return hash("sha256", `${batch.toString("hex", PRODUCER_AT, EPOCH_AT)}/${index}/${topic}`);
+}
+
+/** Orders a producer's batches. After a failure, a client may raise its epoch and renumber the batches in flight. */
+function positionOf(batch: Buffer): number {
+  return batch.readInt16BE(EPOCH_AT) * 2 ** 31 + batch.readInt32BE(SEQUENCE_AT);
 }
 
 /** Records the outcome of a batch for `resumeProducer`. */
@@ -64,10 +70,7 @@ export function noteOutcome(
   if (isStored) {
     failedSequences.delete(key);
   } else {
-    failedSequences.set(
-      key,
-      Math.min(batch.readInt32BE(SEQUENCE_AT), failedSequences.get(key) ?? Infinity),
-    );
+    failedSequences.set(key, Math.min(positionOf(batch), failedSequences.get(key) ?? Infinity));
   }
 }
 
@@ -90,7 +93,7 @@ export async function resumeProducer(
   await turn;
   const { batch, groupId } = sent;
   const failed = failedSequences.get(keyOf(sent)) ?? Infinity;
-  if (failedSequences.size >= MAX_FAILURES || failed < batch.readInt32BE(SEQUENCE_AT)) {
+  if (failedSequences.size >= MAX_FAILURES || failed < positionOf(batch)) {
     throw error;
   }
   try {
