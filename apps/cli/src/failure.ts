@@ -199,7 +199,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_RAFT_ENTRY_UNKNOWN: "upgrade every node to this version first: see dt cluster status",
   DT_KV_DENIED: "check your permissions: dt auth can-i write KEY",
   DT_KV_QUOTA: "delete keys, or ask an administrator to raise the quota: dt auth quota",
-  DT_SERVER_RIGHTS_DENIED: "log in as one of the users in auth.admins",
+  DT_SERVER_RIGHTS_DENIED: "ask for the permission, or log in as one of the users in auth.admins",
   DT_KV_RELEASE_CONFLICT: "review the current state, then retry: dt config diff NAMESPACE",
   DT_KV_RELEASE_INVALID: "nothing was changed; print the schema with dt config schema NAMESPACE",
   DT_KV_RELEASE_UNKNOWN: "list the releases: dt config history NAMESPACE",

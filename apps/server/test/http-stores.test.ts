@@ -72,5 +72,5 @@ test("the HTTP API serves the etcd store under that store's permissions", async 
       await node.acl.revoke("dev", "app", store?.groupId);
     }
   }
-  expect(events).toContain("the permission to watch this key was revoked");
+  expect(events).toContain("lacks the read permission on");
 });

@@ -1,6 +1,7 @@
 // For the other packages of this repository. These names can change in any release.
 export { TOPIC_SPACE } from "./acl/acl-entry.ts";
 export { AclGuard, nameOf, type Caller } from "./acl/acl-guard.ts";
+export { describeCommand } from "./acl/command-access.ts";
 export { DenialLog } from "./acl/denial-log.ts";
 export { FreshAcl } from "./acl/fresh-acl.ts";
 export { identitySet } from "./acl/identity-set.ts";

@@ -62,6 +62,11 @@ export interface EtcdAccess {
    */
   findToken(token: string, isInUse?: boolean): Promise<EtcdIdentity | null>;
   /**
+   * Returns null if this node's permissions are current. Otherwise the request waits for the promise, and fails if it rejects.
+   * `isStale` is set for a serializable read. Default: they are always current.
+   */
+  whenCurrent?(caller: EtcdCaller, isStale: boolean): Promise<void> | null;
+  /**
    * Whether the caller has the permission on `key`, or with `isPrefix` on every key that starts
    * with it. Called only once the store exists.
    */

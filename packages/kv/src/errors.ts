@@ -81,5 +81,7 @@ function describe(fault: KvFault): string {
   const { key, oldestRevision } = { key: undefined, oldestRevision: undefined, ...fault };
   const oldest =
     oldestRevision === undefined ? "" : `; the oldest available revision is ${oldestRevision}`;
-  return `${fault.reason}${oldest}${key === undefined ? "" : ` (${quote(key)})`}`;
+  const isNamed =
+    key === undefined || (fault.code === "DT_KV_DENIED" && fault.reason.endsWith(quote(key)));
+  return `${fault.reason}${oldest}${isNamed ? "" : ` (${quote(key)})`}`;
 }

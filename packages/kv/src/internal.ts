@@ -5,6 +5,7 @@ export { toDocument } from "./releases/json-schema.ts";
 export { diffLines } from "./releases/line-diff.ts";
 export { PollingInstance, type DueRelease } from "./releases/polling-instance.ts";
 export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
+export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./server/denial.ts";
 export type { SettingsContent } from "./settings/settings.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
 export { changedValuesIn } from "./store/query/values-in.ts";

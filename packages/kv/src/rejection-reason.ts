@@ -28,7 +28,7 @@ const REASONS: Readonly<Record<Rejection, string>> = {
   [Rejection.storeFull]: `the store has reached its memory limit or ${MAX_NODES} nodes; delete keys`,
   [Rejection.compacted]: "the requested revision has been compacted",
   [Rejection.tooManyWatches]: "this node has reached its limit of watches",
-  [Rejection.denied]: "permission denied for this key",
+  [Rejection.denied]: "permission denied",
   [Rejection.keyUnknown]: "the key does not exist, so its value or lease cannot be kept",
   [Rejection.keyWrittenTwice]: "the transaction writes a key more than once",
   [Rejection.tooManyOperations]: `the transaction exceeds ${MAX_TXN_OPERATIONS} operations or comparisons, or the request scans too many keys`,

@@ -53,6 +53,11 @@ export interface KafkaAccess {
   identify(socket: Socket): Promise<AuthIdentity | null>;
   /** Returns the SASL mechanisms available on a connection. */
   mechanisms(socket: Socket): readonly ServerMechanism[];
+  /**
+   * Returns null if this node's permissions are current. Otherwise the peer's requests wait for the promise, and a rejection
+   * closes the connection. Default: they are always current.
+   */
+  whenCurrent?(peer: KafkaPeer): Promise<void> | null;
   /** Whether access control is enabled. If not, every client may read and write all topics. */
   readonly hasRights: boolean;
   /**

@@ -11,7 +11,9 @@ import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminOptions } from "../cluster/admin.ts";
 import { checkPlacement } from "../cluster/zone-report.ts";
+import { CallFailure } from "../client/call-failure.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { nameCall } from "../failure.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
@@ -70,10 +72,7 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
   command("compact")
     .argument("<topic>", "topic name")
     .description("compact a topic now, and wait until it is done")
-    .action(async (name: string, options: TopicCommandOptions) => {
-      await withTopics(context, options, false, (topics) => topics.compact(name));
-      await describeTopic(context, name, options);
-    });
+    .action((name: string, options: TopicCommandOptions) => compactTopic(context, name, options));
   command("delete")
     .argument("<topic>", "topic name")
     .option("--yes", "skip the confirmation", false)
@@ -268,6 +267,26 @@ async function trimTopic(
       ? formatJson({ topic: name, partition, startOffset })
       : `partition ${partition} starts at offset ${startOffset}\n`,
   );
+}
+
+async function compactTopic(
+  context: CliContext,
+  name: string,
+  options: TopicCommandOptions,
+): Promise<void> {
+  await withTopics(context, options, false, (topics) => topics.compact(name));
+  try {
+    await describeTopic(context, name, options);
+  } catch (error) {
+    // The admin permission on a topic does not include reading its settings.
+    if (!(error instanceof CallFailure && nameCall(error.cause).code === "DT_RPC_DENIED")) {
+      throw error;
+    }
+    await print(
+      context.terminal.stdout,
+      options.output === "json" ? formatJson({ topic: name }) : `compacted ${name}\n`,
+    );
+  }
 }
 
 async function deleteTopic(

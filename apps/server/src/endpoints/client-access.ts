@@ -59,6 +59,10 @@ export class ClientAccess implements KafkaAccess {
       : [scram, ...(isPrivate(socket) ? [plainMechanism(this.logins)] : [])];
   }
 
+  whenCurrent(caller: Caller): Promise<void> | null {
+    return this.guard.whenCurrent(caller);
+  }
+
   allows(caller: Caller, right: Permission, topic: string): boolean {
     return right === "admin"
       ? this.administrates(caller, topic, TOPIC_SPACE)

@@ -65,6 +65,10 @@ export class EtcdLogins implements EtcdAccess {
     return this.#tokens.find(token, isInUse);
   }
 
+  whenCurrent(caller: Caller, isStale: boolean): Promise<void> | null {
+    return this.#access.guard.whenCurrent(caller, isStale);
+  }
+
   shows({ identity }: Caller, key: string): boolean {
     const { guard } = this.#access;
     return !guard.isOn || guard.permits(identity, "read", this.#groupId(), key, false);

@@ -1,5 +1,5 @@
 import { ServerError, mayUse, type ConfigProblem, type Trusted } from "@dt/cluster";
-import { identitySet, type DenialLog } from "@dt/cluster/internal";
+import { describeCommand, identitySet, type DenialLog } from "@dt/cluster/internal";
 import type { RaftServer } from "@dt/raft";
 import {
   anonymousAuth,
@@ -149,12 +149,18 @@ export class Security {
   }
 
   /** While permissions are enforced, a configuration without `admins` has no administrators. */
-  readonly #authorize: Authorize = (identity, command, groupId) => {
+  readonly #authorize: Authorize = (identity, command, groupId, address) => {
     const isOpen = this.#config.auth?.admins === null && !this.#acl.isOn;
     const isAllowed = mayUse(identity, command, isOpen ? null : this.#named);
     if (!isAllowed) {
       const user = `${identity.kind}:${identity.name}`;
-      this.#denials?.note({ user, right: `command ${command}`, groupId });
+      this.#denials?.note({
+        user,
+        right: "admin",
+        action: describeCommand(command),
+        groupId,
+        address,
+      });
     }
     return isAllowed;
   };

@@ -1,12 +1,17 @@
 // Hot path while the ACL is enabled: `allows`, per request.
 import type { KvGuard, KvQuota } from "@dt/kv";
+import { outdatedPermissions } from "@dt/kv/internal";
 import type { AuthIdentity, IncomingRequest } from "@dt/rpc";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { retryUntil } from "../retry-until.ts";
+import { MAX_AGE_MS, type AclAge } from "./acl-age.ts";
 import { TOPIC_SPACE, type Grant, type Permission } from "./acl-entry.ts";
 import type { DenialLog } from "./denial-log.ts";
 import type { LocalAcl } from "./local-acl.ts";
 import type { Principal } from "./principal.ts";
 
 const NO_QUOTAS: readonly KvQuota[] = [];
+const POLL_MS = 50;
 
 /** The identity and remote address of a client. */
 export interface Caller {
@@ -21,6 +26,7 @@ export class AclGuard implements KvGuard {
   readonly hasAll: (identity: AuthIdentity) => boolean;
   readonly #denials: DenialLog;
   #acl: LocalAcl | null = null;
+  #age: AclAge | null = null;
   /** Keyed by the identity object of a connection. Null means that the ACL does not apply. */
   #principals = new WeakMap<AuthIdentity, Principal | null>();
   #revision = -1;
@@ -31,12 +37,24 @@ export class AclGuard implements KvGuard {
   }
 
   /** Until this is called, the guard allows everything. The node serves no requests during that time. */
-  follow(acl: LocalAcl): void {
+  follow(acl: LocalAcl, age: AclAge): void {
     this.#acl = acl;
+    this.#age = age;
   }
 
   get isOn(): boolean {
     return this.#acl !== null && this.#acl.isOn;
+  }
+
+  isCurrent({ connection, groupId }: IncomingRequest, isStale: boolean): boolean {
+    // The keys of the config group are as old as the ACL, because they are in the same log.
+    const isInStep = isStale && groupId === CONFIG_GROUP_ID;
+    return isInStep || this.#isCurrentFor(connection.peer.identity, isStale);
+  }
+
+  /** Returns null if the caller's permissions are current. Otherwise waits for that, and rejects with DT_RAFT_NOT_READY. */
+  whenCurrent({ identity }: Caller, isStale: boolean = false): Promise<void> | null {
+    return this.#isCurrentFor(identity, isStale) ? null : this.#awaitCurrent(identity, isStale);
   }
 
   quotas(groupId: number): readonly KvQuota[] {
@@ -101,6 +119,23 @@ export class AclGuard implements KvGuard {
   /** Must be called after the ACL changes, so that long-running requests such as watches are checked again. */
   renew(): void {
     this.onChange.forEach((listener) => listener());
+  }
+
+  /** A stale read uses the last known permissions, and a disabled ACL has none to revoke. */
+  #isCurrentFor(identity: AuthIdentity, isStale: boolean): boolean {
+    const age = this.#age;
+    return (
+      age === null ||
+      (isStale || !this.isOn ? age.hasCaughtUp : age.isRecent) ||
+      this.#principalOf(identity) === null
+    );
+  }
+
+  async #awaitCurrent(identity: AuthIdentity, isStale: boolean): Promise<void> {
+    const options = { timeoutMs: MAX_AGE_MS, pauseMs: POLL_MS, isDone: Boolean };
+    if (!(await retryUntil(() => this.#isCurrentFor(identity, isStale), options))) {
+      throw outdatedPermissions();
+    }
   }
 
   #principalOf(identity: AuthIdentity): Principal | null {

@@ -166,7 +166,12 @@ function plan(
     return planRole(acl, role, (right, groupId, prefix) => {
       const principal = acl.principal(nameOf(identity));
       if (principal.find(right, groupId, prefix, false) === null) {
-        requireAdmin(security, identity);
+        const space = groupId === TOPIC_SPACE ? "topic" : "key";
+        requireAdmin(
+          security,
+          identity,
+          `the ${right} permission on the ${space} prefix ${JSON.stringify(prefix)}`,
+        );
       }
     });
   }
@@ -285,9 +290,13 @@ function store(
   });
 }
 
-function requireAdmin(security: AdminPolicy, identity: AuthIdentity): void {
+function requireAdmin(
+  security: AdminPolicy,
+  identity: AuthIdentity,
+  lacking: string = "the permission to show and change all roles and users",
+): void {
   if (!security.isAdmin(identity)) {
-    const message = `${nameOf(identity)} is not an administrator and lacks the permission for this operation`;
+    const message = `${nameOf(identity)} is not an administrator and lacks ${lacking}`;
     throw new ServiceError(Status.denied, "DT_SERVER_RIGHTS_DENIED", message);
   }
 }

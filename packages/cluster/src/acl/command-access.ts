@@ -1,4 +1,4 @@
-import type { AuthIdentity } from "@dt/rpc";
+import { ServiceError, Status, type AsyncAuthorize, type AuthIdentity } from "@dt/rpc";
 import { REPORT_COMMANDS, ACL_COMMANDS } from "../commands.ts";
 
 /** Open to all clients: node status, client sessions, group location and the ACL service. */
@@ -43,6 +43,26 @@ export function mayUse(
   const identity = `${kind}:${name}`;
   const isMember = trusted.members.has(identity) && !isForAdmins(command);
   return isMember || trusted.admins.has(identity);
+}
+
+/** Says what a privileged command does, for a denial. */
+export function describeCommand(command: number): string {
+  if (DIRECTORY.some((range) => isWithin(command, range))) {
+    return `${DIRECTORY_READS.has(command) ? "read" : "change"} the cluster metadata`;
+  }
+  return command === REPORT_COMMANDS.drain ? "drain a node" : "administer the cluster";
+}
+
+/** Gives the denials of privileged commands a message that names the user and what it lacks. */
+export function explainDenials(authorize: AsyncAuthorize): AsyncAuthorize {
+  return (identity, command, groupId, address) => {
+    const decision = authorize(identity, command, groupId, address);
+    if (decision === false && isPrivileged(command)) {
+      const message = `${identity.kind}:${identity.name} is not permitted to ${describeCommand(command)}, which requires a cluster administrator`;
+      throw new ServiceError(Status.denied, "DT_RPC_DENIED", message);
+    }
+    return decision;
+  };
 }
 
 /** Nodes may read the cluster metadata. Only administrators may change it or drain a node. */

@@ -10,8 +10,10 @@ export interface Denial {
   readonly user: string;
   readonly right: string;
   readonly key?: string;
+  /** What an administrative command does. */
+  readonly action?: string;
   readonly groupId: number;
-  readonly address?: string;
+  readonly address?: string | undefined;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { KvError, type KvRight } from "@dt/kv";
+import { describeDenial } from "@dt/kv/internal";
 import { RaftError, type RaftGroup } from "@dt/raft";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
@@ -57,7 +58,7 @@ export class FreshAcl {
   /** Throws DT_KV_DENIED. */
   check(caller: Caller, right: KvRight, key: string, isPrefix: boolean = false): void {
     if (!this.allows(caller, right, key, isPrefix)) {
-      const reason = "permission denied for this key";
+      const reason = describeDenial(caller.identity, right, key, isPrefix);
       throw new KvError({ code: "DT_KV_DENIED", reason, key });
     }
   }

@@ -10,9 +10,11 @@ import {
 } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
+import { AclAge } from "../acl/acl-age.ts";
 import { ACL_ROOT } from "../acl/acl-entry.ts";
 import { AclGuard } from "../acl/acl-guard.ts";
 import { addAclService } from "../acl/acl-service.ts";
+import { explainDenials } from "../acl/command-access.ts";
 import { DenialLog } from "../acl/denial-log.ts";
 import { LocalAcl } from "../acl/local-acl.ts";
 import { formatAddress } from "../address.ts";
@@ -155,13 +157,18 @@ class NodeHost {
     const loggerFor = (component: string): Logger => logger.child?.({ component }) ?? logger;
     // A low limit on requests must not apply to the entries that this node fetches for a repair.
     const maxFrameBytes = Math.max(rpc.maxFrameBytes ?? 0, DEFAULTS.maxFrameBytes);
+    const { authorize } = security.serverOptions;
     const raft = new RaftServer(
       {
         ...identity,
         zone: settings.labels.zone,
         leaderPriority: (id, groupId) => this.#metadata?.leaderPriority(id, groupId) ?? 0,
         stores: directory.peers,
-        rpcServer: { ...rpc, ...security.serverOptions },
+        rpcServer: {
+          ...rpc,
+          ...security.serverOptions,
+          ...(authorize && { authorize: explainDenials(authorize) }),
+        },
         rpcClient: { maxFrameBytes, ...security.clientOptions },
         isMember: security.isMember,
       },
@@ -225,7 +232,7 @@ class NodeHost {
     });
     const commands = raft.commands(CONFIG_GROUP_ID);
     const acl = new LocalAcl(stateMachine);
-    guard.follow(acl);
+    guard.follow(acl, new AclAge(group));
     const hasSpace = (): boolean => space.hasSpace;
     addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
     addDirectoryCommands(commands, group, stateMachine);

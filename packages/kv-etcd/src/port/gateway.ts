@@ -120,8 +120,8 @@ class JsonCall {
 
   fail(error: unknown): void {
     const { response } = this.#exchange;
-    const { message, status, httpStatus } = toEtcdError(error);
-    const body = { error: message, message, code: status };
+    const { message, status, httpStatus, reason } = toEtcdError(error);
+    const body = { error: message, message, code: status, reason };
     if (this.writer.isPartial) {
       // The client must not mistake the part for the whole response.
       response.destroy(new Error(message));

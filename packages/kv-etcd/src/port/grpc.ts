@@ -138,17 +138,17 @@ class GrpcCall {
   }
 
   /** Ends the call with a status, unless it has ended. */
-  finish(status: number, message: string): void {
+  finish(status: number, message: string, reason?: string): void {
     this.requestMemory.release();
-    finish(this.stream, status, message);
+    finish(this.stream, status, message, reason);
     // Discard the rest of the request, so that the stream can close.
     this.stream.off("readable", this.#onInput).resume();
     this.writer.finish();
   }
 
   fail(error: unknown): void {
-    const { status, message } = toEtcdError(error);
-    this.finish(status, message);
+    const { status, message, reason } = toEtcdError(error);
+    this.finish(status, message, reason);
   }
 }
 
@@ -256,13 +256,16 @@ function isOver(stream: ServerHttp2Stream): boolean {
   return stream.closed || stream.destroyed;
 }
 
-function finish(stream: ServerHttp2Stream, status: number, message: string): void {
+function finish(stream: ServerHttp2Stream, status: number, message: string, reason?: string): void {
   if (isOver(stream) || stream.writableEnded) {
     return;
   }
   const trailers: OutgoingHttpHeaders = { "grpc-status": String(status) };
   if (message !== "") {
     trailers["grpc-message"] = escape(message);
+  }
+  if (reason !== undefined) {
+    trailers["dt-reason"] = escape(reason);
   }
   if (stream.headersSent) {
     stream.on("wantTrailers", () => {

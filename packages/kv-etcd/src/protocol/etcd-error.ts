@@ -37,12 +37,16 @@ const MAX_MESSAGE_LENGTH = 500;
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly status: GrpcStatus;
+  /** Details for which etcd's text has no room. They are sent in the gRPC trailer `dt-reason`, or the JSON field `reason`. */
+  readonly reason: string | undefined;
 
-  constructor(status: GrpcStatus, message: string, options?: ErrorOptions) {
-    super(
-      message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH)}...` : message,
-      options,
-    );
+  constructor(
+    status: GrpcStatus,
+    message: string,
+    options?: ErrorOptions & { readonly reason?: string },
+  ) {
+    super(shorten(message), options);
+    this.reason = options?.reason === undefined ? undefined : shorten(options.reason);
     this.status = status;
   }
 
@@ -50,6 +54,10 @@ export class EtcdError extends Error {
   get httpStatus(): number {
     return HTTP_STATUS[this.status];
   }
+}
+
+function shorten(text: string): string {
+  return text.length > MAX_MESSAGE_LENGTH ? `${text.slice(0, MAX_MESSAGE_LENGTH)}...` : text;
 }
 
 /** The error of a member that has no leader or cannot reach it. */

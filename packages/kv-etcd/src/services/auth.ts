@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
+import { describeDenial } from "@dt/kv/internal";
 import type { Reservation } from "@dt/rpc/internal";
 import type { EtcdCaller, EtcdPermission } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
@@ -64,34 +65,46 @@ export async function callerOf(
   return { identity, address };
 }
 
-/** Rejects with an EtcdError unless the caller has all the permissions. */
+/** Rejects with an EtcdError unless the caller has all the permissions. `isStale` allows the last known permissions. */
 export async function mustAllow(
   store: EtcdStore,
   caller: EtcdCaller,
   needs: readonly RequiredPermission[],
+  isStale: boolean = false,
 ): Promise<void> {
   if (needs.length > 0 && store.host.access.isOn) {
     // Permissions refer to the store's keys, so it must exist first.
     await store.client();
-    if (!allowsAll(store, caller, needs)) {
-      throw denied();
+    await store.host.access.whenCurrent?.(caller, isStale);
+    const missing = findMissing(store, caller, needs);
+    if (missing !== undefined) {
+      const { right, key, isPrefix } = missing;
+      throw denied(
+        right === "admin"
+          ? `permission denied: ${caller.identity.kind}:${caller.identity.name} is not a cluster administrator`
+          : describeDenial(caller.identity, right, toBytes(key).toString(), isPrefix),
+      );
     }
   }
 }
 
-export function allowsAll(
+/** Returns the first permission that the caller lacks. */
+export function findMissing(
   { host: { access } }: EtcdStore,
   caller: EtcdCaller,
   needs: readonly RequiredPermission[],
-): boolean {
-  return needs.every(({ right, key, isPrefix }) =>
-    // Permission prefixes are UTF-8 strings.
-    access.allows(caller, right, toBytes(key).toString(), isPrefix),
+): RequiredPermission | undefined {
+  return needs.find(
+    ({ right, key, isPrefix }) =>
+      // Permission prefixes are UTF-8 strings.
+      !access.allows(caller, right, toBytes(key).toString(), isPrefix),
   );
 }
 
-export function denied(): EtcdError {
-  return new EtcdError(GrpcStatus.denied, "etcdserver: permission denied");
+export const DENIED = "etcdserver: permission denied";
+
+export function denied(reason: string): EtcdError {
+  return new EtcdError(GrpcStatus.denied, DENIED, { reason });
 }
 
 export async function authStatus(store: EtcdStore): Promise<Plain> {

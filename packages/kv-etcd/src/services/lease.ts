@@ -1,9 +1,10 @@
 import type { KvRight, LeaseInfo } from "@dt/kv";
+import { describeLeaseDenial } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
-import { callerOf, denied, mustAllow, type EtcdOrigin } from "./auth.ts";
+import { callerOf, denied, findMissing, type EtcdOrigin } from "./auth.ts";
 import { toBytes, type EtcdStore } from "./store.ts";
 import { fromLeaseId, toLeaseId } from "./numbers.ts";
 
@@ -68,7 +69,7 @@ export async function timeToLive(
   if (wantsKeys) {
     await mustAllowKeys(store, origin, "read", lease.keys);
   } else if (lease.keys.length > 0 && (await visibleTo(store, origin, [lease])).length === 0) {
-    throw denied();
+    throw denied(describeLeaseDenial((await callerOf(store, origin)).identity, "read"));
   }
   const head = {
     header: store.header(),
@@ -109,6 +110,7 @@ async function visibleTo(
     return all;
   }
   const caller = await callerOf(store, origin);
+  await access.whenCurrent?.(caller, false);
   const shows = (key: string): boolean => {
     const text = toBytes(key).toString();
     return access.shows?.(caller, text) ?? access.allows(caller, "read", text, false);
@@ -137,10 +139,13 @@ async function mustAllowKeys(
   keys: readonly string[],
 ): Promise<void> {
   const caller = await callerOf(store, origin);
+  await store.host.access.whenCurrent?.(caller, false);
   for (let at = 0; at < keys.length && store.host.access.isOn; at += CHECKED_KEYS) {
     const needs = keys.slice(at, at + CHECKED_KEYS).map((key) => ({ right, key, isPrefix: false }));
     await pace(2 * needs.length);
-    await mustAllow(store, caller, needs);
+    if (findMissing(store, caller, needs) !== undefined) {
+      throw denied(describeLeaseDenial(caller.identity, right));
+    }
   }
 }
 

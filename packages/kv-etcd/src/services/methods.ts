@@ -37,6 +37,7 @@ import {
   userList,
   userRevokeRole,
 } from "./roles.ts";
+import { isSerializable } from "./run-txn.ts";
 import type { EtcdStore } from "./store.ts";
 import { deleteRange, put, txn } from "./txn.ts";
 
@@ -48,6 +49,8 @@ export interface Method {
   readonly needs: ((request: Plain) => readonly RequiredPermission[]) | null;
   /** Whether a call may wait indefinitely for other clients. */
   readonly mayWait?: boolean;
+  /** Whether a request is a serializable read. */
+  isStale?(request: Plain): boolean;
   run(store: EtcdStore, request: Plain, origin: EtcdOrigin): Promise<EtcdResponse>;
 }
 
@@ -79,7 +82,8 @@ export async function call(
   origin: EtcdOrigin,
 ): Promise<EtcdResponse> {
   if (called.needs !== null) {
-    await mustAllow(store, await callerOf(store, origin), called.needs(request));
+    const caller = await callerOf(store, origin);
+    await mustAllow(store, caller, called.needs(request), called.isStale?.(request));
   }
   return called.run(store, request, origin);
 }
@@ -88,10 +92,18 @@ export const HEALTH: Method = method("HealthCheck", health, null);
 
 /** Each method with its gRPC path and its JSON gateway paths below `/v3/`. */
 const METHODS: readonly (readonly [grpc: string, json: readonly string[], Method])[] = [
-  ["etcdserverpb.KV/Range", ["kv/range"], method("Range", range, toRead)],
+  [
+    "etcdserverpb.KV/Range",
+    ["kv/range"],
+    { ...method("Range", range, toRead), isStale: (request) => request["serializable"] === true },
+  ],
   ["etcdserverpb.KV/Put", ["kv/put"], method("Put", put, toWrite)],
   ["etcdserverpb.KV/DeleteRange", ["kv/deleterange"], method("DeleteRange", deleteRange, toDelete)],
-  ["etcdserverpb.KV/Txn", ["kv/txn"], method("Txn", txn, toTransact)],
+  [
+    "etcdserverpb.KV/Txn",
+    ["kv/txn"],
+    { ...method("Txn", txn, toTransact), isStale: isSerializable },
+  ],
   ["etcdserverpb.KV/Compact", ["kv/compaction"], method("Compaction", compact, toCompact)],
   ["etcdserverpb.Lease/LeaseGrant", ["lease/grant"], method("LeaseGrant", grant)],
   [

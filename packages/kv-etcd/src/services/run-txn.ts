@@ -32,10 +32,7 @@ export async function runTxn(
     throw rejected("too many operations in txn request");
   }
   const run = new TxnRun(await store.client(), memory);
-  const operations = [...success, ...failure];
-  const isSerializable = (operation: Operation): boolean =>
-    operation.request_range?.serializable === true && Object.keys(operation).length === 1;
-  if (operations.length > 0 && operations.every(isSerializable)) {
+  if (isSerializable(request)) {
     await store.catchUp();
     try {
       return await run.onReplica(request, await store.revision(true));
@@ -47,6 +44,18 @@ export async function runTxn(
     }
   }
   return run.inLog(request, store.txns);
+}
+
+/** Whether a transaction consists of serializable ranges. */
+export function isSerializable({ success = [], failure = [] }: TxnRequest): boolean {
+  const operations = [...success, ...failure];
+  return (
+    operations.length > 0 &&
+    operations.every(
+      (operation) =>
+        operation.request_range?.serializable === true && Object.keys(operation).length === 1,
+    )
+  );
 }
 
 class TxnRun {

@@ -5,7 +5,7 @@ import type { EtcdCaller } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, toEtcdError } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
-import { allowsAll, callerOf, denied, type EtcdOrigin, type RequiredPermission } from "./auth.ts";
+import { callerOf, DENIED, findMissing, type EtcdOrigin, type RequiredPermission } from "./auth.ts";
 import { commonBegin, isWithin, toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
 import { toRead } from "./required-permissions.ts";
 import { isReplaced, sizeOfNode, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
@@ -169,8 +169,9 @@ export class WatchSession {
     }
     const needs = toRead(request);
     this.#client = await this.#store.client();
-    if (!allowsAll(this.#store, caller, needs)) {
-      this.#reject(request.watch_id, denied().message);
+    await this.#store.host.access.whenCurrent?.(caller, false);
+    if (findMissing(this.#store, caller, needs) !== undefined) {
+      this.#reject(request.watch_id, DENIED);
       return;
     }
     const span = toSpan(request);
@@ -360,12 +361,11 @@ export class WatchSession {
 
   #endDenied(): void {
     for (const [id, { end, caller, needs }] of this.#watches) {
-      if (!allowsAll(this.#store, caller, needs)) {
+      if (findMissing(this.#store, caller, needs) !== undefined) {
         this.#watches.delete(id);
         end.abort();
-        const cancel_reason = denied().message;
         const header = this.#store.header();
-        this.#send({ header, watch_id: id, canceled: true, cancel_reason });
+        this.#send({ header, watch_id: id, canceled: true, cancel_reason: DENIED });
       }
     }
     this.#sendProgress();

@@ -7,9 +7,11 @@ import { deleteKeyStart } from "../command/write/delete.ts";
 import { GET_FLAGS_BYTES } from "../command/read/get.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import { readList } from "../command/read/list.ts";
+import { FLAG_STALE } from "../command/numbers.ts";
 import { Rejection } from "../rejection.ts";
 import { keyStart, keyText } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
+import { describeDenial, outdatedPermissions } from "./denial.ts";
 import type { KvGuard, KvPermission } from "./guard.ts";
 import { rejectRequest } from "./reject.ts";
 import { allowsTxns } from "./txn-access.ts";
@@ -19,7 +21,7 @@ import { allowsTxns } from "./txn-access.ts";
  * rejected by the handler, so both must parse it with the same `rules`.
  */
 export type Access = (
-  guard: KvGuard,
+  guard: Pick<KvGuard, "allows">,
   request: IncomingRequest,
   body: Buffer,
   start: number,
@@ -74,27 +76,41 @@ export const ACCESS = {
   txn: allowsTxns,
 } as const satisfies Readonly<Record<string, Access>>;
 
-/** Wraps a handler in an access check. Returns it unchanged if there is no guard. */
+/** Wraps a handler in an access check. Returns it unchanged if there is no guard. The body of a read starts with its flags. */
 export function guarded(
   guard: KvGuard | null,
   access: Access,
   rules: KeyRules,
   handler: Handler,
+  isRead: boolean = false,
 ): Handler {
   if (guard === null) {
     return handler;
   }
+  let reason = "";
+  const checks: Pick<KvGuard, "allows"> = {
+    allows(request, permission, key, isPrefix) {
+      const isAllowed = guard.allows(request, permission, key, isPrefix);
+      if (!isAllowed) {
+        reason = describeDenial(request.connection.peer.identity, permission, key, isPrefix);
+      }
+      return isAllowed;
+    },
+  };
   return (request, body, start, end) => {
-    if (!guard.isOn || access(guard, request, body, start, end, rules)) {
+    const isStale = isRead && start < end && ((body[start] as number) & FLAG_STALE) !== 0;
+    if (guard.isCurrent?.(request, isStale) === false) {
+      request.reject(outdatedPermissions());
+    } else if (!guard.isOn || access(checks, request, body, start, end, rules)) {
       handler(request, body, start, end);
     } else {
-      rejectRequest(request, Rejection.denied);
+      rejectRequest(request, Rejection.denied, reason);
     }
   };
 }
 
 function allowsField(
-  guard: KvGuard,
+  guard: Pick<KvGuard, "allows">,
   request: IncomingRequest,
   permission: KvPermission,
   body: Buffer,
@@ -106,7 +122,7 @@ function allowsField(
 }
 
 function allows(
-  guard: KvGuard,
+  guard: Pick<KvGuard, "allows">,
   request: IncomingRequest,
   permission: KvPermission,
   body: Buffer,

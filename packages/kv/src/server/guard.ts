@@ -18,6 +18,11 @@ export interface KvGuard {
    * denied request, so it should not be logged as one. Default: `allows`.
    */
   shows?(request: IncomingRequest, key: string): boolean;
+  /**
+   * Whether this node's permissions are recent enough to check the request, even while `isOn` is false. If not, the request
+   * fails with DT_RAFT_NOT_READY and the client retries. `isStale` is set for a stale read. Default: true.
+   */
+  isCurrent?(request: IncomingRequest, isStale: boolean): boolean;
   /** Returns the quotas of a group. Return the same array until they change, because a new array triggers a recount. */
   quotas(groupId: number): readonly KvQuota[];
   /** Call these listeners when permissions may have changed, so that open watches are checked again. */

@@ -14,6 +14,7 @@ import type { QuotaManager } from "../quota/quota-manager.ts";
 import { Rejection } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
 import { keyStart, readKey } from "../store/byte-key.ts";
+import { describeDenial, outdatedPermissions } from "./denial.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { leads } from "./disk-space.ts";
 import type { KvGuard } from "./guard.ts";
@@ -22,8 +23,6 @@ import { rejectRequest } from "./reject.ts";
 
 /** One element per put of a request: its rejection, or null if it may be stored. */
 type Decisions = readonly (RejectedPut | null)[];
-
-const DENIED: RejectedPut = { rejection: Rejection.denied, reason: "" };
 
 /**
  * Checks each put as if it had been sent separately, and proposes the accepted ones as one batch. Requests are served
@@ -43,6 +42,10 @@ export function joinedPutsHandler(
     }
     if (walk.count === 0) {
       respondToProbe(group, joinPuts, request);
+      return;
+    }
+    if (guard?.isCurrent?.(request, false) === false) {
+      request.reject(outdatedPermissions());
       return;
     }
     const decisions = guard === null ? null : checkPuts(group, guard, manager, request, body, walk);
@@ -91,11 +94,10 @@ function checkPuts(
     const { keyEnd, valueStart, valueEnd } = walk;
     const keyFrom = keyStart(body, walk.keyStart, keyEnd);
     let decision: RejectedPut | null = null;
-    if (
-      guard.isOn &&
-      !guard.allows(request, "write", body.toString("utf8", keyFrom, keyEnd), false)
-    ) {
-      decision = DENIED;
+    const key = guard.isOn ? body.toString("utf8", keyFrom, keyEnd) : null;
+    if (key !== null && !guard.allows(request, "write", key, false)) {
+      const reason = describeDenial(request.connection.peer.identity, "write", key, false);
+      decision = { rejection: Rejection.denied, reason };
     } else if (isLimited && manager.begin(quotas)) {
       manager.plan(readKey(body, keyFrom, keyEnd), valueEnd - valueStart);
       const reason = manager.exceeded?.describe();

@@ -146,7 +146,8 @@ function addTreeCommands(
   const add = (name: keyof typeof ACCESS, handler: Handler): void => {
     const spared = withSpaceCheck(group, hasSpace, name, tree.rules, handler);
     const fitting = withQuota(group, guard, manager, name, spared);
-    const checked = guarded(guard, ACCESS[name], tree.rules, fitting);
+    const isRead = name === "get" || name === "batchGet" || name === "list";
+    const checked = guarded(guard, ACCESS[name], tree.rules, fitting, isRead);
     table.on(commandOf(KvCommand[name]), name === "txn" ? sizeFirst(group, checked) : checked);
   };
   add("put", writeHandler(limited, kinds + EntryKind.put, checkPut));
@@ -180,7 +181,7 @@ function addTreeCommands(
   });
   table.on(
     commandOf(KvCommand.range),
-    guarded(guard, allowsRange, tree.rules, rangeHandler(group, tree, resolved)),
+    guarded(guard, allowsRange, tree.rules, rangeHandler(group, tree, resolved), true),
   );
   const lease = leaseHandler(limited, tree, kinds + EntryKind.lease, guard);
   table.on(commandOf(KvCommand.lease), withSpaceCheck(group, hasSpace, "lease", tree.rules, lease));

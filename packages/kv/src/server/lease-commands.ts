@@ -17,6 +17,7 @@ import { keyText } from "../store/byte-key.ts";
 import type { Node } from "../store/node.ts";
 import { keyWork, NODE_WORK, sortInSlices, type Job, type Meter } from "../store/work.ts";
 import type { Tree } from "../store/tree.ts";
+import { describeLeaseDenial, outdatedPermissions } from "./denial.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import type { KvGuard } from "./guard.ts";
 import { LeaseManager } from "./lease-manager.ts";
@@ -62,13 +63,18 @@ export function leaseHandler(
     if (isAllowed) {
       group.propose(entryKind, body, 0, body.length, new WriteProposal(request));
     } else {
-      rejectRequest(request, Rejection.denied);
+      const reason = describeLeaseDenial(request.connection.peer.identity, "write");
+      rejectRequest(request, Rejection.denied, reason);
     }
   };
   return (request, body, start, end) => {
     const fields = readLease(body, start, end, tree.rules);
     if (typeof fields === "number") {
       rejectRequest(request, fields);
+      return;
+    }
+    if (fields.action !== LeaseAction.renew && guard?.isCurrent?.(request, false) === false) {
+      request.reject(outdatedPermissions());
       return;
     }
     switch (fields.action) {

@@ -3,8 +3,12 @@ import { Rejection, rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";
 
 /** Responds with a rejection. Nothing was changed. */
-export function rejectRequest(request: IncomingRequest, rejection: Rejection): void {
-  request.fail(rejectionStatus(rejection), rejectionCode(rejection), rejectionReason(rejection));
+export function rejectRequest(
+  request: IncomingRequest,
+  rejection: Rejection,
+  reason: string = rejectionReason(rejection),
+): void {
+  request.fail(rejectionStatus(rejection), rejectionCode(rejection), reason);
 }
 
 function rejectionStatus(rejection: Rejection): Status {

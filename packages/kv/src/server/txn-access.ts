@@ -10,7 +10,7 @@ type Allows = (permission: KvPermission, key: ByteKey, isPrefix: boolean) => boo
 
 /** Checks the operations of every branch, and also the comparisons, because their outcome reveals a key's state. */
 export function allowsTxns(
-  guard: KvGuard,
+  guard: Pick<KvGuard, "allows">,
   request: IncomingRequest,
   body: Buffer,
   start: number,

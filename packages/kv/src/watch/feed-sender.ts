@@ -375,9 +375,13 @@ export class FeedSender {
   }
 
   /** Notifies the client that the watch has ended. */
-  end(watch: Watch, rejection: Rejection): void {
+  end(watch: Watch, rejection: Rejection, denial?: string): void {
     const { message, tree } = this.#parts;
-    message.ended(watch.id, rejection, tree.history.floor);
+    if (denial === undefined) {
+      message.ended(watch.id, rejection, tree.history.floor);
+    } else {
+      message.denied(watch.id, denial);
+    }
     this.#send();
   }
 

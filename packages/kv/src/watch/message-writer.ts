@@ -94,4 +94,10 @@ export class MessageWriter {
     this.writer.u8(-rejection);
     this.writer.u64(oldestRevision);
   }
+
+  denied(id: number, reason: string): void {
+    this.writer.u8(WatchItem.denied);
+    this.writer.varint(id);
+    this.writer.lenUtf8(reason);
+  }
 }

@@ -14,10 +14,12 @@ import { WatchItem } from "../command/watch/watch-message.ts";
 import {
   readWatchOps,
   WATCH_INITIAL,
+  WATCH_REASON,
   WatchScope,
   type WatchFields,
 } from "../command/watch/watch-request.ts";
 import { Rejection, rejectionCode } from "../rejection.ts";
+import { describeDenial, outdatedPermissions } from "../server/denial.ts";
 import type { GroupHandle } from "../server/group-handle.ts";
 import type { KvGuard } from "../server/guard.ts";
 import { keyText } from "../store/byte-key.ts";
@@ -242,7 +244,10 @@ export class ServedWatches implements WatchSubscriber {
 
   /** Returns null if the watch was rejected. */
   #begin(fields: WatchFields): Watch | null {
-    const { group, hub, maxWatches } = this.#parts;
+    const { group, guard, hub, maxWatches } = this.#parts;
+    if (guard?.isCurrent?.(this.#request, false) === false) {
+      throw outdatedPermissions();
+    }
     const watch = new Watch(fields);
     if (this.#watches.has(watch.id)) {
       const reason = `watch ID ${watch.id} is already in use`;
@@ -319,7 +324,12 @@ export class ServedWatches implements WatchSubscriber {
     if (this.#watches.get(watch.id) === watch) {
       this.#remove(watch.id);
     }
-    this.#sender.end(watch, rejection);
+    const { key, scope, flags } = watch;
+    const denial =
+      rejection === Rejection.denied && (flags & WATCH_REASON) !== 0
+        ? describeDenial(this.peer.identity, "read", keyText(key), scope === WatchScope.prefix)
+        : undefined;
+    this.#sender.end(watch, rejection, denial);
   }
 
   /** Backpressure: a client that does not read gets no credit for more requests. */

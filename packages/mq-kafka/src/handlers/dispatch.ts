@@ -104,6 +104,12 @@ interface OpenRequest {
   complete(body: Record<string, unknown>): Request;
 }
 
+/** Whether a request is allowed before authentication, and so needs no permissions. */
+export function isOpenRequest(frame: Buffer, login: KafkaLogin): boolean {
+  const found = frame.length < HEADER_BYTES ? null : findApi(frame.readInt16BE(0));
+  return login.isRaw || (found !== null && OPEN.has(found.name));
+}
+
 /** Decodes a request without its length prefix. Throws a ProtocolError, which may be a TooManyElements. */
 export function decodeRequest(frame: Buffer, login: KafkaLogin, maxElements: number): Request {
   const open = decodeHeader(frame, login, maxElements);

@@ -83,6 +83,7 @@ const MAX_WAITING_BYTES = 4 << 20;
 /** The pause between polls, so that small batches are not fetched one by one. */
 const PAUSE_MS = 10;
 const NO_RECORDS = Buffer.alloc(0);
+const DENIED = { errorCode: ErrorCode.topicDenied, startOffset: -1, nextOffset: -1, records: [] };
 
 /**
  * Polls immediately, then waits until `minBytes` are available or the time is up. The wait starts only after the
@@ -138,7 +139,13 @@ export async function fetch(
       await pollNow(fetching, known, limit);
     }
   }
-  return { sessionId: 0, responses: await eachPartition(topics, (_, part) => toResponse(part)) };
+  const responses = await eachPartition(topics, (name, part) =>
+    // The permission may have been revoked during the wait.
+    part.records.length === 0 || host.access.allows(peer, "read", name)
+      ? toResponse(part)
+      : toResponse({ ...part, ...DENIED }),
+  );
+  return { sessionId: 0, responses };
 }
 
 /** Returns the partitions by topic. A repeated partition is fetched and reported once. */

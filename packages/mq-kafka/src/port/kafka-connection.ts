@@ -3,7 +3,12 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { memoryBudget, readIntoMemory } from "@dt/rpc";
 import { pace, Reservation } from "@dt/rpc/internal";
-import { decodeLargeRequest, decodeRequest, type Request } from "../handlers/dispatch.ts";
+import {
+  decodeLargeRequest,
+  decodeRequest,
+  isOpenRequest,
+  type Request,
+} from "../handlers/dispatch.ts";
 import type { Origin } from "../handlers/handler.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { KafkaLogin } from "../handlers/kafka-login.ts";
@@ -46,7 +51,7 @@ export class KafkaConnection {
   /** The size of the requests in progress. */
   #activeBytes = 0;
   #isWaitingForMemory = false;
-  /** No request may start, because an earlier one is large or the turn's work limit is reached. */
+  /** No request may start, because an earlier one is large or waits for permissions, or the turn's work limit is reached. */
   #isBlocked = false;
   /** Resolves when all requests so far have their responses. */
   #last: Promise<void> = Promise.resolve();
@@ -200,6 +205,16 @@ export class KafkaConnection {
   }
 
   async #handle(frame: Buffer, origin: Origin): Promise<readonly Buffer[] | null> {
+    const { peer } = this.#login;
+    const isOpen = peer === null || isOpenRequest(frame, this.#login);
+    const current = isOpen ? null : (this.#host.access.whenCurrent?.(peer) ?? null);
+    if (current !== null) {
+      this.#isBlocked = true;
+      await current;
+      this.#isBlocked = false;
+      // The later requests start after this one has.
+      queueMicrotask(() => this.#read());
+    }
     const request = this.#decodeSmall(frame);
     let parts: readonly Buffer[] | null;
     if (request === null) {

@@ -6,7 +6,7 @@ import { addTopicCommands } from "../server/topic-commands.ts";
 import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
 import { LocalTopics } from "./local-topics.ts";
 import { SpaceReserve } from "./space-reserve.ts";
-import { groupGuard, guardTopic } from "./topic-acl.ts";
+import { groupGuard, guardTopic, requireCurrentAcl } from "./topic-acl.ts";
 
 /** The message queue on one node. */
 export interface Broker {
@@ -29,10 +29,19 @@ export function addBroker(node: OpenNode): Broker {
   const reserve = new SpaceReserve(node.directory.path, logger);
   const partitions = new PartitionHost(() => !reserve.isTouched);
   addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
-  const coordinator: GroupKind = (_, __, { guard }) => ({
-    ...coordinatorParts(topics, guard === null ? null : groupGuard(guard)),
-    options: COORDINATOR_OPTIONS,
-  });
+  const coordinator: GroupKind = (_, __, { guard }): GroupParts => {
+    const parts = coordinatorParts(topics, guard === null ? null : groupGuard(guard));
+    return {
+      ...parts,
+      commands: (table, group: Parameters<typeof parts.commands>[1]) => {
+        parts.commands(table, group);
+        if (guard !== null) {
+          requireCurrentAcl(table, guard);
+        }
+      },
+      options: COORDINATOR_OPTIONS,
+    };
+  };
   const partition: GroupKind = (groupId, _, { guard }): GroupParts => {
     let log: { roll(): void } | null = null;
     const parts = partitions.parts(() => topics.optionsOf(groupId), {
@@ -53,6 +62,7 @@ export function addBroker(node: OpenNode): Broker {
         parts.commands(table, group);
         if (guard !== null) {
           guardTopic(table, guard, topics);
+          requireCurrentAcl(table, guard);
         }
       },
       onLog: (opened) => void (log = opened),

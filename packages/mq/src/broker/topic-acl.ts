@@ -1,6 +1,7 @@
 // Hot path while the ACL is enabled: per request.
 import type { Permission } from "@dt/cluster";
 import type { AclGuard } from "@dt/cluster/internal";
+import { outdatedPermissions } from "@dt/kv/internal";
 import { Status, type CommandTable, type Handler, type IncomingRequest } from "@dt/rpc";
 import { readFetch } from "../command/fetch.ts";
 import { MqCommand } from "../command/numbers.ts";
@@ -27,7 +28,27 @@ const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Per
   [MqCommand.deleteQueue, "admin"],
 ];
 
-const VERBS = { read: "read", write: "write", admin: "administrate" } as const;
+/** How a denial names the commands that require `admin`. */
+const ACTIONS: ReadonlyMap<number, string> = new Map([
+  [MqCommand.trim, "trim"],
+  [MqCommand.compact, "compact"],
+  [MqCommand.deleteQueue, "delete a work queue of"],
+]);
+
+/** Makes the handlers of a partition or a coordinator reject requests while the node's permissions may be outdated. */
+export function requireCurrentAcl(table: CommandTable, guard: AclGuard): void {
+  for (const command of Object.values(MqCommand)) {
+    const handler = table.find(command);
+    if (handler !== null) {
+      table.off(command);
+      table.on(command, (request, body, start, end) =>
+        guard.isCurrent(request, false)
+          ? handler(request, body, start, end)
+          : request.reject(outdatedPermissions()),
+      );
+    }
+  }
+}
 
 /** Wraps the command handlers of a partition in permission checks for its topic. */
 export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
@@ -49,7 +70,11 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
           return handler(request, body, start, end);
         }
         const topic = JSON.stringify(topics.nameOf(denied.groupId));
-        return deny(request, `${VERBS[permission]} the topic ${topic}`);
+        return deny(
+          request,
+          `${ACTIONS.get(command) ?? permission} the topic ${topic}`,
+          permission,
+        );
       };
       table.off(command);
       table.on(command, guarded);
@@ -70,10 +95,12 @@ export function groupGuard(guard: AclGuard): GroupGuard {
       return denied === undefined;
     },
     refuse: (request) =>
-      deny(request, `read the topic ${JSON.stringify(denied)} of the consumer group`),
+      deny(request, `read the topic ${JSON.stringify(denied)} of the consumer group`, "read"),
   };
 }
 
-function deny(request: IncomingRequest, what: string): void {
-  request.fail(Status.denied, "DT_SERVER_RIGHTS_DENIED", `the client is not permitted to ${what}`);
+function deny(request: IncomingRequest, what: string, permission: Permission): void {
+  const { kind, name } = request.connection.peer.identity;
+  const message = `${kind}:${name} is not permitted to ${what} without the ${permission} permission`;
+  request.fail(Status.denied, "DT_SERVER_RIGHTS_DENIED", message);
 }

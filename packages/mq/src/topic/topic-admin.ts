@@ -20,7 +20,8 @@ import { decodeSummary, type PartitionSummary } from "../command/describe.ts";
 import { COMPACTION_LEVEL, MqCommand } from "../command/numbers.ts";
 import { decodeOffset, encodeOffset } from "../command/offset.ts";
 import type { QueueSummary } from "../command/work.ts";
-import { toMqError } from "../client/to-mq-error.ts";
+import { isDenied, toMqError } from "../client/to-mq-error.ts";
+import { TopicCache } from "../client/topic-cache.ts";
 import { decodeJson } from "../group/group-request.ts";
 import { MqError } from "../errors.ts";
 import { rejectionReason } from "../rejection.ts";
@@ -232,6 +233,20 @@ export class TopicAdmin {
     return { name, entry: listed.entry, revision: listed.revision };
   }
 
+  /** The entry is null for a user who may not read the cluster metadata. The partitions then check its permission on the topic. */
+  async #locate(name: string): Promise<{ groups: readonly number[]; entry: TopicEntry | null }> {
+    try {
+      const { entry } = await this.#get(name);
+      return { groups: entry.groups, entry };
+    } catch (error) {
+      if (!isDenied(error)) {
+        throw error;
+      }
+      const { groupIds } = await new TopicCache(this.#raft, CONFIG_GROUP_ID).find(name);
+      return { groups: groupIds, entry: null };
+    }
+  }
+
   /** Creates a topic. Resolves when every partition has a leader. */
   async create({ name, partitions = 1, replicas, options = {} }: NewTopic): Promise<TopicEntry> {
     const nodes = await this.#nodes();
@@ -425,8 +440,7 @@ export class TopicAdmin {
 
   /** Deletes the messages of a partition before `offset`. Resolves with the new start offset. */
   async trim(name: string, partition: number, offset: number): Promise<number> {
-    const { entry } = await this.#get(name);
-    const groupId = entry.groups[partition];
+    const groupId = (await this.#locate(name)).groups[partition];
     if (groupId === undefined) {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic: name, partition });
     }
@@ -440,12 +454,12 @@ export class TopicAdmin {
    * tombstone retention apply.
    */
   async compact(name: string): Promise<void> {
-    const { entry } = await this.#get(name);
-    if (!isCompacted(optionsOfTopic(entry))) {
+    const { groups, entry } = await this.#locate(name);
+    if (entry !== null && !isCompacted(optionsOfTopic(entry))) {
       throw invalid(name, "options.cleanup: a topic with the policy delete cannot be compacted");
     }
     try {
-      for (const groupId of entry.groups) {
+      for (const groupId of groups) {
         let since = 0;
         do {
           since = await this.#raft.call(

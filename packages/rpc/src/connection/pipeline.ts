@@ -135,8 +135,7 @@ export class Pipeline {
     this.dispatcher = new RequestDispatcher({
       ...deps,
       connection,
-      permissions:
-        authorize === null ? null : new Permissions(authorize, peer.identity, counters, errorLog),
+      permissions: authorize === null ? null : new Permissions(authorize, peer, counters, errorLog),
       out,
       control: this.control,
       replies: this.replies,

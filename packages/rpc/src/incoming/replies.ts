@@ -64,7 +64,11 @@ export class Replies {
   report(request: IncomingRequest, error: unknown, message: string): void {
     const { command, groupId } = request;
     this.#counters.handlerErrors++;
-    this.#errorLog.report(error, { command, groupId }, message);
+    this.#errorLog.report(
+      error,
+      { command, groupId, address: request.connection.peer.address },
+      message,
+    );
   }
 
   ok<A>(request: IncomingRequest, encode: Encode<A>, argument: A): void {

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
-import { TOPIC_SPACE, type FreshAcl, type Caller } from "@dt/cluster/internal";
+import { nameOf, TOPIC_SPACE, type FreshAcl, type Caller } from "@dt/cluster/internal";
 import type { KvRight } from "@dt/kv";
 import type { AuthIdentity } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
@@ -80,8 +80,10 @@ export class Admission {
 
   /** Throws DT_HTTP_DENIED. */
   async admitAdmin(request: IncomingMessage): Promise<void> {
-    if (!this.#isAdmin(await this.#login.identify(request))) {
-      throw new HttpError("DT_HTTP_DENIED", "this requires a cluster administrator");
+    const identity = await this.#login.identify(request);
+    if (!this.#isAdmin(identity)) {
+      const message = `this requires a cluster administrator, and ${nameOf(identity)} is not in auth.admins`;
+      throw new HttpError("DT_HTTP_DENIED", message);
     }
   }
 

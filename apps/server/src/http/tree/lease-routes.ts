@@ -1,4 +1,6 @@
+import type { Caller, FreshAcl } from "@dt/cluster/internal";
 import { KvError, type KvClient } from "@dt/kv";
+import { describeLeaseDenial } from "@dt/kv/internal";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { jsonResponse, type HttpResponse } from "../response.ts";
@@ -38,16 +40,14 @@ export async function revokeLease(
   tree: KvClient,
   query: Query,
   own: OwnOptions,
-  mayWrite: (key: string) => boolean,
+  acl: FreshAcl,
+  caller: Caller,
 ): Promise<HttpResponse> {
   const id = leaseIn(query);
   for (const { keys } of await tree.leases.list([id], own)) {
-    if (!keys.every(mayWrite)) {
-      // The caller did not name the key, and may not be allowed to learn it.
-      throw new KvError({
-        code: "DT_KV_DENIED",
-        reason: "permission denied for a key of this lease",
-      });
+    if (!keys.every((key) => acl.allows(caller, "write", key, false))) {
+      const reason = describeLeaseDenial(caller.identity, "write");
+      throw new KvError({ code: "DT_KV_DENIED", reason });
     }
   }
   const revision = await tree.leases.revoke(id, own);

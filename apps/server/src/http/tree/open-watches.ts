@@ -1,5 +1,6 @@
 import type { FreshAcl, Caller } from "@dt/cluster/internal";
 import { KvError } from "@dt/kv";
+import { describeDenial } from "@dt/kv/internal";
 import type { StoreWatch } from "../../stores/store.ts";
 import { HttpError } from "../http-error.ts";
 
@@ -45,7 +46,7 @@ export class OpenWatches {
       const { acl, caller, key, isPrefix, watch } = served;
       if (!acl.allows(caller, "read", key, isPrefix)) {
         this.#watches.delete(served);
-        const reason = "the permission to watch this key was revoked";
+        const reason = describeDenial(caller.identity, "read", key, isPrefix);
         served.refusal = new KvError({ code: "DT_KV_DENIED", reason, key });
         watch.close();
       }

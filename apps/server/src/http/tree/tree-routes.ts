@@ -229,9 +229,7 @@ export class TreeRoutes {
 
   async #revoke(query: Query, { caller, acl, store }: Admitted): Promise<HttpResponse> {
     await acl.renew();
-    return withHeader(query, (own) =>
-      revokeLease(this.#tree(store), query, own, (key) => acl.allows(caller, "write", key, false)),
-    );
+    return withHeader(query, (own) => revokeLease(this.#tree(store), query, own, acl, caller));
   }
 
   async #txn(query: Query, { caller, acl, store }: Admitted): Promise<HttpResponse> {

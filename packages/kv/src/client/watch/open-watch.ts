@@ -3,6 +3,7 @@ import type { KvEvent } from "../../command/watch/watch-message.ts";
 import {
   WATCH_INITIAL,
   WATCH_PREVIOUS,
+  WATCH_REASON,
   type WatchRequest,
 } from "../../command/watch/watch-request.ts";
 import type { WatchPlan } from "./watch-options.ts";
@@ -72,7 +73,7 @@ export class OpenWatch {
     return {
       id: this.id,
       scope,
-      flags: this.#isStateWanted ? flags : flags & ~WATCH_INITIAL,
+      flags: WATCH_REASON | (this.#isStateWanted ? flags : flags & ~WATCH_INITIAL),
       from: this.#isStateWanted ? 0 : this.#revision + 1,
       key,
     };

@@ -3,9 +3,14 @@ import { Rejection, rejectionCode, rejectionFromWire } from "../../rejection.ts"
 import { rejectionReason } from "../../rejection-reason.ts";
 
 /** Builds the error for a watch that the server ended. `rejection` is the wire value. */
-export function watchFailure(rejection: number, key: string, oldestRevision: number): KvError {
+export function watchFailure(
+  rejection: number,
+  key: string,
+  oldestRevision: number,
+  reason?: string,
+): KvError {
   const value = rejectionFromWire(rejection);
-  const fault = { code: rejectionCode(value), reason: rejectionReason(value), key };
+  const fault = { code: rejectionCode(value), reason: reason ?? rejectionReason(value), key };
   return new KvError(value === Rejection.compacted ? { ...fault, oldestRevision } : fault);
 }
 

@@ -125,12 +125,12 @@ export class WatchStream implements WatchSink {
     this.#dueBookmark = revision;
   }
 
-  onEnded(id: number, rejection: number, oldestRevision: number): void {
+  onEnded(id: number, rejection: number, oldestRevision: number, reason?: string): void {
     const watch = this.#active(id);
     if (watch === undefined) {
       return;
     }
-    const error = watchFailure(rejection, watch.plan.key, oldestRevision);
+    const error = watchFailure(rejection, watch.plan.key, oldestRevision, reason);
     if (error.code === "DT_KV_UNKNOWN_COMMAND") {
       // A node that has just started may not know the group's feature level yet.
       watch.rejection = error;

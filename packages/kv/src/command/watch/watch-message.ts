@@ -1,5 +1,6 @@
 // Hot path: per event. Bench: bench/watch.bench.ts. No closures.
 import { ByteReader, type ByteWriter } from "@dt/codec";
+import { Rejection } from "../../rejection.ts";
 import { NodeKind, readRecordField, type KvNode } from "../node-record.ts";
 
 /** First-byte flag: the message is split, and its remainder follows in the next message. */
@@ -18,6 +19,7 @@ export const MESSAGE_OPEN = 2;
  * joined    varint watch · u64 revision   the watch has caught up, and bookmarks now apply to it
  * bookmark  u64 revision                  all joined watches have received everything up to this revision
  * ended     varint watch · u8 negated rejection · u64 oldest revision at which a watch can start
+ * denied    varint watch · varint length · reason   replaces `ended` for a denied watch that has WATCH_REASON
  * ```
  *
  * A node is `u16 length · key · u8 kind (0 absent) · u32 length · record`, followed by the lease ID
@@ -31,6 +33,7 @@ export const WatchItem = {
   joined: 5,
   bookmark: 6,
   ended: 7,
+  denied: 8,
 } as const;
 
 /** A change to one key. */
@@ -51,7 +54,7 @@ export interface WatchSink {
   onBegun(id: number, revision: number): void;
   onJoined(id: number, revision: number): void;
   onBookmark(revision: number): void;
-  onEnded(id: number, rejection: number, oldestRevision: number): void;
+  onEnded(id: number, rejection: number, oldestRevision: number, reason?: string): void;
 }
 
 const ids: number[] = [];
@@ -85,6 +88,9 @@ export function readWatchItems(bytes: Buffer, start: number, sink: WatchSink): v
         break;
       case WatchItem.ended:
         sink.onEnded(reader.varint(), reader.u8(), reader.u64());
+        break;
+      case WatchItem.denied:
+        sink.onEnded(reader.varint(), -Rejection.denied, 0, reader.utf8(reader.varint()));
         break;
       default:
         throw new RangeError(`unknown watch item kind ${item}`);

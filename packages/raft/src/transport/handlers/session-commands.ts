@@ -11,6 +11,7 @@ import {
 import type { RaftError } from "../../errors.ts";
 import type { RaftGroup } from "../../node/raft-group.ts";
 import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "../wire/commands.ts";
+import { nameOfCommand } from "../wire/command-names.ts";
 import { failRequest } from "./request-failure.ts";
 import { sessionOwner } from "./session-owner.ts";
 
@@ -75,7 +76,9 @@ function execute<R>(
     const waiter = { fail: (error: RaftError) => failRequest(request, error) };
     group.inSession(call, handle, waiter, () => request.isAnswered);
   } else {
-    request.fail(Status.denied, "DT_RPC_DENIED", `command ${command} is not allowed`);
+    const { kind, name } = request.connection.peer.identity;
+    const what = nameOfCommand(command) ?? `command ${command}`;
+    request.fail(Status.denied, "DT_RPC_DENIED", `${what} is not allowed for ${kind}:${name}`);
   }
 }
 

@@ -24,9 +24,7 @@ export function leaseRoutes(client: NodeClient, admission: Admission): [string, 
     GET: async (query) => showLeases(query, await admission.admit(query.request), client.tree),
     DELETE: async (query) => {
       const { acl, caller } = await admission.admit(query.request);
-      return withHeader(query, (own) =>
-        revokeLease(client.tree, query, own, (key) => acl.allows(caller, "write", key, false)),
-      );
+      return withHeader(query, (own) => revokeLease(client.tree, query, own, acl, caller));
     },
   };
   return [["/console/leases/", route]];

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import type { NodeClient } from "@dt/cluster/internal";
+import { nameOf, type NodeClient } from "@dt/cluster/internal";
 import type {
   Consumer,
   LagHistory,
@@ -57,7 +57,7 @@ function checkTopic({ acl, caller }: Admitted, right: "read" | "write", topic: s
   if (!acl.guard.allowsTopic(caller, right, topic)) {
     throw new HttpError(
       "DT_HTTP_DENIED",
-      `this requires ${right} permission on the topic ${topic}`,
+      `this requires ${right} permission on the topic ${topic}, which ${nameOf(caller.identity)} lacks`,
     );
   }
 }
