@@ -58,6 +58,8 @@ const UNLISTED_PREFIX = "new-";
 const MAX_NAME_BYTES = 4 + 10 + 1 + 16;
 /** How long to wait for another contender's decision before reporting the directory as in use. */
 const DECISION_MS = 800;
+/** How often to make a claim that a new owner removes before it is visible. */
+const MAX_CLAIMS = 10;
 const OWNED = "owned";
 
 /**
@@ -101,9 +103,8 @@ export class DirectoryLock {
   static async #acquire(directory: string, platform: NodeJS.Platform): Promise<DirectoryLock> {
     const lock = join(directory, LOCK_NAME);
     await fs.mkdir(lock, { recursive: true, mode: 0o700 });
-    const deadline = AbortSignal.timeout(DECISION_MS);
-    let claim = await makeClaim(lock, platform);
-    while (claim === null && !deadline.aborted) {
+    let claim: Claim | null = null;
+    for (let attempt = 0; claim === null && attempt < MAX_CLAIMS; attempt++) {
       claim = await makeClaim(lock, platform);
     }
     if (claim === null) {
@@ -112,7 +113,7 @@ export class DirectoryLock {
     }
     const held = new DirectoryLock(claim);
     try {
-      await outlast(claim, lock, directory, deadline);
+      await outlast(claim, lock, directory);
       claim.isOwner = true;
       for (const socket of claim.waiting) {
         socket.end(OWNED);
@@ -202,17 +203,12 @@ async function closeClaim(claim: Claim): Promise<void> {
 }
 
 /** Resolves when no other live claim is left. Throws DT_LOG_IN_USE. */
-async function outlast(
-  claim: Claim,
-  lock: string,
-  directory: string,
-  deadline: AbortSignal,
-): Promise<void> {
+async function outlast(claim: Claim, lock: string, directory: string): Promise<void> {
   for (const other of await fs.readdir(lock)) {
     if (other === claim.name || other.startsWith(UNLISTED_PREFIX)) {
       continue;
     }
-    const found = await probe(join(claim.short.path, other), other > claim.name, deadline);
+    const found = await probe(join(claim.short.path, other), other > claim.name);
     if (found === "dead") {
       await fs.rm(join(lock, other), { force: true });
     } else if (found === "alive") {
@@ -225,23 +221,18 @@ async function outlast(
  * Probes another claim. With `mayWait`, waits for an undecided claim to win or withdraw. Otherwise
  * any live claim counts as the owner.
  */
-function probe(
-  path: string,
-  mayWait: boolean,
-  deadline: AbortSignal,
-): Promise<"alive" | "dead" | "gone"> {
+function probe(path: string, mayWait: boolean): Promise<"alive" | "dead" | "gone"> {
   return new Promise((resolve, reject) => {
     const socket = connect(path);
     let text = "";
-    const expire = (): void => finish("alive");
+    const deadline = setTimeout(() => finish("alive"), DECISION_MS);
     const finish = (found: "alive" | "dead" | "gone"): void => {
-      deadline.removeEventListener("abort", expire);
+      clearTimeout(deadline);
       socket.destroy();
       resolve(found);
     };
-    deadline.addEventListener("abort", expire);
     socket.on("connect", () => {
-      if (!mayWait || deadline.aborted) {
+      if (!mayWait) {
         finish("alive");
       }
     });
@@ -265,7 +256,7 @@ function probe(
           finish("alive"); // Its connection backlog is full.
           return;
         default:
-          deadline.removeEventListener("abort", expire);
+          clearTimeout(deadline);
           reject(error);
       }
     });
