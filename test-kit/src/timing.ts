@@ -1,14 +1,14 @@
 /** The timing options of a raft group. */
-export interface Timing {
+export type Timing = {
   readonly electionTimeoutMinMs: number;
   readonly electionTimeoutMaxMs: number;
   readonly heartbeatMs: number;
   readonly tickMs: number;
-}
+};
 
 /**
  * For tests that expect no failed call. No stall of the machine starts an election, so leadership changes only by a
- * transfer. Set `firstLeader` on the group, as `startCluster` does, or the first election takes ten seconds.
+ * transfer. Set `firstLeader` on the group, or the first election takes ten seconds.
  */
 export const STEADY: Timing = {
   electionTimeoutMinMs: 10_000,
@@ -18,12 +18,12 @@ export const STEADY: Timing = {
 };
 
 /**
- * For tests that wait for an election, because they stop a leader or restart a group. A stall of the machine can
- * start further elections, so these tests must tolerate failed calls or retry them.
+ * For tests that wait for an election, because they stop a leader or restart a group. The timeout is longer than
+ * the usual stalls and slow syncs of a busy machine. Tests of the elections themselves use the virtual clock.
  */
 export const QUICK: Timing = {
-  electionTimeoutMinMs: 300,
-  electionTimeoutMaxMs: 600,
+  electionTimeoutMinMs: 1000,
+  electionTimeoutMaxMs: 1400,
   heartbeatMs: 60,
   tickMs: 20,
 };

@@ -1,12 +1,11 @@
 import { join } from "node:path";
 import { startCluster, type Cluster, type NodeSettings } from "@dt/server";
+import { QUICK as QUICK_TIMING } from "@dt/test-kit";
 import { afterAll } from "vitest";
 import { sharedDirectory } from "./scratch.kit.ts";
 
-/** Settings for fast elections. */
-export const QUICK: NodeSettings = {
-  raft: { electionTimeoutMinMs: 300, electionTimeoutMaxMs: 600, heartbeatMs: 60, tickMs: 20 },
-};
+/** Settings for tests that wait for elections. */
+export const QUICK: NodeSettings = { raft: QUICK_TIMING };
 
 /** Starts a three-node cluster and creates a directory. All tests of the calling file share them. */
 export async function shareCluster(

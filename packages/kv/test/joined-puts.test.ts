@@ -1,6 +1,7 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { RaftClient, type GroupOptions } from "@dt/raft";
 import { CommandTable } from "@dt/rpc";
+import { QUICK } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import type { KvChannel } from "../src/client/channel.ts";
 import type { KvClientOptions } from "../src/client/client-options.ts";
@@ -210,7 +211,7 @@ test("puts with an unknown outcome are not resent", async () => {
 });
 
 test("joining continues at the next leader", async () => {
-  const cluster = await startCluster({}, {}, 3);
+  const cluster = await startCluster({}, QUICK, 3);
   const { kv, sent } = await busy(cluster.client);
   const before = kv.seenRevision;
   await cluster.closeLeader();

@@ -1,6 +1,7 @@
-import { MemoryLog, RaftClient, RaftServer, type GroupOptions } from "@dt/raft";
+import { KNOWN_LEVEL, MemoryLog, RaftClient, RaftServer, type GroupOptions } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import type { CommandTable } from "@dt/rpc";
+import { STEADY } from "@dt/test-kit";
 import { addDirectoryCommands, addKvCommands } from "../src/server/kv-commands.ts";
 import type { KvServerOptions } from "../src/server/options.ts";
 import { KvStateMachine } from "../src/state-machine.ts";
@@ -16,7 +17,7 @@ export interface KvCluster {
   readonly commands: readonly CommandTable[];
   /** Updates the group's options on every node. */
   update(options: GroupOptions): Promise<void>;
-  /** Closes the leader. */
+  /** Closes the leader. The options must be `QUICK` if the test waits for the next one. */
   closeLeader(): Promise<void>;
   close(): Promise<void>;
 }
@@ -38,13 +39,10 @@ export async function startKvCluster(
       groupId: GROUP_ID,
       stateMachine,
       log: new MemoryLog(),
-      options: {
-        electionTimeoutMinMs: 300,
-        electionTimeoutMaxMs: 600,
-        heartbeatMs: 60,
-        tickMs: 20,
-        ...options,
-      },
+      options: { ...STEADY, ...options },
+      // The last node starts when the others are listening.
+      firstLeader: nodeCount,
+      assumedLevel: options.maxLevel ?? KNOWN_LEVEL,
     });
     addKvCommands(server.commands(GROUP_ID), group, stateMachine, serverOptions);
     addDirectoryCommands(server.commands(GROUP_ID), group, stateMachine);

@@ -206,11 +206,12 @@ it("long reads let short ones pass, read one revision and release their memory",
   const order: string[] = [];
   const long = Promise.all([
     kv.count("big", { recursive: true }).finally(() => order.push("long")),
+    // This read is next in line even if a stall of the machine uses up the turn.
+    kv.list("big", { limit: 1 }).finally(() => order.push("short")),
     kv.list("big", { sortBy: "modRevision", descending: true, limit: 1 }),
     kv.leases.list([5n]),
-    kv.list("big", { limit: 1 }).finally(() => order.push("short")),
   ]);
-  const [count, sorted, [lease]] = await long;
+  const [count, , sorted, [lease]] = await long;
   expect(order).toEqual(["short", "long"]);
   expect(count).toEqual({ revision, count: KEYS });
   expect(sorted).toMatchObject({ hasMore: true, entries: [{ key: `big/${KEYS - 1}` }] });

@@ -1,4 +1,5 @@
 import { RpcClient } from "@dt/rpc";
+import { QUICK } from "@dt/test-kit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
@@ -9,7 +10,7 @@ let cluster: KvCluster;
 let kv: KvClient;
 
 beforeAll(async () => {
-  cluster = await startKvCluster(3);
+  cluster = await startKvCluster(3, QUICK);
   kv = new KvClient(cluster.client, { groupId: GROUP_ID });
 });
 

@@ -1,4 +1,5 @@
 import { RaftClient } from "@dt/raft";
+import { QUICK } from "@dt/test-kit";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { KvClient, onChange } from "../src/index.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
@@ -260,7 +261,7 @@ it("is not needed on a replica, where onChange reports changes in a directory", 
 });
 
 it("resumes after a disconnect even if its last event was compacted", async () => {
-  const other = await startKvCluster(3);
+  const other = await startKvCluster(3, QUICK);
   onTestFinished(() => other.close());
   const client = new KvClient(other.client, { groupId: GROUP_ID });
   await using watch = await client.watch("idle", { bookmarks: true });
@@ -335,7 +336,7 @@ it("of the latest state resumes with the differences after a compaction", async 
 });
 
 it("resumes after a compaction and a disconnect without having received an event", async () => {
-  const other = await startKvCluster(3);
+  const other = await startKvCluster(3, QUICK);
   onTestFinished(() => other.close());
   const client = new KvClient(other.client, { groupId: GROUP_ID });
   await using watch = await client.watch("idle", { bookmarks: true });

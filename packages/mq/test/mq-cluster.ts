@@ -1,4 +1,5 @@
 import {
+  KNOWN_LEVEL,
   MemoryLog,
   MemorySnapshotStore,
   RaftClient,
@@ -6,7 +7,7 @@ import {
   type GroupOptions,
 } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { until } from "@dt/test-kit";
+import { STEADY, until } from "@dt/test-kit";
 import type { TopicInfo } from "../src/command/topics.ts";
 import { coordinatorParts } from "../src/group/coordinator-parts.ts";
 import { PartitionHost } from "../src/server/partition-host.ts";
@@ -14,12 +15,6 @@ import { resolvePartitionOptions, type PartitionOptions } from "../src/server/pa
 import { addTopicCommands } from "../src/server/topic-commands.ts";
 
 const COORDINATOR = 99;
-const QUICK = {
-  electionTimeoutMinMs: 300,
-  electionTimeoutMaxMs: 600,
-  heartbeatMs: 60,
-  tickMs: 20,
-} as const;
 
 export interface MqCluster {
   readonly client: RaftClient;
@@ -37,6 +32,7 @@ export interface MqCluster {
 
 /**
  * Starts in-process nodes on loopback that host the partitions `groupIds` with in-memory logs, and a client for them.
+ * A test that closes a leader passes the `QUICK` options.
  */
 export async function startMqCluster(
   nodeCount: number,
@@ -53,6 +49,12 @@ export async function startMqCluster(
   const topics = [{ name: "orders", groupIds, maxBatchBytes: resolved.maxBatchBytes }];
   const find = (name: string): TopicInfo | null =>
     cluster.topics.find((topic) => topic.name === name) ?? null;
+  const start = {
+    options: { ...STEADY, ...options },
+    // The last node starts when the others are listening.
+    firstLeader: nodeCount,
+    assumedLevel: options.maxLevel ?? KNOWN_LEVEL,
+  };
   for (const server of servers) {
     const partitions = new PartitionHost(() => !cluster.fullNodes.has(server.nodeId));
     for (const [at, groupId] of groupIds.entries()) {
@@ -60,7 +62,7 @@ export async function startMqCluster(
         groupId,
         log: new MemoryLog(),
         snapshots: new MemorySnapshotStore(),
-        options: { ...QUICK, ...options },
+        ...start,
         ...partitions.parts(() => resolved),
       });
       if (at === 0) {
@@ -70,7 +72,7 @@ export async function startMqCluster(
           groupId: COORDINATOR,
           log: new MemoryLog(),
           snapshots: new MemorySnapshotStore(),
-          options: { ...QUICK, ...options },
+          ...start,
           ...coordinatorParts(source),
         });
       }

@@ -1,5 +1,6 @@
 import { RaftError, type RaftGroup } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
+import { QUICK } from "@dt/test-kit";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { BatchWriter, type ProducerSequence, type RecordInput } from "../src/batch/batch-writer.ts";
 import { BatchField, readInt64 } from "../src/batch/layout.ts";
@@ -148,7 +149,7 @@ describe("a partition", () => {
   });
 
   it("stores a producer's batches once and in order, across leader changes", async () => {
-    cluster = await startMqCluster(3, [GROUP_ID]);
+    cluster = await startMqCluster(3, [GROUP_ID], {}, QUICK);
     const sequenceOf = (sequence: number, epoch = 0): ProducerSequence => ({
       id: 77,
       epoch,

@@ -67,8 +67,8 @@ describe("offsets", () => {
     for (const [at, value] of numbers(count).entries()) {
       expect(await producer.send("orders", { value, partition: 0 })).toMatchObject({ offset: at });
       if (at % 20 === 10) {
-        // Each new leader appends an empty entry. The transfer fails if the leader has already changed.
-        await (await leading(FIRST)).transferLeadership().catch(() => {});
+        // Each new leader appends an empty entry.
+        await (await leading(FIRST)).transferLeadership();
       }
     }
     const group = await leading(FIRST);
@@ -112,7 +112,7 @@ describe("a reader at the end of a partition", () => {
     for (const value of numbers(count)) {
       await producer.send("orders", { value, partition: 0 });
       if (Number(value) % 100 === 50) {
-        await (await leading(FIRST)).transferLeadership().catch(() => {});
+        await (await leading(FIRST)).transferLeadership();
       }
     }
     expect((await reading).map((message) => message.text())).toEqual(numbers(count));

@@ -1,5 +1,5 @@
 import { RaftClient } from "@dt/raft";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import {
   decodeGiven,
@@ -32,8 +32,8 @@ let cluster: MqCluster;
 let mq: MqClient;
 const workers: Worker[] = [];
 
-async function start(nodeCount = 1): Promise<void> {
-  cluster = await startMqCluster(nodeCount, [...GROUPS, DEAD]);
+async function start(nodeCount = 1, options = {}): Promise<void> {
+  cluster = await startMqCluster(nodeCount, [...GROUPS, DEAD], {}, options);
   cluster.topics.splice(
     0,
     1,
@@ -366,7 +366,7 @@ describe("a work queue", () => {
   });
 
   it("loses no job when a worker or leader fails, and redelivers no finished job", async () => {
-    await start(3);
+    await start(3, QUICK);
     const done: string[] = [];
     const held: string[] = [];
     const raft = new RaftClient({

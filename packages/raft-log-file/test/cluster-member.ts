@@ -6,7 +6,7 @@ import {
   type StateMachine,
 } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { EntryMaker, store } from "./entry-maker.ts";
 import { FileLog } from "../src/file-log.ts";
@@ -15,13 +15,7 @@ import { type InspectedRecord, inspectLog } from "../src/inspect/inspect-log.ts"
 import type { SharedJournalOptions } from "../src/journal/shared-journal.ts";
 import { FaultyDisk, NOTHING_SURVIVES } from "../src/testing/index.ts";
 
-const GROUP = {
-  electionTimeoutMinMs: 300,
-  electionTimeoutMaxMs: 600,
-  heartbeatMs: 50,
-  tickMs: 10,
-  leaseReads: true,
-};
+const GROUP = { ...QUICK, leaseReads: true };
 const OPTIONS = { segmentBytes: 16 << 10 };
 const PAYLOAD = Buffer.alloc(700, 1);
 

@@ -1,12 +1,11 @@
 import { RaftClient, type RaftGroup, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
 
 const GROUP = 1;
-const FAST = { electionTimeoutMinMs: 300, electionTimeoutMaxMs: 600, heartbeatMs: 50, tickMs: 10 };
 
 interface Node {
   readonly group: RaftGroup<null>;
@@ -33,7 +32,7 @@ async function start(nodeId: number, ports: readonly number[], disk: FaultyDisk)
     },
   };
   const log = data.log(GROUP);
-  const group = await server.addGroup({ groupId: GROUP, stateMachine, log, options: FAST });
+  const group = await server.addGroup({ groupId: GROUP, stateMachine, log, options: QUICK });
   await server.listen();
   const stop = async (): Promise<void> => {
     await server.close();

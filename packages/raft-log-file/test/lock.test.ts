@@ -58,26 +58,22 @@ test("D20 a crash releases the directory immediately, and leaves no stale lock",
   expect(await readdir(join(path, "LOCK"))).toEqual([]);
 });
 
-test(
-  "D20 at most one of several racing processes gets a directory",
-  { timeout: 60_000 },
-  async () => {
-    const path = await newDirectory();
-    for (let round = 0; round < 6; round++) {
-      const children = Array.from({ length: 5 }, () => start(path));
-      await Promise.all(children.map((child) => child.untilLines(1)));
-      const outcomes = children.map((child) => child.lines[0] ?? "");
-      const owners = children.filter((child) => child.lines[0] === "owned");
-      expect(owners.length).toBeLessThanOrEqual(1);
-      const pids = new Set(children.map((child) => child.pid));
-      for (const outcome of outcomes.filter((each) => each !== "owned")) {
-        expect(outcome).toMatch(/^DT_LOG_IN_USE \d+$/);
-        expect(pids).toContain(Number(outcome.split(" ")[1]));
-      }
-      await Promise.all(children.map((child) => child.kill()));
+test("D20 at most one of several racing processes gets a directory", async () => {
+  const path = await newDirectory();
+  for (let round = 0; round < 6; round++) {
+    const children = Array.from({ length: 5 }, () => start(path));
+    await Promise.all(children.map((child) => child.untilLines(1)));
+    const outcomes = children.map((child) => child.lines[0] ?? "");
+    const owners = children.filter((child) => child.lines[0] === "owned");
+    expect(owners.length).toBeLessThanOrEqual(1);
+    const pids = new Set(children.map((child) => child.pid));
+    for (const outcome of outcomes.filter((each) => each !== "owned")) {
+      expect(outcome).toMatch(/^DT_LOG_IN_USE \d+$/);
+      expect(pids).toContain(Number(outcome.split(" ")[1]));
     }
-  },
-);
+    await Promise.all(children.map((child) => child.kill()));
+  }
+});
 
 test("D20 exactly one of several racing opens in one process gets a directory", async () => {
   const path = await newDirectory();

@@ -8,14 +8,13 @@ import {
   type StateMachine,
 } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
 
 /** Set GROUP_LIVES=10000 for a longer run. */
 const LIVES = Number(process.env["GROUP_LIVES"] ?? 40);
-const OPTIONS = { electionTimeoutMinMs: 60, electionTimeoutMaxMs: 120, heartbeatMs: 20, tickMs: 5 };
 const PAYLOAD = Buffer.alloc(700, 1);
 
 class Counter implements StateMachine<number> {
@@ -123,7 +122,7 @@ class Host {
       stateMachine: counter,
       log: this.data.log(groupId, { segmentBytes: 16 << 10 }),
       snapshots: this.data.snapshots(groupId),
-      options: OPTIONS,
+      options: QUICK,
       onLeading: (term) => {
         if (term === null) {
           this.leads.delete(groupId);

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { memoryBudget, type RpcError } from "../src/index.ts";
@@ -50,12 +51,15 @@ describe("memory budget", () => {
     expect(String(await other.request(ECHO, "small"))).toBe("small");
     const seqs: number[] = [];
     let mostBytes = 0;
-    await until("all requests", () => {
+    while (seqs.length < count) {
+      const request = await until("the next request", () => held[0]);
+      // Responding to one request per turn lets the server refill the budget.
+      await nextTurn();
       mostBytes = Math.max(mostBytes, held.length * bytes);
-      const request = held.shift();
-      request?.replyEmpty();
-      return request !== undefined && seqs.push(request.seq) === count;
-    });
+      held.shift();
+      request.replyEmpty();
+      seqs.push(request.seq);
+    }
     await Promise.all(calls);
     expect(mostBytes).toBeLessThan(BUDGET * 1.1);
     expect(seqs).toEqual(seqs.toSorted((a, b) => a - b));

@@ -9,8 +9,8 @@ import { scratchCluster, scratchDirectory } from "./scratch.ts";
 
 /** `DT_PARTITIONS=1000` runs the test at a larger scale, which takes several minutes. */
 const PARTITIONS = Number(process.env["DT_PARTITIONS"] ?? 20);
-/** How long to write to a topic with a retention of one second. */
-const MINUTES = Number(process.env["DT_MINUTES"] ?? 0);
+/** How long to write to a topic with a retention of one second, after the disk usage has settled. */
+const MINUTES = Number(process.env["DT_MINUTES"] ?? 0.75);
 /** The time until the space of the first messages is reclaimed. From then on, disk usage is steady. */
 const SETTLED_MS = 40_000;
 const limitMs = TIMEOUT_MS + PARTITIONS * 200;
@@ -150,7 +150,7 @@ test("a topic with many partitions leaks nothing when it is deleted and recreate
 
 test(
   "a topic's memory and disk usage stay bounded under continuous writes",
-  NEEDS_LINUX,
+  { ...NEEDS_LINUX, timeout: SETTLED_MS + MINUTES * 60_000 + 2 * TIMEOUT_MS },
   async () => {
     const { cluster, topics, producer } = await fixture();
     const { groups } = await topics.create({ name: TOPIC, options: { retentionMs: 1000 } });

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { TIMEOUT_MS } from "@dt/test-kit";
+import { QUICK as QUICK_TIMING, TIMEOUT_MS } from "@dt/test-kit";
 import { afterAll, expect, onTestFinished } from "vitest";
 import {
   prepareCluster,
@@ -12,15 +12,8 @@ import {
   type NodeSettings,
 } from "../../src/index.ts";
 
-/** Elections in a fraction of a second, so that tests with crashes stay short. */
-export const QUICK: NodeSettings = {
-  raft: {
-    electionTimeoutMinMs: 300,
-    electionTimeoutMaxMs: 600,
-    heartbeatMs: 60,
-    tickMs: 20,
-  },
-};
+/** Settings for tests that wait for elections. */
+export const QUICK: NodeSettings = { raft: QUICK_TIMING };
 
 /** A new directory that is removed when the test ends. */
 export function scratchDirectory(): string {

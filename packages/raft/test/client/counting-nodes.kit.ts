@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Status, type IncomingRequest } from "@dt/rpc";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import {
   MemoryLog,
@@ -61,13 +61,8 @@ export async function startNodes(count: number): Promise<Node[]> {
         groupId: 1,
         stateMachine: counter,
         log: new MemoryLog(),
-        options: {
-          leaseReads: true,
-          electionTimeoutMinMs: 150,
-          electionTimeoutMaxMs: 300,
-          heartbeatMs: 40,
-          tickMs: 10,
-        },
+        options: { ...QUICK, leaseReads: true },
+        firstLeader: count,
       });
       server
         .commands(1)

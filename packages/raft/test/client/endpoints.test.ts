@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { LookupFunction } from "node:net";
 import { RpcError, type ByteWriter } from "@dt/rpc";
-import { NEEDS_LINUX, until } from "@dt/test-kit";
+import { NEEDS_LINUX, QUICK, until } from "@dt/test-kit";
 import { onTestFinished, test } from "vitest";
 import {
   addLocateCommand,
@@ -19,7 +19,6 @@ import { Relay } from "../server/relay.kit.ts";
 
 const COUNT = 256;
 const STREAM = 257;
-const FAST = { electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 40, tickMs: 10 };
 
 const nothing: StateMachine<null> = {
   applyBatch(entries: EntryCursor, results: null[]): void {
@@ -48,7 +47,7 @@ async function startNode(own: Member, groups: readonly number[], listen: Endpoin
 
 async function addGroup(server: RaftServer, groupId: number): Promise<void> {
   const { nodeId } = server;
-  await server.addGroup({ groupId, stateMachine: nothing, log: new MemoryLog(), options: FAST });
+  await server.addGroup({ groupId, stateMachine: nothing, log: new MemoryLog(), options: QUICK });
   const encode = (writer: ByteWriter, id: number): void => writer.u32(id);
   server
     .commands(groupId)

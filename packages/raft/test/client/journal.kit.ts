@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { addService, RpcError, type MessageCodec, type ServiceContext } from "@dt/rpc";
+import { QUICK } from "@dt/test-kit";
 import {
   asServiceError,
   failRequest,
@@ -16,7 +17,6 @@ import {
 
 export const GROUP = 1;
 export const WRITE = 256;
-const FAST = { electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 40, tickMs: 10 };
 /** The interval at which a watch checks that its node still leads. */
 const POLL_MS = 10;
 
@@ -120,7 +120,8 @@ export class JournalNode {
       groupId: GROUP,
       stateMachine: lines,
       log: new MemoryLog(),
-      options: FAST,
+      options: QUICK,
+      firstLeader: members.at(-1)?.nodeId,
     });
     const node = new JournalNode(member, server, group, lines.values);
     const table = server.commands(GROUP);
@@ -207,15 +208,16 @@ export function journalClient(
   return new RaftClient({ endpoints: members, ...options });
 }
 
-/** Writes `count` consecutive numbers sequentially, starting at `first`. */
-export async function write(client: RaftClient, count: number, first = 1): Promise<void> {
+/** Writes `count` consecutive numbers sequentially, starting at `first`. Returns the number of lines in the journal. */
+export async function write(client: RaftClient, count: number, first = 1): Promise<number> {
+  let length = 0;
   for (let value = first; value < first + count; value++) {
-    await client.call(
+    length = await client.call(
       WRITE,
       GROUP,
       (writer, v: number) => writer.u32(v),
       value,
-      () => null,
+      (body, start) => body.readUInt32BE(start),
       {
         timeoutMs: 60_000,
         // A retried write may be stored twice, and the watches must show both.
@@ -223,6 +225,7 @@ export async function write(client: RaftClient, count: number, first = 1): Promi
       },
     );
   }
+  return length;
 }
 
 /** Reads `count` lines and checks that they are consecutive. */

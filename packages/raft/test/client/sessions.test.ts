@@ -5,7 +5,7 @@ import {
   type AsyncAuthorize,
   type IncomingRequest,
 } from "@dt/rpc";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   failRequest,
@@ -108,13 +108,8 @@ async function startMembers(
       groupId: 1,
       stateMachine: node.counter,
       log: new MemoryLog(),
-      options: {
-        leaseReads: true,
-        electionTimeoutMinMs: 150,
-        electionTimeoutMaxMs: 300,
-        heartbeatMs: 40,
-        tickMs: 10,
-      },
+      options: { ...QUICK, leaseReads: true },
+      firstLeader: members.at(-1)?.nodeId,
     });
     node.server
       .commands(1)

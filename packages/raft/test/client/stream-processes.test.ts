@@ -17,6 +17,8 @@ import {
 } from "./journal.kit.ts";
 
 const WATCH = { service: Journal, method: "watch" } as const;
+/** The limit for opening a stream. It also applies to each reopening, so it must allow for a failover. */
+const OPEN_MS = 8000;
 const PROGRAM = fileURLToPath(new URL("./journal-process.kit.js", import.meta.url));
 
 /** Starts each node in a child process. Returns the processes by node id. */
@@ -57,24 +59,24 @@ for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
       await client.close();
       await writer.close();
     });
-    await write(writer, 20);
+    const before = await write(writer, 20);
     const lines = client.stream(WATCH, GROUP, (last) => ({
       from: last === null ? 0 : last.index + 1,
     }));
-    await take(lines, 20);
-    // This stream stays silent until long after its open timeout.
+    await take(lines, before);
+    // This stream stays silent until after its open timeout.
     const openedMs = performance.now();
     const end = (last: Line | null): WatchRequest => ({
-      from: last === null ? 20 : last.index + 1,
+      from: last === null ? before : last.index + 1,
     });
-    const quiet = client.stream(WATCH, GROUP, end, { timeoutMs: 1500 });
-    await until(() => performance.now() > openedMs + 1500);
+    const quiet = client.stream(WATCH, GROUP, end, { timeoutMs: OPEN_MS });
+    await until(() => performance.now() > openedMs + OPEN_MS);
     const leader = await leaderId(client, members);
     children.get(leader)?.kill(signal);
     // The stream must detect the failure without any traffic.
-    await write(writer, 20);
-    await take(quiet, 20, 20);
-    const rest = await take(lines, 20, 20);
+    const added = (await write(writer, 20)) - before;
+    await take(quiet, added, before);
+    const rest = await take(lines, added, before);
     assert.equal(rest.at(-1)?.value, 20);
     assert.notEqual(
       await leaderId(

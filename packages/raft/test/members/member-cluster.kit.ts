@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { RpcError } from "@dt/rpc";
-import { until } from "@dt/test-kit";
+import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import {
   failRequest,
@@ -18,7 +17,6 @@ import { freePorts } from "../../testing/free-ports.ts";
 export const GROUP = 1;
 const WRITE = 256;
 const READ = 257;
-const FAST = { electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 40, tickMs: 10 };
 
 /** A counter. Each write returns the new count. */
 class Counter implements StateMachine<number> {
@@ -45,7 +43,7 @@ export class MemberCluster {
   readonly admin: RaftAdmin;
 
   private constructor(endpoints: readonly Member[]) {
-    this.client = new RaftClient({ endpoints, refreshMs: 50 });
+    this.client = new RaftClient({ endpoints, refreshMs: 50, timeoutMs: TIMEOUT_MS });
     this.admin = new RaftAdmin(this.client, GROUP);
   }
 
@@ -72,25 +70,10 @@ export class MemberCluster {
     return found;
   }
 
-  async leader(): Promise<TestMember> {
+  leader(): Promise<TestMember> {
     const leads = ({ group }: TestMember): boolean =>
       group.stopped === null && group.status().role === "leader";
-    await until(() => this.all.some(leads));
-    return this.all.find(leads) as TestMember;
-  }
-
-  /** Retries after timing-related errors, because the test machine can stall at any time. */
-  async transferTo(id: number): Promise<void> {
-    for (;;) {
-      try {
-        await this.admin.transferLeadership(id);
-      } catch (error) {
-        assert.ok(error instanceof RpcError && error.remoteCode === "DT_RAFT_TRANSFER_FAILED");
-      }
-      if ((await this.leader()).member.nodeId === id) {
-        return;
-      }
-    }
+    return until("a leader", () => this.all.find(leads));
   }
 
   write(): Promise<number> {
@@ -120,7 +103,9 @@ export class MemberCluster {
       groupId: GROUP,
       stateMachine: counter,
       log: new MemoryLog(),
-      options: FAST,
+      options: STEADY,
+      // The last initial member starts when the others are listening.
+      firstLeader: members.at(-1)?.nodeId,
     });
     server
       .commands(GROUP)

@@ -10,7 +10,8 @@ test("T1 no call fails during leadership transfers, and each acknowledged write 
   const writer = new Writer(cluster);
   for (let round = 0; round < 6; round++) {
     const before = (await cluster.leader()).member.nodeId;
-    await cluster.transferTo((before % 3) + 1);
+    await cluster.admin.transferLeadership((before % 3) + 1);
+    assert.equal((await cluster.leader()).member.nodeId, (before % 3) + 1);
     const { acknowledged } = writer;
     await until(() => writer.acknowledged > acknowledged + 20);
   }
@@ -192,10 +193,7 @@ test("T9 a node transfers leadership before it stops", async () => {
   await cluster.write();
   const writer = new Writer(cluster);
   const leader = await cluster.leader();
-  // A stalled machine may need a second attempt.
-  while (leader.group.status().role === "leader") {
-    await leader.server.handOver();
-  }
+  await leader.server.handOver();
   const successor = await cluster.leader();
   assert.notEqual(successor, leader);
   await leader.server.close();

@@ -1,9 +1,7 @@
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { MemoryLog, type RaftGroup, type RaftServer } from "../../src/index.ts";
 import { startServers, Sum } from "./server.kit.ts";
-
-const FAST = { electionTimeoutMinMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40, tickMs: 10 };
 
 interface Life {
   readonly group: RaftGroup<number>;
@@ -12,7 +10,7 @@ interface Life {
 
 async function begin(server: RaftServer, log: MemoryLog, incarnation: number): Promise<Life> {
   const sum = new Sum();
-  const served = { groupId: 7, incarnation, stateMachine: sum, log, options: FAST };
+  const served = { groupId: 7, incarnation, stateMachine: sum, log, options: QUICK };
   return { group: await server.addGroup<number>(served), sum };
 }
 

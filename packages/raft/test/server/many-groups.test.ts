@@ -1,4 +1,4 @@
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import {
   MemoryLog,
@@ -13,7 +13,6 @@ import { startServers, Sum } from "./server.kit.ts";
 
 /** Set GROUPS=1000 for a larger run. */
 const GROUPS = Number(process.env["GROUPS"] ?? 24);
-const FAST = { electionTimeoutMinMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40, tickMs: 10 };
 const ONE = Buffer.from([0, 0, 0, 1]);
 
 const ids = Array.from({ length: GROUPS }, (_, i) => i + 1);
@@ -103,7 +102,7 @@ test("G8 at startup, no group waits for another group's snapshot", async () => {
   const start = (groupId: number, gate: Promise<void>) => {
     const sum = new SlowSum(gate);
     const stored = stores[groupId - 1] as (typeof stores)[0];
-    const served = { groupId, stateMachine: sum, ...stored, options: FAST };
+    const served = { groupId, stateMachine: sum, ...stored, options: QUICK };
     return server.addGroup<number>(served).then((group) => ({ group, sum }));
   };
   const open = Promise.resolve();
@@ -134,7 +133,7 @@ test("G13 a busy group does not starve the others", async () => {
         groupId,
         stateMachine: new Sum(),
         log: new MemoryLog(),
-        options: FAST,
+        options: QUICK,
       }),
     ),
   );
@@ -175,7 +174,7 @@ test("G16 a host that is not a member of a group cannot disrupt it", async () =>
       members: of,
       stateMachine: new Sum(),
       log: new MemoryLog(),
-      options: FAST,
+      options: QUICK,
     });
   // The three hosts share another group, so they are connected.
   const shared = await Promise.all(servers.map((server) => join(server, 1, members)));

@@ -1,4 +1,4 @@
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import {
   MemoryLog,
@@ -9,8 +9,6 @@ import {
   type GroupOptions,
 } from "../../src/index.ts";
 import { startServers, Sum } from "./server.kit.ts";
-
-const FAST = { electionTimeoutMinMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40, tickMs: 10 };
 
 /** Adds a group to each server and tracks the ids of its leaders. */
 async function addTo(servers: readonly RaftServer[], groupId: number, options: GroupOptions) {
@@ -38,7 +36,7 @@ async function addTo(servers: readonly RaftServer[], groupId: number, options: G
 describe("a group that is removed from a server", () => {
   test("immediately has another leader, and its id is unknown on that server", async () => {
     const { members, servers } = await startServers(3);
-    const { groups, leaders } = await addTo(servers, 7, FAST);
+    const { groups, leaders } = await addTo(servers, 7, QUICK);
     await until(() => leaders.size === 1);
     // From now on an election would take longer than the test.
     const slow = { electionTimeoutMinMs: 100_000, electionTimeoutMaxMs: 200_000 };
@@ -66,12 +64,12 @@ describe("a group that is removed from a server", () => {
   test("N10 has its messages rejected, and rejoins when it is added again", async () => {
     const { servers } = await startServers(3);
     const [first, ...others] = servers as [RaftServer, RaftServer, RaftServer];
-    const { leaders } = await addTo(servers, 7, FAST);
+    const { leaders } = await addTo(servers, 7, QUICK);
     await until(() => leaders.size === 1);
     await first.removeGroup(7);
     const { unroutable } = first.rpc.counters;
     await until(() => first.rpc.counters.unroutable > unroutable + 3);
-    const { groups } = await addTo([first], 7, FAST);
+    const { groups } = await addTo([first], 7, QUICK);
     const commitIndex = Math.max(
       ...others.map((each) => each.groups()[0]?.status().commitIndex ?? 0),
     );
@@ -96,7 +94,12 @@ describe("a group that is removed from a server", () => {
     const [server] = servers as [RaftServer];
     await server.removeGroup(7);
     const add = () =>
-      server.addGroup({ groupId: 7, stateMachine: new Sum(), log: new MemoryLog(), options: FAST });
+      server.addGroup({
+        groupId: 7,
+        stateMachine: new Sum(),
+        log: new MemoryLog(),
+        options: QUICK,
+      });
     const opening = add().then(
       () => "open",
       (error: { code: string }) => error.code,
@@ -120,7 +123,12 @@ describe("a group that is removed from a server", () => {
     const { servers } = await startServers(1);
     const [server] = servers as [RaftServer];
     const add = () =>
-      server.addGroup({ groupId: 7, stateMachine: new Sum(), log: new MemoryLog(), options: FAST });
+      server.addGroup({
+        groupId: 7,
+        stateMachine: new Sum(),
+        log: new MemoryLog(),
+        options: QUICK,
+      });
     await add();
     const first = server.removeGroup(7);
     const adding = add();
@@ -149,7 +157,7 @@ describe("a group that is removed from a server", () => {
       groupId: 7,
       stateMachine: new Sum(),
       log: removable,
-      options: FAST,
+      options: QUICK,
       onLeading: (term) => (isLeading = term !== null),
     });
     await until(() => isLeading);
@@ -163,7 +171,7 @@ describe("a group that is removed from a server", () => {
     const { servers } = await startServers(1);
     const [server] = servers as [RaftServer];
     await expect(server.updateGroup(7, {})).rejects.toThrow("does not host group 7");
-    const adding = addTo([server], 7, FAST);
+    const adding = addTo([server], 7, QUICK);
     const tooLarge = server.updateGroup(7, { maxEntryBytes: 1 << 30, maxPendingBytes: 1 << 30 });
     await expect(tooLarge).rejects.toThrow("maxEntryBytes");
     const { groups } = await adding;
