@@ -48,6 +48,14 @@ const checks = [
 // The root manifest names no workspaces, so without --skip-infer turbo sees a single package.
 const turbo = (...turboArgs) => step("turbo", "turbo", "--skip-infer", "run", ...turboArgs);
 
+/** Runs the given tiers of `tiers.mjs`, or all of them. Arguments go to vitest. */
+const tests =
+  (...tiers) =>
+  (args) => [
+    ...build,
+    step("tests", "vitest", "run", ...tiers.map((tier) => `--project=${tier}`), ...args),
+  ];
+
 const commands = {
   start: (args) => [...build, step("start", "dt", "dev", "--nodes", "3", ...args)],
   build: () => build,
@@ -68,7 +76,12 @@ const commands = {
       step(`publint ${name}`, "publint", "--strict", join("packages", name)),
     ),
   ],
-  test: (args) => [...build, ...checks, step("tests", "vitest", "run", ...args)],
+  test: tests("unit", "integration"),
+  "test:e2e": tests("e2e"),
+  "test:interop": tests("interop"),
+  "test:stress": tests("stress"),
+  "test:release": tests("release"),
+  "test:all": tests(),
 };
 
 let current = null;
@@ -87,13 +100,13 @@ async function main(commandName, commandArgs) {
     process.stderr.write(`usage: boot.mjs ${Object.keys(commands).join("|")}\n`);
     return 2;
   }
-  if (commandName !== "test") {
+  if (!commandName.startsWith("test")) {
     return (await runAll(() => steps(commandArgs))).status;
   }
   return runTests(() => steps(commandArgs));
 }
 
-/** Runs the test command so that its very last line is always the tally. */
+/** Runs a test command so that its very last line is always the tally. */
 async function runTests(steps) {
   const scratch = mkdtempSync(join(tmpdir(), "dt-test-"));
   env.DT_TALLY_FILE = join(scratch, "tally");
@@ -145,7 +158,7 @@ async function installWhenChanged() {
   }
   const catalog = readFileSync(join(root, "pnpm-workspace.yaml"), "utf8");
   const [, version] = /^ {2}pnpm: (\d\S*)$/m.exec(catalog);
-  const reporter = process.stdout.isTTY ? [] : ["--reporter=append-only"];
+  const reporter = process.stdout.isTTY ? [] : ["--reporter=append-only", "--loglevel=error"];
   const status = await run("npx", [
     "-y",
     `pnpm@${version}`,

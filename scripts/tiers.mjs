@@ -1,0 +1,121 @@
+// Assigns each test file to a tier. CONTRIBUTING.md describes the tiers.
+import { existsSync, readdirSync } from "node:fs";
+import { join, sep } from "node:path";
+import { root, workspaces } from "./workspaces.mjs";
+
+/**
+ * The folders and files of each tier. A file is named without `.test.ts`, and the most specific entry decides.
+ * Files that no entry matches are unit tests. Named files start first and in this order, so list the slow ones first.
+ */
+export const TIERS = {
+  // `npm test` runs the first two. Unit tests have no side effects, so they share worker processes.
+  unit: ["packages/raft/test/sim/", "packages/raft/test/scenario/"],
+  integration: [
+    "apps/server/test/e2e/cluster",
+    "apps/bench/test/open-loop",
+    "apps/bench/test/report",
+    "apps/cli/test/property/",
+    "apps/server/test/property/",
+    "packages/cluster/test/",
+    "packages/codec/test/",
+    "packages/fiber/test/",
+    "packages/kv/test/",
+    "packages/kv-etcd/test/",
+    "packages/mq/test/",
+    "packages/mq-kafka/test/",
+    "packages/raft/test/",
+    "packages/raft-log-file/test/",
+    "packages/rpc/test/",
+    "tools/test/histories/",
+    "tools/test/layers/",
+    "tools/test/queue-histories/",
+    "tools/test/pages",
+    "tools/test/tiers",
+    "tools/test/versions",
+  ],
+  e2e: [
+    "packages/raft/test/client/stream-processes",
+    "packages/raft-log-file/test/kill",
+    "packages/raft-log-file/test/lock",
+    "packages/raft-log-file/test/retained-log",
+    "packages/raft-log-file/test/clone",
+    "packages/mq/test/broker",
+    "packages/mq/test/compaction",
+    "apps/cli/test/",
+    "apps/server/test/",
+    "tools/test/ledger/",
+  ],
+  interop: [
+    "packages/kv-etcd/test/go-client",
+    "apps/server/test/e2e/kubernetes",
+    "apps/server/test/e2e/console",
+    "apps/server/test/e2e/console-queue",
+    "apps/server/test/e2e/console-secrets",
+    "apps/server/test/console-login",
+    "apps/server/test/console-tenant",
+    "apps/cli/test/completion",
+    "packages/mq-kafka/test/sarama",
+    "packages/mq-kafka/test/python",
+    "packages/mq-kafka/test/tasks",
+    "packages/kv-etcd/test/etcdctl",
+    "packages/kv-etcd/test/python",
+    "packages/kv-etcd/test/responses",
+    "packages/kv-etcd/test/streams",
+    "packages/rpc/test/interop/",
+  ],
+  stress: [
+    "packages/rpc/test/fuzz/fuzz.memory",
+    "tools/test/exam",
+    "apps/server/test/e2e/queue-bounds",
+    "packages/raft/test/node/random-group",
+    "packages/raft/test/store/random-stores",
+    "packages/raft/src/core/exploration/",
+    "packages/raft-log-file/test/crash",
+    "packages/raft-log-file/test/head",
+    "packages/raft-log-file/test/torn-flush",
+    "packages/raft-log-file/test/file-loss",
+    "packages/raft-log-file/test/unsynced-log",
+    "packages/rpc/test/hostile-peers.memory",
+  ],
+  release: [
+    "tools/test/installed-from-git",
+    "tools/test/guides",
+    "apps/bench/test/released-upgrade",
+    "apps/bench/test/",
+    "apps/cli/test/released/",
+    "packages/rpc/test/installed",
+    "packages/rpc/test/ts-proto",
+    "tools/test/",
+  ],
+};
+
+const ENTRIES = Object.entries(TIERS).flatMap(([tier, paths]) =>
+  paths.map((path) => ({ tier, prefix: path.endsWith("/") ? path : `${path}.test.js` })),
+);
+
+/**
+ * Lists the built test files, as paths from the root, in the order in which they should start.
+ * @returns {{ path: string, tier: string }[]}
+ */
+export function listTests() {
+  const tests = workspaces.flatMap(builtTestsOf).map((path) => {
+    const source = path.replace("/dist/", "/");
+    const entry = ENTRIES.filter(({ prefix }) => source.startsWith(prefix))
+      .toSorted((a, b) => b.prefix.length - a.prefix.length)
+      .at(0);
+    const rank = entry === undefined ? ENTRIES.length : ENTRIES.indexOf(entry);
+    return { path, tier: entry?.tier ?? "unit", rank };
+  });
+  return tests.toSorted((a, b) => a.rank - b.rank);
+}
+
+function builtTestsOf(workspace) {
+  const dist = join(workspace, "dist");
+  const files = existsSync(join(root, dist))
+    ? readdirSync(join(root, dist), { recursive: true })
+    : [];
+  return files
+    .filter((file) => file.endsWith(".test.js"))
+    .map((file) => join(dist, file).replaceAll(sep, "/"))
+    .toSorted();
+}
