@@ -7,11 +7,11 @@ import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, RpcClient, scramCredentials, type RpcError } from "@dt/rpc";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer, type RunningServer } from "../src/start-server.ts";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { int32, openFrames, request, text } from "./kafka-frames.ts";
 import { ask, scratch, startNodes } from "./monitored-nodes.ts";
 
@@ -96,7 +96,7 @@ async function startCluster() {
     kafka: await kafka(user),
   });
 
-  await waitFor("the etcd store", async () => (await etcd("root", false)) === 200 || null);
+  await until("the etcd store", async () => (await etcd("root", false)) === 200 || null);
   const placement = await new KvClient(root, { groupId: 1, tree: "directory" }).get("etcd/store");
   const acl = new ClusterAcl(root);
   const { group } = JSON.parse(placement?.kind === "value" ? placement.value.toString() : "{}");
@@ -104,7 +104,7 @@ async function startCluster() {
   await acl.grant("dev", "read", "orders", "topics");
   await acl.assign("scram:alice", ["dev"]);
   await acl.turn(true);
-  await waitFor("the ACL", async () => (await kafka("bob")) === "error 29" || null);
+  await until("the ACL", async () => (await kafka("bob")) === "error 29" || null);
   const start = async (index: number): Promise<RunningServer> => {
     const config = loadConfig({ file: join(directory, `node-${index + 1}.yaml`) });
     const server = await startServer(config, pino({ level: "silent" }), () => {});
@@ -122,7 +122,7 @@ test(
 
     const others = [0, 1, 2].filter((index) => index !== at);
     await Promise.all(others.map(async (index) => nodes[index]?.server.close()));
-    await waitFor("outdated permissions", async () => (await native("alice")) !== "served" || null);
+    await until("outdated permissions", async () => (await native("alice")) !== "served" || null);
     // Bob may have been granted the permission meanwhile, so he gets no denial.
     expect(await Promise.all([readTopic("alice"), readTopic("root"), etcd("bob", false)])).toEqual([
       RETRY,
@@ -138,7 +138,7 @@ test(
     const waiting = readTopic("bob");
     await Promise.all(others.map((index) => start(index)));
     expect((await waiting).kafka).toMatch(/^(?:error 29|closed)$/u);
-    await waitFor("current permissions", async () => (await native("alice")) === "served" || null);
+    await until("current permissions", async () => (await native("alice")) === "served" || null);
     expect(await readTopic("alice")).toEqual(SERVED);
   },
   3 * TIMEOUT_MS,

@@ -3,8 +3,8 @@ import { connect as connectHttp2 } from "node:http2";
 import { KvClient } from "@dt/kv";
 import { TopicAdmin } from "@dt/mq/broker";
 import { MqClient } from "@dt/mq";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { ask } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
 
