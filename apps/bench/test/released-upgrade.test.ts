@@ -86,6 +86,7 @@ const UPGRADES = [
   ["bdf1e77", "one node"],
   ["a21dfb20", "one node"],
   ["a21dfb20", "all nodes"],
+  ["2cc2ba62", "one node"],
 ] as const;
 
 test.for(RELEASES)(

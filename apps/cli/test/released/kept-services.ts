@@ -35,14 +35,18 @@ export async function readServices(cluster: Cluster): Promise<Record<string, unk
       values.app[key.slice("app/".length)] = node.value.toString();
     }
   }
+  // The data of a21dfb20 has no compacted topic.
+  const hasPrices = (await runDt(cluster, "mq", "topic", "list")).includes("prices");
   return {
     history: await runDt(cluster, "kv", "history", "app/version", "-o", "json"),
     values,
     leasedKeys: (await tree.leases.list([LEASE_ID])).map(({ keys }) => keys),
     flat: flat?.kind === "value" ? flat.value.toString() : null,
     releases: await json("config", "history", "web"),
+    secrets: await json("config", "secret", "web"),
     roles: await json("auth", "role"),
     messages: await lines("mq", "consume", "orders"),
+    compacted: hasPrices ? await lines("mq", "consume", "prices") : [],
     offsets: await json("mq", "group", "describe", "billing"),
     queues: await json("mq", "queue", "list", "orders"),
   };

@@ -20,6 +20,7 @@ export async function makeServices(directory: string, output: string): Promise<v
   const cluster = await startCluster({ directory, nodeCount: 1, settings: SERVICE_SETTINGS });
   const dt = (...args: readonly string[]): Promise<string> => runDt(cluster, ...args);
   await dt("mq", "topic", "create", "orders", "--retention", CENTURY);
+  await dt("mq", "topic", "create", "prices", "--cleanup", "compact");
   await dt("kv", "keep", "--age", CENTURY);
   {
     await using raft = new RaftClient({ endpoints: cluster.nodes });
@@ -51,12 +52,17 @@ async function useServices(cluster: Cluster, round: number): Promise<void> {
   await new KvClient(raft, { groupId: FLAT_GROUP_ID, flat: true }).put("/a/key", String(round));
   await dt("config", "draft", "web", `port=808${round}`);
   await dt("config", "publish", "web", "-m", `release ${round}`, "--yes");
+  await dt("config", "secret", "web", `token-${round}`);
   await dt("auth", "grant", `role-${round}`, "read", "app");
 
   const mq = new MqClient(raft);
   await using producer = mq.producer({ compression: round === 1 ? "none" : "gzip" });
   await producer.send("orders", asJob({ value: "later" }, { delayMs: YEAR_MS }));
   await producer.send("orders", asJob({ key: "anna", value: "Grüße" }, { id: `order-${round}` }));
+  await producer.send("prices", { key: `fig-${round}`, value: "7" });
+  await producer.send("prices", { key: "pear", value: `old ${round}` });
+  await producer.send("prices", { key: "pear", value: `new ${round}` });
+  await dt("mq", "topic", "compact", "prices");
   const worker = mq.worker("mail", "orders");
   await worker.run(() => void setImmediate(() => void worker.close()));
   await worker.close();

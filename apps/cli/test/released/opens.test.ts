@@ -95,8 +95,8 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-describe("what a21dfb20 added", () => {
-  const stored = (name: string): string => join(RELEASED, "a21dfb20", name);
+describe.each(["a21dfb20", "2cc2ba62"])("the services of %s", (version) => {
+  const stored = (name: string): string => join(RELEASED, version, name);
   const expected = JSON.parse(readFileSync(stored("services.json"), "utf8")) as Record<
     string,
     unknown
@@ -133,6 +133,10 @@ describe("what a21dfb20 added", () => {
     const { history: _, ...restored } = expected;
     expect(await readServices(cluster)).toMatchObject(restored);
   });
+});
+
+describe("the bundles of a21dfb20", () => {
+  const stored = (name: string): string => join(RELEASED, "a21dfb20", name);
 
   test("the logs of many groups open with the entries that are in bundles only", async () => {
     const path = await unpacked(stored("bundles.gz"));
