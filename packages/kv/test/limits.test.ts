@@ -6,6 +6,7 @@ import { memoryBudget, RpcError } from "@dt/rpc";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { isJob, TreeWriter } from "../src/apply/tree-writer.ts";
 import { KvClient } from "../src/client/kv-client.ts";
+import { acquireLock } from "../src/client/locks/kv-lock.ts";
 import { EntryKind, KvCommand, TXN_LEVEL, TXN_WORK_LEVEL } from "../src/command/numbers.ts";
 import { encodeTxns, type Txn } from "../src/command/txn/txn-request.ts";
 import { decodeTxns } from "../src/command/txn/txn-response.ts";
@@ -256,6 +257,55 @@ describe("the size limit", () => {
     await kv.put("c", value);
   });
 
+  /** Starts a tree that is far above its limit, as after an upgrade. */
+  async function startOverLimit() {
+    const started = await start({ maxTreeBytes: 10_000 });
+    for (const key of ["a", "b"]) {
+      started.tree.create(toByteKey(key), value, 0, value.length, Date.now());
+    }
+    return started;
+  }
+
+  it("accepts the writes that do not make a full tree larger", async () => {
+    const { kv } = await startOverLimit();
+    await kv.put("/a", value);
+    await kv.cas("a", { value }, "1234");
+    await kv.batchPut([{ key: "a", value: "123" }]);
+    await kv.txn({ success: [{ op: "put", key: "a", value: "12" }] });
+    await expect(kv.put("a", "123")).rejects.toMatchObject(full);
+    await expect(
+      kv.batchPut([
+        { key: "a", value: "" },
+        { key: "c", value: "" },
+      ]),
+    ).rejects.toMatchObject(full);
+    // The client joins the puts of one turn once the group has confirmed its support.
+    for (let round = 0; round < 5; round++) {
+      const outcomes = await Promise.allSettled(
+        ["a", "c", "a", "c"].map((key) => kv.put(key, "12")),
+      );
+      const pair = [{ status: "fulfilled" }, { reason: full }];
+      expect(outcomes).toMatchObject([...pair, ...pair]);
+    }
+  });
+
+  it("gives leases and locks a bounded allowance", async () => {
+    const { kv, tree } = await startOverLimit();
+    const before = tree.bytes;
+    await (await acquireLock(kv, "deploy", { ttlMs: 600_000 })).release();
+    const lease = await kv.leases.grant(600_000);
+    await expect(kv.put("large", value, { lease })).rejects.toMatchObject(full);
+    const fillUp = async (): Promise<void> => {
+      for (let i = 0; i < 2000; i++) {
+        await kv.put(`services/${i}`, value.subarray(0, 4096), { lease });
+      }
+    };
+    await expect(fillUp()).rejects.toMatchObject(full);
+    expect((tree.bytes - before) / 2 ** 20).toBeCloseTo(4, 1);
+    await kv.leases.revoke(lease);
+    await (await acquireLock(kv, "deploy", { ttlMs: 600_000 })).release();
+  });
+
   it("counts the directories that the keys of a batch share only once", async () => {
     const { kv } = await start({ maxTreeBytes: 50_000 });
     const path = "d/".repeat(20);
@@ -367,6 +417,22 @@ it("all histories share one limit, and the small ones stay whole", async () => {
   expect(bytes).toBeLessThanOrEqual(memoryBudget.historyLimitBytes);
   expect(memoryBudget.used.history).toBe(bytes);
   expect(quiet.tree.history.floor).toBe(1);
+});
+
+it("a history with explicit limits is not shortened, and does not block writes", async () => {
+  const [kept, other] = [await start(), await start()];
+  const limits = [memoryBudget.limitBytes, treeMemory.limitBytes] as const;
+  onTestFinished(() => void ([memoryBudget.limitBytes, treeMemory.limitBytes] = limits));
+  treeMemory.sweep();
+  memoryBudget.limitBytes = 8 << 20;
+  treeMemory.limitBytes = 3 << 20;
+  await kept.kv.keepHistory({ bytes: 20 << 20 });
+  const revision = await kept.kv.put("k", "first");
+  for (let i = 0; i < 20; i++) {
+    await Promise.all([kept, other].map(({ kv }) => kv.put("k", Buffer.alloc(500_000))));
+  }
+  expect(await kept.kv.get("k", { revision })).toMatchObject({ value: Buffer.from("first") });
+  expect(other.tree.history.bytes).toBeLessThanOrEqual(memoryBudget.historyLimitBytes);
 });
 
 it("a watch backlog counts in the budget until it is sent", async () => {

@@ -15,8 +15,10 @@ import { Rejection } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
 import { keyStart, readKey } from "../store/byte-key.ts";
 import { describeDenial, outdatedPermissions } from "./denial.ts";
+import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { leads } from "./disk-space.ts";
+import { Growth, itemGrowth } from "./growth.ts";
 import type { KvGuard } from "./guard.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
 import { rejectRequest } from "./reject.ts";
@@ -24,12 +26,15 @@ import { rejectRequest } from "./reject.ts";
 /** One element per put of a request: its rejection, or null if it may be stored. */
 type Decisions = readonly (RejectedPut | null)[];
 
+const FULL: RejectedPut = { rejection: Rejection.storeFull, reason: "" };
+
 /**
  * Checks each put as if it had been sent separately, and proposes the accepted ones as one batch. Requests are served
  * even if this node would reject the probe, because the client may have probed the previous leader.
  */
 export function joinedPutsHandler(
   group: GroupHandle,
+  tree: Tree,
   manager: QuotaManager,
   { guard, hasSpace, joinPuts }: ResolvedKvServerOptions,
 ): Handler {
@@ -50,17 +55,52 @@ export function joinedPutsHandler(
     }
     const decisions = guard === null ? null : checkPuts(group, guard, manager, request, body, walk);
     const proposal = new JoinedProposal(request, decisions);
-    if (decisions?.includes(null) === false) {
-      proposal.succeed([]);
-    } else if (hasSpace?.() === false && leads(group)) {
+    if (decisions?.includes(null) !== false && hasSpace?.() === false && leads(group)) {
       proposal.fail(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
-    } else if (decisions === null) {
-      group.propose(EntryKind.batchPut, body, start, end, proposal);
-    } else {
-      const { buf, pos } = withoutRejected(body, start, end, decisions);
-      group.propose(EntryKind.batchPut, buf, 0, pos, proposal);
+      return;
+    }
+    proposal.isFirstAttempt = true;
+    propose(group, body, start, end, proposal);
+    proposal.isFirstAttempt = false;
+    if (proposal.isFull) {
+      const rest = withoutGrowth(tree, body, new BatchPutWalk(body, start, end), decisions);
+      propose(group, body, start, end, new JoinedProposal(request, rest));
     }
   };
+}
+
+function propose(
+  group: GroupHandle,
+  body: Buffer,
+  start: number,
+  end: number,
+  proposal: JoinedProposal,
+): void {
+  const { decisions } = proposal;
+  if (decisions === null) {
+    group.propose(EntryKind.batchPut, body, start, end, proposal);
+  } else if (decisions.includes(null)) {
+    const { buf, pos } = withoutRejected(body, start, end, decisions);
+    group.propose(EntryKind.batchPut, buf, 0, pos, proposal);
+  } else {
+    proposal.succeed([]);
+  }
+}
+
+/** A full tree rejects only the puts that would make it larger. */
+function withoutGrowth(
+  tree: Tree,
+  body: Buffer,
+  walk: BatchPutWalk,
+  before: Decisions | null,
+): Decisions {
+  const decisions: (RejectedPut | null)[] = [];
+  while (walk.next()) {
+    decisions.push(
+      before?.[decisions.length] ?? (itemGrowth(tree, body, walk) === Growth.none ? null : FULL),
+    );
+  }
+  return decisions;
 }
 
 /**
@@ -128,22 +168,30 @@ function withoutRejected(
 
 /** Responds with the outcome of each put, including those that were left out of the entry. */
 class JoinedProposal implements Proposal<KvResult> {
+  /** Set during the first call of `propose`, in which the size limit may reject the whole batch. */
+  isFirstAttempt = false;
+  /** The size limit has done so, and the request still needs a response. */
+  isFull = false;
   readonly #request: IncomingRequest;
-  readonly #decisions: Decisions | null;
+  readonly decisions: Decisions | null;
 
   constructor(request: IncomingRequest, decisions: Decisions | null) {
     this.#request = request;
-    this.#decisions = decisions;
+    this.decisions = decisions;
   }
 
   succeed(result: KvResult): void {
+    if (result === Rejection.storeFull && this.isFirstAttempt) {
+      this.isFull = true;
+      return;
+    }
     if (typeof result === "number") {
       rejectRequest(this.#request, result as Rejection);
       return;
     }
     const applied = result as readonly number[];
     let next = 0;
-    const outcomes = this.#decisions?.map((decision) => decision ?? (applied[next++] as number));
+    const outcomes = this.decisions?.map((decision) => decision ?? (applied[next++] as number));
     this.#request.reply(encodeJoinedReply, outcomes ?? applied);
   }
 

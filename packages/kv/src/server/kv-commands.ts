@@ -157,7 +157,7 @@ function addTreeCommands(
   add("mkdir", writeHandler(limited, kinds + EntryKind.mkdir, checkMkdir));
   add("txn", writeHandler(limited, kinds + EntryKind.txn, checkTxns(tree.rules)));
   if (kinds === USERS.kinds) {
-    table.on(KvCommand.joinedPuts, joinedPutsHandler(limited, manager, resolved));
+    table.on(KvCommand.joinedPuts, joinedPutsHandler(limited, tree, manager, resolved));
   }
   add("get", (request, body, start, end) => get(group, tree, request, body, start, end));
   add("batchGet", (request, body, start, end) => {

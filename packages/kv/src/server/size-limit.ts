@@ -13,10 +13,13 @@ import { SLASH } from "../store/byte-key.ts";
 import { DIRECTORY_BYTES, LEASE_OBJECT_BYTES, VALUE_BYTES, type Tree } from "../store/tree.ts";
 import { leads } from "./disk-space.ts";
 import type { GroupHandle } from "./group-handle.ts";
+import { Growth, growthOf } from "./growth.ts";
 import { treeMemory } from "./tree-memory.ts";
 
 /** The minimum time between two searches for stopped groups. */
 const SWEEP_MS = 100;
+/** How much leases and their small keys may add to a full tree, so that locks and elections keep working. */
+const LEASE_ALLOWANCE_BYTES = 4 << 20;
 
 /**
  * Returns a handle whose `propose` enforces the size limits: `maxTreeBytes` for this tree, and `treeMemory` for all of
@@ -33,6 +36,8 @@ class SizeLimit implements GroupHandle {
   readonly #tree: Tree;
   readonly #maxBytes: number;
   #sweptMs = -Infinity;
+  /** The smallest size of the tree since it became full. It may be far above a limit that was lowered. */
+  #fullBytes = Infinity;
   readonly canReadNow: GroupHandle["canReadNow"];
   readonly read: GroupHandle["read"];
   readonly freshness: GroupHandle["freshness"];
@@ -73,14 +78,16 @@ class SizeLimit implements GroupHandle {
       return;
     }
     const bytes = heapBytes + end - start;
-    // A retry stores nothing, and must return the result of its first attempt.
-    if (!this.#fitsNow(bytes, heapBytes) && leads(group) && group.isRetry?.() !== true) {
+    if (this.#fitsNow(bytes, heapBytes)) {
+      this.#fullBytes = Infinity;
+    } else if (leads(group) && group.isRetry?.() !== true) {
+      // A retry is exempt: it stores nothing, and must return the result of its first attempt.
       if (performance.now() > this.#sweptMs + SWEEP_MS) {
         this.#sweptMs = performance.now();
         treeMemory.sweep();
       }
       if (this.#tree.bytes + bytes > this.#maxBytes || !treeMemory.fits(bytes, heapBytes)) {
-        proposal.succeed(Rejection.storeFull, 0);
+        this.#proposeWhenFull(kind, body, start, end, bytes, proposal);
         return;
       }
       if (!this.#fitsNow(bytes, heapBytes)) {
@@ -97,6 +104,27 @@ class SizeLimit implements GroupHandle {
       }
     }
     group.propose(kind, body, start, end, new GrowingProposal(this, bytes, proposal));
+  }
+
+  #proposeWhenFull(
+    kind: number,
+    body: Buffer,
+    start: number,
+    end: number,
+    bytes: number,
+    proposal: Proposal<KvResult>,
+  ): void {
+    const tree = this.#tree;
+    this.#fullBytes = Math.min(this.#fullBytes, tree.bytes);
+    const leftBytes = this.#fullBytes + LEASE_ALLOWANCE_BYTES - tree.bytes - this.proposedBytes;
+    const growth = growthOf(tree, kind, body, start, end);
+    if (growth === Growth.none) {
+      this.#group.propose(kind, body, start, end, proposal);
+    } else if (growth === Growth.leases && bytes <= leftBytes) {
+      this.#group.propose(kind, body, start, end, new GrowingProposal(this, bytes, proposal));
+    } else {
+      proposal.succeed(Rejection.storeFull, 0);
+    }
   }
 
   #fitsNow(bytes: number, heapBytes: number): boolean {

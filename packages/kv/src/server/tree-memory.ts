@@ -2,6 +2,7 @@ import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { memoryBudget } from "@dt/rpc";
 import { checker } from "../errors.ts";
+import { hasDefaultLimits } from "../store/history/history-limits.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 
@@ -16,7 +17,10 @@ const TRIM_SHARE = 7 / 8;
 interface Sizes {
   bytes: number;
   heapBytes: number;
+  /** A history with the default limits, which the node may shorten. */
   historyBytes: number;
+  /** A history whose limits `keepHistory` has set. Only those limits bound it. */
+  keptBytes: number;
   /** Includes discarded changes that readers and snapshots still retain. */
   heldBytes: number;
 }
@@ -27,7 +31,13 @@ interface Account extends Sizes {
   group: WeakRef<GroupHandle>;
 }
 
-const NOTHING: Readonly<Sizes> = { bytes: 0, heapBytes: 0, historyBytes: 0, heldBytes: 0 };
+const NOTHING: Readonly<Sizes> = {
+  bytes: 0,
+  heapBytes: 0,
+  historyBytes: 0,
+  keptBytes: 0,
+  heldBytes: 0,
+};
 
 /** The memory of all trees that this process serves, as leader or as follower. */
 export class TreeMemory {
@@ -47,7 +57,7 @@ export class TreeMemory {
   proposedCount = 0;
 
   /**
-   * The size limit of all trees together. At the limit, writes that store data fail with DT_KV_STORE_FULL. Default: 40%
+   * The size limit of all trees together. At the limit, writes that add data fail with DT_KV_STORE_FULL. Default: 40%
    * of the container's or machine's memory. Setting anything but a non-negative number throws DT_KV_OPTIONS.
    */
   get limitBytes(): number {
@@ -79,7 +89,10 @@ export class TreeMemory {
    * @internal
    */
   get retainedBytes(): number {
-    return this.#total.heldBytes - this.#chargedBytes;
+    return Math.max(
+      0,
+      this.#total.heldBytes - this.#total.keptBytes - memoryBudget.historyLimitBytes,
+    );
   }
 
   /** Counts the tree and its history until its group stops. @internal */
@@ -119,10 +132,12 @@ export class TreeMemory {
   }
 
   #update(account: Account, { bytes, heapBytes, history }: Tree): void {
+    const keptBytes = hasDefaultLimits(history.limits) ? 0 : history.bytes;
     this.#resize(account, {
       bytes,
       heapBytes,
-      historyBytes: history.bytes,
+      historyBytes: history.bytes - keptBytes,
+      keptBytes,
       heldBytes: history.heldBytes,
     });
   }
@@ -132,10 +147,12 @@ export class TreeMemory {
     total.bytes += sizes.bytes - account.bytes;
     total.heapBytes += sizes.heapBytes - account.heapBytes;
     total.historyBytes += sizes.historyBytes - account.historyBytes;
+    total.keptBytes += sizes.keptBytes - account.keptBytes;
     total.heldBytes += sizes.heldBytes - account.heldBytes;
     account.bytes = sizes.bytes;
     account.heapBytes = sizes.heapBytes;
     account.historyBytes = sizes.historyBytes;
+    account.keptBytes = sizes.keptBytes;
     account.heldBytes = sizes.heldBytes;
     const more = Math.min(total.heldBytes, memoryBudget.historyLimitBytes) - this.#chargedBytes;
     this.#chargedBytes += more;
@@ -146,7 +163,7 @@ export class TreeMemory {
     }
   }
 
-  /** Trims the largest histories to a common size, and leaves smaller ones whole. */
+  /** Trims the largest histories with default limits to a common size, and leaves smaller ones whole. */
   #trimHistories(): void {
     this.sweep();
     if (this.#total.historyBytes <= memoryBudget.historyLimitBytes) {

@@ -5,7 +5,7 @@
 export interface HistoryLimits {
   readonly revisions: number;
   readonly ageMs: number;
-  /** The memory limit on each replica. */
+  /** The memory limit on each replica. While all limits have their defaults, a node with little memory keeps less. */
   readonly bytes: number;
 }
 
