@@ -1,6 +1,7 @@
 import type { ByteWriter } from "@dt/codec";
 import { until } from "@dt/test-kit";
 import { afterEach, expect, it, vi } from "vitest";
+import { EntryKind } from "../src/command/numbers.ts";
 import {
   decodeGiven,
   decodeLost,
@@ -9,6 +10,8 @@ import {
   type GivenJob,
 } from "../src/command/work.ts";
 import { asJob, MqClient, MqCommand, type PartitionOptions, type Producer } from "../src/index.ts";
+import type { PartitionState } from "../src/partition/partition-state.ts";
+import { encodeWorkChange } from "../src/partition/work-change.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUP = 7;
@@ -134,6 +137,54 @@ it("ignores a queue that retention has overtaken, until its next take", async ()
   expect(await startAfter(1000 * HOUR_MS)).toBe(6);
   expect(await drain("abandoned")).toEqual([6]);
 });
+
+it.each([
+  ["finished", 0, []],
+  ["unfinished", HOUR_MS, ["(no worker yet)"]],
+])(
+  "lists the placeholder after a queue is deleted only for an unfinished job: %s",
+  async (_, leftMs, names) => {
+    await start(BY_TIME);
+    await producer.send("orders", asJob("reminder", { delayMs: HOUR_MS }));
+    vi.setSystemTime(Date.now() + HOUR_MS + 1 - leftMs);
+    await drain("mail");
+    await mq.deleteQueue("orders", "mail");
+    expect((await mq.queues("orders")).map(({ queue }) => queue)).toEqual(names);
+  },
+);
+
+it.each([false, true])(
+  "waits for a queue of an earlier version only once it is used (used: %s)",
+  async (isUsed) => {
+    await start(BY_SIZE);
+    const group = (await cluster.leaderOf(GROUP))
+      .groups()
+      .find(({ groupId }) => groupId === GROUP)!;
+    const state = group.stateMachine as PartitionState;
+    const change = encodeWorkChange({
+      queue: "old",
+      tags: [],
+      version: 0,
+      nextOffset: 0,
+      jobs: new Map(),
+      ids: new Map(),
+    });
+    await new Promise((succeed, fail) =>
+      group.propose(EntryKind.work, change, 0, change.length, { succeed, fail }),
+    );
+    if (isUsed) {
+      expect(await drain("old")).toEqual([]);
+    }
+    // The next leader must know of the use.
+    await until(() => state.queues.all.get("old")?.isExtended === isUsed);
+    await producer.sendBatch("orders", [{ value: LARGE }, { value: LARGE }, { value: LARGE }]);
+    expect(await startAfter(0)).toBe(isUsed ? 0 : 1);
+    const [outcome] = await Promise.allSettled([producer.send("orders", "next")]);
+    expect(outcome).toMatchObject(
+      isUsed ? { reason: { code: "DT_MQ_BACKLOG_FULL" } } : { value: { offset: 3 } },
+    );
+  },
+);
 
 it.each([HOUR_MS, null])(
   "accepts sends without workers, and keeps each delayed job for a limited time (retentionMs %s)",

@@ -2,6 +2,7 @@ import type { QueueDescription, QueueSummary } from "../command/work.ts";
 import type { OffsetIndex } from "./offset-index.ts";
 import {
   firstUnfinished,
+  isAbandoned,
   newQueue,
   PLACEHOLDER_QUEUE,
   RETRIED_QUEUE,
@@ -42,8 +43,7 @@ export function describeQueues(state: QueuePartition, nowMs: number): QueueDescr
     for (const { dueMs } of queue.ranges.values()) {
       oldestMs = Math.min(oldestMs, dueMs);
     }
-    // Retention ignores a queue that it has overtaken.
-    const isHolding = queue.nextOffset >= state.startOffset || name === PLACEHOLDER_QUEUE;
+    const isHolding = !isAbandoned(queue, state.startOffset) || name === PLACEHOLDER_QUEUE;
     const firstHeld = Math.max(firstUnfinished(queue), state.startOffset);
     return {
       ...summary,

@@ -26,6 +26,8 @@ export interface WorkQueue {
   readonly ids: SeenIds;
   /** Whether a change with an extension was applied. Until then, the fields below have their initial values. */
   isExtended: boolean;
+  /** Whether this node has served a request of the queue as leader. It is not replicated. */
+  isServed: boolean;
   /** False if a cancellation has created the queue, until its first take. */
   hasWorker: boolean;
   /** The number of deliveries after a job's first one. */
@@ -48,13 +50,10 @@ export class WorkQueues {
     return this.#queues;
   }
 
-  /**
-   * The queues whose jobs retention keeps. A queue with deleted unread messages counts as abandoned until its next take: earlier
-   * versions let retention overtake a queue without workers.
-   */
+  /** The queues whose jobs retention keeps. Only the leader's decisions and descriptions may depend on this. */
   active(startOffset: number): WorkQueue[] {
     return [...this.#queues]
-      .filter(([name, { nextOffset }]) => !isReserved(name) && nextOffset >= startOffset)
+      .filter(([name, queue]) => !isReserved(name) && !isAbandoned(queue, startOffset))
       .map(([, queue]) => queue);
   }
 
@@ -109,6 +108,14 @@ export class WorkQueues {
   }
 }
 
+/**
+ * Before `EXTENSION_LEVEL`, retention did not wait for queues. A queue counts as abandoned until its next take if no worker has used
+ * it since then, or if its unread messages are deleted. Below that level, only the leader knows of the use.
+ */
+export function isAbandoned(queue: WorkQueue, startOffset: number): boolean {
+  return queue.nextOffset < startOffset || !(queue.isExtended || queue.isServed);
+}
+
 export function newQueue(tags: readonly string[], ids: SeenIds = new SeenIds()): WorkQueue {
   return {
     tags,
@@ -117,6 +124,7 @@ export function newQueue(tags: readonly string[], ids: SeenIds = new SeenIds()):
     open: new Map(),
     ids,
     isExtended: false,
+    isServed: false,
     hasWorker: true,
     retries: 0,
     deadLetters: 0,

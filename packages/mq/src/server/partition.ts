@@ -74,7 +74,7 @@ export class Partition {
     this.#compactor = new Compactor(group, state, this.#reader, options, hooks);
     this.#placeholder = new PlaceholderQueue(group, state, options);
     this.#producer = new ProduceHandler(group, state, options, this.#placeholder);
-    this.#work = new WorkQueueHandler(this, group, reader);
+    this.#work = new WorkQueueHandler(this, group, reader, this.#placeholder);
     state.onChange = () => this.#wake();
   }
 

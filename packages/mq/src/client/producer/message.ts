@@ -4,7 +4,10 @@ import type { BytesInput, RecordInput } from "../../batch/batch-writer.ts";
 import { MqError } from "../../errors.ts";
 import { ReceivedMessage } from "../consumer/received-message.ts";
 
-/** A message to send. */
+/**
+ * A message to send. Other fields are ignored, so a row of a database can be a message. Fields that look like a misplaced or misspelled
+ * option, such as `delayMs`, `tag` and `header`, are rejected.
+ */
 export interface Message extends RecordInput {
   /**
    * The target partition. Default: chosen by the key, or else by the job id, or else the partition
@@ -17,6 +20,18 @@ export interface Message extends RecordInput {
 
 /** A message, or a string or bytes as shorthand for a message with that value. */
 export type MessageInput = Message | BytesInput;
+
+/** Ignoring one of these would deliver a message too early, to the wrong queue or without a part of it. */
+const MISPLACED: ReadonlySet<string> = new Set([
+  "delayMs",
+  "delay",
+  "tag",
+  "header",
+  "Headers",
+  "Key",
+  "Partition",
+  "timestampMS",
+]);
 
 /** Returns DT_MQ_OPTIONS, which names the wrong field, or null for a valid message. `index` is its position in a `sendBatch`. */
 export function checkMessage(input: unknown, index: number = -1): MqError | null {
@@ -80,14 +95,7 @@ function findProblem(input: unknown): string | null {
     return ": is not a string, a Uint8Array or an object with a value";
   }
   for (const name in input) {
-    if (
-      name !== "value" &&
-      name !== "key" &&
-      name !== "headers" &&
-      name !== "partition" &&
-      name !== "timestampMs" &&
-      name !== "parent"
-    ) {
+    if (name !== "value" && name !== "key" && name !== "headers" && MISPLACED.has(name)) {
       return `.${name}: unknown option; a message has value, key, headers, partition, timestampMs and parent`;
     }
   }
@@ -104,7 +112,7 @@ function findProblem(input: unknown): string | null {
   if (partition !== undefined && typeof partition !== "number") {
     return ".partition: is not a number";
   }
-  if (parent !== undefined && !isParent(parent)) {
+  if (parent !== undefined && isMistakenParent(parent)) {
     return ".parent: is not an object with a traceparent";
   }
   return headers === undefined ? null : findHeaderProblem(headers);
@@ -123,9 +131,13 @@ function findHeaderProblem(headers: unknown): string | null {
   return null;
 }
 
-function isParent(parent: unknown): boolean {
-  const traceparent = (parent as Message["parent"] | null)?.traceparent;
-  return traceparent === null || typeof traceparent === "string";
+/** Only a value that is meant as a trace can be a mistake. Any other `parent`, such as the id of a row, is ignored. */
+function isMistakenParent(parent: unknown): boolean {
+  if (typeof parent === "string") {
+    return parent === "00" || parent.startsWith("00-");
+  }
+  const traceparent = (parent as Message["parent"] | null)?.traceparent ?? null;
+  return traceparent !== null && typeof traceparent !== "string";
 }
 
 function isField(input: unknown): boolean {

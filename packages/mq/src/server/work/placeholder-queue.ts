@@ -2,7 +2,7 @@ import { EntryKind } from "../../command/numbers.ts";
 import { MAX_PAUSE_MS } from "../../command/work.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import { encodeWorkChange } from "../../partition/work-change.ts";
-import { PLACEHOLDER_QUEUE } from "../../partition/work-queues.ts";
+import { isReserved, PLACEHOLDER_QUEUE } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionOptions } from "../partition-options.ts";
 import { firstHeldOffset, holdMs } from "../retention.ts";
@@ -66,6 +66,31 @@ export class PlaceholderQueue {
       this.#state.queues.all.has(PLACEHOLDER_QUEUE) &&
       firstHeldOffset(this.#state, this.#options(), nowMs) === Infinity
     );
+  }
+
+  /**
+   * Call it right before the deletion of the queue `name` is proposed. A placeholder that this queue has replaced stays stored until
+   * the next retention check. It must return only if the queue leaves a delayed job unfinished.
+   */
+  beforeDelete(name: string): void {
+    const { queues, startOffset } = this.#state;
+    const queue = queues.all.get(name);
+    if (
+      queue === undefined ||
+      isReserved(name) ||
+      this.#pending.size > 0 ||
+      !queues.hasObsoletePlaceholder(startOffset)
+    ) {
+      return;
+    }
+    const holds = [...(queues.all.get(PLACEHOLDER_QUEUE)?.open.keys() ?? [])];
+    const hasDelayedJob =
+      holds.some((offset) => offset >= queue.nextOffset) ||
+      queue.ranges.size > 0 ||
+      [...queue.open.values()].some(({ tries }) => tries === 0);
+    if (!hasDelayedJob) {
+      this.remove();
+    }
   }
 
   /** A failed removal is retried by the next retention check. */

@@ -14,7 +14,7 @@ import {
 import type { DelayedRange } from "../../partition/delayed-range.ts";
 import { encodeWorkChange, EXTENSION_LEVEL, type OpenJob } from "../../partition/work-change.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
+import { isAbandoned, type WorkQueue } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
@@ -26,6 +26,9 @@ import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
 
 /** The number of ranges of delayed jobs that are read per response. */
 const MAX_RANGES = 4;
+/** The shortest and the longest interval between checks of the feature level. */
+const FIRST_LEVEL_CHECK_MS = 20;
+const LAST_LEVEL_CHECK_MS = 10_000;
 /** How often a worker that has to wait for an expired job is checked. The job that it waits for may be in another partition. */
 const ISOLATION_POLL_MS = 25;
 /** The number of messages examined per response, including those with other tags. */
@@ -73,6 +76,7 @@ export class QueueDispatcher {
   #calls: WorkCall[] = [];
   #isBusy = false;
   #isExtended = false;
+  #awaitsLevel = false;
   /** Due ranges and new messages take turns, so that neither starves the other. */
   #isFreshFirst = false;
   /** The last queue version that this dispatcher has seen. */
@@ -95,6 +99,10 @@ export class QueueDispatcher {
 
   add(call: WorkCall): void {
     this.#calls.push(call);
+    this.#start();
+  }
+
+  #start(): void {
     if (!this.#isBusy) {
       this.#isBusy = true;
       // Batch the requests that arrive in one turn.
@@ -145,7 +153,7 @@ export class QueueDispatcher {
   }
 
   async #run(): Promise<void> {
-    while (this.#calls.length > 0) {
+    do {
       const calls = this.#calls;
       this.#calls = [];
       try {
@@ -156,7 +164,7 @@ export class QueueDispatcher {
       }
       memoryBudget.release("responses", this.#heldBytes);
       this.#heldBytes = 0;
-    }
+    } while (this.#calls.length > 0);
     this.#isBusy = false;
   }
 
@@ -213,7 +221,35 @@ export class QueueDispatcher {
       this.#fresh.clear();
     }
     await this.#store(plan);
+    const stored = this.#state.queues.all.get(this.#name);
+    if (stored !== undefined) {
+      stored.isServed = true;
+      if (!stored.isExtended && !this.#awaitsLevel) {
+        this.#extendAtLevel(FIRST_LEVEL_CHECK_MS);
+      }
+    }
     responses.forEach((respond) => respond());
+  }
+
+  /** A new partition reaches `EXTENSION_LEVEL` after its first heartbeats. The log must record the use even if the worker has stopped by then. */
+  #extendAtLevel(waitMs: number): void {
+    this.#awaitsLevel = true;
+    setTimeout(() => {
+      this.#awaitsLevel = false;
+      const queue = this.#state.queues.all.get(this.#name);
+      if (
+        this.#group.stopped !== null ||
+        queue === undefined ||
+        isAbandoned(queue, this.#state.startOffset)
+      ) {
+        return;
+      }
+      if ((this.#group.status().level ?? 0) >= EXTENSION_LEVEL) {
+        this.#start();
+      } else {
+        this.#extendAtLevel(Math.min(1.5 * waitMs, LAST_LEVEL_CHECK_MS));
+      }
+    }, waitMs).unref();
   }
 
   async #give(plan: WorkPlan, take: TakeRequest, connection: object): Promise<Given> {

@@ -22,6 +22,7 @@ import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
 import { JobIndex } from "./job-index.ts";
+import type { PlaceholderQueue } from "./placeholder-queue.ts";
 import { fail, QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
 import { RangePlan } from "./range-plan.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
@@ -41,10 +42,17 @@ export class WorkQueueHandler {
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
   readonly #index: JobIndex;
+  readonly #placeholder: PlaceholderQueue;
   /** The queues that have received requests. */
   readonly #queues = new Map<string, ServedQueue>();
 
-  constructor(partition: ServedPartition, group: PartitionGroup, reader: PartitionReader) {
+  constructor(
+    partition: ServedPartition,
+    group: PartitionGroup,
+    reader: PartitionReader,
+    placeholder: PlaceholderQueue,
+  ) {
+    this.#placeholder = placeholder;
     this.#partition = partition;
     this.#group = group;
     this.#reader = reader;
@@ -93,9 +101,21 @@ export class WorkQueueHandler {
         if (end - start > MAX_NAME_BYTES) {
           rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else {
-          this.#group.propose(EntryKind.deleteQueue, body, start, end, new OffsetProposal(request));
+          this.#delete(request, Buffer.from(body.subarray(start, end)));
         }
       });
+  }
+
+  #delete(request: IncomingRequest, name: Buffer): void {
+    if (this.#partition.isLeading) {
+      this.#placeholder.beforeDelete(name.toString());
+      this.#group.propose(EntryKind.deleteQueue, name, 0, name.length, new OffsetProposal(request));
+    } else {
+      this.#partition.whenLeading(
+        () => this.#delete(request, name),
+        (error) => failRequest(request, error),
+      );
+    }
   }
 
   #lookUp<T>(

@@ -277,7 +277,7 @@ export class WorkPlan {
 
   /**
    * Returns null if nothing changed. A worker's new queue is always stored, so that retention keeps the jobs that arrive later.
-   * A late settle does not recreate a deleted queue.
+   * For the same reason, a queue of an earlier feature level is extended. A late settle does not recreate a deleted queue.
    */
   change(queue: string): WorkChange | null {
     const { nextOffset } = this;
@@ -287,7 +287,7 @@ export class WorkPlan {
     if (
       this.#jobs.size + this.ranges.size + this.#canceled.size === 0 &&
       hasWorker === this.#queue.hasWorker &&
-      (nextOffset === before || version === 0)
+      (version === 0 || (nextOffset === before && (this.#queue.isExtended || !this.#isExtended)))
     ) {
       return null;
     }
