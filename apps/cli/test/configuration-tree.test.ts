@@ -89,7 +89,7 @@ it("stays consistent through import, concurrent writes, watches, restore and rol
   await run(
     cluster,
     `kv import ${FIXTURE} --prefix shop`,
-    expect.stringContaining("0x1F is stored as the number 31"),
+    expect.stringContaining("stored as written"),
   );
   const text = await run(cluster, "kv export - --prefix shop");
   const imported = await readState(reader);

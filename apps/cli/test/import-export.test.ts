@@ -30,13 +30,13 @@ describe("import and export", () => {
   it("round-trip a real file of more than 1,000 leaves through the executable", async () => {
     const options = { cwd: directory, env };
     const imported = await new DtProcess(
-      ["kv", "import", FIXTURE, "--prefix", "shop"],
+      ["kv", "import", FIXTURE, "--prefix", "shop", "--normalize-numbers"],
       options,
     ).finished();
     expect(imported).toEqual({
       code: 0,
       stdout: "1626 leaves stored\n",
-      stderr: expect.stringMatching(/^[^\n]* 0x1F is stored as the number 31;[^\n]*\n$/u),
+      stderr: expect.stringMatching(/^[^\n]* stored in the shortest form;[^\n]*\n$/u),
     });
     const got = await new DtProcess(["kv", "get", "shop/http/errors/404"], options).finished();
     expect(got).toEqual({ code: 0, stdout: "Nothing here", stderr: "" });
@@ -98,7 +98,7 @@ describe("import and export", () => {
     ["yaml", "? {a: 1}\n: 2\n", /line 1: a map or a list cannot be a key/u],
     ["yaml", "a: 1\nb: 2\na: 3\n", /line 3: duplicate key a/u],
     ["yaml", "a: &a [*a]\n", /circular alias/u],
-    ["yaml", "a: *nothing\n", /line 1: the alias \*nothing is not defined/u],
+    ["yaml", "a: *nothing\n", /line 1: the alias is not defined/u],
     ["yaml", "? !!binary gA==\n: 2\n", /line 1: binary data cannot be a key/u],
     ["json", '{"a": }', /not JSON/u],
   ])("reject %s that is not a tree: %j", async (format, stdin, message) => {
@@ -210,8 +210,16 @@ describe("import", () => {
     Object.entries(files).forEach(([name, text]) =>
       writeFileSync(join(directory, "all", name), text),
     );
-    const imported = await dt(["kv", "import", "all", "--dry-run"]);
-    const published = await dt(["config", "publish", "all", "--from", "all", "--dry-run"]);
+    const imported = await dt(["kv", "import", "all", "--dry-run", "--include-hidden"]);
+    const published = await dt([
+      "config",
+      "publish",
+      "all",
+      "--from",
+      "all",
+      "--dry-run",
+      "--include-hidden",
+    ]);
     for (const { stdout, stderr } of [imported, published]) {
       expect(stdout.match(/(?<=^\+ ).*/gmu)?.toSorted()).toEqual([
         "TOKEN: t",

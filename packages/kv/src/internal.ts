@@ -6,6 +6,7 @@ export { diffLines } from "./releases/line-diff.ts";
 export { PollingInstance, type DueRelease } from "./releases/polling-instance.ts";
 export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
 export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./server/denial.ts";
+export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/spelled-number.ts";
 export type { SettingsContent } from "./settings/settings.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
 export { changedValuesIn } from "./store/query/values-in.ts";

@@ -150,6 +150,10 @@ function fromFile(
 }
 
 function readText(file: string, terminal: Terminal): string {
+  if (file.includes("-----BEGIN ")) {
+    // The error of the file system would quote the key.
+    throw usageError("expected the name of a file, but an option or variable has its PEM content");
+  }
   try {
     return readFileSync(resolve(terminal.cwd, file), "utf8");
   } catch (error) {

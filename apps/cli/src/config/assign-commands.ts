@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   KvError,
   type Releases,
@@ -9,18 +10,19 @@ import {
 import { canaryAssignment } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
-import { print, type Terminal } from "../terminal.ts";
+import { print, warn, type Terminal } from "../terminal.ts";
 import { audiencesJson, printPreview } from "./preview-text.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
 import { authorOf } from "./author.ts";
-import { describeAssignment } from "./release-text.ts";
+import { describeAssignment, describeTarget } from "./release-text.ts";
 import { awaitRollout } from "./rollout.ts";
 import { changeReleases, readReleases } from "./with-releases.ts";
 import { usageError } from "../cli-error.ts";
 
 interface CanaryOptions extends NoteOptions, TargetOptions {
   readonly all: boolean;
-  readonly replace: boolean;
+  /** Undefined is the default of `dt config gray`, which replaces the selectors and warns if any are lost. */
+  readonly replace?: boolean;
 }
 
 /** Rolls all instances back to an earlier release. Without a release number, undoes the last publish. */
@@ -83,7 +85,7 @@ export async function assignCanary(
     throw usageError(message);
   }
   if (!options.all && only === undefined) {
-    if (release !== undefined || options.replace) {
+    if (release !== undefined || options.replace === true) {
       throw usageError("select the instances with --label, --address, --percent or --all");
     }
     await printAssignment(context.terminal, "", current, options.output);
@@ -91,13 +93,30 @@ export async function assignCanary(
   }
   let next: Assignment;
   try {
-    next = canaryAssignment(current, { release, only, replace: options.replace });
+    next = canaryAssignment(current, { release, only, replace: options.replace ?? true });
   } catch (error) {
     throw error instanceof KvError && "reason" in error.fault
       ? usageError(error.fault.reason)
       : error;
   }
+  if (options.replace === undefined) {
+    warnOfReplaced(context.terminal, canaryAssignment(current, { release, only }), next);
+  }
   await assign(context, namespace, seen, next, options, only);
+}
+
+function warnOfReplaced({ stderr }: Terminal, widened: Assignment, replaced: Assignment): void {
+  const lost = widened.rules.filter(
+    (rule) => !replaced.rules.some((each) => isDeepStrictEqual(each, rule)),
+  );
+  const [first] = lost;
+  if (first !== undefined) {
+    const whom = lost.map(describeTarget).join("; ");
+    warn(
+      stderr,
+      `dt: warning: gray takes release ${first.release} from ${whom}; to add instances, pass --no-replace or use dt config canary\n`,
+    );
+  }
 }
 
 async function assign(

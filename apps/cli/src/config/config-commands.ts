@@ -115,6 +115,8 @@ export function registerConfigCommands(program: Command, context: CliContext): v
       "split the names in .properties and .env files at this text",
       nonEmpty,
     )
+    .option("--include-hidden", "also read the hidden env files of a directory, such as .env")
+    .option("--normalize-numbers", "store numbers in their shortest form, such as 1.1 for 1.10")
     .action((namespace, options) => publishRelease(context, namespace, options));
 
   withTarget(withNote(withConnectOptions(config.command("promote"))))
@@ -135,11 +137,20 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .argument("[release]", "release number; default: the previous release", positiveInteger)
     .action((namespace, release, options) => rollBackRelease(context, namespace, release, options));
 
-  withTarget(withNote(withConnectOptions(config.command("canary").alias("gray"))))
+  withTarget(withNote(withConnectOptions(config.command("canary"))))
     .description("give a canary release to more instances, or promote it to all")
     .addArgument(NAMESPACE)
     .argument("[release]", "release number; default: the current canary release", positiveInteger)
     .option("--replace", "take the release from instances that these selectors do not match", false)
+    .option("--all", "promote the release to all instances", false)
+    .action((namespace, release, options) => assignCanary(context, namespace, release, options));
+
+  withTarget(withNote(withConnectOptions(config.command("gray"))))
+    .description("like canary --replace: give a canary release to exactly these instances")
+    .addArgument(NAMESPACE)
+    .argument("[release]", "release number; default: the current canary release", positiveInteger)
+    .addOption(new Option("--replace").hideHelp())
+    .option("--no-replace", "keep the release on the instances that have it, as canary does")
     .option("--all", "promote the release to all instances", false)
     .action((namespace, release, options) => assignCanary(context, namespace, release, options));
 

@@ -10,12 +10,17 @@ export async function readDocuments(
   options: SourceOptions = {},
 ): Promise<StoredValues> {
   const subject = `${path} cannot be published`;
-  const nodes = await readNodes(terminal, path, "", subject, options);
+  const nodes = await readNodes(terminal, path, "", subject, { ...options, keepsTypes: true });
   if (nodes === null) {
     const problems = [{ path: "", message: "no documents found" }];
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
   return new Map(
-    nodes.map((node) => [node.key, node.kind === "value" ? Buffer.from(node.value) : null]),
+    nodes.map((node) => [node.key, node.kind === "value" ? toBytes(node.value) : null]),
   );
+}
+
+/** A copy of a `spelledNumber` would lose its type. */
+function toBytes(value: string | Buffer): Buffer {
+  return typeof value === "string" ? Buffer.from(value) : value;
 }

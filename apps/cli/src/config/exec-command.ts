@@ -75,7 +75,9 @@ class Supervisor {
   async apply(loaded: LoadedRelease): Promise<void> {
     const { prefix, signal } = this.#options;
     const { stderr } = this.#terminal;
-    const variables = Object.fromEntries(await releaseVariables(loaded.values, prefix));
+    const variables = Object.fromEntries(
+      await releaseVariables(loaded.values, prefix, loaded.schema),
+    );
     const restore = (await this.#file?.write(loaded)) ?? null;
     const running = this.#running;
     if (running === null) {

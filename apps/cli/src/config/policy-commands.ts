@@ -79,7 +79,7 @@ export async function changeSchema(
 }
 
 async function readSchema(terminal: Terminal, file: string): Promise<object> {
-  const reading = startReading([], {});
+  const reading = startReading([], { normalizeNumbers: true });
   const { problems } = reading;
   const format = formatOfFile(file) === "yaml" ? "yaml" : "json";
   const tree = readTree(await readInput(terminal, file), format, reading);

@@ -38,6 +38,9 @@ export async function publishRelease(
   if (from === undefined && (options.format ?? options.keySeparator) !== undefined) {
     throw usageError("--format and --key-separator need --from");
   }
+  if (from === undefined && (options.includeHidden ?? options.normalizeNumbers) !== undefined) {
+    throw usageError("--include-hidden and --normalize-numbers need --from");
+  }
   const values =
     from === undefined ? undefined : await readDocuments(context.terminal, from, options);
   await publishValues(context, namespace, options, () => Promise.resolve({ values }));

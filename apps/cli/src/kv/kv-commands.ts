@@ -124,6 +124,8 @@ export function registerKvCommands(program: Command, context: CliContext): void 
       "--key-separator <text>",
       "properties and env: split keys at this separator, such as a dot",
     )
+    .option("--include-hidden", "also read the hidden env files of a directory, such as .env")
+    .option("--normalize-numbers", "store numbers in their shortest form, such as 1.1 for 1.10")
     .addOption(outputOption())
     .action((file, options) => importTree(context, file, options));
 
@@ -131,6 +133,11 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .description("export keys as one document that import can read")
     .argument("<dir>", "directory for tree.yaml or tree.json, or - for stdout")
     .option("--prefix <key>", "export the keys below this key", "")
+    .option(
+      "--include-leased",
+      "also export keys with a lease, which an import makes permanent",
+      false,
+    )
     .addOption(
       formatOption(TREE_FORMATS, "format of the document (default: yaml, or json with -o json)"),
     )

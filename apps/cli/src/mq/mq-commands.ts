@@ -32,6 +32,7 @@ export function registerMqCommands(program: Command, context: CliContext): void 
         .choices([...INPUT_FORMATS])
         .default("lines"),
     )
+    .option("--skip-empty-lines", "send no message for an empty line, as with --format json", false)
     .option("--key <text>", "key for every message")
     .option("--header <name=value>", "header for every message; repeatable", collectHeader)
     .option("--partition <n>", "send to this partition", wholeNumber)

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { parseJson } from "@dt/codec/internal";
 import type { Message } from "@dt/mq";
 import { CliError, messageOf } from "../cli-error.ts";
 import type { Line } from "./read-lines.ts";
@@ -12,7 +13,7 @@ export function parseMessage({ number, bytes }: Line): Message | null {
       throw new TypeError("it is not UTF-8; save the file as UTF-8");
     }
     const text = bytes.toString().trim();
-    return text === "" ? null : toMessage(objectOf(JSON.parse(text), "the line"));
+    return text === "" ? null : toMessage(objectOf(parseJson(text), "the line"));
   } catch (cause) {
     const message = `line ${number} of the input is not a valid message: ${messageOf(cause)}`;
     throw new CliError({ code: "DT_CLI_USAGE", message }, { cause });

@@ -10,7 +10,7 @@ import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
 import { formatJson } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
-import { print, type Terminal } from "../terminal.ts";
+import { print, warn, type Terminal } from "../terminal.ts";
 import { parseMessage } from "./parse-message.ts";
 import { readLines } from "./read-lines.ts";
 
@@ -19,6 +19,7 @@ export const INPUT_FORMATS = ["lines", "json", "whole"] as const;
 export interface ProduceOptions extends ConnectOptions {
   readonly file?: string;
   readonly format: (typeof INPUT_FORMATS)[number];
+  readonly skipEmptyLines: boolean;
   readonly key?: string;
   readonly header?: Readonly<Record<string, string>>;
   readonly partition?: number;
@@ -240,7 +241,7 @@ function untriedCheck(): (message: Message) => boolean {
 
 async function* readMessages(
   terminal: Terminal,
-  { file, format }: ProduceOptions,
+  { file, format, skipEmptyLines }: ProduceOptions,
 ): AsyncGenerator<InputMessage> {
   const isInput = file === undefined || file === "-";
   const stream: Readable = isInput ? terminal.stdin : createReadStream(resolve(terminal.cwd, file));
@@ -249,7 +250,20 @@ async function* readMessages(
       yield { value: await buffer(stream) };
       return;
     }
+    let hasWarned = false;
     for await (const line of readLines(stream, format === "json")) {
+      if (format === "lines" && line.bytes.length === 0) {
+        if (skipEmptyLines) {
+          continue;
+        }
+        if (!hasWarned) {
+          hasWarned = true;
+          warn(
+            terminal.stderr,
+            "dt: each empty line is sent as a message; pass --skip-empty-lines to skip them\n",
+          );
+        }
+      }
       const message = format === "lines" ? { value: line.bytes } : parseMessage(line);
       if (message !== null) {
         yield { ...message, line: line.number };

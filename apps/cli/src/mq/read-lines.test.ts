@@ -5,7 +5,7 @@ import { readLines } from "./read-lines.ts";
 
 // In UTF-16, the bytes of a newline span the two characters after "b".
 const TEXT = "a\n\nb\u0A05\u0100\u0A05 😀\n c";
-const WINDOWS = `\uFEFF${TEXT.replaceAll("\n", "\r\n")}\r\n\r\n`;
+const WINDOWS = `\uFEFF${TEXT.replaceAll("\n", "\r\n")}\r\n`;
 
 async function read(input: Buffer, chunkBytes: number, isJson = false): Promise<string[]> {
   const chunks = Array.from({ length: Math.ceil(input.length / chunkBytes) }, (_, at) =>
@@ -26,7 +26,7 @@ describe.each([1, 3, 1000])("in chunks of %i bytes", (size) => {
     ["big-endian UTF-16", Buffer.from(WINDOWS, "utf16le").swap16(), false],
     ["JSON in UTF-16 without a mark", Buffer.from(TEXT, "utf16le"), true],
   ])("reads %s", async (_, input, isJson) => {
-    const expected = ["1:a", "3:b\u0A05\u0100\u0A05 😀", "4: c"];
+    const expected = ["1:a", "2:", "3:b\u0A05\u0100\u0A05 😀", "4: c"];
     expect(await read(input, size, isJson)).toEqual(expected);
   });
 

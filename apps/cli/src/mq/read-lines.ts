@@ -18,7 +18,7 @@ const CARRIAGE_RETURN = 0x0d;
 const HEAD_BYTES = 4;
 
 /**
- * Yields the lines that are not empty, as they arrive. UTF-16 is converted to UTF-8, and other bytes are unchanged.
+ * Yields the lines as they arrive. UTF-16 is converted to UTF-8, and other bytes are unchanged.
  * With `isJson`, the input starts with an ASCII character, which identifies UTF-16 even without a byte order mark.
  */
 export async function* readLines(
@@ -46,7 +46,8 @@ export async function* readLines(
       const bytes = trim(toUtf8(rest.subarray(0, end), encoding, ++number));
       rest = rest.subarray(end + newline.length);
       from = 0;
-      if (bytes.length > 0) {
+      // A byte order mark alone is no line.
+      if (at >= 0 || bytes.length > 0) {
         yield { number, bytes };
       }
     }

@@ -26,8 +26,7 @@ function encodingOf(bytes: Uint8Array): string {
 export function decodeText(bytes: Uint8Array, reading: Reading, isLatin1: boolean): string | null {
   const encoding = encodingOf(bytes);
   if (encoding === "utf-8" && !isUtf8(bytes)) {
-    const { line, byte } = firstBadByte(bytes);
-    const what = `line ${line}: not UTF-8 (byte 0x${byte})`;
+    const what = `line ${firstBadLine(bytes)}: not UTF-8`;
     if (isLatin1 && !IS_PARTLY_UTF8.test(Buffer.from(bytes).toString("utf8"))) {
       reading.notes.push(`${what}: the file is read as Latin-1`);
       return Buffer.from(bytes).toString("latin1");
@@ -47,10 +46,9 @@ export function decodeText(bytes: Uint8Array, reading: Reading, isLatin1: boolea
 /** Matches a decoded character that is neither ASCII nor the replacement character. */
 const IS_PARTLY_UTF8 = /[^\p{ASCII}\uFFFD]/u;
 
-function firstBadByte(bytes: Uint8Array): { readonly line: number; readonly byte: string } {
+function firstBadLine(bytes: Uint8Array): number {
   // Invalid bytes decode to U+FFFD, so the first one is where the re-encoded text differs.
   const again = Buffer.from(Buffer.from(bytes).toString("utf8"));
   const at = bytes.findIndex((byte, index) => byte !== again[index]);
-  const line = bytes.subarray(0, at).reduce((count, byte) => count + (byte === 0x0a ? 1 : 0), 1);
-  return { line, byte: (bytes[at] ?? 0).toString(16).toUpperCase().padStart(2, "0") };
+  return bytes.subarray(0, at).reduce((count, byte) => count + (byte === 0x0a ? 1 : 0), 1);
 }

@@ -1,5 +1,5 @@
 import { readdir, stat } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { CliError, fileError } from "../cli-error.ts";
 import { readInput } from "../input.ts";
 import { printable, warn, type Terminal } from "../terminal.ts";
@@ -19,6 +19,11 @@ export interface SourceOptions {
   /** The format of every file. Default: inferred from each file's name, or else YAML. */
   readonly format?: SourceFormat;
   readonly keySeparator?: string;
+  readonly normalizeNumbers?: boolean;
+  /** See `Reading`. */
+  readonly keepsTypes?: boolean;
+  /** Reads the hidden env files of a directory even if it has files of other formats. */
+  readonly includeHidden?: boolean;
 }
 
 const SPREADSHEET = /\.(?:csv|tsv|xlsx?|ods)$/iu;
@@ -37,7 +42,16 @@ export async function readNodes(
 ): Promise<StoredNode[] | null> {
   const note = (text: string): void => warn(terminal.stderr, `dt: ${printable(text)}\n`);
   const skipped: string[] = [];
-  const files = path === "-" ? [path] : await listFiles(terminal.cwd, path, skipped);
+  const found = path === "-" ? [path] : await listFiles(terminal.cwd, path, skipped);
+  // A file such as .env.local next to the documents usually holds the secrets of one developer.
+  const takesHidden =
+    options.includeHidden === true ||
+    found.every((file) => file === path || formatOfFile(file) === "env");
+  const hidden = takesHidden ? [] : found.filter((file) => basename(file).startsWith("."));
+  const files = found.filter((file) => !hidden.includes(file));
+  if (hidden.length > 0) {
+    note(`skipped hidden files: ${hidden.join(", ")}; pass --include-hidden to read them`);
+  }
   if (skipped.length > 0) {
     note(`skipped, because the names are not those of settings files: ${skipped.join(", ")}`);
   }

@@ -35,6 +35,21 @@ function problemsOf(...args: Parameters<typeof read>): string {
 }
 
 describe("scalars", () => {
+  const NORMALIZED = { normalizeNumbers: true };
+
+  it.each(["1.10", "2.0", "1234e56", "-0.0", "3.14159265358979323846", "1e400"])(
+    "keep the spelling of %s",
+    (a) => {
+      expect(storedOf(`a: ${a}`, "yaml")).toEqual({ a });
+      expect(storedOf(`{"a": ${a}}`, "json")).toEqual({ a });
+    },
+  );
+
+  it.each(["0400", "0x1F", "+4930123", "1_000", "1:30"])("keep the spelling of %s in YAML", (a) => {
+    expect(storedOf(`a: ${a}`, "yaml")).toEqual({ a });
+    expect(storedOf(`%YAML 1.1\n---\na: ${a}`, "yaml")).toEqual({ a });
+  });
+
   it.each([
     ["1.0", "1"],
     ["2.50", "2.5"],
@@ -43,14 +58,15 @@ describe("scalars", () => {
     ["-0.0", "-0"],
     ["0.10000000000000001", "0.1"],
     ["12345678901234567890", "12345678901234567890"],
-  ])("store %s as the number %s in every format", (literal, a) => {
-    expect(storedOf(`a: ${literal}`, "yaml")).toEqual({ a });
-    expect(storedOf(`{"a": ${literal}}`, "json")).toEqual({ a });
+  ])("normalize %s to the number %s in every format", (literal, a) => {
+    expect(storedOf(`a: ${literal}`, "yaml", NORMALIZED)).toEqual({ a });
+    expect(storedOf(`{"a": ${literal}}`, "json", NORMALIZED)).toEqual({ a });
     expect(storedOf(`a = ${literal}`, "toml")).toEqual({ a });
   });
 
   it("follow YAML 1.2, unless the document declares 1.1", () => {
-    const values = (text: string): string => Object.values(storedOf(text, "yaml") ?? {}).join(" ");
+    const values = (text: string): string =>
+      Object.values(storedOf(text, "yaml", NORMALIZED) ?? {}).join(" ");
     expect(values("[0x1F, 0o17, +5, .5, 0xFFFFFFFFFFFFFFFF]")).toBe(
       "31 15 5 0.5 18446744073709551615",
     );
@@ -59,17 +75,23 @@ describe("scalars", () => {
     expect(values(`%YAML 1.1\n---\n${older}`)).toBe("256 1000 90 true 2024-01-01");
   });
 
-  it("are reported if their spelling changes", () => {
+  it("are reported if they are not in their shortest form", () => {
     expect(read('a: "1.10"\nb: 1.10\nc: 1.5\nd: 1.0\n', "yaml").reading.notes).toEqual([
-      "line 2: 1.10 is stored as the number 1.1, and 1 more numbers change their spelling; quote a value to keep it as written",
+      "line 2: the number and 1 more are stored as written, which dt kv export writes as a string; pass --normalize-numbers to store the shortest form",
     ]);
   });
 
-  it("are rejected if they are ambiguous or would lose their value", () => {
-    expect(problemsOf("a: 1\nmode: 0400", "yaml")).toMatch(/^line 2: 0400 has a leading zero/u);
+  it("cannot be normalized if they are ambiguous or would lose their value", () => {
+    expect(problemsOf("a: 1\nmode: 0400", "yaml", NORMALIZED)).toMatch(
+      /^line 2: the number has a leading zero/u,
+    );
     for (const literal of ["3.14159265358979323846", "1e400", "1e-400"]) {
-      expect(problemsOf(`a: ${literal}`, "yaml")).toContain(`${literal} does not fit`);
-      expect(problemsOf(`{"a": ${literal}}`, "json")).toContain(`a: ${literal} does not fit`);
+      expect(problemsOf(`a: ${literal}`, "yaml", NORMALIZED)).toContain(
+        "line 1: the number does not fit",
+      );
+      expect(problemsOf(`{"a": ${literal}}`, "json", NORMALIZED)).toContain(
+        "a: the number does not fit",
+      );
     }
   });
 
@@ -110,7 +132,7 @@ describe("an input file", () => {
   it("is rejected in another encoding, with the line and a hint", () => {
     const { reading } = read(Buffer.from("a: 1\nb: größe\n", "latin1"), "yaml");
     expect(reading.problems.map(({ message }) => message)).toEqual([
-      "line 2: not UTF-8 (byte 0xF6): save the file as UTF-8",
+      "line 2: not UTF-8: save the file as UTF-8",
     ]);
     const utf32 = read(Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), "yaml");
     expect(utf32.reading.problems[0]?.message).toContain("UTF-32");
@@ -246,9 +268,7 @@ describe(".properties", () => {
     expect(storedOf(TEXT.replaceAll("\n", "\r\n"), "properties")).toEqual(STORED);
     const old = read(Buffer.from("a=größe", "latin1"), "properties");
     expect(old.stored).toEqual({ a: "größe" });
-    expect(old.reading.notes).toEqual([
-      "line 1: not UTF-8 (byte 0xF6): the file is read as Latin-1",
-    ]);
+    expect(old.reading.notes).toEqual(["line 1: not UTF-8: the file is read as Latin-1"]);
     const mixed = Buffer.concat([Buffer.from("a=größe\nb="), Buffer.from([0xf6])]);
     expect(read(mixed, "properties").reading.problems[0]?.message).toContain("line 2: not UTF-8");
   });

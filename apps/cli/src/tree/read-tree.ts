@@ -3,10 +3,10 @@ import { overlay } from "./overlay.ts";
 import type { Reading } from "./reading.ts";
 import { readYaml } from "./read-yaml.ts";
 import type { Tree, TreeMap, MapKey, Scalar } from "./tree.ts";
-import { messageOf } from "@dt/codec/internal";
+import { messageOf, parseJson } from "@dt/codec/internal";
 import stripJsonComments from "strip-json-comments";
 import { fromJsonKey, fromJsonTag } from "./json-tags.ts";
-import { readNumber } from "./read-number.ts";
+import { describeRespelled, readNumber } from "./read-number.ts";
 import { readToml } from "./read-toml.ts";
 import type { SourceFormat } from "./source-format.ts";
 import { parseLines } from "dot-properties";
@@ -89,11 +89,9 @@ export function readTree(
     return undefined;
   }
   const tree = readText(text, format, reading);
-  const [first, ...others] = reading.respelled;
-  if (first !== undefined) {
-    const more =
-      others.length === 0 ? "" : `, and ${others.length} more numbers change their spelling`;
-    reading.notes.push(`${first}${more}; quote a value to keep it as written`);
+  const note = describeRespelled(reading);
+  if (note !== null) {
+    reading.notes.push(note);
   }
   return tree;
 }
@@ -161,14 +159,14 @@ function parse(text: string, reading: Reading): Tree | undefined {
       ? readNumber(source ?? String(value), key === "" ? "" : `${key}: `, reading)
       : toTree(value);
   try {
-    return JSON.parse(text, revive) as Tree;
+    return parseJson(text, revive) as Tree;
   } catch (error) {
     // Stripped text is replaced by spaces, so that error positions match the file.
     const plain = stripJsonComments(text, { trailingCommas: true });
     if (plain === text) {
       throw error;
     }
-    return plain.trim() === "" ? undefined : (JSON.parse(plain, revive) as Tree);
+    return plain.trim() === "" ? undefined : (parseJson(plain, revive) as Tree);
   }
 }
 

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { describeYamlError } from "@dt/codec/internal";
 import {
   isAlias,
   isMap,
@@ -15,7 +16,7 @@ import {
 import { exactKey, keyOfText } from "./key-segment.ts";
 import { leafOf } from "./leaf-text.ts";
 import type { Reading } from "./reading.ts";
-import { readNumber } from "./read-number.ts";
+import { readInexact, readNumber } from "./read-number.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 const STRING_TAG = "tag:yaml.org,2002:str";
@@ -38,12 +39,10 @@ export function readYaml(text: string, reading: Reading): Tree[] {
     prettyErrors: false,
     uniqueKeys: false,
   });
-  for (const { pos, message } of documents.flatMap(({ errors, warnings }) => [
-    ...errors,
-    ...warnings,
-  ])) {
-    const { line, col } = lines.linePos(pos[0]);
-    reading.problems.push({ path: "", message: `line ${line}, column ${col}: ${message}` });
+  for (const error of documents.flatMap(({ errors, warnings }) => [...errors, ...warnings])) {
+    const { line, col } = lines.linePos(error.pos[0]);
+    const message = `line ${line}, column ${col}: ${describeYamlError(error)}`;
+    reading.problems.push({ path: "", message });
   }
   if (documents.some(({ contents }) => isOtherFormat(contents, source))) {
     const message =
@@ -151,7 +150,7 @@ class YamlReader {
   #readAlias(alias: Alias): Tree {
     const node = this.#aliases.get(alias);
     if (node === undefined) {
-      return this.#reject(alias, `the alias *${alias.source} is not defined`);
+      return this.#reject(alias, "the alias is not defined; quote a value that starts with *");
     }
     const known = this.#copies.get(node);
     if (known !== undefined) {
@@ -209,18 +208,20 @@ class YamlReader {
   }
 
   #readNumber(node: YamlScalar, value: number, source: string): Tree {
+    const at = `line ${this.#lineOf(node)}: `;
     let literal = source.replaceAll("_", "");
     if (LEADING_ZERO.test(literal)) {
       if (this.#version === null) {
-        const message = `${source} has a leading zero, which YAML 1.1 reads as octal and YAML 1.2 as decimal`;
-        return this.#reject(node, `${message}; quote it, remove the zero, or write 0o for octal`);
+        const problem =
+          "the number has a leading zero, which YAML 1.1 reads as octal and YAML 1.2 as decimal";
+        const advice = "quote it, remove the zero, or write 0o for octal";
+        return readInexact(source, at + problem, advice, this.#reading);
       }
       const isOctal = this.#version === "1.1" && !/[89]/u.test(literal);
       literal = isOctal ? literal.replace("0", "0o") : literal;
     }
     // YAML 1.1 also has numbers in base 60, such as 1:30.
-    const text = literal.includes(":") ? String(value) : literal;
-    return readNumber(text, `line ${this.#lineOf(node)}: `, this.#reading);
+    return readNumber(source, at, this.#reading, literal.includes(":") ? String(value) : literal);
   }
 
   #readScalar(node: YamlScalar): Tree {

@@ -4,17 +4,21 @@ import type { TreeProblem } from "./tree.ts";
 export interface Reading {
   /** Separates the segments of a key in `.properties` and `.env`; null when a key is one segment. */
   readonly keySeparator: string | null;
+  /** Stores each number in its shortest form, and not as it is spelled. */
+  readonly normalizeNumbers: boolean;
+  /** Whether the destination records the type of a number beside its spelling, as a release does. */
+  readonly keepsTypes: boolean;
   /** Errors that make the document unusable. */
   readonly problems: TreeProblem[];
   /** Warnings for the document's author. */
   readonly notes: string[];
-  /** Numbers that are stored in another spelling. They are summarized in one note. */
+  /** The positions of the numbers that are not in their shortest form. They are summarized in one note. */
   readonly respelled: string[];
 }
 
 export function startReading(
   problems: TreeProblem[] = [],
-  { keySeparator = null }: Partial<Reading> = {},
+  { keySeparator = null, normalizeNumbers = false, keepsTypes = false }: Partial<Reading> = {},
 ): Reading {
-  return { keySeparator, problems, notes: [], respelled: [] };
+  return { keySeparator, normalizeNumbers, keepsTypes, problems, notes: [], respelled: [] };
 }

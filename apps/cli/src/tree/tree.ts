@@ -7,8 +7,8 @@ export type Tree = Scalar | Exact | readonly Tree[] | TreeMap;
 export type Scalar = string | number | bigint | boolean | null;
 
 /**
- * Bytes that are stored verbatim: a binary value, a string that would decode as another value, or a
- * key segment that no other key encodes to.
+ * Bytes that are stored verbatim: a binary value, a string that would decode as another value, a
+ * `spelledNumber`, or a key segment that no other key encodes to.
  */
 export type Exact = Buffer;
 

@@ -4,6 +4,9 @@ import { childPath } from "./substitute.ts";
 
 type Issue = z.core.$ZodIssue;
 
+/** Settings in which a mistaken value may be or contain a password or a key. */
+const MAY_BE_SECRET = /^(?:auth|tls)(?:$|\.self|\.\w+File$)/u;
+
 /** Converts one schema issue to problems. `input` is the validated value. */
 export function describeIssue(issue: Issue, input: unknown): ConfigProblem[] {
   if (issue.code === "invalid_union") {
@@ -24,7 +27,8 @@ export function describeIssue(issue: Issue, input: unknown): ConfigProblem[] {
   if (received === undefined) {
     return [{ path, message: `missing, ${wanted(issue)}` }];
   }
-  return [{ path, message: `${wanted(issue)}, not ${show(received)}` }];
+  const given = MAY_BE_SECRET.test(path) ? "" : `, not ${show(received)}`;
+  return [{ path, message: wanted(issue) + given }];
 }
 
 function wanted(issue: Issue): string {

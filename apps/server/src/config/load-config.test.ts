@@ -97,7 +97,7 @@ describe("aliases", () => {
     [
       "of an undefined anchor",
       `${MINIMAL}log: { level: *nothing }\n`,
-      /^line 9, .* \*nothing is not defined$/u,
+      /^line 9, .* the alias is not defined$/u,
     ],
     ["of their own parent", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
     ["that expand excessively", MINIMAL + copies.join(""), /^Excessive alias count/u],

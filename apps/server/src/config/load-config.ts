@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { ServerError, type ConfigProblem } from "@dt/cluster";
+import { checkEarlierDataDir } from "./earlier-data-dir.ts";
 import { applyOverrides, type Overrides } from "./overrides.ts";
 import { resolveConfig } from "./resolve-config.ts";
 import type { ServerConfig } from "./server-config.ts";
 import { substituteVariables } from "./substitute.ts";
-import { errorCodeOf, messageOf } from "@dt/codec/internal";
+import { errorCodeOf, describeYamlError, messageOf } from "@dt/codec/internal";
 import { LineCounter, isNode, parseDocument, visit, type Document, type Node } from "yaml";
 
 /** The YAML library takes quadratic time to expand aliases. */
@@ -21,10 +22,17 @@ interface ConfigDocument {
 /** Parses YAML. Reports syntax errors in `problems`, and the value is then null. */
 function readDocument(text: string, problems: ConfigProblem[]): ConfigDocument {
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
+  const document = parseDocument(text, {
+    lineCounter: lines,
+    prettyErrors: false,
+    logLevel: "error",
+  });
   for (const error of [...document.errors, ...document.warnings]) {
     const { line, col } = lines.linePos(error.pos[0]);
-    problems.push({ path: "", message: `line ${line}, column ${col}: ${error.message}` });
+    problems.push({
+      path: "",
+      message: `line ${line}, column ${col}: ${describeYamlError(error)}`,
+    });
   }
   checkAliases(document, lines, problems);
   return {
@@ -50,7 +58,7 @@ function checkAliases(document: Document, lines: LineCounter, problems: ConfigPr
       if (node === undefined || path.includes(node)) {
         const { line, col } = lines.linePos(alias.range?.[0] ?? 0);
         const what = node === undefined ? "is not defined" : "is circular";
-        const message = `line ${line}, column ${col}: the alias *${alias.source} ${what}`;
+        const message = `line ${line}, column ${col}: the alias ${what}`;
         problems.push({ path: "", message });
       }
     },
@@ -108,6 +116,10 @@ export function parseConfig(
   const substituted = substituteVariables(document.value, env, problems);
   const { value, origins } = applyOverrides(substituted, flags, env, problems);
   const config = resolveConfig(value, dirname(file), problems);
+  if (config !== null && !origins.has("dataDir")) {
+    const { dataDir } = document.value as { readonly dataDir: string };
+    problems.push(...checkEarlierDataDir(dataDir, config.dataDir, dirname(file), env));
+  }
   if (config === null || problems.length > 0) {
     throw configError(
       file,

@@ -94,11 +94,13 @@ function expand(
 ): string | null {
   const [, name, operator = "", word = ""] = REFERENCE.exec(reference) ?? [];
   if (name === undefined) {
-    report(`${reference} is not a valid environment variable reference`);
+    report("the text after ${ is not a valid environment variable reference");
     return null;
   }
   if (operator.endsWith("=")) {
-    report(`${reference} assigns a variable, which is not supported; write :- for a default`);
+    report(
+      `the reference to ${name} assigns a variable, which is not supported; write :- for a default`,
+    );
     return null;
   }
   // As in a shell, an operator without a colon accepts an empty value.

@@ -163,6 +163,11 @@ function readLines<T>(
 }
 
 function readText(path: string, file: string, problems: ConfigProblem[]): string {
+  if (file.includes("-----BEGIN ")) {
+    // The message below would quote the key.
+    problems.push({ path, message: "must be the name of a file, not its PEM content" });
+    return "";
+  }
   try {
     return readFileSync(file, "utf8");
   } catch (error) {

@@ -4,11 +4,11 @@ import { KvError } from "../errors.ts";
 import type { DraftEntryJson } from "./draft.ts";
 import type { Assignment, CanaryRule, Instance } from "./canary-rule.ts";
 import {
-  fromValueJson,
+  fromEntries,
   hashEntries,
   toEntries,
   type StoredValues,
-  type ValueJson,
+  type EntryJson,
 } from "./stored-values.ts";
 
 /** A validator for each field of a record. */
@@ -96,7 +96,7 @@ export interface Policy {
 }
 
 interface ReleaseJson extends Omit<Release, "values"> {
-  readonly values: readonly (readonly [string, ValueJson])[];
+  readonly values: readonly EntryJson[];
 }
 
 interface DraftJson {
@@ -220,10 +220,7 @@ export function fromReleaseRecord(key: string, node: KvNode): Release {
   if (hashEntries(values) !== fields.hash) {
     throw corruptRecord(key, "the values do not match their hash");
   }
-  return {
-    ...fields,
-    values: new Map(values.map(([name, value]) => [name, fromValueJson(value)])),
-  };
+  return { ...fields, values: fromEntries(values) };
 }
 
 function corruptRecord(key: string, problem: string): KvError {

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { canonicalOf, spelledNumber } from "./spelled-number.ts";
 
 const KEYS_PER_TURN = 8192;
 
@@ -33,11 +34,28 @@ export function fromValueJson(value: ValueJson): Buffer | null {
   return typeof value === "string" ? Buffer.from(value) : Buffer.from(value.base64, "base64");
 }
 
+/** A key and its value in JSON. A `spelledNumber` also has its shortest form, which earlier versions ignore. */
+export type EntryJson = readonly [key: string, value: ValueJson, canonical?: string];
+
+function toJsonEntry([key, value]: readonly [string, Buffer | null]): EntryJson {
+  const canonical = canonicalOf(value);
+  return canonical === undefined ? [key, toValueJson(value)] : [key, toValueJson(value), canonical];
+}
+
+export function fromEntries(entries: readonly EntryJson[]): StoredValues {
+  return new Map(
+    entries.map(([key, value, canonical]) => [
+      key,
+      typeof value === "string" && typeof canonical === "string"
+        ? spelledNumber(value, canonical)
+        : fromValueJson(value),
+    ]),
+  );
+}
+
 /** Returns the values in the canonical form for storing and hashing, sorted in tree order. */
-export function toEntries(values: StoredValues): [key: string, value: ValueJson][] {
-  return [...values]
-    .toSorted(([a], [b]) => comparePaths(a, b))
-    .map(([key, value]) => [key, toValueJson(value)]);
+export function toEntries(values: StoredValues): EntryJson[] {
+  return [...values].toSorted(([a], [b]) => comparePaths(a, b)).map(toJsonEntry);
 }
 
 /** Slices of entries as JSON. They are much cheaper to send to a thread than a buffer for each key. */
@@ -49,17 +67,16 @@ export async function packValues(values: StoredValues): Promise<PackedValues> {
   for (let at = 0; at < entries.length; at += KEYS_PER_TURN) {
     await nextTurn();
     const slice = entries.slice(at, at + KEYS_PER_TURN);
-    packed.push(JSON.stringify(slice.map(([key, value]) => [key, toValueJson(value)])));
+    packed.push(JSON.stringify(slice.map(toJsonEntry)));
   }
   return packed;
 }
 
 export function unpackValues(packed: PackedValues): StoredValues {
-  const entries = packed.flatMap((slice) => JSON.parse(slice) as [string, ValueJson][]);
-  return new Map(entries.map(([key, value]) => [key, fromValueJson(value)]));
+  return fromEntries(packed.flatMap((slice) => JSON.parse(slice) as EntryJson[]));
 }
 
-export function hashEntries(entries: readonly (readonly [string, ValueJson])[]): string {
+export function hashEntries(entries: readonly EntryJson[]): string {
   return createHash("sha256").update(JSON.stringify(entries)).digest("hex");
 }
 
@@ -73,7 +90,7 @@ export function diffValues(before: StoredValues, after: StoredValues): ValueChan
 
 function isSame({ before, after }: ValueChange): boolean {
   return before instanceof Buffer && after instanceof Buffer
-    ? before.equals(after)
+    ? before.equals(after) && canonicalOf(before) === canonicalOf(after)
     : before === after;
 }
 

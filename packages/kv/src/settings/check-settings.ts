@@ -1,9 +1,16 @@
 import { isError } from "@dt/codec/internal";
 import { KvError } from "../errors.ts";
 import { isSecret, MASK } from "../releases/secrets.ts";
+import { hasSpelledNumbers } from "../releases/spelled-number.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 import { describeLeaf, SettingsDocument } from "./settings-document.ts";
-import { describeIssue, interpret, pathOf, type SettingsSchema } from "./settings-schema.ts";
+import {
+  describeIssue,
+  interpret,
+  pathOf,
+  type SchemaResult,
+  type SettingsSchema,
+} from "./settings-schema.ts";
 
 /**
  * Merges and validates the values of the namespaces. Throws DT_KV_SETTINGS_INVALID with all issues. A validator may
@@ -14,7 +21,7 @@ export async function checkSettings<T>(
   layers: readonly StoredValues[],
   secrets: readonly string[],
 ): Promise<T> {
-  const result = await interpret(schema, new SettingsDocument(layers)).catch((cause: unknown) => {
+  const result = await validate(schema, layers).catch((cause: unknown) => {
     // An exception has no path, and it may quote any part of any value.
     throw secrets.length === 0
       ? invalid([String(cause)], { cause })
@@ -32,7 +39,8 @@ export async function checkSettings<T>(
   );
   const paths = new Set(hidden.map(({ path }) => path));
   const texts = hidden
-    .flatMap(({ text }) => (text === "" ? [] : [text, JSON.stringify(text).slice(1, -1)]))
+    .flatMap((leaf) => leaf.texts)
+    .flatMap((text) => (text === "" ? [] : [text, JSON.stringify(text).slice(1, -1)]))
     .toSorted((a, b) => b.length - a.length);
   throw invalid(
     result.issues.map((issue) => {
@@ -42,6 +50,24 @@ export async function checkSettings<T>(
       return describeIssue({ path: issue.path, message });
     }),
   );
+}
+
+/**
+ * A schema that accepts a string gets the spelling of a number, because the number has lost digits. An issue of a union does not
+ * name the value that must be a number, so a second pass starts from the numbers.
+ */
+async function validate<T>(
+  schema: SettingsSchema<T>,
+  layers: readonly StoredValues[],
+): Promise<SchemaResult<T>> {
+  if (layers.some(hasSpelledNumbers)) {
+    // A validator that expects a number may throw for a string. The second pass reports a real failure.
+    const spelled = await interpret(schema, new SettingsDocument(layers, true)).catch(() => null);
+    if (spelled !== null && spelled.issues === undefined) {
+      return spelled;
+    }
+  }
+  return interpret(schema, new SettingsDocument(layers));
 }
 
 function invalid(problems: readonly string[], options?: ErrorOptions): KvError {

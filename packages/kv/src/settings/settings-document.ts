@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { canonicalOf } from "../releases/spelled-number.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 
 /** A value with two possible interpretations. The schema decides between them. */
@@ -12,7 +13,8 @@ type Branch = Map<string, Branch | Leaf>;
 
 const KEYS_PER_TURN = 4096;
 const LIST_ITEM = /^@\d+$/u;
-const NUMBER = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/u;
+/** A number in JSON or YAML, such as `-1e3`, `+1`, `.5` and `0x1F`. */
+const NUMBER = /^(?:[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?|0x[\da-fA-F]+|0o[0-7]+)$/u;
 const LONG_INTEGER = /^-?[1-9]\d{15,300}$/u;
 const NOT_FINITE: ReadonlyMap<string, number> = new Map([
   [".inf", Infinity],
@@ -29,10 +31,12 @@ const ESCAPE = /%([0-9A-F]{2})/gu;
 export class SettingsDocument {
   #root: Branch | Leaf;
 
-  constructor(layers: readonly StoredValues[]) {
+  /** With `prefersSpelling`, a `spelledNumber` is a string unless the schema rejects that. */
+  constructor(layers: readonly StoredValues[], prefersSpelling: boolean = false) {
+    const read = prefersSpelling ? readLeaf : typed(readLeaf);
     this.#root = layers
       .filter(({ size }) => size > 0)
-      .map((values) => addValues(new Map(), values, readLeaf))
+      .map((values) => addValues(new Map(), values, read))
       .reduce<Branch | Leaf>(overlay, new Map());
   }
 
@@ -41,7 +45,7 @@ export class SettingsDocument {
     const root: Branch = new Map();
     const entries = [...values];
     for (let at = 0; at < entries.length; at += KEYS_PER_TURN) {
-      addValues(root, entries.slice(at, at + KEYS_PER_TURN), readExactLeaf);
+      addValues(root, entries.slice(at, at + KEYS_PER_TURN), typed(readExactLeaf));
       await nextTurn();
     }
     const document = new SettingsDocument([]);
@@ -119,12 +123,17 @@ function toPlain(node: Branch | Leaf, path: string, others: ReadonlySet<string>)
   );
 }
 
-/** Returns the path and the text of a stored value as a validator sees them. */
-export function describeLeaf(key: string, value: Buffer): { path: string; text: string } {
+/** Returns the path of a stored value and the texts of its interpretations, as a validator sees them. */
+export function describeLeaf(key: string, value: Buffer): { path: string; texts: string[] } {
   const names = key
     .split("/")
     .map((name) => (LIST_ITEM.test(name) ? name.slice(1) : decodeName(name)));
-  return { path: names.join("/"), text: unquote(value.toString("utf8")) };
+  const { other } = readLeaf(value);
+  const texts = [
+    unquote(value.toString("utf8")),
+    ...(typeof other === "number" ? [String(other)] : []),
+  ];
+  return { path: names.join("/"), texts };
 }
 
 function joinPath(path: readonly PropertyKey[]): string {
@@ -138,14 +147,25 @@ function decodeName(segment: string): string {
     : segment.replace(ESCAPE, (_, digits: string) => String.fromCharCode(parseInt(digits, 16)));
 }
 
+/** Makes `read` return a `spelledNumber` as a number, with its spelling as the alternative. */
+function typed(read: (bytes: Buffer) => Leaf): (bytes: Buffer) => Leaf {
+  return (bytes) => {
+    const canonical = canonicalOf(bytes);
+    return canonical === undefined
+      ? read(bytes)
+      : { value: read(Buffer.from(canonical)).value, other: bytes.toString("utf8") };
+  };
+}
+
 /** Parses a value as `dt kv export` does, and adds the alternative that a schema may expect. */
 function readLeaf(bytes: Buffer): Leaf {
   if (!isUtf8(bytes)) {
     return { value: bytes, other: bytes };
   }
   const text = bytes.toString("utf8");
-  if (NUMBER.test(text)) {
-    const number = Number(text);
+  const canonical = canonicalOf(bytes);
+  if (canonical !== undefined || NUMBER.test(text)) {
+    const number = Number(canonical ?? text);
     // Values such as 1.10, 007 and very long numbers would lose digits as numbers.
     return String(number) === text
       ? { value: number, other: text }

@@ -2,6 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { open, readFile, rename, rm } from "node:fs/promises";
 import { ignore } from "@dt/codec/internal";
 import { KvError } from "../errors.ts";
+import { canonicalOf, spelledNumber } from "../releases/spelled-number.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 
 /** A saved copy of the namespaces' state on the server. */
@@ -23,8 +24,12 @@ interface FileContent {
   readonly namespaces: readonly string[];
   readonly revision: number;
   readonly savedMs: number;
-  /** Keys with their values in base64. */
-  readonly layers: readonly (readonly (readonly [key: string, value: string | null])[])[];
+  /** Keys with their values in base64, and the shortest form of a `spelledNumber`. */
+  readonly layers: readonly (readonly (readonly [
+    key: string,
+    value: string | null,
+    canonical?: string,
+  ])[])[];
   readonly releases: readonly number[];
   /** Earlier versions omit these two. */
   readonly secrets?: readonly string[];
@@ -123,11 +128,17 @@ function hashOf(body: string): string {
 }
 
 function encodeLayer(values: StoredValues): FileContent["layers"][number] {
-  return [...values].map(([key, value]) => [key, value?.toString("base64") ?? null]);
+  return [...values].map(([key, value]) => {
+    const [text, canonical] = [value?.toString("base64") ?? null, canonicalOf(value)];
+    return canonical === undefined ? [key, text] : [key, text, canonical];
+  });
 }
 
 function decodeLayer(layer: FileContent["layers"][number]): StoredValues {
   return new Map(
-    layer.map(([key, value]) => [key, value === null ? null : Buffer.from(value, "base64")]),
+    layer.map(([key, text, canonical]) => {
+      const value = text === null ? null : Buffer.from(text, "base64");
+      return [key, canonical === undefined ? value : spelledNumber(String(value), canonical)];
+    }),
   );
 }

@@ -18,6 +18,7 @@ import { trimKey } from "../trim-key.ts";
 interface ExportOptions extends ConnectOptions {
   readonly prefix: string;
   readonly format?: TreeFormat;
+  readonly includeLeased: boolean;
   readonly output: OutputFormat;
 }
 
@@ -39,8 +40,12 @@ export async function exportTree(
     context,
     options,
     (store) =>
-      readStore(store, prefix, problems, (total) =>
-        startProgress(terminal.stderr, "export", total),
+      readStore(
+        store,
+        prefix,
+        problems,
+        (total) => startProgress(terminal.stderr, "export", total),
+        options.includeLeased,
       ),
     { isLong: true },
   );
@@ -49,7 +54,7 @@ export async function exportTree(
     const subject = `${prefix === "" ? "the tree" : prefix} cannot be written as ${format}`;
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
-  warnOfLeased(terminal, leased);
+  warnOfLeased(terminal, leased, "; pass --include-leased to export them");
   if (!isOneRevision) {
     await print(
       terminal.stderr,
@@ -82,15 +87,17 @@ export async function readStore(
   prefix: string,
   problems: TreeProblem[],
   start: (total: number) => Progress,
+  includesLeased: boolean = false,
 ): Promise<ReadTree> {
   const root = await store.get(prefix);
   if (root === null) {
     throw new CliError({ code: "DT_CLI_NOT_FOUND", key: prefix });
   }
-  if (root.lease !== undefined || (await hasLeasedParent(store, prefix))) {
+  if (!includesLeased && (root.lease !== undefined || (await hasLeasedParent(store, prefix)))) {
     problems.push({
       path: prefix,
-      message: "the key belongs to a lease, and a document cannot hold leases",
+      message:
+        "the key belongs to a lease, and a document cannot hold leases; pass --include-leased to export its value",
     });
     return { tree: null, leased: [], isOneRevision: true };
   }
@@ -103,7 +110,7 @@ export async function readStore(
       throw new CliError({ code: "DT_CLI_NOT_FOUND", key: prefix });
     }
     if (isOneRevision || attempt === ATTEMPTS) {
-      const leased = leasedKeys(nodes);
+      const leased = includesLeased ? new Set<string>() : leasedKeys(nodes);
       const permanent = [...nodes]
         .filter(([key]) => !leased.has(key))
         .map(([key, node]) => ({ key, value: node.kind === "value" ? node.value : null }));

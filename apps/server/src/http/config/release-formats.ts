@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { StoredValues } from "@dt/kv";
-import { toDocument } from "@dt/kv/internal";
+import { hasSpelledNumbers, toDocument } from "@dt/kv/internal";
 import { unwritable, type Document } from "./document.ts";
 import { propertiesOf, variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
 import { writeJson, writeToml, writeYaml } from "./nested-formats.ts";
@@ -35,9 +35,9 @@ export async function writeRelease(
     case "toml":
       return writeToml(await documentOf(values, schema));
     case "env":
-      return writeEnv(await documentOf(values, null), prefix);
+      return writeEnv(await untypedDocumentOf(values, schema), prefix);
     case "properties":
-      return writeProperties(await documentOf(values, null));
+      return writeProperties(await untypedDocumentOf(values, schema));
     case "spring":
       return JSON.stringify(
         Object.fromEntries(await propertiesOf(await documentOf(values, schema))),
@@ -49,8 +49,14 @@ export async function writeRelease(
 export async function releaseVariables(
   values: StoredValues,
   prefix: string,
+  schema: object | null = null,
 ): Promise<[string, string][]> {
-  return variablesOf(await documentOf(values, null), prefix);
+  return variablesOf(await untypedDocumentOf(values, schema), prefix);
+}
+
+/** A format without types needs the schema only to choose between the string `1.10` and the number 1.1. */
+function untypedDocumentOf(values: StoredValues, schema: object | null): Promise<Document> {
+  return documentOf(values, hasSpelledNumbers(values) ? schema : null);
 }
 
 /** Decoding, converting and writing a release each get their own turn of the event loop. */

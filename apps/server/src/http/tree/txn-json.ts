@@ -1,3 +1,4 @@
+import { parseJson } from "@dt/codec/internal";
 import type {
   Txn,
   TxnCompare,
@@ -130,7 +131,7 @@ export function parseTxn(json: Uint8Array): Txn | string {
 export function parseBoundedTxn(json: Uint8Array): Txn | string {
   let given: unknown;
   try {
-    given = JSON.parse(new TextDecoder("utf8", { fatal: true }).decode(json));
+    given = parseJson(new TextDecoder("utf8", { fatal: true }).decode(json));
   } catch (cause) {
     return boundedMessage(`not valid JSON: ${String(cause)}`);
   }

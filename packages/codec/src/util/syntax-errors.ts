@@ -1,0 +1,64 @@
+// The messages of parsers quote their input, which may hold secrets. These functions describe an error without the input.
+import { messageOf } from "./thrown.ts";
+
+/** The only message of `JSON.parse` that quotes the text. It has no position. */
+const QUOTING = / is not valid JSON$/u;
+
+const YAML_MESSAGES: ReadonlyMap<string, string> = new Map([
+  [
+    "TAG_RESOLVE_FAILED",
+    "Unresolved tag or invalid tagged value; quote a value that starts with !",
+  ],
+  ["BAD_DQ_ESCAPE", String.raw`Invalid escape sequence; write a backslash as \\`],
+  ["BAD_SCALAR_START", "Plain value cannot start with this character; quote the value"],
+  ["BAD_DIRECTIVE", "Unknown or invalid directive"],
+]);
+
+/** Describes an error or a warning of the `yaml` package, parsed with `prettyErrors: false`. */
+export function describeYamlError(error: {
+  readonly code: string;
+  readonly message: string;
+}): string {
+  // The other messages quote the input only after a word and a colon.
+  return YAML_MESSAGES.get(error.code) ?? error.message.replace(/(?<=\w): .*/su, "");
+}
+
+/** `JSON.parse` without a reviver or with one that does not throw. Its SyntaxError has a position and no part of the text. */
+export function parseJson(text: string, reviver?: Parameters<typeof JSON.parse>[1]): unknown {
+  try {
+    return JSON.parse(text, reviver);
+  } catch (error) {
+    if (!QUOTING.test(messageOf(error))) {
+      throw error;
+    }
+  }
+  const position = findUnexpected(text);
+  const lines = text.slice(0, position).split("\n");
+  const column = (lines.at(-1)?.length ?? 0) + 1;
+  throw new SyntaxError(
+    `Unexpected token in JSON at position ${position} (line ${lines.length} column ${column})`,
+  );
+}
+
+/** A prefix that ends before the unexpected character is only incomplete, so a binary search finds that character. */
+function findUnexpected(text: string): number {
+  let [low, high] = [0, text.length - 1];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (hasUnexpected(text.slice(0, middle + 1))) {
+      high = middle;
+    } else {
+      low = middle + 1;
+    }
+  }
+  return low;
+}
+
+function hasUnexpected(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return false;
+  } catch (error) {
+    return QUOTING.test(messageOf(error));
+  }
+}
