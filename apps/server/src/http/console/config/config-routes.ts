@@ -25,20 +25,19 @@ import {
   viewNamespace,
   viewNamespaces,
 } from "./namespace-views.ts";
+import { ShownStates } from "./shown-states.ts";
 import { showChanges, withLines } from "./shown-values.ts";
 import { readEach, TreeReader } from "./tree-reader.ts";
 
 const SHOWN_NAMESPACES = 50;
 const MAX_BODY_BYTES = 2 << 20;
-/** Number of recently served states to cache. An action is conditional on the state that its page shows. */
-const MAX_STATES = 200;
 
 /** The console's routes for configuration releases, with one path for each namespace. */
 export class ConfigRoutes {
   readonly #admission: Admission;
   readonly #client: NodeClient;
   readonly #reader: TreeReader;
-  readonly #states = new Map<string, ReleaseState>();
+  readonly #states = new ShownStates();
 
   constructor(admission: Admission, client: NodeClient) {
     this.#admission = admission;
@@ -144,7 +143,7 @@ export class ConfigRoutes {
 
   /** Returns the state that a page shows. */
   async #recall(releases: Releases, seen: string): Promise<ReleaseState> {
-    const state = this.#states.get(`${releases.namespace} ${seen}`) ?? (await this.#read(releases));
+    const state = this.#states.get(releases.namespace, seen) ?? (await this.#read(releases));
     if (nameOf(state) !== seen) {
       throw new HttpError("DT_HTTP_CHANGED", "the page is out of date: reload it");
     }
@@ -153,13 +152,7 @@ export class ConfigRoutes {
 
   async #read(releases: Releases): Promise<ReleaseState> {
     const state = await releases.state();
-    const name = `${releases.namespace} ${nameOf(state)}`;
-    this.#states.delete(name);
-    this.#states.set(name, state);
-    const [oldest] = this.#states.keys();
-    if (this.#states.size > MAX_STATES && oldest !== undefined) {
-      this.#states.delete(oldest);
-    }
+    this.#states.add(releases.namespace, state);
     return state;
   }
 }
