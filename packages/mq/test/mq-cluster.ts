@@ -23,6 +23,8 @@ export interface MqCluster {
   topics: TopicInfo[];
   /** Nodes whose disks are treated as full. */
   readonly fullNodes: Set<number>;
+  /** The disk space that each node reports for compaction. Default: unknown. */
+  readonly spareBytes: Map<number, number>;
   /** The Raft group that stores the consumer groups. */
   readonly coordinator: number;
   /** Resolves to the leader of a group. Rejects if none is elected in time. */
@@ -56,7 +58,10 @@ export async function startMqCluster(
     assumedLevel: options.maxLevel ?? KNOWN_LEVEL,
   };
   for (const server of servers) {
-    const partitions = new PartitionHost(() => !cluster.fullNodes.has(server.nodeId));
+    const partitions = new PartitionHost(
+      () => !cluster.fullNodes.has(server.nodeId),
+      () => cluster.spareBytes.get(server.nodeId),
+    );
     for (const [at, groupId] of groupIds.entries()) {
       const group = await server.addGroup({
         groupId,
@@ -85,6 +90,7 @@ export async function startMqCluster(
     servers,
     topics,
     fullNodes: new Set(),
+    spareBytes: new Map(),
     coordinator: COORDINATOR,
     leaderOf(groupId) {
       const leads = (server: RaftServer): boolean =>

@@ -5,6 +5,7 @@ import {
   BATCH_HEADER_BYTES,
   BatchField,
   CODEC_BITS,
+  codecOf,
   MAGIC,
   maxTimestamp,
   readInt64,
@@ -72,6 +73,20 @@ export function checkBatch(
     return "DT_MQ_BATCH_MALFORMED";
   }
   return codec === 0 ? checkRecords(buf, start, end, count, facts) : null;
+}
+
+/** Whether the valid batch in buf[start, end) is uncompressed and has no record with a value. */
+export function hasOnlyTombstones(buf: Buffer, start: number, end: number): boolean {
+  if (codecOf(buf, start) !== 0) {
+    return false;
+  }
+  cursor.reset(buf, start + BATCH_HEADER_BYTES, end);
+  while (cursor.next()) {
+    if (cursor.valueStart >= 0) {
+      return false;
+    }
+  }
+  return true;
 }
 
 function checkRecords(

@@ -27,7 +27,10 @@ export function addBroker(node: OpenNode): Broker {
   const topics = new LocalTopics(node.configState, maxEntryBytes);
   const logger = node.loggerFor("topics");
   const reserve = new SpaceReserve(node.directory.path, logger);
-  const partitions = new PartitionHost(() => !reserve.isTouched);
+  const partitions = new PartitionHost(
+    () => !reserve.isTouched,
+    () => reserve.spareBytes,
+  );
   addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
   const coordinator: GroupKind = (_, __, { guard }): GroupParts => {
     const parts = coordinatorParts(topics, guard === null ? null : groupGuard(guard));

@@ -1,19 +1,24 @@
-// Hot path: per batch of messages. No closures, and one promise per second.
+// Hot path: per batch of messages. No closures, and one promise per check.
 import { DiskSpace } from "@dt/cluster/internal";
 import type { Logger } from "@dt/raft";
 import { reservedBytes } from "./reserved-bytes.ts";
 
-const CHECK_EVERY_MS = 1000;
+const MIN_CHECK_MS = 10;
+const MAX_CHECK_MS = 1000;
+/** The next check comes before writes at this rate could fill the disk. */
+const BYTES_PER_MS = 2 << 20;
 
 /**
  * The disk space that messages leave free, so that the config group can still write. An operator can then delete topics
- * or shorten their retention.
+ * or shorten their retention. Compaction may use half of it.
  */
 export class SpaceReserve {
   readonly #disk: DiskSpace;
   readonly #logger: Logger;
   #checkedMs = -Infinity;
+  #intervalMs = MAX_CHECK_MS;
   #isTouched = false;
+  #spareBytes: number | undefined;
 
   /** `directory` is the node's data directory. */
   constructor(directory: string, logger: Logger) {
@@ -23,12 +28,22 @@ export class SpaceReserve {
 
   /** True if free space was below the reserve at the last check. */
   get isTouched(): boolean {
+    this.#checkIfDue();
+    return this.#isTouched;
+  }
+
+  /** The space that compaction could use at the last check. Undefined before the first one. */
+  get spareBytes(): number | undefined {
+    this.#checkIfDue();
+    return this.#spareBytes;
+  }
+
+  #checkIfDue(): void {
     const nowMs = performance.now();
-    if (nowMs - this.#checkedMs > CHECK_EVERY_MS) {
+    if (nowMs - this.#checkedMs > this.#intervalMs) {
       this.#checkedMs = nowMs;
       void this.#check();
     }
-    return this.#isTouched;
   }
 
   async #check(): Promise<void> {
@@ -37,6 +52,8 @@ export class SpaceReserve {
       return;
     }
     const { freeBytes } = space;
+    this.#spareBytes = Math.max(0, freeBytes - reservedBytes(space) / 2);
+    this.#intervalMs = Math.min(MAX_CHECK_MS, Math.max(MIN_CHECK_MS, freeBytes / BYTES_PER_MS));
     const isTouched = freeBytes < reservedBytes(space);
     if (isTouched !== this.#isTouched) {
       this.#isTouched = isTouched;

@@ -46,10 +46,16 @@ export class PartitionState implements StateMachine<number> {
   /** The retained index at the start of each backup in progress, lowest first. */
   readonly #holds: number[] = [];
   readonly #hasSpace: () => boolean;
+  readonly #spareBytes: (() => number | undefined) | undefined;
 
-  /** `hasSpace` returns whether this node has disk space for more messages. Default: always true. */
-  constructor(hasSpace: () => boolean = () => true) {
+  /** The arguments are those of `PartitionHost`. */
+  constructor(hasSpace: () => boolean = () => true, spareBytes?: () => number | undefined) {
     this.#hasSpace = hasSpace;
+    this.#spareBytes = spareBytes;
+  }
+
+  get spareBytes(): number | undefined {
+    return this.#spareBytes?.();
   }
 
   get lacksSpace(): boolean {

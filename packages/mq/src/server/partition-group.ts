@@ -24,7 +24,11 @@ export interface PartitionGroup {
   readonly stopped: unknown;
   /** True if this node or a follower is too low on disk space for more messages. */
   readonly lacksSpace: boolean;
-  readonly options?: Pick<ResolvedGroupOptions, "maxEntryBytes" | "snapshotKeep" | "tickMs">;
+  /** The disk space that compaction may use on this node and on every follower. Default: none if `lacksSpace`, else any. */
+  readonly spareBytes?: number;
+  readonly options?: Pick<ResolvedGroupOptions, "maxEntryBytes" | "snapshotKeep" | "tickMs"> & {
+    readonly heartbeatMs?: number;
+  };
   takeSnapshot?(): Promise<unknown>;
   propose(
     bizType: number,

@@ -58,14 +58,18 @@ export interface PartitionParts {
 export class PartitionHost {
   readonly #partitions = new Map<number, Partition>();
   readonly #hasSpace: () => boolean;
+  readonly #spareBytes: (() => number | undefined) | undefined;
   /** The number of partitions at which a start looks for stopped ones. */
   #sweepAt = 0;
 
   /**
    * `hasSpace` is called for each batch. While it returns false, partitions with a replica on this node
    * reject messages with DT_MQ_NO_SPACE. Other operations continue. Default: always true.
+   *
+   * `spareBytes` returns the disk space that compaction may use. Default: unknown.
    */
-  constructor(hasSpace: () => boolean = () => true) {
+  constructor(hasSpace: () => boolean = () => true, spareBytes?: () => number | undefined) {
+    this.#spareBytes = spareBytes;
     this.#hasSpace = hasSpace;
   }
 
@@ -74,7 +78,7 @@ export class PartitionHost {
     options: () => PartitionOptions = () => DEFAULT_PARTITION_OPTIONS,
     hooks: PartitionHooks = {},
   ): PartitionParts {
-    const stateMachine = new PartitionState(this.#hasSpace);
+    const stateMachine = new PartitionState(this.#hasSpace, this.#spareBytes);
     let partition: Partition | null = null;
     return {
       stateMachine,

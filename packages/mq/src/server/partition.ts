@@ -73,7 +73,7 @@ export class Partition {
     this.#reader = new CompactedReader(group, state, reader);
     this.#compactor = new Compactor(group, state, this.#reader, options, hooks);
     this.#placeholder = new PlaceholderQueue(group, state, options);
-    this.#producer = new ProduceHandler(group, state, options, this.#placeholder);
+    this.#producer = new ProduceHandler(group, state, options, this.#placeholder, this.#compactor);
     this.#work = new WorkQueueHandler(this, group, reader, this.#placeholder);
     state.onChange = () => this.#wake();
   }

@@ -204,6 +204,20 @@ it("counts a tombstone's retention from its first compaction, and then stops com
   expect(await replica.read()).toMatchObject([{ offset: 3 }]);
 });
 
+it("compacts the oldest messages if a whole pass does not fit, provided that it gains space", async () => {
+  const replica = new Replica();
+  for (let at = 0; at < 40; at++) {
+    replica.send([put(`k${at % 10}`, "v".repeat(70_000))]);
+  }
+  const short = { room: () => 250_000, minGainBytes: 3_000_000 };
+  await replica.compact(short);
+  expect(replica.state.compacted.chunks).toEqual([]);
+  await replica.compact({ ...short, minGainBytes: 1_000_000 });
+  expect(replica.state.compacted).toMatchObject({ count: 3, endOffset: 33 });
+  expect(replica.state.firstRetainedIndex()).toBeGreaterThan(30);
+  expect(await replica.read()).toEqual(replica.sent.slice(30));
+});
+
 it("expires compacted messages by their first append, however often they were copied", async () => {
   const replica = new Replica();
   for (let at = 0; at < 10; at++) {

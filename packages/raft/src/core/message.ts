@@ -142,6 +142,8 @@ export interface HeartbeatReply {
   readonly diskSpace?: DiskSpace;
   /** Trailing field, set by the host. The sender's latency of a durable write in milliseconds; 0 = unknown. */
   readonly diskWriteMs?: number;
+  /** Trailing field, set by the host. The `spareBytes` of the sender's state machine, at least 1; 0 = unknown. */
+  readonly spareBytes?: number;
   /** Trailing fields. The sender's monotonic clock and the id of its run; 0 = unknown. */
   readonly clockMs?: number;
   readonly clockRun?: number;

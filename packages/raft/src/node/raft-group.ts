@@ -257,6 +257,14 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     return this.stateMachine.lacksSpace === true || this.#parts.disk.isFollowerLow;
   }
 
+  /**
+   * The `spareBytes` of this node's state machine. On the leader, the lowest value among it and the responsive
+   * followers. A member that reports none counts as 0 if it lacks space, and otherwise as Infinity.
+   */
+  get spareBytes(): number {
+    return this.#parts.disk.spareBytes;
+  }
+
   /** Returns the known leader, or null. */
   leader(): LeaderHint | null {
     return this.#parts.availability.leader();

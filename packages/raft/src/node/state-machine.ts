@@ -68,6 +68,12 @@ export interface StateMachine<R = unknown> {
    */
   readonly lacksSpace?: boolean;
 
+  /**
+   * The disk space that work which frees space may still use on this member. The leader exposes the lowest value as
+   * `RaftGroup.spareBytes`. Read often. Default: unknown.
+   */
+  readonly spareBytes?: number | undefined;
+
   /** Implement both methods of `KeptResults`, or neither. */
   encodeResult?(result: R): Buffer;
   decodeResult?(bytes: Buffer): R;

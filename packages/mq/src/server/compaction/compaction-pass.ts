@@ -21,8 +21,12 @@ export interface PassOptions {
   readonly maxKeys: number;
   /** Called before each slice of work. It throws to cancel the pass. */
   check(): void;
-  /** Resolves when the chunk entry has been applied. `survivingBytes` estimates the size of all chunks of the pass. */
-  write(payload: Buffer, survivingBytes: number): Promise<unknown>;
+  /** Called before the first chunk, with the estimated size of all chunks. Returns how many bytes fit. Default: all. */
+  room?(survivingBytes: number): number;
+  /** If not all chunks fit, the pass writes the first ones only if they leave this much more garbage than their size. */
+  readonly minGainBytes?: number;
+  /** Resolves when the chunk entry has been applied. */
+  write(payload: Buffer): Promise<unknown>;
 }
 
 /**
@@ -34,6 +38,8 @@ export interface PassOptions {
 export class CompactionPass {
   /** When the first message that was too recent for this pass was appended, or 0. */
   deferredStampMs = 0;
+  /** Less than `whole` if the chunks did not fit. */
+  extent: "whole" | "part" | "none" = "whole";
   readonly #state: PartitionState;
   readonly #reader: CompactedReader;
   readonly #options: PassOptions;
@@ -71,7 +77,13 @@ export class CompactionPass {
         offset = mappedEnd;
       }
       if (this.#endOffset > this.#dirtyOffset || compacted.hasTombstones(expiredByMs)) {
-        await this.#copy(superseded, survivingBytes);
+        const roomBytes = this.#options.room?.(survivingBytes) ?? Infinity;
+        if (survivingBytes > roomBytes) {
+          await this.#shorten(superseded, roomBytes);
+        }
+        if (this.extent !== "none") {
+          await this.#copy(superseded);
+        }
       }
     } finally {
       memoryBudget.release("responses", heldBytes);
@@ -98,13 +110,15 @@ export class CompactionPass {
     return this.#endOffset;
   }
 
-  /** Returns the size of the unmarked messages before `endOffset`. */
+  /** Returns the estimated stored size of the unmarked messages before `endOffset`. */
   async #mark(keys: KeyMap, superseded: Uint8Array, endOffset: number): Promise<number> {
     let bytes = 0;
+    let allBytes = 0;
     let position = 0;
     for await (const records of this.#reader.scan(this.#startOffset, endOffset)) {
       this.#options.check();
       for (; records.next(); position++) {
+        allBytes += records.byteLength;
         if (!hasBit(superseded, position)) {
           const { key } = records;
           const last = key === null ? -1 : keys.get(key);
@@ -116,10 +130,38 @@ export class CompactionPass {
         }
       }
     }
-    return bytes;
+    // The chunks are compressed if the batches were.
+    return allBytes === 0 ? 0 : bytes * Math.min(1, this.#state.retainedBytes / allBytes);
   }
 
-  async #copy(superseded: Uint8Array, survivingBytes: number): Promise<void> {
+  /**
+   * Ends the pass before the first survivor that does not fit. Dirty batches can lie between the chunks of the previous
+   * pass, so only those that it passes count as gain.
+   */
+  async #shorten(superseded: Uint8Array, roomBytes: number): Promise<void> {
+    let bytes = 0;
+    let position = 0;
+    let endOffset = this.#startOffset;
+    for await (const records of this.#reader.scan(this.#startOffset, this.#endOffset)) {
+      this.#options.check();
+      for (; bytes <= roomBytes && records.next(); position++) {
+        if (!hasBit(superseded, position)) {
+          bytes += records.byteLength;
+          endOffset = bytes <= roomBytes ? records.offset + 1 : endOffset;
+        }
+      }
+      if (bytes > roomBytes) {
+        break;
+      }
+    }
+    const { all } = this.#state.marks;
+    const last = all.findLast(({ offset }) => offset <= endOffset);
+    const passedBytes = last === undefined ? 0 : last.bytes - (all[0]?.bytes ?? 0);
+    this.extent = passedBytes > roomBytes + (this.#options.minGainBytes ?? 0) ? "part" : "none";
+    this.#endOffset = endOffset;
+  }
+
+  async #copy(superseded: Uint8Array): Promise<void> {
     const options = this.#options;
     const expiredOffset = this.#state.compacted.tombstoneEnd(options.expiredByMs);
     // The last message stays even if it is an expired tombstone, because a chunk ends with a record.
@@ -128,7 +170,7 @@ export class CompactionPass {
     const write = async (full: SparseBatch): Promise<void> => {
       const { firstStampMs, stampMs, tombstoneEnd } = full;
       const header = { fromOffset, firstStampMs, stampMs, tombstoneEnd, expiredOffset };
-      await options.write(encodeChunk(header, await full.sealPacked()), survivingBytes);
+      await options.write(encodeChunk(header, await full.sealPacked()));
       fromOffset = full.endOffset;
     };
     let chunk: SparseBatch | undefined;

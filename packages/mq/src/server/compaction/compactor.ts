@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@dt/raft";
 import { memoryBudget } from "@dt/rpc";
+import { hasOnlyTombstones } from "../../batch/check-batch.ts";
 import { COMPACTION_LEVEL, EntryKind } from "../../command/numbers.ts";
 import { MqError } from "../../errors.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
@@ -22,6 +23,15 @@ const CHUNK_BYTES = 512 << 10;
 const MAX_MAP_BYTES = 48 << 20;
 /** On a nearly full disk, a pass may use this much of the reserve if it frees more. */
 const MAX_RESERVE_BYTES = 16 << 20;
+/** Disk space is short when it would not hold the partition this many times. */
+const SHORT_FACTOR = 1.5;
+/** Until a pass knows its size, sends leave it this share of the space that it started with. */
+const KEPT_SHARE = 7 / 8;
+/** The readings of free space lag behind the writes, so a pass claims half as much again, up to this size. */
+const MAX_MARGIN_BYTES = 64 << 20;
+const SPACE_CHECK_MS = 10;
+/** A replica drops its log only up to its older snapshot, and in whole segments. Each step is up to 64 MiB. */
+const MIN_GAIN_BYTES = 3 * (64 << 20);
 /** Passes share one checkpoint until they have left this much garbage in the log. */
 const CHECKPOINT_BYTES = 256 << 10;
 /** An estimate of the log space that a pass and each of its messages take apart from the messages' bytes. */
@@ -55,6 +65,11 @@ export class Compactor {
   #last: { readonly index: number; readonly error: Error | null } = { index: 0, error: null };
   #retryAtMs = 0;
   #failures = 0;
+  /** The size of the last pass if it did not fit. It is retried as soon as there is that much space. */
+  #neededBytes = Infinity;
+  /** The disk space that sends must leave to the running pass. */
+  #claimedBytes = 0;
+  #spaceCheckMs = 0;
   #deferredStampMs = 0;
   #garbageBytes = Infinity;
   #snapshot: Promise<unknown> | undefined;
@@ -76,18 +91,63 @@ export class Compactor {
 
   onLeading(term: number | null): void {
     this.#term = term ?? 0;
+    this.#neededBytes = Infinity;
   }
 
   /** Starts a pass if one is due. */
   check(): void {
-    if (
-      this.#running === null &&
-      isCompacted(this.#options()) &&
+    if (this.#running !== null || !isCompacted(this.#options())) {
+      return;
+    }
+    if (this.#spareBytes > this.#neededBytes) {
+      this.#running = this.#retry();
+    } else if (
       performance.now() >= this.#retryAtMs &&
-      isCompactionDue(this.#state, this.#options(), this.#deferredStampMs, Date.now())
+      isCompactionDue(
+        this.#state,
+        this.#options(),
+        this.#deferredStampMs,
+        Date.now(),
+        this.#isSpaceShort,
+      )
     ) {
       this.#running = this.#run();
     }
+  }
+
+  /**
+   * Whether the disks can take the batch in body[start, end). Sends must not use up the space for the pass that would
+   * free their garbage, so this starts a pass early and keeps its space. Tombstones may use the reserve.
+   */
+  hasRoomFor(body: Buffer, start: number, end: number): boolean {
+    const nowMs = performance.now();
+    if (nowMs >= this.#spaceCheckMs && this.#term !== 0) {
+      this.#spaceCheckMs = nowMs + SPACE_CHECK_MS;
+      if (this.#isSpaceShort || this.#neededBytes < Infinity) {
+        this.check();
+      }
+    }
+    if (this.#claimedBytes > 0 && this.#spareBytes < this.#claimedBytes) {
+      return false;
+    }
+    return (
+      !this.#group.lacksSpace ||
+      (this.#spareBytes > end - start &&
+        isCompacted(this.#options()) &&
+        hasOnlyTombstones(body, start, end))
+    );
+  }
+
+  #claim(bytes: number): void {
+    this.#claimedBytes = bytes + Math.min(bytes / 2, MAX_MARGIN_BYTES);
+  }
+
+  get #spareBytes(): number {
+    return this.#group.spareBytes ?? (this.#group.lacksSpace ? 0 : Infinity);
+  }
+
+  get #isSpaceShort(): boolean {
+    return this.#spareBytes < this.#state.retainedBytes * SHORT_FACTOR;
   }
 
   /**
@@ -113,8 +173,28 @@ export class Compactor {
     return 0;
   }
 
+  /** Repeats a pass that did not fit. Followers of a quiescent group report their space only after an entry wakes it. */
+  async #retry(): Promise<void> {
+    this.#claim(this.#neededBytes);
+    const isAwake = await this.#propose(EntryKind.trim, NO_TRIM, this.#term).then(
+      () => sleep(2 * (this.#group.options?.heartbeatMs ?? 0), true, { ref: false }),
+      // The next check tries again.
+      () => false,
+    );
+    if (isAwake && this.#spareBytes > this.#neededBytes) {
+      await this.#run();
+    } else {
+      this.#running = null;
+      this.#claimedBytes = 0;
+    }
+  }
+
   async #run(): Promise<void> {
     const term = this.#term;
+    const spareBytes = this.#spareBytes;
+    const keptBytes = spareBytes > this.#neededBytes ? spareBytes : spareBytes * KEPT_SHARE;
+    this.#claim(Math.min(this.#state.retainedBytes, keptBytes));
+    this.#neededBytes = Infinity;
     let index = 0;
     try {
       index = await this.#propose(EntryKind.trim, NO_TRIM, term);
@@ -130,6 +210,7 @@ export class Compactor {
       this.#garbageBytes += this.#state.bytes - bytes;
       this.#last = { index, error: null };
       this.#failures = 0;
+      this.#retryAtMs = 0;
     } catch (error) {
       this.#last = { index, error: error as Error };
       if (term === this.#term) {
@@ -139,6 +220,7 @@ export class Compactor {
       }
     } finally {
       this.#running = null;
+      this.#claimedBytes = 0;
     }
   }
 
@@ -176,6 +258,7 @@ export class Compactor {
 
   async #pass(term: number): Promise<void> {
     const group = this.#group;
+    let neededBytes = Infinity;
     this.isScanning = true;
     try {
       await this.#propose(EntryKind.trim, NO_TRIM, term);
@@ -193,16 +276,34 @@ export class Compactor {
         ),
         maxKeys: Math.max(1024, Math.floor(mapBytes / BYTES_PER_KEY)),
         check: () => this.#requireTerm(term),
-        write: (payload, survivingBytes) => {
+        minGainBytes: MIN_GAIN_BYTES,
+        room: (survivingBytes) => {
+          neededBytes = survivingBytes;
+          const roomBytes = survivingBytes <= reserveBytes ? Infinity : this.#spareBytes;
+          this.#claim(Math.min(survivingBytes, roomBytes));
+          return roomBytes;
+        },
+        write: (payload) => {
           this.#require(term);
-          if (group.lacksSpace && survivingBytes > reserveBytes) {
+          if (this.#spareBytes === 0 && neededBytes > reserveBytes) {
             throw rejected("DT_MQ_NO_SPACE");
           }
+          this.#claimedBytes -= payload.length;
           return this.#propose(EntryKind.chunk, payload, term);
         },
       });
       await pass.run();
+      if (pass.extent !== "whole") {
+        this.#neededBytes = neededBytes;
+        this.#failures = pass.extent === "part" ? 0 : this.#failures;
+        throw rejected("DT_MQ_NO_SPACE");
+      }
       this.#deferredStampMs = pass.deferredStampMs;
+    } catch (error) {
+      if (group.lacksSpace) {
+        this.#neededBytes = neededBytes;
+      }
+      throw error;
     } finally {
       this.isScanning = false;
     }

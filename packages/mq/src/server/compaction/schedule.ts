@@ -4,16 +4,19 @@ import type { PartitionOptions } from "../partition-options.ts";
 const MIN_DIRTY_BYTES = 1 << 20;
 /** The mean rate at which a partition with few new messages may be copied. */
 const SLOW_BYTES_PER_MS = 16;
+/** When disk space is short, a pass starts at this ratio of new to compacted data. */
+const SHORT_DIRTY_RATIO = 1 / 4;
 
 /**
  * Whether a pass is worth its cost, which is a copy of all surviving messages. No dirty message was appended before
- * `deferredStampMs`.
+ * `deferredStampMs`. With `isSpaceShort`, a later pass might not fit on the disk.
  */
 export function isCompactionDue(
   state: PartitionState,
   { minCompactionLagMs, tombstoneRetentionMs }: Required<PartitionOptions>,
   deferredStampMs: number,
   nowMs: number,
+  isSpaceShort: boolean = false,
 ): boolean {
   const { compacted, marks } = state;
   const appendedByMs = minCompactionLagMs === 0 ? Infinity : nowMs - minCompactionLagMs;
@@ -24,7 +27,9 @@ export function isCompactionDue(
       state.stampMs <= appendedByMs
         ? state
         : marks.all.findLast(({ stampMs }) => stampMs <= appendedByMs);
-    if ((last ?? first).bytes - first.bytes >= Math.max(compacted.bytes, MIN_DIRTY_BYTES)) {
+    // Until the lag has passed, the previous copy cannot be dropped.
+    const ratio = isSpaceShort && compacted.lastStampMs <= appendedByMs ? SHORT_DIRTY_RATIO : 1;
+    if ((last ?? first).bytes - first.bytes >= Math.max(compacted.bytes * ratio, MIN_DIRTY_BYTES)) {
       return true;
     }
   }

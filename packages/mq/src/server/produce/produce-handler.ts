@@ -9,6 +9,7 @@ import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { RejectionCode } from "../../rejection.ts";
+import type { Compactor } from "../compaction/compactor.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
 import { checkPacked } from "./check-packed.ts";
 import type { PartitionGroup } from "../partition-group.ts";
@@ -35,9 +36,12 @@ export class ProduceHandler {
   readonly #options: () => PartitionOptions;
   readonly #sequences: SequenceTracker;
   readonly #placeholder: PlaceholderQueue;
+  readonly #space: Pick<Compactor, "hasRoomFor">;
   /** The term in which this node is leader and has applied all entries of earlier terms, else 0. */
   #term = 0;
   #isBacklogFull = false;
+  /** Whether the disks have room for the batch that is being admitted. */
+  #hasRoom = true;
   /** Describes the batch that was checked last. */
   readonly #facts = { hasHeaders: false, lacksKey: false };
   /** In order of arrival. The first one is being processed. */
@@ -48,7 +52,9 @@ export class ProduceHandler {
     state: PartitionState,
     options: () => PartitionOptions,
     placeholder: PlaceholderQueue,
+    space: Pick<Compactor, "hasRoomFor">,
   ) {
+    this.#space = space;
     this.#placeholder = placeholder;
     this.#group = group;
     this.#state = state;
@@ -142,6 +148,7 @@ export class ProduceHandler {
   }
 
   #admit(waiter: BatchWaiter, body: Buffer, start: number, end: number, dueMs: number): void {
+    this.#hasRoom = this.#space.hasRoomFor(body, start, end);
     const id = readInt64(body, start + BatchField.producerId);
     if (id < 0) {
       const rejection = this.#whyFull();
@@ -184,7 +191,7 @@ export class ProduceHandler {
   }
 
   readonly #whyFull = (): RejectionCode | null => {
-    if (this.#group.lacksSpace) {
+    if (!this.#hasRoom) {
       return "DT_MQ_NO_SPACE";
     }
     if (this.#isBacklogFull) {

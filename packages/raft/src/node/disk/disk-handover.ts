@@ -30,7 +30,7 @@ export interface DiskHandoverParts {
   readonly core: RaftCore;
   readonly options: ResolvedGroupOptions;
   readonly writes: WriteStage;
-  readonly stateMachine: Pick<StateMachine, "lacksSpace">;
+  readonly stateMachine: Pick<StateMachine, "lacksSpace" | "spareBytes">;
   readonly logger: Logger;
   readonly nowMs: () => number;
   /** How long a callback typically waits for the event loop. */
@@ -86,6 +86,13 @@ export class DiskHandover {
     return this.#peers.isLow(this.#parts.nowMs());
   }
 
+  /** See `RaftGroup.spareBytes`. */
+  get spareBytes(): number {
+    const { stateMachine, nowMs } = this.#parts;
+    const own = stateMachine.spareBytes ?? (stateMachine.lacksSpace === true ? 0 : Infinity);
+    return Math.min(own, this.#peers.spareBytes(nowMs()));
+  }
+
   /** Whether a follower would give leadership back because of its disk. */
   isUnfit(id: NodeId): boolean {
     const { writes, nowMs } = this.#parts;
@@ -107,7 +114,9 @@ export class DiskHandover {
     const left = isLow ? DiskSpace.low : DiskSpace.free;
     const unfit = isLow ? DiskSpace.fullAndLow : DiskSpace.full;
     const diskSpace = now - this.#fullMs < FULL_LASTS_MS ? unfit : left;
-    return { ...reply, diskSpace, diskWriteMs: writes.writeMs() };
+    const spare = writes.isFull ? 0 : stateMachine.spareBytes;
+    const spareBytes = spare === undefined ? 0 : Math.max(1, spare);
+    return { ...reply, diskSpace, diskWriteMs: writes.writeMs(), spareBytes };
   }
 
   /** Records the disk status in a follower's heartbeat response. */

@@ -8,6 +8,7 @@ interface PeerDisk {
   readonly space: DiskSpace;
   /** 0 if unknown. */
   readonly writeMs: number;
+  readonly spareBytes: number;
 }
 
 /** The disk status that followers have reported to the leader. */
@@ -28,14 +29,30 @@ export class DiskPeers {
     this.#options = options;
   }
 
-  note({ from, diskSpace, diskWriteMs }: HeartbeatReply, nowMs: number): void {
+  note(
+    { from, diskSpace, diskWriteMs, spareBytes: spare = 0 }: HeartbeatReply,
+    nowMs: number,
+  ): void {
     const reported = diskSpace ?? DiskSpace.unknown;
-    if (reported === DiskSpace.low || reported === DiskSpace.fullAndLow) {
+    const isLow = reported === DiskSpace.low || reported === DiskSpace.fullAndLow;
+    if (isLow) {
       this.#lowMs = nowMs;
     }
     // A node that is low on space can still lead, because it has room for the writes that free space.
     const space = reported === DiskSpace.low ? DiskSpace.free : reported;
-    this.#disks.set(from, { heardMs: nowMs, space, writeMs: diskWriteMs ?? 0 });
+    const spareBytes = spare > 1 ? spare : spare > 0 || isLow ? 0 : Infinity;
+    this.#disks.set(from, { heardMs: nowMs, space, writeMs: diskWriteMs ?? 0, spareBytes });
+  }
+
+  /** The lowest spare space that a follower recently reported, or Infinity. */
+  spareBytes(nowMs: number): number {
+    let lowest = Infinity;
+    for (const { heardMs, spareBytes } of this.#disks.values()) {
+      if (nowMs - heardMs < this.#freshMs) {
+        lowest = Math.min(lowest, spareBytes);
+      }
+    }
+    return lowest;
   }
 
   /** Whether a follower recently reported low space. Silent followers do not count, because they receive no entries. */

@@ -81,6 +81,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     wallMs: time,
     diskSpace: fc.constantFrom(...Object.values(DiskSpace)),
     diskWriteMs: time,
+    spareBytes: u64,
     level: u64,
     promiseMs: time,
   }),
@@ -137,6 +138,7 @@ function withoutTail(value: Message): Message {
         wallMs: 0,
         diskSpace: DiskSpace.unknown,
         diskWriteMs: 0,
+        spareBytes: 0,
         level: 0,
         promiseMs: 0,
       };

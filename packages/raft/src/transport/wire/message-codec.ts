@@ -95,6 +95,8 @@ export function encodeWithTail(
     writeDouble(writer, message.commitTerm ?? 0);
   } else if (message.kind === MessageKind.preVoteReply || message.kind === MessageKind.voteReply) {
     writeDouble(writer, message.level ?? 0);
+  } else if (message.kind === MessageKind.heartbeatReply) {
+    writeDouble(writer, message.spareBytes ?? 0);
   }
 }
 
@@ -399,6 +401,7 @@ function decodeFixed(
         clockRun: tailNumber(buf, tailAt, end, 32),
         level: tailNumber(buf, tailAt, end, 40),
         promiseMs: tailNumber(buf, tailAt, end, 48),
+        spareBytes: tailNumber(buf, tailAt, end, 64),
       };
   }
 }

@@ -1,0 +1,82 @@
+import { until } from "@dt/test-kit";
+import { expect, it, onTestFinished } from "vitest";
+import { MqCommand } from "../src/command/numbers.ts";
+import { decodeOffset, encodeOffset } from "../src/command/offset.ts";
+import { MqClient } from "../src/index.ts";
+import type { PartitionState } from "../src/partition/partition-state.ts";
+import { startMqCluster } from "./mq-cluster.ts";
+
+const GROUP_ID = 5;
+const VALUE = "v".repeat(100_000);
+const TIMING = { electionTimeoutMinMs: 2000, electionTimeoutMaxMs: 3000 };
+
+/** A compacted partition with 6 MB of live keys on three nodes. */
+async function start() {
+  const cluster = await startMqCluster(3, [GROUP_ID], { cleanup: "compact" }, TIMING);
+  const producer = new MqClient(cluster.client, { groupId: GROUP_ID }).producer();
+  onTestFinished(() => producer.close().then(() => cluster.close()));
+  const leader = await cluster.leaderOf(GROUP_ID);
+  const group = leader.group(GROUP_ID)!;
+  const state = group.stateMachine as unknown as PartitionState;
+  const send = (key: number, value: string | null = VALUE): Promise<string> =>
+    producer.send("orders", { key: String(key), value }).then(
+      () => "stored",
+      (error: { code: string }) => error.code,
+    );
+  const overwrite = async (count: number): Promise<void> => {
+    for (let key = 0; key < count; key++) {
+      await until(async () => (await send(key)) === "stored");
+    }
+  };
+  const compact = async (since = 0): Promise<void> => {
+    const { client } = cluster;
+    const next = await client.call(MqCommand.compact, GROUP_ID, encodeOffset, since, decodeOffset);
+    return next === 0 ? undefined : compact(next);
+  };
+  const followerId = (leader.nodeId % 3) + 1;
+  const leaveFollower = async (bytes: number): Promise<void> => {
+    cluster.spareBytes.set(followerId, bytes);
+    await until(() => group.spareBytes === bytes);
+  };
+  await until(() => group.status().level > 1);
+  await overwrite(60);
+  await compact();
+  return { cluster, followerId, group, state, send, overwrite, compact, leaveFollower };
+}
+
+it("starts a pass early when a follower's disk is short", async () => {
+  const { state, overwrite, leaveFollower } = await start();
+  await leaveFollower(9e6);
+  await overwrite(25);
+  await until(() => state.compacted.endOffset > 60);
+});
+
+it("writes nothing for a pass that does not fit, and retries it as soon as it does", async () => {
+  const { state, overwrite, compact, leaveFollower } = await start();
+  await leaveFollower(5e6);
+  await overwrite(30);
+  const before = [...state.compacted.chunks];
+  await expect(compact()).rejects.toMatchObject({ remoteCode: "DT_MQ_NO_SPACE" });
+  expect(state.compacted.chunks).toEqual(before);
+  await leaveFollower(7e6);
+  await until(
+    "a retry before the pause after a failure ends",
+    () => state.compacted.endOffset === 90,
+    45_000,
+  );
+});
+
+it("accepts tombstones from the reserve, so that a pass fits again", async () => {
+  const { cluster, followerId, group, state, send, compact, leaveFollower } = await start();
+  cluster.fullNodes.add(followerId);
+  await leaveFollower(1e6);
+  await until(() => group.lacksSpace);
+  expect(await send(0)).toBe("DT_MQ_NO_SPACE");
+  for (let key = 0; key < 55; key++) {
+    await until(async () => (await send(key, null)) === "stored");
+  }
+  await compact();
+  expect(state.retainedBytes).toBeLessThan(600_000);
+  await leaveFollower(0);
+  expect(await send(59, null)).toBe("DT_MQ_NO_SPACE");
+});
