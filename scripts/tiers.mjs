@@ -65,6 +65,7 @@ export const TIERS = {
   ],
   stress: [
     "packages/rpc/test/fuzz/fuzz.memory",
+    "apps/server/test/robustness/",
     "tools/test/exam",
     "apps/server/test/e2e/queue-bounds",
     "packages/raft/test/node/random-group",

@@ -1,8 +1,4 @@
-import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import {
   MqClient,
   MqCommand,
@@ -16,11 +12,8 @@ import {
 } from "@dt/mq";
 import { RaftError, type RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { scratchDirectory } from "./scratch.ts";
+import { runChecker } from "./run-checker.ts";
 
-const CHECKER = fileURLToPath(
-  new URL("../../../../../tools/dist/src/queue-histories/main.js", import.meta.url),
-);
 /** Messages in flight per producer. */
 const WINDOW = 50;
 /** Acknowledged messages between two faults. */
@@ -37,21 +30,18 @@ const GROUP = "billing";
 
 /** The events that producers and consumers have observed, in the checker's format. */
 class History {
-  readonly lines: string[] = [];
+  readonly #events: object[] = [];
   acknowledged = 0;
   /** Sends that were rejected or have an unknown outcome. */
   failures = 0;
 
   add(event: object): void {
-    this.lines.push(JSON.stringify(event));
+    this.#events.push(event);
   }
 
   /** Returns the checker's output. Throws if it finds a problem. */
   check(): string {
-    const directory = scratchDirectory();
-    const file = join(directory, "history.jsonl");
-    writeFileSync(file, this.lines.join("\n"));
-    return execFileSync(process.execPath, [CHECKER, file], { encoding: "utf8" });
+    return runChecker("queue-histories", this.#events);
   }
 }
 

@@ -1,0 +1,62 @@
+import { appendFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import type { ClusterNode } from "../../src/index.ts";
+import type { SecuredCluster } from "./secured-cluster.ts";
+
+const ALONE_MS = 3000;
+
+type End = () => Promise<void> | void;
+
+/** Each function starts a fault at a node, and returns the function that ends it. */
+export const FAULTS: Record<
+  string,
+  (node: ClusterNode, secured: SecuredCluster) => Promise<End> | End
+> = {
+  "kill -9": async (node) => {
+    await node.kill("SIGKILL");
+    return () => node.start();
+  },
+
+  pause: (node) => {
+    node.pause();
+    return () => node.resume();
+  },
+
+  "full disk": (node, secured) => {
+    const ballast = join(secured.diskOf(node), "ballast");
+    fill(ballast);
+    return () => rmSync(ballast);
+  },
+
+  // Clients still reach the node.
+  "lagging follower": (node, { cluster }) => {
+    cluster.nodes.forEach((other) => cluster.cut(node.nodeId, other.nodeId));
+    return () => cluster.heal();
+  },
+
+  // The node misses the changes of this round, and is the only one that runs for a while.
+  "restart of all nodes": async (node, { cluster }) => {
+    await node.kill("SIGKILL");
+    return async () => {
+      await Promise.all(cluster.nodes.map((each) => each.kill("SIGKILL")));
+      await node.start();
+      await pause(ALONE_MS);
+      await cluster.start();
+    };
+  },
+};
+
+/** Grows a file until its disk has no free block. */
+function fill(file: string): void {
+  const chunk = Buffer.alloc(1 << 20, 1);
+  try {
+    for (;;) {
+      appendFileSync(file, chunk);
+    }
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOSPC") {
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,148 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { ClusterAcl } from "@dt/cluster";
+import { KvClient } from "@dt/kv";
+import { SEED, seededIntegers, TIMEOUT_MS, until } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
+import { ClusterAdmin, CONFIG_GROUP_ID, TopicAdmin } from "../../src/index.ts";
+import { QueueLoad } from "../e2e/queue-load.ts";
+import { FAULTS } from "./faults.ts";
+import { JobLoad } from "./job-load.ts";
+import { KafkaLoad } from "./kafka-load.ts";
+import { etcdPort, httpPort, KeyLoad, nativePort } from "./key-load.ts";
+import { APP, SecuredCluster, VISITORS } from "./secured-cluster.ts";
+import { ROLE, Visitors, type LocalTopic } from "./visitors.ts";
+import { Loops, type Workload } from "./workload.ts";
+
+/** By default, each kind of fault happens once. `DT_MINUTES=30` repeats them for that long. */
+const MINUTES = Number(process.env["DT_MINUTES"] ?? 0);
+/** The longest fault. It outlasts a node's permissions and a job's lease. */
+const FAULT_MS = 9000;
+/** The pause of each of a queue's 100 senders. */
+const SEND_PAUSE_MS = 4000;
+
+test(
+  "through faults, no port loses or reorders an acknowledged write or serves a revoked user, and the cluster recovers",
+  { timeout: MINUTES * 60_000 + 10 * TIMEOUT_MS },
+  async (context) => {
+    const secured = await SecuredCluster.start();
+    if (secured === null) {
+      return context.skip("needs permission to mount a file system");
+    }
+    const { cluster } = secured;
+    const { admin, workloads, visitors } = await startWorkloads(secured);
+    const rounds: string[] = [];
+    onTestFinished(({ task }) => {
+      if (task.result?.state === "fail") {
+        process.stderr.write(`seed ${SEED}:\n${rounds.join("\n")}\n${secured.lastWarnings()}\n`);
+      }
+    });
+
+    const below = seededIntegers();
+    const endMs = performance.now() + MINUTES * 60_000;
+    do {
+      const faults = Object.entries(FAULTS);
+      while (faults.length > 0) {
+        const [name, start] = faults.splice(below(faults.length), 1)[0]!;
+        const node = cluster.node(1 + below(cluster.nodes.length));
+        rounds.push(`${new Date().toISOString()} ${name} at node ${node.nodeId}`);
+        const end = await start(node, secured);
+        await visitors.rotate(rounds.length);
+        await pause(below(FAULT_MS));
+        await end();
+        await untilRecovered(admin, workloads);
+      }
+    } while (performance.now() < endMs);
+
+    await Promise.all(Object.values(workloads).map((workload) => workload.check()));
+    const counts = Object.entries(workloads).map(([name, each]) => `${name} ${each.acknowledged}`);
+    await context.annotate(`${rounds.length} faults; acknowledged: ${counts.join(", ")}`);
+  },
+);
+
+async function startWorkloads(secured: SecuredCluster) {
+  const root = secured.connect("root");
+  const admin = new ClusterAdmin(root, { timeoutMs: TIMEOUT_MS });
+  const topics = new TopicAdmin(root, { timeoutMs: TIMEOUT_MS });
+  await topics.create({ name: "app.events", partitions: 2 });
+  await topics.create({ name: "app.users", options: { cleanup: "compact" } });
+  await topics.create({ name: "app.jobs", partitions: 2 });
+  await topics.create({ name: "app.kafka" });
+  const name = "app.local";
+  const { groups } = await topics.create({ name, partitions: 3, replicas: 1 });
+  const rows = (await admin.look()).groups.filter(({ groupId }) => groups.includes(groupId));
+  const local: LocalTopic = {
+    name,
+    partitionOn: ({ nodeId }) => {
+      const { groupId } = rows.find(({ members }) => members.includes(nodeId))!;
+      return { groupId, partition: groups.indexOf(groupId) };
+    },
+  };
+
+  // The first request creates the group for etcd's keys.
+  await until("the etcd store", async () => {
+    const key = btoa("/app/0");
+    return (
+      (await secured.etcd(secured.cluster.node(1), "root", "kv/range", { key })).status === 200
+    );
+  });
+  const metadata = new KvClient(root, { groupId: CONFIG_GROUP_ID, tree: "directory" });
+  const store = await metadata.get("etcd/store");
+  const acl = new ClusterAcl(root);
+  await acl.grant(ROLE, "write", "app");
+  await acl.grant(
+    ROLE,
+    "write",
+    "app",
+    JSON.parse(`${store?.kind === "value" && store.value}`).group,
+  );
+  await acl.grant(ROLE, "write", "app", "topics");
+  for (const user of [APP, ...VISITORS]) {
+    await acl.assign(`scram:${user}`, [ROLE]);
+  }
+  await acl.turn(true);
+  await new KvClient(root, { groupId: CONFIG_GROUP_ID }).mkdir("app");
+
+  const compacted = new QueueLoad(secured.connect(APP), "app.users", SEND_PAUSE_MS, true);
+  const compactions = new Loops();
+  let passes = 0;
+  compactions.add(3000, async () => {
+    // A pass fails if its leader does. The count shows that later passes succeed.
+    passes += await topics.compact("app.users").then(
+      () => 1,
+      () => 0,
+    );
+  });
+  const visitors = new Visitors(secured, acl, local);
+  const workloads: Record<string, Workload> = {
+    "native and HTTP keys": new KeyLoad([nativePort(secured), httpPort(secured)]),
+    "etcd keys": new KeyLoad([etcdPort(secured)]),
+    messages: new QueueLoad(secured.connect(APP), "app.events", SEND_PAUSE_MS),
+    "compacted messages": compacted,
+    compactions: {
+      get acknowledged() {
+        return passes;
+      },
+      check: () => compactions.stop(),
+    },
+    "Kafka messages": new KafkaLoad(secured, "app.kafka"),
+    jobs: new JobLoad(secured, "app.jobs"),
+    "permitted reads": visitors,
+  };
+  return { admin, workloads, visitors };
+}
+
+/** Waits until every replica runs and every workload has made progress, with no help from an operator. */
+async function untilRecovered(
+  admin: ClusterAdmin,
+  workloads: Record<string, Workload>,
+): Promise<void> {
+  const before = Object.entries(workloads).map(([name, workload]) => {
+    return { name, workload, count: workload.acknowledged };
+  });
+  const stalled = (): string[] =>
+    before.filter(({ workload, count }) => workload.acknowledged === count).map(({ name }) => name);
+  await expect.poll(stalled).toEqual([]);
+  const unhealthy = async () =>
+    (await admin.look()).groups.filter(({ outlook }) => outlook.advice !== "" || outlook.spare < 0);
+  await expect.poll(unhealthy, { interval: 500 }).toEqual([]);
+}
