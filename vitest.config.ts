@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
@@ -18,8 +19,8 @@ class ListOrder extends BaseSequencer {
 export default defineConfig({
   test: {
     pool: "forks",
-    // Tests mostly wait for processes, disks and elections, so use one worker per core.
-    maxWorkers: "100%",
+    // Tests often wait for processes, disks and elections, so there are more workers than cores.
+    maxWorkers: Math.ceil(1.5 * availableParallelism()),
     sequence: { sequencer: ListOrder },
     setupFiles: ["./test-kit/dist/src/setup.js"],
     // These timeouts only catch hung tests. A busy machine may be ten times slower.

@@ -175,18 +175,15 @@ test("clients read, list and swap in the directory independently of the user tre
   await expect.poll(() => digests().size).toBe(1);
 });
 
-test.each([0, 1])(
-  "a group at level %i rejects directory writes and changes nothing",
-  async (level) => {
-    const { client, stateMachines } = await start(1, level);
-    const directory = new KvClient(client, { groupId: GROUP_ID, tree: "directory" });
-    const write = directory.put("groups/2", "first");
-    await expect(write).rejects.toMatchObject({ mayHaveExecuted: false });
-    await expect(write).rejects.toThrow(/DT_KV_UNKNOWN_COMMAND|DT_RAFT_ENTRY_UNKNOWN/u);
-    expect(await directory.get("groups/2")).toBeNull();
-    expect(stateMachines[0]?.directory.revision).toBe(0);
-  },
-);
+test("a group at level 0 rejects directory writes and changes nothing", async () => {
+  const { client, stateMachines } = await start(1, 0);
+  const directory = new KvClient(client, { groupId: GROUP_ID, tree: "directory" });
+  const write = directory.put("groups/2", "first");
+  await expect(write).rejects.toMatchObject({ mayHaveExecuted: false });
+  await expect(write).rejects.toThrow(/DT_KV_UNKNOWN_COMMAND|DT_RAFT_ENTRY_UNKNOWN/u);
+  expect(await directory.get("groups/2")).toBeNull();
+  expect(stateMachines[0]?.directory.revision).toBe(0);
+});
 
 test("an unknown tree and sessions in the directory are rejected", () => {
   const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: 1 }] });

@@ -1,4 +1,5 @@
 import type { GroupOptions } from "@dt/raft";
+import { QUICK } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   asJob,
@@ -132,7 +133,7 @@ test("an interrupted retry runs no job twice, and its record is small and stops 
 });
 
 test("the record survives a failover, and a dead letter without a topic stays listed", async () => {
-  await start([], 3);
+  await start([], 3, QUICK);
   await using producer = mq.producer();
   // Earlier versions did not name the queue.
   const from = (topic: string) => ({

@@ -1,4 +1,5 @@
 import { RaftClient, type GroupOptions } from "@dt/raft";
+import { QUICK } from "@dt/test-kit";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   decodeGiven,
@@ -128,7 +129,7 @@ describe("delayed jobs", () => {
   });
 
   it("are delivered once and when due, across a failover", async () => {
-    await start(3);
+    await start(3, [GROUP], QUICK);
     const hours = times(3000, (at) => (at * 7) % 4);
     const jobs = hours.map((hour) => ({ delayMs: hour * HOUR_MS }));
     await send(jobs.slice(0, 1500));
@@ -285,7 +286,7 @@ describe("findJob and cancelJob", () => {
   const cancel = (id: string) => mq.cancelJob("orders", "mail", id);
 
   it("reach a job in every state, and a cancellation survives a failover", async () => {
-    await start(3);
+    await start(3, [GROUP], QUICK);
     const worker = connectWorker();
     await send([{ id: "done" }, { id: "retrying" }, { id: "running" }]);
     await worker.settle(await worker.take(1));

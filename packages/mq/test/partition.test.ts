@@ -198,7 +198,7 @@ describe("a partition", () => {
   });
 
   it("rejects messages while a follower's disk is full", async () => {
-    cluster = await startMqCluster(3, [GROUP_ID]);
+    cluster = await startMqCluster(3, [GROUP_ID], {}, QUICK);
     await produce(batchOf(values("a")));
     const { nodeId } = await cluster.leaderOf(GROUP_ID);
     const codeOfNext = (): Promise<unknown> => codeOf(produce(batchOf(values("b"))));

@@ -1,5 +1,6 @@
 import type { GroupEntry, RaftGroup, RaftServer } from "@dt/raft";
 import { RpcError, Status, type Handler } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { BatchField, readInt64, recordCount } from "../src/batch/layout.ts";
 import { EntryKind } from "../src/command/numbers.ts";
@@ -41,11 +42,9 @@ it("appends a batch only in the term in which its sequence was checked, across l
   };
   const sending = Array.from({ length: 40 }, send);
   for (let transfers = 0; transfers < TRANSFERS; transfers++) {
-    for (const wanted = sent + STEP; sent < wanted;) {
-      await new Promise(setImmediate);
-    }
-    // The transfer fails if the leader changes meanwhile.
-    await (await leadingGroup(cluster)).transferLeadership().catch(() => {});
+    const wanted = sent + STEP;
+    await until(() => sent >= wanted);
+    await (await leadingGroup(cluster)).transferLeadership();
   }
   isOver = true;
   await Promise.all(sending);

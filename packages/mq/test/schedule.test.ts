@@ -1,3 +1,4 @@
+import { QUICK } from "@dt/test-kit";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { MqClient, MqCommand, type MqChannel, type ScheduleOptions } from "../src/index.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
@@ -10,7 +11,7 @@ let cluster: MqCluster;
 let mq: MqClient;
 
 beforeAll(async () => {
-  cluster = await startMqCluster(3, [GROUP], { retentionMs: null });
+  cluster = await startMqCluster(3, [GROUP], { retentionMs: null }, QUICK);
   mq = new MqClient(cluster.client, { groupId: GROUP });
 });
 afterAll(() => cluster.close());

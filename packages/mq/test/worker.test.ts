@@ -404,7 +404,7 @@ describe("a work queue", () => {
   });
 
   it("never redelivers an acknowledged job, across leader changes", async () => {
-    await start(3);
+    await start(3, QUICK);
     await using producer = mq.producer();
     const values = Array.from({ length: 100 }, (_, at) => ({ value: String(at), partition: 0 }));
     await producer.sendBatch("orders", values);
@@ -434,7 +434,7 @@ describe("a work queue", () => {
   });
 
   it("delivers delayed messages when due, filters by tag, and deduplicates by id", async () => {
-    await start(3);
+    await start(3, QUICK);
     await using producer = mq.producer({ compression: "gzip" });
     const startMs = Date.now();
     const at = { partition: 0, key: "x".repeat(200) };

@@ -125,7 +125,7 @@ test("a client follows the members from the first three to three others", async 
 });
 
 test("an idle client follows the members after its known leader is gone", async () => {
-  const cluster = await MemberCluster.start(3, 1);
+  const cluster = await MemberCluster.start(3, 1, QUICK);
   const idle = new RaftClient({ endpoints: cluster.members(1, 2, 3), refreshMs: 50 });
   onTestFinished(() => idle.close());
   await cluster.readAnywhere();

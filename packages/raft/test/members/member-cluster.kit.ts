@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
+import { STEADY, TIMEOUT_MS, until, type Timing } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import {
   failRequest,
@@ -47,14 +47,14 @@ export class MemberCluster {
     this.admin = new RaftAdmin(this.client, GROUP);
   }
 
-  static async start(voters: number, others = 0): Promise<MemberCluster> {
+  static async start(voters: number, others = 0, timing = STEADY): Promise<MemberCluster> {
     const ports = await freePorts(voters + others);
     const members = ports.map((port, i) => ({ nodeId: i + 1, host: "127.0.0.1", port }));
     const first = members.slice(0, voters);
     const cluster = new MemberCluster(first);
     onTestFinished(() => cluster.close());
     for (const member of members) {
-      await cluster.#add(member, first.includes(member) ? first : []);
+      await cluster.#add(member, first.includes(member) ? first : [], timing);
     }
     return cluster;
   }
@@ -91,7 +91,7 @@ export class MemberCluster {
     await Promise.all(this.all.map(({ server }) => server.close(0)));
   }
 
-  async #add(member: Member, members: readonly Member[]): Promise<void> {
+  async #add(member: Member, members: readonly Member[], timing: Timing): Promise<void> {
     const server = new RaftServer({
       clusterId: "members",
       nodeId: member.nodeId,
@@ -103,7 +103,7 @@ export class MemberCluster {
       groupId: GROUP,
       stateMachine: counter,
       log: new MemoryLog(),
-      options: STEADY,
+      options: timing,
       // The last initial member starts when the others are listening.
       firstLeader: members.at(-1)?.nodeId,
     });

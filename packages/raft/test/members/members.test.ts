@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { RpcError } from "@dt/rpc";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { test } from "vitest";
 import { MemberCluster, Writer } from "./member-cluster.kit.ts";
 
@@ -60,7 +60,7 @@ test("M5 a removed leader first transfers leadership, and the caller gets its re
 });
 
 test("M5 the leader is removed even if its preferred successor is down", async () => {
-  const cluster = await MemberCluster.start(3, 1);
+  const cluster = await MemberCluster.start(3, 1, QUICK);
   await cluster.write();
   const removed = (await cluster.leader()).member.nodeId;
   const [down = 0, other = 0] = [1, 2, 3].filter((id) => id !== removed);
@@ -72,7 +72,7 @@ test("M5 the leader is removed even if its preferred successor is down", async (
 });
 
 test("M7 a removed node learns of its removal although no node connects to it", async () => {
-  const cluster = await MemberCluster.start(3);
+  const cluster = await MemberCluster.start(3, 0, QUICK);
   await cluster.write();
   const removed = ((await cluster.leader()).member.nodeId % 3) + 1;
   const others = [1, 2, 3].filter((id) => id !== removed);
