@@ -1,7 +1,6 @@
 import * as cluster from "@dt/cluster";
 import { KvStateMachine } from "@dt/kv";
 import { TopicAdmin } from "@dt/mq/broker";
-import { pino } from "pino";
 import { expect, test } from "vitest";
 import { failureOf } from "../src/http/error-response.ts";
 import * as server from "../src/index.ts";
@@ -126,7 +125,7 @@ test("a registered kind gets the topics and partitions of its server, and cannot
 
 test("HTTP clients of a node that is not ready get the released code", () => {
   const error = new server.ServerError({ code: "DT_SERVER_NOT_READY", reason: "this node stops" });
-  const { status, body } = failureOf(error, false, pino({ level: "silent" }));
+  const { status, body } = failureOf(error, false, () => {});
   expect([status, JSON.parse(body)]).toEqual([
     503,
     { code: "DT_HTTP_STARTING", message: "this node stops", mayHaveExecuted: false },

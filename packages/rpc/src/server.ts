@@ -7,6 +7,7 @@ import { processWheel } from "./util/deadline-wheel.ts";
 import { drainTimeOf } from "./connection/drain-time.ts";
 import { ErrorLog } from "./logging/error-log.ts";
 import { GuardedLogger } from "./logging/guarded-logger.ts";
+import { RepeatLog } from "./logging/repeat-log.ts";
 import { Listeners } from "./util/listeners.ts";
 import { GroupDispatcher } from "./incoming/group-dispatcher.ts";
 import { acceptEveryone, isCallbackFailure, type AsyncOnHandshake } from "./handshake/handshake.ts";
@@ -56,6 +57,7 @@ export class RpcServer {
   readonly #options: ResolvedServerOptions;
   readonly #logger: Logger;
   readonly #errorLog: ErrorLog;
+  readonly #failureLog: RepeatLog;
   readonly #requestChain: RequestChain | null;
   readonly #callChain: CallChain | null;
   readonly #isThrottled: ServerDeps["isThrottled"];
@@ -75,6 +77,9 @@ export class RpcServer {
     this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
     const errorLog = new ErrorLog(this.#logger);
     this.#errorLog = errorLog;
+    this.#failureLog = new RepeatLog((facts, message) => this.#logger.warn(facts, message), {
+      message: "handshake failed",
+    });
     this.#listeners = new Listeners("onConnection", this.counters, errorLog);
     this.#rejectionListeners = new Listeners("onRefused", this.counters, errorLog);
     this.#requestChain = requestChain(deps.interceptors ?? [], this.counters, errorLog);
@@ -83,7 +88,7 @@ export class RpcServer {
       options: this.#options,
       onHandshake: deps.onHandshake ?? acceptEveryone,
       onPeer: (socket, peer) => this.#onPeer(socket, peer),
-      onFailed: (error) => this.#onFailed(error),
+      onFailed: (error, address) => this.#onFailed(error, address),
     });
     const { take, rejectForFiles } = this.#acceptor;
     this.#listener = new Listener(take, rejectForFiles, this.#logger);
@@ -163,15 +168,21 @@ export class RpcServer {
     await Promise.all([...this.#connections].map((connection) => connection.close(options)));
     this.#acceptor.destroy();
     await stopped;
+    this.#failureLog.flush();
   }
 
-  #onFailed(error: RpcError): void {
+  #onFailed(error: RpcError, address: string): void {
     this.counters.handshakesFailed++;
     if (isCallbackFailure(error)) {
       this.counters.callbackErrors++;
-      this.#errorLog.report(error.cause, { code: error.code }, "handshake callback failed");
+      this.#errorLog.report(
+        error.cause,
+        { code: error.code, address },
+        "handshake callback failed",
+      );
     } else {
-      this.#logger.warn({ err: error }, "handshake failed");
+      // The message may contain the client's port, which differs on every connection.
+      this.#failureLog.note(error.message.replaceAll(/:\d+/gu, ""), { err: error, address });
     }
     this.#rejectionListeners.emit(error);
   }

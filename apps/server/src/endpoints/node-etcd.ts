@@ -14,6 +14,7 @@ import {
   type EtcdStatus,
 } from "@dt/kv-etcd";
 import { RaftAdmin, type RaftClient } from "@dt/raft";
+import { RepeatLog } from "@dt/rpc/internal";
 import type { ServerConfig } from "../config/server-config.ts";
 import { HostGuard } from "../http/host-guard.ts";
 import { HTTP_REJECTIONS, HttpError } from "../http/http-error.ts";
@@ -50,9 +51,12 @@ export class NodeEtcd implements EtcdHost {
     this.access = new EtcdLogins(node.access, node.client, this.#group, node.stores);
     const guard = new HostGuard(namesOf(node.config), (name) => isCertified(node.access.tls, name));
     const { tls } = node.access;
+    const failures = new RepeatLog((facts, message) => node.logger.error(facts, message), {
+      message: "an etcd request failed",
+    });
     this.#port = new EtcdPort(this, {
       tls: tls === undefined ? undefined : tlsOptions(tls),
-      onError: (error) => node.logger.error({ err: error }, "an etcd request failed"),
+      onError: (error, address) => failures.note(String(error), { err: error, address }),
       refusal: (headers) => {
         try {
           guard.check({ headers });

@@ -13,6 +13,7 @@ import {
 } from "@dt/mq-kafka";
 import { TopicAdmin, type LocalTopics } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
+import { RepeatLog } from "@dt/rpc/internal";
 import type { BrokerReport } from "../gen/endpoints.ts";
 import { tlsOptions } from "../security/tls-options.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
@@ -39,6 +40,7 @@ export class NodeKafka implements KafkaHost {
   readonly #node: EndpointNode;
   readonly #port: KafkaPort;
   readonly #tracker: InSyncTracker;
+  readonly #ignoredLog: RepeatLog;
   #sampling: NodeJS.Timeout | undefined;
   /** The nodes' last responses, and the in-sync replicas that they reported, by group. */
   #peers: readonly PeerEndpoint[] = [];
@@ -62,10 +64,14 @@ export class NodeKafka implements KafkaHost {
         .map((group) => group.status()),
     );
     const { tls } = node.access;
+    const warn = (facts: object, message: string): void => node.logger.warn(facts, message);
+    const closings = new RepeatLog(warn, { message: "closed a Kafka connection after an error" });
+    this.#ignoredLog = new RepeatLog(warn, {
+      message: "ignored Kafka topic configs that have no effect in dt",
+    });
     this.#port = new KafkaPort(this, {
       tls: tls === undefined ? undefined : tlsOptions(tls),
-      onError: (error) =>
-        node.logger.warn({ err: error }, "closed a Kafka connection after an error"),
+      onError: (error, address) => closings.note(error.message, { err: error, address }),
     });
   }
 
@@ -146,11 +152,8 @@ export class NodeKafka implements KafkaHost {
     return this.#creating;
   }
 
-  onIgnoredConfigs(topic: string, configs: readonly string[]): void {
-    this.#node.logger.warn(
-      { topic, configs },
-      "ignored Kafka topic configs that have no effect in dt",
-    );
+  onIgnoredConfigs(topic: string, configs: readonly string[], address?: string): void {
+    this.#ignoredLog.note(topic, { topic, configs, address });
   }
 
   async createTopic(topic: WantedTopic): Promise<number> {

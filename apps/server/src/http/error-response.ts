@@ -3,7 +3,6 @@ import { KvError } from "@dt/kv";
 import { MqError } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
-import type { Logger } from "pino";
 import { HttpError } from "./http-error.ts";
 import { boundedMessage, jsonResponse, type JsonResponse } from "./response.ts";
 
@@ -44,8 +43,12 @@ const CONFLICT = 409;
 const UNAVAILABLE = 503;
 const GATEWAY_TIMEOUT = 504;
 
-/** Converts an error to a response. An unexpected error is logged, and its details are not sent to the client. */
-export function failureOf(error: unknown, isRead: boolean, logger: Logger): JsonResponse {
+/** Converts an error to a response. An unexpected error is reported, and its details are not sent to the client. */
+export function failureOf(
+  error: unknown,
+  isRead: boolean,
+  report: (error: unknown) => void,
+): JsonResponse {
   if (error instanceof HttpError) {
     return error.toResponse();
   }
@@ -71,7 +74,7 @@ export function failureOf(error: unknown, isRead: boolean, logger: Logger): Json
     const message = withoutCode(code, error.message);
     return jsonResponse(STATUSES[code] ?? CONFLICT, { code, message, mayHaveExecuted });
   }
-  logger.error({ error }, "an HTTP request failed");
+  report(error);
   const message = "internal error; see the node's log";
   return jsonResponse(500, { code: "DT_HTTP_FAILED", message, mayHaveExecuted: !isRead });
 }

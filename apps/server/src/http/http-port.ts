@@ -13,6 +13,7 @@ import type { Duplex } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { HostPort } from "@dt/cluster";
 import { memoryBudget, type ServerTls } from "@dt/rpc";
+import { RepeatLog } from "@dt/rpc/internal";
 import type { Logger } from "pino";
 import { tlsMaterial, tlsOptions } from "../security/tls-options.ts";
 import { failureOf } from "./error-response.ts";
@@ -31,7 +32,11 @@ const MESSAGES = {
 
 /** Responds to a request that Node cannot parse, and closes its connection. */
 function rejectUnreadable(error: Error & { readonly code?: string }, socket: Duplex): void {
-  if (!socket.writable || error.code === "ECONNRESET") {
+  if (
+    !socket.writable ||
+    error.code === "ECONNRESET" ||
+    error.code === "ERR_TLS_HANDSHAKE_TIMEOUT"
+  ) {
     socket.destroy();
     return;
   }
@@ -53,6 +58,9 @@ const LIMITS: ServerOptions = {
   requestTimeout: 10_000,
   keepAliveTimeout: 30_000,
   connectionsCheckingInterval: 5000,
+  // Detects a client that has disappeared during a watch or a long poll.
+  keepAlive: true,
+  keepAliveInitialDelay: 30_000,
 };
 /** A client that reads nothing for this long is disconnected. */
 const IDLE_MS = 30_000;
@@ -79,6 +87,9 @@ export class HttpPort {
   readonly #routes: Routes;
   readonly #parts: HttpPortParts;
   readonly #server: Server;
+  readonly #failures = new RepeatLog((facts, message) => this.#parts.logger.error(facts, message), {
+    message: "an HTTP request failed",
+  });
   /** Null without TLS. */
   readonly #tlsServer: TlsServer | null;
   /** By remote address, most recently used last. */
@@ -125,6 +136,8 @@ export class HttpPort {
     if (this.#server.listening) {
       const closed = new Promise((resolve) => this.#server.close(resolve));
       this.#server.closeAllConnections();
+      // That omits the connections in a TLS handshake.
+      this.#sockets.forEach((socket) => socket.destroy());
       await closed;
     }
   }
@@ -218,6 +231,10 @@ export class HttpPort {
     signal: AbortSignal,
     memory: RequestMemory,
   ): Promise<HttpResponse> {
+    const report = (error: unknown): void => {
+      const { remoteAddress, remotePort } = request.socket;
+      this.#failures.note(String(error), { error, address: `${remoteAddress}:${remotePort}` });
+    };
     try {
       this.#parts.guard.check(request);
       const [path = "", ...query] = (request.url ?? "").split("?");
@@ -239,12 +256,12 @@ export class HttpPort {
       // Node decodes the URL's bytes as Latin-1.
       const text = Buffer.from(query.join("?"), "latin1").toString();
       const parameters = new URLSearchParams(text);
-      return await handle({ request, rest, parameters, signal, memory });
+      return await handle({ request, rest, parameters, signal, memory, report });
     } catch (error) {
       if (signal.aborted || (request.destroyed && !request.complete)) {
         return CLIENT_GONE;
       }
-      return failureOf(error, isRead(request), this.#parts.logger);
+      return failureOf(error, isRead(request), report);
     }
   }
 }

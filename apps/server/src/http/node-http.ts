@@ -64,7 +64,7 @@ export class NodeHttp {
       this.#security,
       this.#logger,
     ];
-    this.#tree = new TreeRoutes(this.#sessions, client, http.maxConnections, logger);
+    this.#tree = new TreeRoutes(this.#sessions, client, http.maxConnections);
     this.#releases = new ReleaseRoutes(this.#admission, client, this.#tree.watches, logger);
     this.#port = new HttpPort({
       routes: new Map([

@@ -10,6 +10,8 @@ export interface Query {
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
   readonly memory: RequestMemory;
+  /** Logs an unexpected error of this request. */
+  readonly report: (error: unknown) => void;
 }
 
 /** A thrown error also becomes a response: see `HttpError`. */

@@ -10,8 +10,8 @@ import {
   type ServerOptions,
 } from "@dt/rpc";
 
-/** Passwords are hashed on the thread pool that the logs need, so only one runs at a time and few may wait. */
-const MAX_WAITING = 8;
+/** Passwords are hashed on the thread pool that the logs need, so only one runs at a time. A full queue takes some seconds. */
+const MAX_WAITING = 1000;
 /** Size of the cache of verified credentials. Hashing on every request would be too slow. */
 const MAX_PROVED = 1000;
 const MAX_ADDRESSES = 4096;
@@ -95,23 +95,35 @@ export class ClientLogins {
       return before;
     }
     const { remoteAddress = "" } = socket;
-    const waitMs = this.#limit.waitMs(remoteAddress, user, performance.now());
-    if (waitMs > 0) {
-      throw new LoginRejection(false, waitMs);
-    }
+    this.#checkFailures(remoteAddress, user);
     if (this.#waiting >= MAX_WAITING) {
       throw new LoginRejection(true, 1000);
     }
-    const identity = await this.#inTurn(() => byPassword(mechanism, socket, user, password));
-    if (identity === null) {
-      this.#limit.failed(remoteAddress, user, performance.now());
-      return null;
+    return this.#inTurn(async () => {
+      // The logins before this one may have verified the password, or reached the limit of failures.
+      const known = proved.get(digest);
+      if (known !== undefined) {
+        return known;
+      }
+      this.#checkFailures(remoteAddress, user);
+      const identity = await byPassword(mechanism, socket, user, password);
+      if (identity === null) {
+        this.#limit.failed(remoteAddress, user, performance.now());
+        return null;
+      }
+      if (proved.size >= MAX_PROVED) {
+        proved.clear();
+      }
+      proved.set(digest, identity);
+      return identity;
+    });
+  }
+
+  #checkFailures(address: string, user: string): void {
+    const waitMs = this.#limit.waitMs(address, user, performance.now());
+    if (waitMs > 0) {
+      throw new LoginRejection(false, waitMs);
     }
-    if (proved.size >= MAX_PROVED) {
-      proved.clear();
-    }
-    proved.set(digest, identity);
-    return identity;
   }
 
   /** For protocols with native SCRAM-SHA-256 support. Returns null if password logins are off. */

@@ -37,8 +37,8 @@ export interface EtcdPortOptions {
   readonly maxConnections?: number;
   /** Checks the headers of a JSON request. Returns a rejection, or null to accept it. Default: accepts all requests. */
   readonly refusal?: (headers: IncomingHttpHeaders) => HttpRejection | null;
-  /** Called with unexpected errors, which indicate a bug in this package. Default: ignores them. */
-  readonly onError?: (error: unknown) => void;
+  /** Called with unexpected errors, which indicate a bug in this package, and the client's address. Default: ignores them. */
+  readonly onError?: (error: unknown, address: string) => void;
 }
 
 /** The start of the HTTP/2 connection preface. */
@@ -70,10 +70,14 @@ export class EtcdPort {
   constructor(host: EtcdHost, options: EtcdPortOptions = {}) {
     const { tls, maxConnections = 10_000, refusal = () => null, onError = () => {} } = options;
     const store = new EtcdStore(host);
+    const report =
+      (socket: Socket | undefined) =>
+      (error: unknown): void =>
+        onError(error, addressOf(socket));
     const serveHttp = (exchange: HttpExchange): void => {
       const rejected = refusal(exchange.headers);
       if (rejected === null) {
-        serveJson(store, exchange).catch(onError);
+        serveJson(store, exchange).catch(report(exchange.socket));
       } else {
         const { status, message } = rejected;
         sendJson(exchange, status, { error: message, message, code: GrpcStatus.denied });
@@ -93,13 +97,14 @@ export class EtcdPort {
       // The client has disconnected. The close event ends any pending work.
       stream.on("error", () => {});
       if (headers["content-type"]?.startsWith(GRPC_TYPE) === true) {
-        serveGrpc(store, stream, headers).catch(onError);
+        serveGrpc(store, stream, headers).catch(report(stream.session?.socket));
       } else if (stream.session !== undefined) {
         stream.setTimeout(IDLE_MS, () => stream.destroy(new Error("the client is too slow")));
         serveHttp(overHttp2(stream, headers, stream.session.socket));
       }
     });
     this.#http2.on("session", drainLastCalls);
+    this.#http2.on("session", requireSettings);
     // Disconnects are normal, and each affected call handles its own error.
     this.#http2.on("sessionError", () => {});
     const serve = (socket: Socket): void => this.#serve(socket);
@@ -107,6 +112,8 @@ export class EtcdPort {
       tls === undefined
         ? null
         : createTlsServer({ ...KEEP_ALIVE, ...tls, ALPNProtocols: PROTOCOLS }, serve);
+    // Node reports a handshake that has timed out, but leaves its socket open.
+    this.#tlsServer?.on("tlsClientError", (_, socket) => socket.destroy());
     this.#server = this.#tlsServer ?? createServer(KEEP_ALIVE, serve);
     this.#server.on("connection", (socket: Socket) => {
       this.#sockets.add(socket);
@@ -159,6 +166,22 @@ export class EtcdPort {
       (isHttp2 ? this.#http2 : this.#http).emit("connection", socket);
     });
   }
+}
+
+/** The socket of an HTTP/2 session throws once the session has closed. */
+function addressOf(socket: Socket | undefined): string {
+  try {
+    return `${socket?.remoteAddress}:${socket?.remotePort}`;
+  } catch {
+    return "unknown";
+  }
+}
+
+/** Closes a connection that does not complete the HTTP/2 handshake. */
+function requireSettings(session: ServerHttp2Session): void {
+  const timer = setTimeout(() => session.destroy(), SILENT_MS).unref();
+  const stop = (): void => clearTimeout(timer);
+  session.once("remoteSettings", stop).once("close", stop);
 }
 
 /**

@@ -20,6 +20,7 @@ export class KafkaLogin {
   #peer: KafkaPeer | null;
   #exchange: ServerExchange | null = null;
   #isRaw = false;
+  #hasLoggedIn = false;
   #rejection: string | null = null;
 
   /** `peer` is null if the client must authenticate. */
@@ -64,6 +65,13 @@ export class KafkaLogin {
       case "challenge":
         return { errorCode: ErrorCode.none, errorMessage: null, authBytes: Buffer.from(step.data) };
       case "accept": {
+        const before = this.#hasLoggedIn ? this.#peer?.identity : undefined;
+        const { kind, name } = step.identity;
+        if (before !== undefined && (before.kind !== kind || before.name !== name)) {
+          const reason = `a connection of ${before.kind}:${before.name} cannot change its user`;
+          return this.#reject(ErrorCode.loginFailed, reason, reason);
+        }
+        this.#hasLoggedIn = true;
         const { remoteAddress, remotePort } = this.#socket;
         this.#peer = { identity: step.identity, address: `${remoteAddress}:${remotePort}` };
         this.#exchange = null;

@@ -191,7 +191,8 @@ export class KafkaConnection {
         if (rejection !== null && !this.#isOver) {
           this.#isOver = true;
           this.#onError(new ProtocolError(`authentication failed: ${rejection}`));
-          this.#socket.end();
+          // The client may never close its side.
+          this.#socket.destroySoon();
         }
       } catch (error) {
         this.#end(error instanceof Error ? error : new Error(String(error)));

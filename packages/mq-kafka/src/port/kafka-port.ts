@@ -16,15 +16,18 @@ export interface KafkaPortOptions {
   readonly maxConnections?: number;
   /** Maximum request size in bytes. Default 32 MiB. */
   readonly maxRequestBytes?: number;
-  /** Called with the error that closed a connection. Default: ignores it. */
-  readonly onError?: (error: Error) => void;
+  /** Called with the error that closed a connection, and the client's address. Default: ignores it. */
+  readonly onError?: (error: Error, address: string) => void;
 }
+
+/** Detects clients that disappeared without closing the connection. */
+const KEEP_ALIVE_MS = 30_000;
 
 /** Serves the Kafka protocol on a port. */
 export class KafkaPort {
   readonly #host: KafkaHost;
   readonly #maxRequestBytes: number;
-  readonly #onError: (error: Error) => void;
+  readonly #onError: (error: Error, address: string) => void;
   readonly #server: Server;
   /** Null without TLS. */
   readonly #tlsServer: TlsServer | null;
@@ -37,8 +40,11 @@ export class KafkaPort {
     this.#onError = onError ?? (() => {});
     const serve = (socket: Socket): void => void this.#serve(socket);
     this.#tlsServer = tls === undefined ? null : createTlsServer(tls, serve);
+    // Node reports a handshake that has timed out, but leaves its socket open.
+    this.#tlsServer?.on("tlsClientError", (_, socket) => socket.destroy());
     this.#server = this.#tlsServer ?? createServer({ noDelay: true }, serve);
     this.#server.on("connection", (socket: Socket) => {
+      socket.setKeepAlive(true, KEEP_ALIVE_MS);
       this.#connections.add(socket);
       socket.on("close", () => this.#connections.delete(socket));
     });
@@ -77,14 +83,15 @@ export class KafkaPort {
     socket.on("error", () => {});
     socket.setNoDelay(true);
     const host = this.#host;
+    const address = `${socket.remoteAddress}:${socket.remotePort}`;
+    const onError = (error: Error): void => this.#onError(error, address);
     try {
       const identity = await host.access.identify(socket);
-      const address = `${socket.remoteAddress}:${socket.remotePort}`;
       const peer = identity === null ? null : { identity, address };
-      new KafkaConnection(socket, host, peer, this.#maxRequestBytes, this.#onError).start();
+      new KafkaConnection(socket, host, peer, this.#maxRequestBytes, onError).start();
     } catch (error) {
       socket.destroy();
-      this.#onError(error instanceof Error ? error : new Error(String(error)));
+      onError(error instanceof Error ? error : new Error(String(error)));
     }
   }
 }

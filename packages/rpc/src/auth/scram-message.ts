@@ -42,8 +42,9 @@ export function parseClientFirst(text: string): ClientFirst | null {
   const gs2Header = groups?.["gs2"];
   const nonce = groups?.["nonce"] ?? "";
   const name = unescapeName(groups?.["name"] ?? "");
-  // Authorization identities are not supported.
-  if (gs2Header === undefined || groups?.["authzid"] !== undefined || name === null) {
+  // A user cannot act as another one.
+  const isOther = groups?.["authzid"] !== undefined && groups["authzid"] !== groups["name"];
+  if (gs2Header === undefined || isOther || name === null) {
     return null;
   }
   return NONCE.test(nonce) ? { gs2Header, bare: text.slice(gs2Header.length), name, nonce } : null;

@@ -95,6 +95,11 @@ describe("SCRAM-SHA-256", () => {
     expect(await say(mechanism.start(context), "n,,n=other,r=abc")).not.toBe(shown);
   });
 
+  test("accepts an authorization identity that equals the user", async () => {
+    const first = RFC.clientFirst.replace("n,,", "n,a=user,");
+    expect(await say(exchange(), first)).toBe(RFC.serverFirst);
+  });
+
   test.each([
     ["nothing", ""],
     ["bytes", "\u0000\uffff"],

@@ -37,7 +37,7 @@ export interface AcceptorDeps {
   readonly onHandshake: AsyncOnHandshake;
   /** The socket is paused, and still holds the bytes that follow the handshake. */
   onPeer(socket: Socket, peer: PeerInfo): void;
-  onFailed(error: RpcError): void;
+  onFailed(error: RpcError, address: string): void;
 }
 
 /** Manages a server's sockets until their handshake completes, and enforces the connection limit. */
@@ -63,7 +63,7 @@ export class Acceptor {
         ? null
         : new TlsAcceptor(tls, handshakeTimeoutMs, {
             onSecure: (socket, distrust) => this.#onSecure(socket, distrust),
-            onFailed: (error) => deps.onFailed(error),
+            onFailed: (error, socket) => deps.onFailed(error, addressOf(socket)),
           });
   }
 
@@ -158,6 +158,7 @@ export class Acceptor {
 
   #startHandshake(socket: Socket): void {
     const { options, onHandshake } = this.#deps;
+    const address = addressOf(socket);
     const handshake = new ServerHandshake({
       socket,
       options,
@@ -169,7 +170,7 @@ export class Acceptor {
       },
       onFailed: (error) => {
         this.#arriving.delete(socket);
-        this.#deps.onFailed(error);
+        this.#deps.onFailed(error, address);
       },
     });
     this.#arriving.set(socket, handshake);
@@ -178,6 +179,7 @@ export class Acceptor {
 
   /** A TLS client gets no reason before the TLS handshake, because it could not read it. */
   #reject(socket: Socket, why: Rejection): void {
+    const address = addressOf(socket);
     // Errors of a rejected connection are ignored.
     socket.on("error", ignore);
     const isMute = this.#acceptor !== null && this.#isRaw(socket);
@@ -189,7 +191,7 @@ export class Acceptor {
       closeGracefully(socket, encodeRejection(0, why), LINGER_MS);
     }
     const { code: reason, message: fact } = why;
-    this.#deps.onFailed(new RpcError({ code: "DT_RPC_REJECTED", reason, fact }));
+    this.#deps.onFailed(new RpcError({ code: "DT_RPC_REJECTED", reason, fact }), address);
   }
 
   #isRaw(socket: Socket): boolean {
@@ -200,6 +202,11 @@ export class Acceptor {
 /** A TLS socket has the same key as its underlying socket. Null for a Unix socket. */
 function keyOf({ remoteAddress, remotePort }: Socket): string | null {
   return remoteAddress === undefined ? null : `${remoteAddress} ${remotePort ?? 0}`;
+}
+
+/** A closed socket knows its address only if it was read before. */
+function addressOf({ remoteAddress, remotePort }: Socket): string {
+  return remoteAddress === undefined ? "unknown" : `${remoteAddress}:${remotePort}`;
 }
 
 function rejection(status: Status, code: ConnectionRejectionCode, message: string): Rejection {

@@ -2,6 +2,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { lstat, unlink } from "node:fs/promises";
 import { is } from "@dt/codec/internal";
 import { checker } from "../util/option-check.ts";
+import { RepeatLog } from "../logging/repeat-log.ts";
 import { roomFor } from "./open-files.ts";
 import { describeAddress } from "../options.ts";
 import { isAddressInUse, isRefused, listenError } from "./socket-error.ts";
@@ -20,8 +21,7 @@ export class Listener {
   /** Aborts the pending attempt to listen. */
   #abort: ((error: Error) => void) | null = null;
   #isClosed = false;
-  /** Whether the last connection was rejected to preserve file descriptors. */
-  #isFull = false;
+  readonly #fullLog: RepeatLog;
 
   /** The second callback rejects a socket because the process is short of file descriptors. */
   constructor(
@@ -32,11 +32,10 @@ export class Listener {
     this.#server = createServer({ noDelay: true }, (socket) => {
       const room = roomFor(socket);
       if (room === "serve") {
-        this.#isFull = false;
         onSocket(socket);
         return;
       }
-      this.#noteFull();
+      this.#fullLog.note("", { address: `${socket.remoteAddress}:${socket.remotePort}` });
       if (room === "reject") {
         reject(socket);
       } else {
@@ -45,6 +44,9 @@ export class Listener {
       }
     });
     this.#logger = logger;
+    this.#fullLog = new RepeatLog((facts, message) => logger.warn(facts, message), {
+      message: "too many open files; rejecting connections",
+    });
   }
 
   /** Resolves with the bound address. Rejects with DT_RPC_LISTEN. */
@@ -68,13 +70,6 @@ export class Listener {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
     });
-  }
-
-  #noteFull(): void {
-    if (!this.#isFull) {
-      this.#isFull = true;
-      this.#logger.warn({}, "too many open files; rejecting connections");
-    }
   }
 
   async #retry(address: Address, path: string): Promise<Address> {

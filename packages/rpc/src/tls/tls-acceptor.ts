@@ -8,7 +8,7 @@ export interface TlsAcceptorEvents {
   /** The TLS handshake has completed. `distrust` is the reason if a required client certificate is not trusted. */
   onSecure(socket: TLSSocket, distrust: string | null): void;
   /** The socket is destroyed. */
-  onFailed(error: RpcError): void;
+  onFailed(error: RpcError, socket: Socket): void;
 }
 
 /** Performs the TLS handshake on accepted sockets. Keys can be reloaded for later sockets. */
@@ -32,9 +32,11 @@ export class TlsAcceptor {
       events.onSecure(socket, distrust);
     });
     this.#tls.on("tlsClientError", (error, socket) => {
-      const address = socket.remoteAddress ?? "a client";
+      // After a reset, only the underlying socket still knows the address.
+      const raw = (socket as { readonly _parent?: Socket })._parent ?? socket;
+      const address = raw.remoteAddress ?? "a client";
       socket.destroy();
-      events.onFailed(tlsError(address, error));
+      events.onFailed(tlsError(address, error), raw);
     });
   }
 

@@ -50,7 +50,7 @@ export class ReleaseReader {
       // A full disk or quota must not keep the settings from an application.
       await polling
         .report(tree, user, release, problem)
-        .catch((error: unknown) => this.#warn(error, keys.namespace));
+        .catch((error: unknown) => this.#warn(error, keys.namespace, caller.address));
     }
     if (written instanceof HttpError) {
       throw written;
@@ -62,10 +62,13 @@ export class ReleaseReader {
     this.#cache.close();
   }
 
-  #warn(error: unknown, namespace: string): void {
+  #warn(error: unknown, namespace: string, address: string): void {
     if (performance.now() - this.#warnedMs >= WARNING_INTERVAL_MS) {
       this.#warnedMs = performance.now();
-      this.#logger.warn({ error, namespace }, "cannot record an HTTP client as an instance");
+      this.#logger.warn(
+        { error, namespace, address },
+        "cannot record an HTTP client as an instance",
+      );
     }
   }
 }

@@ -1,5 +1,4 @@
 import type { KvWatch } from "@dt/kv";
-import { pino } from "pino";
 import { expect, test, vi } from "vitest";
 import { HttpError } from "../http-error.ts";
 import { eventStream, type Admit } from "./event-stream.ts";
@@ -15,7 +14,7 @@ test("an idle watch stays open while its client remains authorized", async () =>
       },
     } as unknown as KvWatch;
     const admit = vi.fn<Admit>(async () => {});
-    const pieces = eventStream({ watch, refusal: null }, false, admit, pino({ level: "silent" }));
+    const pieces = eventStream({ watch, refusal: null }, false, admit, () => {});
     const next = async (): Promise<unknown> => {
       const piece = pieces.next();
       await vi.advanceTimersByTimeAsync(15_000);

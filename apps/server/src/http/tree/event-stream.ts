@@ -1,5 +1,4 @@
 import type { KvChange } from "@dt/kv";
-import type { Logger } from "pino";
 import { failureOf } from "../error-response.ts";
 import { nodeOrNull } from "./node-json.ts";
 import type { ServedWatch } from "./open-watches.ts";
@@ -21,7 +20,7 @@ export async function* eventStream(
   served: Pick<ServedWatch, "watch" | "refusal">,
   wantsPrevious: boolean,
   admit: Admit,
-  logger: Logger,
+  report: (error: unknown) => void,
 ): AsyncGenerator<string> {
   const { watch } = served;
   yield NOTHING;
@@ -47,7 +46,7 @@ export async function* eventStream(
       }
     }
   } catch (error) {
-    yield `event: end\ndata: ${failureOf(error, true, logger).body}\n`;
+    yield `event: end\ndata: ${failureOf(error, true, report).body}\n`;
   } finally {
     watch.close();
   }

@@ -1,7 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { FreshAcl, Caller, NodeClient } from "@dt/cluster/internal";
 import { KvError, MAX_VALUE_BYTES, type KvClient, type KvRight, type WatchOptions } from "@dt/kv";
-import type { Logger } from "pino";
 import type { StoreInfo } from "../../gen/stores.ts";
 import { asStore } from "../../stores/flat-store.ts";
 import type { LocalStores } from "../../stores/local-stores.ts";
@@ -85,7 +84,6 @@ interface TreeCall extends Admitted {
 export class TreeRoutes {
   readonly #login: Login;
   readonly #clients: StoreClients;
-  readonly #logger: Logger;
   readonly #watches: OpenWatches;
   /** Null until the node has loaded the ACL. */
   #acl: FreshAcl | null = null;
@@ -93,11 +91,10 @@ export class TreeRoutes {
   #requests = 0;
 
   /** Watches may use only a share of `connections`. */
-  constructor(login: Login, client: NodeClient, connections: number, logger: Logger) {
+  constructor(login: Login, client: NodeClient, connections: number) {
     this.#login = login;
     this.#clients = new StoreClients(client);
     this.#watches = new OpenWatches(Math.floor(connections * WATCHES_SHARE));
-    this.#logger = logger;
   }
 
   get watches(): OpenWatches {
@@ -202,7 +199,7 @@ export class TreeRoutes {
         served,
         options.previous === true,
         () => this.#readmit(request),
-        this.#logger,
+        query.report,
       ),
       contentType: "text/event-stream",
       headers: { "X-Accel-Buffering": "no" }, // Otherwise nginx buffers the events.

@@ -36,7 +36,7 @@ export class RejectionLog implements Logger {
   warn(facts: object, message: string): void {
     const error = "err" in facts ? facts.err : null;
     if (error instanceof RpcError && isRejected(error)) {
-      this.#logRejection(error);
+      this.#logRejection(error, facts);
     } else {
       this.#logger.warn(facts, message);
     }
@@ -46,13 +46,17 @@ export class RejectionLog implements Logger {
     this.#logger.error(facts, message);
   }
 
-  #logRejection({ code, message: reason }: RpcError): void {
+  /** `repeats` is set on a line that counts earlier rejections. */
+  #logRejection(
+    { code, message: reason }: RpcError,
+    { address, repeats = 1 }: { readonly address?: string; readonly repeats?: number },
+  ): void {
     const nowMs = this.#nowMs();
     // The peer's port differs on every connection.
-    const key = reason.replaceAll(/:\d+/g, "");
+    const key = `${address} ${reason}`.replaceAll(/:\d+/g, "");
     const known = this.#known.get(key);
     if (known !== undefined && nowMs < known.loggedMs + INTERVAL_MS) {
-      known.suppressed++;
+      known.suppressed += repeats;
       return;
     }
     this.#known.delete(key);
@@ -60,7 +64,8 @@ export class RejectionLog implements Logger {
     if (this.#known.size > MAX_REASONS) {
       this.#known.delete(this.#known.keys().next().value ?? "");
     }
-    this.#logger.warn({ code, reason, suppressed: known?.suppressed ?? 0 }, "peer rejected");
+    const suppressed = (known?.suppressed ?? 0) + repeats - 1;
+    this.#logger.warn({ code, reason, ...(address && { address }), suppressed }, "peer rejected");
   }
 }
 

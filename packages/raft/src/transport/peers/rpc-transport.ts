@@ -11,6 +11,7 @@ import {
   type RpcServer,
   type Handler,
 } from "@dt/rpc";
+import { RepeatLog } from "@dt/rpc/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import type { Logger } from "../../node/logger.ts";
@@ -98,6 +99,9 @@ export class RpcTransport implements RaftTransport {
   readonly #config: MemberLinksConfig;
   readonly #server: RpcServer;
   readonly #logger: Logger;
+  readonly #malformedLog = new RepeatLog((facts, message) => this.#logger.error(facts, message), {
+    message: "malformed message",
+  });
   readonly #links: MemberLinks;
   readonly #tables = new Map<number, CommandTable>();
   readonly #receivers = new Map<number, TransportReceiver>();
@@ -357,10 +361,8 @@ export class RpcTransport implements RaftTransport {
     const { peer } = request.connection;
     if (message === null) {
       this.counters.malformed++;
-      this.#logger.error(
-        { peer: peer.nodeId, groupId: request.groupId, fault },
-        "malformed message",
-      );
+      const { nodeId, address } = peer;
+      this.#malformedLog.note("", { peer: nodeId, address, groupId: request.groupId, fault });
       return;
     }
     const isTheirs = this.#isMember(request) && peer.nodeId === message.from;
