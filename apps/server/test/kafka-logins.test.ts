@@ -86,7 +86,7 @@ describe.each([
       "Topic creation errors",
     );
     await expect(admin.deleteTopics({ topics: ["orders"] })).rejects.toThrow(DENIED);
-    expect(await admin.listTopics()).toEqual(["ledger", "orders"]);
+    expect(await admin.listTopics()).toEqual([]);
   });
 
   test("deleting messages requires more than write permission", async () => {

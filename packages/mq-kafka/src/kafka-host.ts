@@ -65,6 +65,10 @@ export interface KafkaAccess {
    * `read`, `topic` may be a pattern.
    */
   allows(peer: KafkaPeer, right: "read" | "write" | "admin", topic: string): boolean;
+  /** Whether a list of all topics includes this one. A false result is not a denied request. Default: true. */
+  shows?(peer: KafkaPeer, topic: string): boolean;
+  /** Whether the peer may create a topic, and change its configs and partitions. Default: `allows` with `admin`. */
+  mayCreate?(peer: KafkaPeer, topic: string): boolean;
   /** Whether the peer may delete records of a topic. */
   mayTrim(peer: KafkaPeer, topic: string): boolean;
 }
@@ -97,7 +101,7 @@ export interface KafkaHost {
   /** Creates the coordinators of consumer groups. Without it, groups are unavailable until a topic exists. */
   createCoordinators?(): Promise<void>;
   /** Called when a client sets topic configs that are valid in Kafka and have no effect here. */
-  onIgnoredConfigs?(topic: string, names: readonly string[]): void;
+  onIgnoredConfigs?(topic: string, names: readonly string[], address?: string): void;
   /** The partitions on this node. */
   readonly partitions: PartitionHost;
   /** Routes calls to the leader of any group. */

@@ -32,9 +32,10 @@ const ROLE = new Argument("<role>", "role name; the first grant creates the role
 const PREFIX = new Argument("[prefix]", "a key and everything below it; default: all keys").default(
   "",
 );
-const PERMISSION = new Argument("<permission>", "each includes the previous ones").choices([
-  ...PERMISSIONS,
-]);
+const PERMISSION = new Argument(
+  "<permission>",
+  "write includes read; admin and create include write",
+).choices([...PERMISSIONS]);
 
 export function registerPermissionCommands(auth: Command, context: CliContext): void {
   adminCommand(auth, "enable")

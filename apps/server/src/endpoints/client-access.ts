@@ -1,5 +1,4 @@
 import type { Socket } from "node:net";
-import type { Permission } from "@dt/cluster";
 import {
   TOPIC_SPACE,
   nameOf,
@@ -11,6 +10,8 @@ import type { KafkaAccess } from "@dt/mq-kafka";
 import type { AuthIdentity, ScramSecret, ServerMechanism, ServerTls } from "@dt/rpc";
 import { ClientLogins, isPrivate, LoginRejection } from "../security/client-logins.ts";
 import type { Security } from "../security/security.ts";
+
+const MAX_LOGGED_NAME = 128;
 
 /** Authenticates and authorizes Kafka and etcd clients by the same rules as the native port. */
 export class ClientAccess implements KafkaAccess {
@@ -63,15 +64,29 @@ export class ClientAccess implements KafkaAccess {
     return this.guard.whenCurrent(caller);
   }
 
-  allows(caller: Caller, right: Permission, topic: string): boolean {
+  allows(caller: Caller, right: "read" | "write" | "admin", topic: string): boolean {
     return right === "admin"
       ? this.administrates(caller, topic, TOPIC_SPACE)
       : this.guard.allowsTopic(caller, right, topic);
   }
 
-  /** The admin permission on the topic suffices, as on the native port. */
+  shows({ identity }: Caller, topic: string): boolean {
+    return !this.guard.isOn || this.guard.permits(identity, "read", TOPIC_SPACE, topic, false);
+  }
+
+  mayCreate(caller: Caller, topic: string): boolean {
+    return (
+      this.#security.isAdmin(caller.identity) ||
+      this.guard.allowsCaller(caller, "create", TOPIC_SPACE, topic, false)
+    );
+  }
+
+  /** The admin permission on the topic suffices, as on the native port. Kafka Streams trims the topics that it creates. */
   mayTrim(caller: Caller, topic: string): boolean {
-    return this.guard.allowsTopic(caller, "admin", topic);
+    return (
+      this.guard.permits(caller.identity, "create", TOPIC_SPACE, topic, false) ||
+      this.guard.allowsTopic(caller, "admin", topic)
+    );
   }
 
   /** Whether the caller is an administrator. Logs a denial. */
@@ -100,11 +115,18 @@ function plainMechanism(logins: ClientLogins): ServerMechanism {
         try {
           const identity = await logins.byPassword(socket, user, password);
           return identity === null
-            ? { kind: "reject", reason: `wrong password for "${user}", or no such user` }
+            ? {
+                kind: "reject",
+                reason: `wrong password for "${user.slice(0, MAX_LOGGED_NAME)}", or no such user`,
+              }
             : { kind: "accept", identity, data: Buffer.alloc(0) };
         } catch (error) {
-          if (error instanceof LoginRejection) {
-            return { kind: "reject", reason: `${error.message} for "${user}"` };
+          // A busy node closes the connection instead, because clients do not retry a rejected login.
+          if (error instanceof LoginRejection && !error.isBusy) {
+            return {
+              kind: "reject",
+              reason: `${error.message} for "${user.slice(0, MAX_LOGGED_NAME)}"`,
+            };
           }
           throw error;
         }

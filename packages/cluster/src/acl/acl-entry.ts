@@ -23,8 +23,11 @@ export function spaceOf({
   return isTopic ? TOPIC_SPACE : groupId === 0 ? CONFIG_GROUP_ID : groupId;
 }
 
-/** Each permission includes the earlier ones. `admin` may also change the permissions below the prefix. */
-export const PERMISSIONS = ["read", "write", "admin"] as const;
+/**
+ * `write` includes `read`, and the others include `write`. `admin` may also change the permissions below the prefix.
+ * `create` applies only to topics, and may also create, alter and trim them through the Kafka port.
+ */
+export const PERMISSIONS = ["read", "write", "admin", "create"] as const;
 /** One of `PERMISSIONS`. */
 export type Permission = (typeof PERMISSIONS)[number];
 
@@ -47,8 +50,22 @@ const GRANT = z.object({
   groupId: z.int().min(0).max(0xffff_ffff).default(CONFIG_GROUP_ID),
 });
 
+/**
+ * Earlier versions discard a role that has an unknown permission, so `create` is stored as `write` with a flag. They ignore
+ * the flag, and drop it when they change the role.
+ */
+const STORED_GRANT = GRANT.extend({ mayCreate: z.boolean().optional() }).transform(
+  ({ mayCreate, ...grant }) =>
+    mayCreate === true ? { ...grant, right: "create" as const } : grant,
+);
+
+/** Converts a grant to the form that `decodeRole` reads. */
+export function toStoredGrant(grant: Grant): object {
+  return grant.right === "create" ? { ...grant, right: "write", mayCreate: true } : grant;
+}
+
 /** Unknown fields are preserved. */
-const ROLE = z.looseObject({ grants: z.array(GRANT) });
+const ROLE = z.looseObject({ grants: z.array(STORED_GRANT) });
 const USER = z.looseObject({ roles: z.array(roleName) });
 const SWITCH = z.looseObject({ isOn: z.boolean() });
 

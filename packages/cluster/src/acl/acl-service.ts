@@ -33,11 +33,12 @@ import {
   spaceOf,
   SWITCH_KEY,
   TOPIC_SPACE,
+  toStoredGrant,
   userKey,
   type Grant,
   type Permission,
 } from "./acl-entry.ts";
-import { nameOf } from "./acl-guard.ts";
+import { nameOf, type Caller } from "./acl-guard.ts";
 import type { LocalAcl } from "./local-acl.ts";
 import { whenReadable } from "../groups/when-readable.ts";
 
@@ -97,7 +98,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
       };
     },
     change: (change: AclChangeRequest, { connection }: ServiceContext): Promise<AclChanged> => {
-      const changed = last.then(() => applyChange(parts, connection.peer.identity, change));
+      const changed = last.then(() => applyChange(parts, connection.peer, change));
       last = changed.catch(() => {}); // The caller receives the error.
       return changed;
     },
@@ -118,7 +119,7 @@ function checkPermission(
   if (security.hasAllPermissions({ kind, name: name.join(":") })) {
     return { isAllowed: true, user, reason: "nodes and administrators have all permissions" };
   }
-  if (!acl.isOn) {
+  if (!acl.isOn && right !== "create") {
     const isAllowed = right !== "admin";
     return {
       isAllowed,
@@ -139,7 +140,7 @@ function checkPermission(
 
 async function applyChange(
   parts: AclParts,
-  identity: AuthIdentity,
+  { identity, address }: Caller,
   change: AclChangeRequest,
 ): Promise<AclChanged> {
   // This makes every acknowledged change visible, even right after an election.
@@ -149,7 +150,7 @@ async function applyChange(
     return { revision: 0 };
   }
   const revision = await store(parts.group, write);
-  parts.logger.info({ by: nameOf(identity), ...write, revision }, "permissions changed");
+  parts.logger.info({ by: nameOf(identity), address, ...write, revision }, "permissions changed");
   return { revision };
 }
 
@@ -163,6 +164,10 @@ function plan(
     return acl.role(role.name) === null ? null : { key: roleKey(role.name), entry: null };
   }
   if (role !== undefined) {
+    if (role.grant?.right === "create") {
+      // Otherwise `admin` on a prefix would lead to `create`.
+      requireAdmin(security, identity, "the permission to grant create");
+    }
     return planRole(acl, role, (right, groupId, prefix) => {
       const principal = acl.principal(nameOf(identity));
       if (principal.find(right, groupId, prefix, false) === null) {
@@ -206,6 +211,9 @@ function planRole(
   const isRevoked = right === "";
   const grant = { right: isRevoked ? "read" : right, prefix, groupId };
   const problems = problemsOfGrant(name, grant);
+  if (right === "create" && groupId !== TOPIC_SPACE) {
+    problems.push("grant.right: create applies only to topics");
+  }
   if (problems.length > 0) {
     throw invalid(problems);
   }
@@ -220,7 +228,9 @@ function planRole(
   const isSame =
     grants.length === entry.grants.length &&
     (isRevoked || entry.grants.some((each) => isEqual(each, grant as Grant)));
-  return isSame ? null : { key: roleKey(name), entry: { ...entry, grants } };
+  return isSame
+    ? null
+    : { key: roleKey(name), entry: { ...entry, grants: grants.map(toStoredGrant) } };
 }
 
 const WHOLE = { prefix: "", groupId: 0, isTopic: false } as const;

@@ -31,11 +31,28 @@ it("splits topic names at dots", () => {
   expect(principal.find("read", TOPIC_SPACE, "orders-eu", false)).toBeNull();
 });
 
+it.each([
+  ["shop", "shop", false, true],
+  ["shop", "shop.a-changelog", false, true],
+  ["shop", "shop-changelog", false, false],
+  ["shop", "shop", true, false],
+  ["shop-", "shop-changelog", false, true],
+  ["shop-", "shop-", true, true],
+  ["shop-", "shop", false, false],
+  ["", "any", false, true],
+])("create on %j covers %j (as a prefix: %s): %s", (prefix, topic, isPrefix, isAllowed) => {
+  const holds = (held: Permission, wanted: Permission): boolean =>
+    new Principal([grant(prefix, held, TOPIC_SPACE)]).find(wanted, TOPIC_SPACE, topic, isPrefix) !==
+    null;
+  expect([holds("create", "create"), holds("create", "write")]).toEqual([isAllowed, isAllowed]);
+  expect([holds("create", "admin"), holds("admin", "create")]).toEqual([false, false]);
+});
+
 it("allows exactly what at least one grant allows", () => {
   const path = fc
     .array(fc.constantFrom("a", "b", "ab"), { maxLength: 3 })
     .map((all) => all.join("/"));
-  const right = fc.constantFrom(...PERMISSIONS);
+  const right = fc.constantFrom(...PERMISSIONS.filter((name) => name !== "create"));
   const grants = fc.array(fc.tuple(path, right).map(([prefix, name]) => grant(prefix, name)));
   fc.assert(
     fc.property(grants, path, right, (held, key, wanted) => {

@@ -6,17 +6,22 @@ export interface RoleGrant extends Grant {
   readonly role: string;
 }
 
-const LEVELS: Readonly<Record<Permission, number>> = { read: 0, write: 1, admin: 2 };
+/** A permission includes those of lower levels. */
+const LEVELS: Readonly<Record<Permission, number>> = { read: 0, write: 1, admin: 2, create: 2 };
 
 /** The permissions of one user. */
 export class Principal {
   readonly grants: readonly RoleGrant[];
   /** The highest permission on each prefix, by group. */
   readonly #groups = new Map<number, Map<string, RoleGrant>>();
+  /** Kept apart, because neither `create` nor `admin` includes the other. */
+  readonly #creating: readonly RoleGrant[];
 
   constructor(grants: readonly RoleGrant[]) {
     this.grants = grants;
-    for (const grant of grants.toSorted((a, b) => LEVELS[a.right] - LEVELS[b.right])) {
+    this.#creating = grants.filter(({ right }) => right === "create");
+    const others = grants.filter(({ right }) => right !== "create");
+    for (const grant of others.toSorted((a, b) => LEVELS[a.right] - LEVELS[b.right])) {
       const prefixes = this.#groups.get(grant.groupId) ?? new Map<string, RoleGrant>();
       this.#groups.set(grant.groupId, prefixes.set(grant.prefix, grant));
     }
@@ -27,6 +32,18 @@ export class Principal {
    * `isPrefix`, the grant must cover every key that starts with `key`.
    */
   find(right: Permission, groupId: number, key: string, isPrefix: boolean): RoleGrant | null {
+    const grant = right === "create" ? null : this.#findByLevel(right, groupId, key, isPrefix);
+    return grant === null && groupId === TOPIC_SPACE && right !== "admin"
+      ? this.#findCreating(key, isPrefix)
+      : grant;
+  }
+
+  #findByLevel(
+    right: Permission,
+    groupId: number,
+    key: string,
+    isPrefix: boolean,
+  ): RoleGrant | null {
     const prefixes = this.#groups.get(groupId);
     if (prefixes === undefined) {
       return null;
@@ -42,5 +59,17 @@ export class Principal {
     }
     const whole = prefixes.get("");
     return whole !== undefined && LEVELS[whole.right] >= LEVELS[right] ? whole : null;
+  }
+
+  /** A prefix may also end with a dash, because Kafka Streams names its topics `APPLICATION-NAME`. */
+  #findCreating(topic: string, isPrefix: boolean): RoleGrant | null {
+    for (const grant of this.#creating) {
+      const { prefix } = grant;
+      const isWhole = topic.length === prefix.length ? !isPrefix : topic[prefix.length] === ".";
+      if (topic.startsWith(prefix) && (isWhole || prefix === "" || prefix.endsWith("-"))) {
+        return grant;
+      }
+    }
+    return null;
   }
 }

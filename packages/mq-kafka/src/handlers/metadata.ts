@@ -12,6 +12,7 @@ import {
   type TopicPart,
 } from "./handler.ts";
 import { clusterOperations, NOT_ASKED, topicOperations } from "./operations.ts";
+import { mayCreate } from "./permissions.ts";
 import { isTopicName, namesById, NO_TOPIC_ID, topicIdOf } from "./topic-identity.ts";
 
 interface ClusterRequest {
@@ -66,11 +67,11 @@ export async function metadata(
   const topics = version === 0 && request.topics?.length === 0 ? null : request.topics;
   // The client may have just changed a topic through another node.
   const isCurrent = topics?.length === 0 || (await refreshTopics(host));
-  const { names, unknownIds } = await namesOf(host, topics ?? host.topics.all(), version);
-  const mayCreate = allowAutoTopicCreation && host.autoCreateTopics !== false;
+  const { names, unknownIds } = await namesOf(host, topics ?? visibleTopics(host, peer), version);
+  const isAutomatic = allowAutoTopicCreation && host.autoCreateTopics !== false;
   let createdCount = 0;
   const found = await mapPaced(names, async (name) => {
-    const errorCode = checkTopic(host, peer, name, isCurrent, mayCreate);
+    const errorCode = checkTopic(host, peer, name, isCurrent, isAutomatic);
     const isCreated = errorCode === null && createdCount++ < MAX_CREATED_TOPICS;
     return {
       name,
@@ -113,6 +114,11 @@ export async function metadata(
     authorizedOperations: NOT_ASKED,
   }));
   return { ...clusterOf(host, request, peer), brokers, topics: [...described, ...unknown] };
+}
+
+/** As in Kafka, the list of all topics omits the forbidden ones, so that a pattern does not subscribe to them. */
+function visibleTopics({ topics, access }: KafkaHost, peer: KafkaPeer): { name: string }[] {
+  return topics.all().filter(({ name }) => access.shows?.(peer, name) ?? true);
 }
 
 /** Returns each name once. From version 12, a request may identify topics by ID. */
@@ -164,7 +170,7 @@ function checkTopic(
   peer: KafkaPeer,
   name: string,
   isCurrent: boolean,
-  mayCreate: boolean,
+  isAutomatic: boolean,
 ): ErrorCode | null {
   if (!isTopicName(name)) {
     return ErrorCode.invalidTopic;
@@ -175,10 +181,10 @@ function checkTopic(
   if (!isCurrent) {
     return ErrorCode.leaderNotAvailable;
   }
-  if (!mayCreate) {
+  if (!isAutomatic) {
     return ErrorCode.unknownTopicOrPartition;
   }
-  return host.access.allows(peer, "admin", name) ? null : ErrorCode.topicDenied;
+  return mayCreate(host, peer, name) ? null : ErrorCode.topicDenied;
 }
 
 async function autoCreate(host: KafkaHost, name: string): Promise<ErrorCode> {

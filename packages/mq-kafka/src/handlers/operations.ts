@@ -1,4 +1,5 @@
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
+import { mayCreate } from "./permissions.ts";
 
 /** The bits of the authorized operations field in the Kafka protocol. */
 const Operation = {
@@ -17,13 +18,15 @@ export const NOT_ASKED = -0x8000_0000;
 
 export const GROUP_OPERATIONS: number = Operation.read | Operation.delete | Operation.describe;
 
-export function topicOperations({ access }: KafkaHost, peer: KafkaPeer, topic: string): number {
+export function topicOperations(host: KafkaHost, peer: KafkaPeer, topic: string): number {
+  const { access } = host;
   const { read, write, create, alter, describe, describeConfigs, alterConfigs } = Operation;
   return (
     describe |
     (access.allows(peer, "read", topic) ? read | describeConfigs : 0) |
     (access.allows(peer, "write", topic) ? write : 0) |
-    (access.allows(peer, "admin", topic) ? create | Operation.delete | alter | alterConfigs : 0)
+    (mayCreate(host, peer, topic) ? create | alter | alterConfigs : 0) |
+    (access.allows(peer, "admin", topic) ? Operation.delete : 0)
   );
 }
 

@@ -4,6 +4,7 @@ import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
 import { groupOf, mapPaced, type Caller, type TopicPart } from "./handler.ts";
 import { PartitionWriter } from "./partition-writer.ts";
+import { describeDenial } from "./permissions.ts";
 import { NO_TRANSACTIONS, noteOutcome, resumeProducer, type SentBatch } from "./producers.ts";
 
 interface ProduceRequest {
@@ -65,8 +66,10 @@ export async function produce(
         if (first !== undefined) {
           noteOutcome(caller, { topic, index, batch: first }, false);
         }
+        const denial =
+          rejection === ErrorCode.topicDenied ? describeDenial(caller.peer, "write", topic) : null;
         const message =
-          rejection === NO_TRANSACTIONS.errorCode ? NO_TRANSACTIONS.errorMessage : null;
+          rejection === NO_TRANSACTIONS.errorCode ? NO_TRANSACTIONS.errorMessage : denial;
         return resultOf(index, rejection ?? ErrorCode.unknownTopicOrPartition, message);
       }
       if (caller.version < 3 && first?.[MAGIC_AT] !== 2) {

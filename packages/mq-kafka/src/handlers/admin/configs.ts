@@ -11,6 +11,7 @@ import {
   type Caller,
   type Handler,
 } from "../handler.ts";
+import { describeDenial, mayCreate } from "../permissions.ts";
 import {
   changeConfigs,
   CONFIGS_BYTES,
@@ -47,10 +48,7 @@ export async function describeConfigs(
   const configsOf = ({ resourceType, resourceName }: Resource): readonly Config[] => {
     if (resourceType === ResourceType.topic) {
       if (!host.access.allows(peer, "read", resourceName)) {
-        throw new KafkaRejection(
-          ErrorCode.topicDenied,
-          "describing a topic requires the read permission",
-        );
+        throw new KafkaRejection(ErrorCode.topicDenied, describeDenial(peer, "read", resourceName));
       }
       return topicConfigs(...settingsOf(host, resourceName));
     }
@@ -149,10 +147,10 @@ async function alter(
           "only topic configs can be changed; configure nodes in their configuration files",
         );
       }
-      if (!host.access.allows(peer, "admin", resourceName)) {
+      if (!mayCreate(host, peer, resourceName)) {
         throw new KafkaRejection(
           ErrorCode.topicDenied,
-          "changing a topic requires the admin permission",
+          describeDenial(peer, "create", resourceName),
         );
       }
       if (!isCurrent) {
@@ -166,7 +164,7 @@ async function alter(
       if (!validateOnly) {
         await host.alterTopic(resourceName, { options }).catch(rethrowAsConfigError);
         if (ignored.length > 0) {
-          host.onIgnoredConfigs?.(resourceName, ignored);
+          host.onIgnoredConfigs?.(resourceName, ignored, peer.address);
         }
       }
     });

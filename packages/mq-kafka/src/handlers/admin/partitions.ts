@@ -10,6 +10,7 @@ import {
   type Caller,
   type TopicPart,
 } from "../handler.ts";
+import { describeDenial, mayCreate } from "../permissions.ts";
 import { MAX_PARTITIONS } from "../topic-identity.ts";
 
 interface CreateRequest {
@@ -34,8 +35,8 @@ export async function createPartitions(
     const respond = (errorCode: ErrorCode, errorMessage: string | null): object => {
       return { name, errorCode, errorMessage };
     };
-    if (!host.access.allows(peer, "admin", name)) {
-      return respond(ErrorCode.topicDenied, "changing a topic requires the admin permission");
+    if (!mayCreate(host, peer, name)) {
+      return respond(ErrorCode.topicDenied, describeDenial(peer, "create", name));
     }
     const known = host.topics.find(name)?.groupIds.length ?? 0;
     if (known === 0) {

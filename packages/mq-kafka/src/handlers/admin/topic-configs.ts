@@ -169,6 +169,8 @@ const IGNORED: ReadonlyMap<string, RegExp> = new Map(
     "leader.replication.throttled.replicas": ANY,
     "local.retention.bytes": INTEGER,
     "local.retention.ms": INTEGER,
+    // dt compacts every partition that has new messages, on its own schedule.
+    "max.compaction.lag.ms": /^(?!9223372036854775807$)[1-9]\d*$/u,
     "message.downconversion.enable": BOOLEAN,
     "message.format.version": ANY,
     "message.timestamp.after.max.ms": /^9223372036854775807$/u,

@@ -1,7 +1,8 @@
 import { DEFAULT_PARTITION_OPTIONS } from "@dt/mq";
-import type { KafkaHost } from "../../kafka-host.ts";
+import type { KafkaHost, KafkaPeer } from "../../kafka-host.ts";
 import { ErrorCode, KafkaRejection, orFailure } from "../../protocol/error-code.ts";
 import { ADMIN_WAIT_MS, mapPaced, refreshTopics, reserve, type Caller } from "../handler.ts";
+import { describeDenial, mayCreate } from "../permissions.ts";
 import {
   isTopicName,
   MAX_PARTITIONS,
@@ -42,16 +43,13 @@ export async function createTopics(
     [...Map.groupBy(topics, ({ name }) => name)],
     async ([name, [wanted, repeated]]) => {
       const result = await orFailure(async () => {
-        if (!host.access.allows(peer, "admin", name)) {
-          throw new KafkaRejection(
-            ErrorCode.topicDenied,
-            "creating a topic requires the admin permission",
-          );
+        if (!mayCreate(host, peer, name)) {
+          throw new KafkaRejection(ErrorCode.topicDenied, describeDenial(peer, "create", name));
         }
         if (wanted === undefined || repeated !== undefined) {
           throw new KafkaRejection(ErrorCode.invalidRequest, "the request names the topic twice");
         }
-        return create(host, wanted, nodeCount, validateOnly);
+        return create(host, peer, wanted, nodeCount, validateOnly);
       });
       return { name, partitions: -1, replicationFactor: -1, ...result };
     },
@@ -61,6 +59,7 @@ export async function createTopics(
 
 async function create(
   host: KafkaHost,
+  peer: KafkaPeer,
   wanted: NewTopic,
   nodeCount: number,
   validateOnly: boolean,
@@ -105,7 +104,7 @@ async function create(
       .createTopic({ name, partitions, replicas, options })
       .catch(rethrowAsConfigError);
     if (ignored.length > 0) {
-      host.onIgnoredConfigs?.(name, ignored);
+      host.onIgnoredConfigs?.(name, ignored, peer.address);
     }
   }
   const configs = topicConfigs({ ...DEFAULT_PARTITION_OPTIONS, ...options }, replicationFactor);
@@ -136,7 +135,7 @@ export async function deleteTopics(
       if (!host.access.allows(peer, "admin", name ?? "")) {
         throw new KafkaRejection(
           ErrorCode.topicDenied,
-          "deleting a topic requires the admin permission",
+          `deleting the topic ${JSON.stringify(given?.slice(0, 249) ?? topicId)} requires a cluster administrator, which ${peer.identity.kind}:${peer.identity.name} is not`,
         );
       }
       if (topicId !== NO_TOPIC_ID && !isCurrent) {
