@@ -171,7 +171,7 @@ it("export includes leased keys with a flag", async () => {
   await kv.put("services/a", "10.0.0.7", { lease: await kv.leases.grant(600_000) });
   expect(await run("kv export - --prefix services -o json")).toMatchObject({
     stdout: "{}\n",
-    stderr: expect.stringContaining("--include-leased") as unknown,
+    stderr: expect.stringContaining("skipped keys") as unknown,
   });
   expect(await json("kv export - --prefix services -o json --include-leased")).toEqual({
     a: "10.0.0.7",

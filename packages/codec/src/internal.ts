@@ -14,4 +14,4 @@ export {
 } from "./util/thrown.ts";
 export { ignore, isCount, isPromise, isRecord } from "./util/values.ts";
 export { formatAddress, parseAddress, parseAddresses, type HostPort } from "./util/address.ts";
-export { describeYamlError, parseJson } from "./util/syntax-errors.ts";
+export { describeJsonError, describeYamlError, parseJson } from "./util/syntax-errors.ts";

@@ -48,14 +48,10 @@ export function isDenied(error: unknown): boolean {
 }
 
 /** Reports the keys that a command skips because of their leases. */
-export function warnOfLeased(
-  { stderr }: Terminal,
-  keys: readonly string[],
-  advice: string = "",
-): void {
+export function warnOfLeased({ stderr }: Terminal, keys: readonly string[]): void {
   const [first] = keys;
   if (first !== undefined) {
     const more = keys.length > 1 ? ` and ${keys.length - 1} more` : "";
-    warn(stderr, `dt: skipped keys that belong to a lease: ${printable(first)}${more}${advice}\n`);
+    warn(stderr, `dt: skipped keys that belong to a lease: ${printable(first)}${more}\n`);
   }
 }

@@ -23,7 +23,12 @@ export function describeYamlError(error: {
   return YAML_MESSAGES.get(error.code) ?? error.message.replace(/(?<=\w): .*/su, "");
 }
 
-/** `JSON.parse` without a reviver or with one that does not throw. Its SyntaxError has a position and no part of the text. */
+/** Describes an error of `JSON.parse`. Some of the results have no position. */
+export function describeJsonError(error: unknown): string {
+  return QUOTING.test(messageOf(error)) ? "Unexpected token" : messageOf(error);
+}
+
+/** Like `JSON.parse`, but a SyntaxError has a position and no part of the text. Finding it takes many passes, so do not use this for requests. */
 export function parseJson(text: string, reviver?: Parameters<typeof JSON.parse>[1]): unknown {
   try {
     return JSON.parse(text, reviver);

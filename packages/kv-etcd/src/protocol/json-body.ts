@@ -82,10 +82,10 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new EtcdError(
-      GrpcStatus.invalid,
-      `the request body is not valid JSON: ${String(cause)}`,
-      { cause },
-    );
+    // One message of the parser quotes the body, which may have a password.
+    const reason = String(cause).replace(/^.* is not valid JSON$/su, "Unexpected token");
+    throw new EtcdError(GrpcStatus.invalid, `the request body is not valid JSON: ${reason}`, {
+      cause,
+    });
   }
 }

@@ -54,7 +54,7 @@ export async function exportTree(
     const subject = `${prefix === "" ? "the tree" : prefix} cannot be written as ${format}`;
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
-  warnOfLeased(terminal, leased, "; pass --include-leased to export them");
+  warnOfLeased(terminal, leased);
   if (!isOneRevision) {
     await print(
       terminal.stderr,

@@ -1,4 +1,4 @@
-import { parseJson } from "@dt/codec/internal";
+import { describeJsonError } from "@dt/codec/internal";
 import type {
   Txn,
   TxnCompare,
@@ -131,9 +131,9 @@ export function parseTxn(json: Uint8Array): Txn | string {
 export function parseBoundedTxn(json: Uint8Array): Txn | string {
   let given: unknown;
   try {
-    given = parseJson(new TextDecoder("utf8", { fatal: true }).decode(json));
+    given = JSON.parse(new TextDecoder("utf8", { fatal: true }).decode(json));
   } catch (cause) {
-    return boundedMessage(`not valid JSON: ${String(cause)}`);
+    return boundedMessage(`not valid JSON: ${describeJsonError(cause)}`);
   }
   const result = TXN.safeParse(given);
   return result.success
