@@ -85,6 +85,11 @@ export class KvStateMachine implements StateMachine<KvResult> {
     return this.#directoryWriter().tree;
   }
 
+  /** Stale reads need no quorum, also after a restart. */
+  get servesStaleReads(): boolean {
+    return true;
+  }
+
   /** Whether this replica serves any watches. */
   get isAwaited(): boolean {
     return (

@@ -9,6 +9,7 @@ import { TOPIC_SPACE, type Grant, type Permission } from "./acl-entry.ts";
 import type { DenialLog } from "./denial-log.ts";
 import type { LocalAcl } from "./local-acl.ts";
 import type { Principal } from "./principal.ts";
+import type { StoredAcl } from "./stored-acl.ts";
 
 const NO_QUOTAS: readonly KvQuota[] = [];
 const POLL_MS = 50;
@@ -27,6 +28,7 @@ export class AclGuard implements KvGuard {
   readonly #denials: DenialLog;
   #acl: LocalAcl | null = null;
   #age: AclAge | null = null;
+  #stored: StoredAcl | null = null;
   /** Keyed by the identity object of a connection. Null means that the ACL does not apply. */
   #principals = new WeakMap<AuthIdentity, Principal | null>();
   #revision = -1;
@@ -37,9 +39,10 @@ export class AclGuard implements KvGuard {
   }
 
   /** Until this is called, the guard allows everything. The node serves no requests during that time. */
-  follow(acl: LocalAcl, age: AclAge): void {
+  follow(acl: LocalAcl, age: AclAge, stored: StoredAcl | null = null): void {
     this.#acl = acl;
     this.#age = age;
+    this.#stored = stored;
   }
 
   get isOn(): boolean {
@@ -47,9 +50,11 @@ export class AclGuard implements KvGuard {
   }
 
   isCurrent({ connection, groupId }: IncomingRequest, isStale: boolean): boolean {
-    // The keys of the config group are as old as the ACL, because they are in the same log.
-    const isInStep = isStale && groupId === CONFIG_GROUP_ID;
-    return isInStep || this.#isCurrentFor(connection.peer.identity, isStale);
+    return (
+      this.#isCurrentFor(connection.peer.identity, isStale) ||
+      // The keys of the config group are as old as the ACL, because they are in the same log.
+      (isStale && groupId === CONFIG_GROUP_ID && this.#stored?.isApplied === true)
+    );
   }
 
   /** Returns null if the caller's permissions are current. Otherwise waits for that, and rejects with DT_RAFT_NOT_READY. */
@@ -127,7 +132,8 @@ export class AclGuard implements KvGuard {
     return (
       age === null ||
       (isStale || !this.isOn ? age.hasCaughtUp : age.isRecent) ||
-      this.#principalOf(identity) === null
+      this.#principalOf(identity) === null ||
+      (isStale && this.#stored?.isLastKnown === true)
     );
   }
 

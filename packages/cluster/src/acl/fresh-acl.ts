@@ -35,9 +35,7 @@ export class FreshAcl {
   /** Resolves once every revocation before the call is in effect on this node. Rejects like a read of the group. */
   async renew(): Promise<void> {
     const confirm = (): Promise<void> | undefined =>
-      this.guard.isOn || this.#group.freshness().ageMs > MAX_AGE_MS
-        ? new Promise((ready, fail) => this.#group.read({ ready, fail }, true))
-        : undefined;
+      this.guard.isOn || this.#group.freshness().ageMs > MAX_AGE_MS ? this.#confirm() : undefined;
     await retryUntil(confirm, {
       timeoutMs: LEADERLESS_MS,
       pauseMs: RETRY_MS,
@@ -46,13 +44,15 @@ export class FreshAcl {
   }
 
   /**
-   * Must be called before a stale read. A node starts with the ACL of its last snapshot, which may
-   * be older than the data that other nodes return. Rejects like `renew`.
+   * Must be called before a stale read. A node starts with its stored ACL, which may be older than the data that other
+   * nodes return, so it first waits for a leader. Rejects like `renew` if it has no usable permissions.
    */
-  async catchUp({ identity }: Caller): Promise<void> {
-    if (this.#group.freshness().ageMs === Infinity && !this.guard.hasAll(identity)) {
-      await this.renew();
-    }
+  async catchUp(caller: Caller): Promise<void> {
+    await this.guard.whenCurrent(caller, true)?.catch(() => this.#confirm());
+  }
+
+  #confirm(): Promise<void> {
+    return new Promise((ready, fail) => this.#group.read({ ready, fail }, true));
   }
 
   /** Throws DT_KV_DENIED. */

@@ -17,6 +17,7 @@ import { addAclService } from "../acl/acl-service.ts";
 import { explainDenials } from "../acl/command-access.ts";
 import { DenialLog } from "../acl/denial-log.ts";
 import { LocalAcl } from "../acl/local-acl.ts";
+import { StoredAcl } from "../acl/stored-acl.ts";
 import { formatAddress } from "../address.ts";
 import { addBackupService } from "../backup/backup-service.ts";
 import { addDigestService } from "../consistency/digest-service.ts";
@@ -149,6 +150,7 @@ class NodeHost {
   #reconciler: GroupReconciler | null = null;
   #metadata: LocalMetadata | null = null;
   #announcer: Announcer | null = null;
+  #storedAcl: StoredAcl | null = null;
   #closing: Promise<void> | null = null;
 
   constructor(settings: Settings, directory: DataDirectory, deps: NodeDeps) {
@@ -214,13 +216,12 @@ class NodeHost {
     const snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
     let onApplied = (): void => {};
+    const onRecovery = logRecovery(logger, CONFIG_GROUP_ID);
+    const log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
     const group = await raft.addGroup({
       groupId: CONFIG_GROUP_ID,
       stateMachine,
-      log: directory.log(CONFIG_GROUP_ID, {
-        ...storage,
-        onRecovery: logRecovery(logger, CONFIG_GROUP_ID),
-      }),
+      log,
       snapshots,
       options: node.groupOptions(),
       // Only on the first start of this node.
@@ -232,7 +233,8 @@ class NodeHost {
     });
     const commands = raft.commands(CONFIG_GROUP_ID);
     const acl = new LocalAcl(stateMachine);
-    guard.follow(acl, new AclAge(group));
+    this.#storedAcl = new StoredAcl(group, log);
+    guard.follow(acl, new AclAge(group), this.#storedAcl);
     const hasSpace = (): boolean => space.hasSpace;
     addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
     addDirectoryCommands(commands, group, stateMachine);
@@ -311,7 +313,9 @@ class NodeHost {
       listen = members.find((member) => member.nodeId === nodeId),
     } = this.#settings.identity;
     const action = `cannot listen${listen === undefined ? "" : ` on ${formatAddress(listen)}`}`;
-    return startStep(ExitCode.listen, action, () => this.node.raft.listen());
+    const port = await startStep(ExitCode.listen, action, () => this.node.raft.listen());
+    this.#storedAcl?.onListening();
+    return port;
   }
 
   close(): Promise<void> {

@@ -9,11 +9,13 @@ import { isOutOfSpace } from "../log-error.ts";
 import { FileCache } from "../read/file-cache.ts";
 
 const NAME = "heard-commit";
-const FILE_BYTES = 64;
+/** The received commit index, and optionally the node's own. Earlier versions use only the first record. */
+const RECORD_BYTES = 64;
 const FORMAT_VERSION = 1;
 const MAGIC = "DTRFTCOM";
-const CRC_AT = FILE_BYTES - 4;
+const CRC_AT = RECORD_BYTES - 4;
 const INTERVAL_MS = 1000;
+const OWN_INTERVAL_MS = 100;
 /**
  * The average interval between writes across a data directory. A thousand writes per second would
  * use a tenth of a core.
@@ -26,7 +28,7 @@ const NOTHING: HeardCommit = Object.freeze({ index: 0, term: 0 });
 
 /**
  * Stores the highest commit index that this node has received from a group's leader. The file is overwritten in place
- * at most once per second, or less often with more than 100 active groups. It is never synced, so it does not slow the
+ * at most once per second, or ten times with `own`, and less often with more than 100 active groups. It is never synced, so it does not slow the
  * log. A missing or torn file means that no index is known. Layout in docs/internals/log-format.md.
  */
 export class HeardCommitFile {
@@ -75,32 +77,40 @@ export class HeardCommitFile {
   /** Records a commit index. Writes are rate-limited, so it can be called at any frequency. */
   keep(heard: HeardCommit, nowMs: number = performance.now()): void {
     this.#latest = heard;
-    if (heard.index <= this.#written.index || nowMs < this.#nextMs) {
+    if (!this.#isDirty || nowMs < this.#nextMs) {
       return;
     }
     this.#turnMs ??= this.#files.nextTurnMs(nowMs);
     if (nowMs >= this.#turnMs) {
       this.#turnMs = null;
-      this.#nextMs = nowMs + INTERVAL_MS;
+      this.#nextMs = nowMs + (heard.own === undefined ? INTERVAL_MS : OWN_INTERVAL_MS);
       this.#write();
     }
   }
 
   async close(): Promise<void> {
-    if (this.#latest.index > this.#written.index) {
+    if (this.#isDirty) {
       this.#write();
     }
     await this.#writing;
     await this.#files.release(this.#path);
   }
 
+  get #isDirty(): boolean {
+    const { index, own } = this.#written;
+    return this.#latest.index > index || (this.#latest.own?.index ?? 0) > (own?.index ?? 0);
+  }
+
   #write(): void {
     const heard = this.#latest;
     this.#written = heard;
-    const bytes = encode(this.#identity, heard);
+    const records = heard.own === undefined ? [heard] : [heard, heard.own];
+    const bytes = Buffer.concat(records.map((record) => encode(this.#identity, record)));
     // A failure is harmless: the next write includes the index, or the leader sends it again.
     this.#writing = this.#writing
-      .then(() => this.#files.with(this.#path, (file) => writeFrom(file, bytes, 0, FILE_BYTES, 0)))
+      .then(() =>
+        this.#files.with(this.#path, (file) => writeFrom(file, bytes, 0, bytes.length, 0)),
+      )
       .catch(() => {});
   }
 }
@@ -163,19 +173,26 @@ async function read(
     return null;
   }
   try {
-    const bytes = Buffer.alloc(FILE_BYTES);
-    await readInto(file, bytes, 0, FILE_BYTES, 0);
-    const entryTerm = readUint64(bytes, 48);
-    const commit = { index: readUint64(bytes, 32), term: readUint64(bytes, 40) };
-    const heard = entryTerm === 0 ? commit : { ...commit, entryTerm };
-    return encode(identity, heard).equals(bytes) ? heard : NOTHING;
+    const bytes = Buffer.alloc(2 * RECORD_BYTES);
+    await readInto(file, bytes, 0, bytes.length, 0);
+    const heard = decode(identity, bytes.subarray(0, RECORD_BYTES)) ?? NOTHING;
+    const own = decode(identity, bytes.subarray(RECORD_BYTES));
+    return own === null ? heard : { ...heard, own };
   } finally {
     await file.close();
   }
 }
 
+/** Returns null for a missing or torn record. */
+function decode(identity: LogIdentity, bytes: Buffer): HeardCommit | null {
+  const entryTerm = readUint64(bytes, 48);
+  const commit = { index: readUint64(bytes, 32), term: readUint64(bytes, 40) };
+  const heard = entryTerm === 0 ? commit : { ...commit, entryTerm };
+  return encode(identity, heard).equals(bytes) ? heard : null;
+}
+
 function encode({ groupId, storeId }: LogIdentity, heard: HeardCommit): Buffer {
-  const bytes = Buffer.alloc(FILE_BYTES);
+  const bytes = Buffer.alloc(RECORD_BYTES);
   bytes.write(MAGIC, "latin1");
   bytes.writeUInt32BE(FORMAT_VERSION, 8);
   bytes.writeUInt32BE(groupId, 12);

@@ -212,6 +212,15 @@ export class CoreState {
       this.configs = new ConfigTrack(configsOf(config));
       const runs = new TermRuns(firstIndex, lastIndex, termRuns, prevTerm);
       this.log = new LogView(runs, lastChain, config.lastStampMs);
+      const own = config.state.heardCommit?.own;
+      // The record is not synced with the log, so it counts only if the log still has that entry.
+      if (
+        own !== undefined &&
+        own.index > this.commitIndex &&
+        this.log.termAt(own.index) === own.term
+      ) {
+        this.commitIndex = this.reportedCommitIndex = own.index;
+      }
       this.levels = new LevelTrack([{ index: 0, level: config.level ?? 0 }]);
       this.logClock = new LogClock();
       this.writes = new WriteTracker(lastIndex);

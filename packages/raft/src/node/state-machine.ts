@@ -63,6 +63,12 @@ export interface StateMachine<R = unknown> {
   readonly isAwaited?: boolean;
 
   /**
+   * True if members serve reads from their own state without a quorum. A file log then records the commit index about ten
+   * times a second, without a sync, and a restarted member applies up to it before it finds a leader. Default false.
+   */
+  readonly servesStaleReads?: boolean;
+
+  /**
    * True while this member's disk is low on space. The next heartbeat response reports it to the leader, which
    * exposes it as `RaftGroup.lacksSpace`. The application decides how to react. Read often. Default false.
    */

@@ -22,6 +22,8 @@ import { isLate, isResponseDropped, isUnseen, isWorthAnotherNode } from "./retry
 
 /** Maximum number of consecutive NOT_LEADER redirects that a call follows before it waits for a leader search. */
 const MAX_HOPS = 3;
+/** With less time left, a call fails for the missing leader rather than with a timeout of its last attempt. */
+const MIN_ATTEMPT_MS = 50;
 
 /** The router's access to node discovery. */
 export interface NodeKnowledge {
@@ -361,17 +363,28 @@ export class CallRouter implements CallOwner {
     }
   }
 
-  /** No leader was found. Starts the streams that accept any member. */
+  /** No leader was found. Starts the calls and streams that accept any member. */
   #onMembers(route: GroupRoute, members: readonly Link[]): void {
     if (members.length === 0) {
       return;
     }
     const seekers: NodeSeeker[] = [];
+    const calls: ClientCall[] = [];
+    const nowMs = performance.now();
     for (const waiter of route.waiting) {
-      if (!(waiter instanceof ClientCall) && waiter.takesAnyMember) {
+      if (!(waiter instanceof ClientCall)) {
+        if (waiter.takesAnyMember) {
+          route.waiting.delete(waiter);
+          seekers.push(waiter);
+        }
+      } else if (waiter.options?.anyMember === true && waiter.deadlineMs - nowMs > MIN_ATTEMPT_MS) {
         route.waiting.delete(waiter);
-        seekers.push(waiter);
+        calls.push(waiter);
       }
+    }
+    for (const call of calls) {
+      const link = members[call.attempts % members.length] as Link;
+      this.#start(call, link, call.deadlineMs - nowMs);
     }
     for (const [i, seeker] of seekers.entries()) {
       const others = members.filter((link) => link !== seeker.lastLink);

@@ -45,6 +45,8 @@ export interface HeardCommit {
   readonly term: number;
   /** The highest term of an entry that a leader reported as committed. Default 0: unknown. */
   readonly entryTerm?: number;
+  /** The last entry of this node's log that it knew to be committed. A restarted node applies up to it without a leader. */
+  readonly own?: { readonly index: number; readonly term: number };
 }
 
 /** The default incarnation of a group. Members that run the first release use it for every group. */

@@ -25,6 +25,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   readonly #live: LiveOptions;
   /** A file-backed log persists the leader's commit index for the next startup. */
   readonly #log: { keepHeardCommit?(heard: HeardCommit): void };
+  readonly #keepsOwnCommit: boolean;
   readonly #ticker: Ticker;
   readonly #memory: GroupMemory;
   /** Stops the group after a fatal error. */
@@ -51,6 +52,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     this.#parts = parts;
     this.#live = live;
     this.#log = log as typeof log & { keepHeardCommit?(heard: HeardCommit): void };
+    this.#keepsOwnCommit = config.stateMachine.servesStaleReads === true;
     this.#ticker = deps.ticker ?? new Ticker(deps.clock);
     this.#onError = onError;
     this.#memory = new GroupMemory(deps.memory ?? new NodeMemory());
@@ -68,6 +70,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   }
 
   close(): void {
+    this.#keepCommit();
     this.quiescence.close();
     this.#isResting = false;
     this.#ticker.remove(this);
@@ -119,8 +122,18 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   /** Runs between turns, when the state machine is at the applied index. */
   onLook(): void {
     this.#parts.snapshots?.onTick();
-    this.#log.keepHeardCommit?.(this.core.heardCommit);
+    this.#keepCommit();
     this.#shareMemory();
+  }
+
+  #keepCommit(): void {
+    const { core } = this;
+    // A leader can commit entries before its own write of them is complete.
+    const index = this.#keepsOwnCommit ? Math.min(core.commitIndex, core.durableIndex) : 0;
+    const { heardCommit } = core;
+    this.#log.keepHeardCommit?.(
+      index === 0 ? heardCommit : { ...heardCommit, own: { index, term: core.termAt(index) } },
+    );
   }
 
   /**
@@ -148,6 +161,8 @@ export class GroupTicks<R> implements Quiescible, Ticking {
       // The awaited event may have happened by the next tick.
       this.#nextMaintenanceMs = isTimed ? 0 : nowMs + MAINTENANCE_MS;
       this.#maintainedBytes = writes.totalBytes;
+    } else if (this.#keepsOwnCommit) {
+      this.#keepCommit();
     }
     if (!signal.isGiven) {
       this.quiescence.onTick(nowMs);
