@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
@@ -43,12 +42,15 @@ function whenClosed(socket: Socket): Promise<unknown> {
   });
 }
 
-/** Resolves with the error code of a PLAIN login. */
-async function logIn(frames: Frames, user: string): Promise<number | undefined> {
-  frames.send(request(17, 1, text("PLAIN")));
-  await frames.next();
-  frames.send(request(36, 0, blob(Buffer.from(`\0${user}\0${user}`))));
-  return (await frames.next())?.readInt16BE(4);
+/** Sends the PLAIN password on all connections at once, and resolves with the distinct error codes. */
+async function logIn(clients: readonly Frames[], user: string): Promise<(number | undefined)[]> {
+  const send = (message: Buffer): Promise<(Buffer | null)[]> => {
+    clients.forEach((frames) => frames.send(message));
+    return Promise.all(clients.map((frames) => frames.next()));
+  };
+  await send(request(17, 1, text("PLAIN")));
+  const responses = await send(request(36, 0, blob(Buffer.from(`\0${user}\0${user}`))));
+  return [...new Set(responses.map((response) => response?.readInt16BE(4)))];
 }
 
 test("every port closes a connection that does not complete its handshake", async () => {
@@ -92,10 +94,7 @@ test("a burst of right passwords is accepted on the Kafka and HTTP ports", async
   const node = await startSecured("kafka", false, onTestFinished);
   const clients = Array.from({ length: 40 }, () => openFrames(host, node.port));
   onTestFinished(() => clients.forEach(({ socket }) => socket.destroy()));
-  await Promise.all(clients.map(({ socket }) => once(socket, "connect")));
-  expect(new Set(await Promise.all(clients.map((each) => logIn(each, "alice"))))).toEqual(
-    new Set([0]),
-  );
+  expect(await logIn(clients, "alice")).toEqual([0]);
 
   const statusesOf = async (login: string): Promise<number[]> => {
     const headers = { Authorization: `Basic ${Buffer.from(login).toString("base64")}` };
@@ -112,8 +111,8 @@ test("a burst of right passwords is accepted on the Kafka and HTTP ports", async
 test("a second login cannot change the user of a Kafka connection", async () => {
   const node = await startSecured("kafka", false, onTestFinished);
   const frames = openFrames(host, node.port);
-  expect(await logIn(frames, "alice")).toBe(0);
-  expect(await logIn(frames, "alice")).toBe(0);
-  expect(await logIn(frames, "root")).toBe(58);
+  expect(await logIn([frames], "alice")).toEqual([0]);
+  expect(await logIn([frames], "alice")).toEqual([0]);
+  expect(await logIn([frames], "root")).toEqual([58]);
   expect(await frames.next()).toBeNull();
 });
