@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@dt/raft";
 import { RpcError, Status } from "@dt/rpc";
+import type { MqChannel } from "./channel.ts";
 
 /** The channel has already retried for its whole timeout, so this only slows down requests that fail immediately. */
 const RETRY_MS = 500;
@@ -39,10 +40,16 @@ export function warnOfOutage(error: unknown): void {
 export class OutageRetry {
   readonly #onError: (error: unknown) => void;
   readonly #closing: AbortSignal;
+  readonly #channel: Pick<MqChannel, "isClosed">;
   /** One failed request rejects the outcomes of many jobs with the same error. */
   #reported: unknown = null;
 
-  constructor(onError: (error: unknown) => void, closing: AbortSignal) {
+  constructor(
+    onError: (error: unknown) => void,
+    closing: AbortSignal,
+    channel: Pick<MqChannel, "isClosed">,
+  ) {
+    this.#channel = channel;
     this.#onError = onError;
     this.#closing = closing;
   }
@@ -51,6 +58,10 @@ export class OutageRetry {
   async backOff(error: unknown): Promise<void> {
     if (!isOutage(error)) {
       throw error;
+    }
+    if (this.#channel.isClosed === true) {
+      // Closing has interrupted the request. The next attempt fails with DT_RAFT_CLIENT_CLOSED.
+      return;
     }
     if (error !== this.#reported) {
       this.#onError(error);

@@ -314,6 +314,11 @@ export class RaftClient {
     return this.#links.all().map((link) => link.endpoint);
   }
 
+  /** True once `close` was called. */
+  get isClosed(): boolean {
+    return this.#router.isClosed;
+  }
+
   /** Fails all in-flight calls and closes all connections. Idempotent. */
   async close(): Promise<void> {
     for (const route of this.#router.routes()) {

@@ -58,7 +58,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     this.#topics = topics;
     this.#names = names;
     this.#options = resolveConsumerOptions(names, options);
-    this.#retry = new OutageRetry(this.#options.onError, this.#closing.signal);
+    this.#retry = new OutageRetry(this.#options.onError, this.#closing.signal, channel);
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, this.#retry, {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),

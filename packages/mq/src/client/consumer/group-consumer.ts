@@ -135,7 +135,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#memberId = this.#newMemberId();
     this.#start = new GroupStart(this.#options.from, names);
     this.#callbacks = new AssignmentCallbacks(this.#options, (parts) => this.#onCallback(parts));
-    const retry = new OutageRetry(this.#options.onError, this.#leaving.signal);
+    const retry = new OutageRetry(this.#options.onError, this.#leaving.signal, channel);
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
@@ -526,6 +526,11 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
           this.#shares = NO_SHARES;
           this.#drop([...this.#parts.keys()]);
           this.#fetcher.follow([]);
+        }
+        if (this.#channel.isClosed === true) {
+          clearInterval(this.#commitTimer ?? undefined);
+          this.#fail(new RaftError({ code: "DT_RAFT_CLIENT_CLOSED" }, { cause: error }));
+          return;
         }
         if (isFinal(error)) {
           this.#fetcher.close();

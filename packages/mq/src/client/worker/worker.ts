@@ -119,7 +119,7 @@ export class Worker {
     this.#codecs = codecs;
     this.#names = names;
     this.#options = resolveWorkerOptions(queue, names, options);
-    this.#retry = new OutageRetry(this.#options.onOutage, this.#closing.signal);
+    this.#retry = new OutageRetry(this.#options.onOutage, this.#closing.signal, channel);
   }
 
   /**
