@@ -158,6 +158,8 @@ export type RaftFault =
       readonly code: "DT_RAFT_OLD_MEMBERS";
       readonly voters: readonly NodeId[];
       readonly observers: readonly NodeId[];
+      /** The witnesses among `voters`, if there are any. */
+      readonly witnesses?: readonly NodeId[];
     }
   /** The requested membership is invalid. `problems` lists each problem. */
   | { readonly code: "DT_RAFT_MEMBERS_INVALID"; readonly problems: readonly string[] }
@@ -167,7 +169,12 @@ export type RaftFault =
    * These voters have not responded within an election timeout. Without them the old or the new
    * voters have no quorum, so the change would make the group unavailable.
    */
-  | { readonly code: "DT_RAFT_VOTERS_SILENT"; readonly ids: readonly NodeId[] }
+  | {
+      readonly code: "DT_RAFT_VOTERS_SILENT";
+      readonly ids: readonly NodeId[];
+      /** The witnesses among `ids`, if there are any. */
+      readonly witnesses?: readonly NodeId[];
+    }
   /** No change was prepared at the given index. `active` is the index of the active configuration. */
   | { readonly code: "DT_RAFT_PREPARE_INDEX"; readonly active: number }
   /** The node is not a voter, has not applied a membership change, or is bound by a leader's lease. */
@@ -201,6 +208,17 @@ export class RaftError extends Error {
       (fault.code === "DT_RAFT_LEVEL" && fault.nodeIds.length === 0) ||
       (fault.code === "DT_RAFT_ENTRY_UNKNOWN" && fault.index > 0);
   }
+}
+
+/** A witness has an id, but it is not a node. */
+function nameVoters(
+  ids: readonly NodeId[],
+  witnesses: readonly NodeId[] | undefined,
+  prefix: string,
+): string {
+  return ids
+    .map((id) => (witnesses?.includes(id) === true ? "the witness" : prefix + id))
+    .join(", ");
 }
 
 function describe(fault: RaftFault): string {
@@ -295,13 +313,13 @@ function describe(fault: RaftFault): string {
     case "DT_RAFT_TRANSFER_FAILED":
       return `the leadership transfer${fault.to === 0 ? "" : ` to node ${fault.to}`} timed out; the current leader continues`;
     case "DT_RAFT_OLD_MEMBERS":
-      return `the members differ from the expected ones: the voters are ${fault.voters.join(", ")} (observers: ${fault.observers.join(", ") || "none"})`;
+      return `the members differ from the expected ones: the voters are ${nameVoters(fault.voters, fault.witnesses, "")} (observers: ${fault.observers.join(", ") || "none"})`;
     case "DT_RAFT_MEMBERS_INVALID":
       return fault.problems.join("; ");
     case "DT_RAFT_MEMBERS_BEHIND":
       return `new voters have not caught up: node ${fault.ids.join(", node ")}`;
     case "DT_RAFT_VOTERS_SILENT":
-      return `the change would leave the group without a majority: no response from node ${fault.ids.join(", node ")}`;
+      return `the change would leave the group without a majority: no response from ${nameVoters(fault.ids, fault.witnesses, "node ")}`;
     case "DT_RAFT_PREPARE_INDEX":
       return `no change was prepared at that index; the active configuration is at index ${fault.active}`;
     case "DT_RAFT_CANNOT_CAMPAIGN":

@@ -211,6 +211,7 @@ export function makeGroupParts<R>(
     onInput,
     onWaiting,
     leader: () => availability.leader(),
+    witnesses: () => core.configuration.witnesses ?? [],
   });
   const admin = new GroupAdmin({ core, nowMs, adminRequests, options });
   const hasHooks = config.onLeading !== undefined || config.onApplied !== undefined;

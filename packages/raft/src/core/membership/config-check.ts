@@ -65,7 +65,7 @@ function problemsOfWitnesses(
   const voting = next.voters.filter((id) => witnesses.includes(id));
   const problems = next.observers
     .filter((id) => witnesses.includes(id))
-    .map((id) => `node ${id}: a witness cannot be an observer`);
+    .map((id) => `witness ${id}: a witness cannot be an observer`);
   if (voting.length > 1) {
     problems.push(`witnesses ${voting.join(", ")}: a group can have at most one`);
   }
@@ -94,8 +94,10 @@ function problemsOfMember(
     return [`node ${id}: the id must be from 1 to 2^32-1`];
   }
   // A removed witness can never return, because its record is stale.
-  const isFinal = !mayReturn || witnesses.includes(id);
-  if (active.removed.includes(id) && isFinal) {
+  if (active.removed.includes(id) && witnesses.includes(id)) {
+    return [`witness ${id}: was a member before and was removed; a new witness needs a new id`];
+  }
+  if (active.removed.includes(id) && !mayReturn) {
     return [
       `node ${id}: was a member before and was removed; it must rejoin with a new id and an empty log`,
     ];

@@ -7,6 +7,7 @@ export interface PendingAdminRequestsDeps {
   /** Called when a request starts waiting for a later turn. */
   readonly onWaiting: () => void;
   readonly leader: () => LeaderHint | null;
+  readonly witnesses: () => readonly number[];
 }
 
 /** Returns the outcome, or null to keep waiting. */
@@ -104,7 +105,7 @@ export class PendingAdminRequests {
   }
 
   errorOf(rejection: AdminRejection): RaftError {
-    return this.#stopped ?? rejectionError(rejection, this.#deps.leader());
+    return this.#stopped ?? rejectionError(rejection, this.#deps.leader(), this.#deps.witnesses());
   }
 
   notLeader(): RaftError {
@@ -119,7 +120,15 @@ export class PendingAdminRequests {
 }
 
 /** Converts a rejection from the core to an error. Nothing was appended. */
-function rejectionError(rejection: AdminRejection, leader: LeaderHint | null): RaftError {
+function rejectionError(
+  rejection: AdminRejection,
+  leader: LeaderHint | null,
+  allWitnesses: readonly number[],
+): RaftError {
+  const witnessesIn = (ids: readonly number[]): { witnesses?: number[] } => {
+    const witnesses = ids.filter((id) => allWitnesses.includes(id));
+    return witnesses.length > 0 ? { witnesses } : {};
+  };
   switch (rejection.reason) {
     case "notLeader":
       return new RaftError({ code: "DT_RAFT_NOT_LEADER", leader });
@@ -135,13 +144,18 @@ function rejectionError(rejection: AdminRejection, leader: LeaderHint | null): R
         code: "DT_RAFT_OLD_MEMBERS",
         voters: rejection.voters,
         observers: rejection.observers,
+        ...witnessesIn(rejection.voters),
       });
     case "invalid":
       return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems: rejection.problems });
     case "behind":
       return new RaftError({ code: "DT_RAFT_MEMBERS_BEHIND", ids: rejection.ids });
     case "silent":
-      return new RaftError({ code: "DT_RAFT_VOTERS_SILENT", ids: rejection.ids });
+      return new RaftError({
+        code: "DT_RAFT_VOTERS_SILENT",
+        ids: rejection.ids,
+        ...witnessesIn(rejection.ids),
+      });
     case "prepareIndex":
       return new RaftError({ code: "DT_RAFT_PREPARE_INDEX", active: rejection.active });
     case "target":
