@@ -77,6 +77,7 @@ export async function startServer(
         ...config,
         security,
         logger,
+        ports: portsOf(config),
         onFailed: onGroupFailed,
         async beforeOpen(starting) {
           security.useAcl(starting.guard, starting.denials);
@@ -126,4 +127,10 @@ export async function startServer(
     );
     throw error;
   }
+}
+
+/** HTTP counts only with its API, because probes and metrics concern one node. */
+function portsOf({ http, etcd, kafka }: ServerConfig): string[] {
+  const served = { http: http?.api === true, etcd: etcd !== null, kafka: kafka !== null };
+  return Object.entries(served).flatMap(([name, isServed]) => (isServed ? name : []));
 }

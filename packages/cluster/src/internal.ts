@@ -7,7 +7,7 @@ export { FreshAcl } from "./acl/fresh-acl.ts";
 export { identitySet } from "./acl/identity-set.ts";
 export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
-export { sparesOf } from "./admin/fault-tolerance.ts";
+export { sparesOf, sparesWith as toleranceOf } from "./admin/fault-tolerance.ts";
 export { askNodes, type NodeResponse } from "./admin/node-reports.ts";
 export { BACKUP_COMMANDS, backupParts } from "./backup/backup-service.ts";
 export {
@@ -56,6 +56,7 @@ export {
   describeUnderReplication,
 } from "./metadata/wanted-replicas.ts";
 export { whenSupported } from "./metadata/when-supported.ts";
+export { addAbandoned } from "./node/abandoned-nodes.ts";
 export { RESERVE_FILE, DiskGuard } from "./node/disk-guard.ts";
 export { DiskSpace, type Space } from "./node/disk-space.ts";
 export { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./node/group-limits.ts";

@@ -1,5 +1,14 @@
+import { errorCodeOf } from "@dt/codec/internal";
 import type { RaftClient } from "@dt/raft";
-import { askNodes, describeDifference, type HostPort, type NodeReport } from "@dt/server";
+import {
+  askNodes,
+  CONFIG_GROUP_ID,
+  describeDifference,
+  formatAddress,
+  GroupAdmin,
+  type HostPort,
+  type NodeReport,
+} from "@dt/server";
 import { describeUnderReplication } from "@dt/cluster/internal";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -7,10 +16,13 @@ import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { nameGroups, type AdminCommandOptions } from "./admin.ts";
+import { formatWeakParts, weakPartsOf, type ClusterLayout } from "./weak-parts.ts";
 import { viewCluster, type ClusterView, type NodeView } from "../client/cluster-view.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
+/** A report from this group id on lists no groups. */
+const NO_GROUP = 0xffff_ffff;
 
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
   withConnectOptions(cluster.command("status"))
@@ -21,17 +33,27 @@ export function registerStatusCommand(cluster: Command, context: CliContext): vo
 
 async function showStatus(context: CliContext, options: AdminCommandOptions): Promise<void> {
   const timeoutMs = Math.min(options.timeout, STATUS_TIMEOUT_MS);
-  const { view, reports } = await withClient(context, options, async (client, { addresses }) => {
-    const seen = await viewCluster(client, addresses, timeoutMs);
-    return { view: seen, reports: await readReports(client, addresses, seen, timeoutMs) };
-  });
+  const { view, reports, layout } = await withClient(
+    context,
+    options,
+    async (client, { addresses }) => {
+      const seen = await viewCluster(client, addresses, timeoutMs);
+      const read = await readReports(client, addresses, seen, timeoutMs);
+      return {
+        view: seen,
+        reports: read,
+        layout: await readLayout(client, addresses, seen, read, timeoutMs),
+      };
+    },
+  );
   const drained = reports.filter(({ isDrained }) => isDrained).map(({ nodeId }) => nodeId);
   const differences = reports.flatMap((report) => report.differences);
   const underReplicated = underReplicatedIn(reports);
+  const weakParts = layout === null ? [] : weakPartsOf(layout);
   const { stdout, stderr } = context.terminal;
   const isJson = options.output === "json";
   const text = isJson
-    ? formatJson({ ...view, drained, differences, underReplicated })
+    ? formatJson({ ...view, drained, differences, underReplicated, weakParts })
     : formatStatus(view);
   await print(stdout, text);
   if (drained.length > 0 && !isJson) {
@@ -43,6 +65,9 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   }
   if (!isJson && underReplicated.length > 0) {
     await print(stdout, formatUnderReplicated(underReplicated));
+  }
+  if (!isJson && layout !== null && weakParts.length > 0) {
+    await print(stdout, formatWeakParts(weakParts, layout.nodes.size));
   }
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;
@@ -64,6 +89,46 @@ async function readReports(
   });
   const responses = await askNodes(client, reachable, timeoutMs);
   return responses.flatMap(({ report }) => report ?? []);
+}
+
+/** Returns null if no node provides it to this user. The rest of the status is still useful then. */
+async function readLayout(
+  client: RaftClient,
+  addresses: readonly HostPort[],
+  { nodes }: ClusterView,
+  reports: readonly NodeReport[],
+  timeoutMs: number,
+): Promise<ClusterLayout | null> {
+  const [newest] = reports.toSorted((a, b) => b.revision - a.revision);
+  const address =
+    addresses[nodes.findIndex((node) => node.isReachable && node.nodeId === newest?.nodeId)];
+  if (address === undefined) {
+    return null;
+  }
+  try {
+    const [status, groups] = await Promise.all([
+      client.status(address, timeoutMs),
+      new GroupAdmin(client, { timeoutMs }).list({ stale: true }),
+    ]);
+    const config = status.groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID);
+    const { members = [], voters = [] } = config?.configuration ?? {};
+    const asked = new Set(nodes.map((node) => node.address));
+    const others = members.filter((member) => !asked.has(formatAddress(member)));
+    const responses = await askNodes(client, others, timeoutMs / 2, NO_GROUP);
+    const all = [...reports, ...responses.flatMap(({ report }) => report ?? [])];
+    const portsOf = (id: number): string[] | null =>
+      all.find(({ nodeId }) => nodeId === id)?.ports?.names ?? null;
+    return {
+      nodes: new Map(members.map(({ nodeId }) => [nodeId, portsOf(nodeId)])),
+      voters,
+      groups,
+    };
+  } catch (error) {
+    if (errorCodeOf(error).startsWith("DT_")) {
+      return null;
+    }
+    throw error;
+  }
 }
 
 /** Each node reports on the whole cluster. Nodes with outdated cluster metadata are ignored. */

@@ -2,7 +2,7 @@ import { forceMembers } from "@dt/raft";
 import { type DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
 import { restoreStatus } from "@dt/raft-log-file/internal";
 import { forgetWitnesses, CONFIG_GROUP_ID } from "@dt/server";
-import { GroupRecords, putGroupEntry } from "@dt/cluster/internal";
+import { addAbandoned, GroupRecords, putGroupEntry } from "@dt/cluster/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
@@ -59,6 +59,7 @@ export async function recoverNode(
   const dropped = new DroppedFiles(path);
   const data = await openDataDirectory(path);
   try {
+    await addAbandoned(path, plan.gone);
     // Rewinds are first: after an interruption, a recovered partition no longer shows that it may have lost messages.
     // The config group is last: the node cannot serve before every other group is recovered.
     const rank = ({ groupId }: GroupPlan): number => (plan.offsets.commands.has(groupId) ? 0 : 1);

@@ -152,7 +152,7 @@ function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]):
     wantedReplicas: members.length,
     lacksRecord: false,
     nodes,
-    outlook: healthOf({ ...row, recordSpare: 0, running }),
+    outlook: healthOf({ ...row, recordSpare: 0, running, abandoned: abandonedIn(responses) }),
     problems: [],
   };
 }
@@ -166,7 +166,8 @@ function otherRows(
     responses.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)),
   );
   const nodes = new Set(responses.map(({ nodeId }) => nodeId));
-  const cluster = { config, nodes, reachable, withoutWitness, wantedReplicas };
+  const abandoned = abandonedIn(responses);
+  const cluster = { config, nodes, reachable, abandoned, withoutWitness, wantedReplicas };
   const wanted = new Map(groups.map((group) => [group.groupId, group]));
   const found = Map.groupBy(
     responses.flatMap(({ nodeId, report }) =>
@@ -180,6 +181,10 @@ function otherRows(
     .filter((row) => row.state !== "removed" || row.nodes.length > 0);
 }
 
+function abandonedIn(responses: readonly NodeResponse[]): number[] {
+  return responses.flatMap(({ report }) => report?.abandoned?.nodeIds ?? []);
+}
+
 type Found = NonNullable<NodeResponse["report"]>["groups"][number] & { readonly nodeId: number };
 
 /** The cluster-wide inputs to the status of a group. */
@@ -187,13 +192,14 @@ interface Around extends Omit<Listed, "groups"> {
   readonly config: GroupRow;
   readonly nodes: ReadonlySet<number>;
   readonly reachable: ReadonlySet<number>;
+  readonly abandoned: readonly number[];
 }
 
 function rowOf(
   groupId: number,
   listed: ListedGroup | undefined,
   found: readonly Found[],
-  { config, nodes, reachable, withoutWitness, wantedReplicas }: Around,
+  { config, nodes, reachable, abandoned, withoutWitness, wantedReplicas }: Around,
 ): GroupRow {
   const entry = listed === undefined || listed.entry instanceof ServerError ? null : listed.entry;
   // A stalled leader may not know yet that it was replaced.
@@ -216,7 +222,10 @@ function rowOf(
   const members = entry?.members ?? voters;
   // If no member responds, only the cluster metadata names them.
   const isSilent = !members.some((id) => reachable.has(id));
-  const health = healthOf({ ...facts, voters: isSilent ? members : voters });
+  const voting = isSilent ? members : voters;
+  // A recovery of the config group removes the nodes that it abandons.
+  const gone = voting.filter((id) => !nodes.has(id) || abandoned.includes(id));
+  const health = healthOf({ ...facts, voters: voting, abandoned: gone });
   const replicas = countReplicas(members, voters, nodes);
   const wanted = wantedReplicas.get(groupId) ?? replicas;
   const isShort = replicas < wanted && health.spare >= 0;

@@ -101,7 +101,8 @@ function compare(before: ReadonlyMap<number, number>, after: ReadonlyMap<number,
   };
 }
 
-function sparesWith(
+/** How many more voters each group can lose while the nodes `up` run. The groups include the config group. */
+export function sparesWith(
   groups: readonly VotingGroup[],
   up: ReadonlySet<number>,
 ): ReadonlyMap<number, number> {

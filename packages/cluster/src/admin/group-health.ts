@@ -27,6 +27,8 @@ export interface GroupFacts {
   readonly leaderId: number;
   /** The reports of the nodes that run the group. */
   readonly running: readonly NodeFacts[];
+  /** The nodes that must never start again. Default: none. */
+  readonly abandoned?: readonly number[];
 }
 
 export type NodeFacts = { readonly nodeId: number } & Pick<
@@ -91,7 +93,10 @@ export function recordSpareOf(
   return spare >= 0 && !members.some((id) => configVoters.includes(id)) ? Infinity : spare;
 }
 
-function adviceOnDegraded({ voters, leaderId, running }: GroupFacts, aloneMs: number): string {
+function adviceOnDegraded(
+  { voters, leaderId, running, abandoned = [] }: GroupFacts,
+  aloneMs: number,
+): string {
   if (aloneMs === 0) {
     return "";
   }
@@ -99,7 +104,9 @@ function adviceOnDegraded({ voters, leaderId, running }: GroupFacts, aloneMs: nu
   const missing = others.filter((id) => !running.some(({ nodeId }) => nodeId === id));
   const help =
     missing.length > 0
-      ? `start ${nodes(missing)}, or replace it with dt cluster replace`
+      ? missing.some((id) => abandoned.includes(id))
+        ? `${nodes(missing)} was abandoned, so replace it with dt cluster replace`
+        : `start ${nodes(missing)}, or replace it with dt cluster replace`
       : others.length > 0
         ? `${nodes(others)} is catching up`
         : "dt cluster balance adds a second replica";
@@ -107,19 +114,28 @@ function adviceOnDegraded({ voters, leaderId, running }: GroupFacts, aloneMs: nu
 }
 
 function adviceOnOutage(facts: GroupFacts, up: number): string {
-  const { groupId, voters, running, hasWitness } = facts;
-  const missing = voters.filter((id) => !running.some(({ nodeId }) => nodeId === id));
+  const { groupId, voters, running, hasWitness, abandoned = [] } = facts;
+  const down = voters.filter((id) => !running.some(({ nodeId }) => nodeId === id));
+  const gone = down.filter((id) => abandoned.includes(id));
+  const missing = down.filter((id) => !gone.includes(id));
   const sinceMs = Math.max(0, ...running.map(({ leaderlessMs }) => leaderlessMs));
   const outage = sinceMs === 0 ? "unavailable" : `unavailable for ${span(sinceMs)}`;
+  const takeOverHint = `dt cluster take-over ${groupId} shows what would be lost`;
+  const faults = running.map(({ witnessFault }) => witnessFault);
+  const isStuck =
+    spareOf(facts, up + missing.length) < 0 ||
+    (hasWitness && (faults.includes("behind") || faults.includes("absent")));
+  if (gone.length > 0 && isStuck && !(hasWitness && faults.includes("silent"))) {
+    const next = hasWitness && up > 0 ? takeOverHint : "Recover the group with dt log recover";
+    return `${outage}: ${nodes(gone)} was abandoned and must stay stopped. ${next}`;
+  }
   if (up === 0) {
     return voters.length === 0 ? "" : `no node of the group responds: start ${nodes(missing)}`;
   }
-  const faults = running.map(({ witnessFault }) => witnessFault);
   if (hasWitness && faults.includes("silent")) {
     const start = missing.length === 0 ? "" : `. Start ${nodes(missing)}`;
     return `${outage}: the config group, which stores the witness, does not respond${start}`;
   }
-  const takeOverHint = `dt cluster take-over ${groupId} shows what would be lost`;
   const help = missing.length === 0 ? "" : `Start ${nodes(missing)}. If it is permanently lost, `;
   if (hasWitness && faults.includes("absent")) {
     const cause =

@@ -1,4 +1,4 @@
-import { asServiceError, RaftError, type GroupStatus } from "@dt/raft";
+import { asServiceError, RaftError, type GroupStatus, type Logger } from "@dt/raft";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import { REPORT_COMMANDS } from "../commands.ts";
 import type { ReplicaCheck } from "../consistency/replica-check.ts";
@@ -14,6 +14,7 @@ import type { GroupKinds } from "../groups/group-kinds.ts";
 import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
 import type { Announcer } from "../zones/announcer.ts";
 import type { NodeLabels } from "../zones/labels.ts";
+import { addAbandoned } from "./abandoned-nodes.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import type { Drain } from "./drain.ts";
 
@@ -27,6 +28,11 @@ interface ReportSources {
   readonly check: Pick<ReplicaCheck, "differences">;
   readonly space: Pick<DiskGuard, "isLow">;
   readonly underReplicated: () => NodeReport["underReplicated"];
+  readonly ports: readonly string[];
+  /** The data directory, and its abandoned nodes at the start. */
+  readonly directory: string;
+  readonly abandoned: readonly number[];
+  readonly logger: Logger;
 }
 
 /** Adds the commands with which administrators get a node's report, drain the node and force a takeover. */
@@ -42,8 +48,13 @@ export function addReportService(
     check,
     space,
     underReplicated,
+    ports,
+    directory,
+    abandoned: stored,
+    logger,
   }: ReportSources,
 ): void {
+  let abandoned = [...stored];
   const report = (firstGroupId: number): NodeReport => ({
     nodeId,
     ...labels,
@@ -54,6 +65,8 @@ export function addReportService(
     differences: [...check.differences],
     lacksSpace: space.isLow,
     underReplicated: firstGroupId === 0 ? underReplicated() : [],
+    ports: { names: [...ports] },
+    ...(abandoned.length > 0 && { abandoned: { nodeIds: abandoned } }),
   });
   const service = {
     report: async ({ firstGroupId = 0, caller }: ReportRequest) => {
@@ -72,21 +85,28 @@ export function addReportService(
       return {};
     },
     takeOver: async ({ groupId }: TakeOverRequest) => {
-      await takeOver(reconciler, groupId);
+      const others = (await takeOver(reconciler, groupId)).filter((id) => id !== nodeId);
+      abandoned = [...new Set([...abandoned, ...others])];
+      await addAbandoned(directory, abandoned).catch((err: unknown) =>
+        logger.warn({ err }, "cannot store the abandoned nodes"),
+      );
       return {};
     },
   };
   addService(table, GroupsDefinition, service, { commands: REPORT_COMMANDS });
 }
 
-async function takeOver(reconciler: GroupReconciler, groupId: number): Promise<void> {
+/** Resolves with the nodes that had a replica. */
+async function takeOver(reconciler: GroupReconciler, groupId: number): Promise<number[]> {
   const group = reconciler.running(groupId);
   if (group === null) {
     const message = `group ${groupId} is not running on this node`;
     throw new ServiceError(Status.notReady, "DT_SERVER_GROUP_UNKNOWN", message);
   }
+  const { voters, witnesses = [] } = group.configuration;
   try {
     await group.takeOver();
+    return voters.filter((id) => !witnesses.includes(id));
   } catch (error) {
     throw error instanceof RaftError ? asServiceError(error) : error;
   }

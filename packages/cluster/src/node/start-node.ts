@@ -36,6 +36,7 @@ import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
 import { encodeNodeEntry, labelsOf } from "../zones/labels.ts";
+import { readAbandoned } from "./abandoned-nodes.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import { Drain } from "./drain.ts";
 import { groupOptionsOn } from "./group-limits.ts";
@@ -135,6 +136,7 @@ function resolve(options: NodeOptions<unknown>) {
     group: resolveGroupOptions(options.group ?? {}),
     storage: resolveFileLogOptions(options.storage ?? {}),
     security: options.security ?? NO_SECURITY,
+    ports: options.ports ?? [],
     compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
     onFailed:
       options.onFailed ?? ((error: Error) => logger.error({ error }, "the config group failed")),
@@ -212,6 +214,10 @@ class NodeHost {
     const { identity, labels, storage, security, kinds, logger, onFailed } = this.#settings;
     const { nodeId, members } = identity;
     const space = this.#space;
+    const abandoned = await readAbandoned(directory.path).catch((err: unknown) => {
+      logger.warn({ err }, "cannot read the abandoned nodes");
+      return [];
+    });
     const stateMachine = new KvStateMachine();
     const snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
@@ -285,6 +291,10 @@ class NodeHost {
       check,
       space,
       underReplicated,
+      ports: this.#settings.ports,
+      directory: directory.path,
+      abandoned,
+      logger,
     });
     addWitnessService(commands, group, stateMachine);
     addAclService(commands, { group, acl, security, logger: node.loggerFor("audit") });

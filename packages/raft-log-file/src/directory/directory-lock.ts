@@ -25,7 +25,7 @@ async function writeInPlace(directory: string): Promise<void> {
 
 /** The names that a node or the operating system creates in a data directory. */
 const OWN_NAME =
-  /^(identity|peers|LOCK|dropped|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.(tmp|broken)|lost\+found)$/;
+  /^(identity|peers|LOCK|abandoned|dropped|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.(tmp|broken)|lost\+found)$/;
 const OTHERS = 0o077;
 
 /**
