@@ -5,7 +5,7 @@ import { root, workspaces } from "./workspaces.mjs";
 
 /**
  * The folders and files of each tier. A file is named without `.test.ts`, and the most specific entry decides.
- * Files that no entry matches are unit tests. Named files start first and in this order, so list the slow ones first.
+ * Files that no entry matches are unit tests. Files start in the order of these lists, so list the slow ones first.
  */
 export const TIERS = {
   // `npm test` runs the first two. Unit tests have no side effects, so they share worker processes.
@@ -111,7 +111,7 @@ export function listTests() {
     const entry = ENTRIES.filter(({ prefix }) => source.startsWith(prefix))
       .toSorted((a, b) => b.prefix.length - a.prefix.length)
       .at(0);
-    const rank = entry === undefined ? ENTRIES.length : ENTRIES.indexOf(entry);
+    const rank = entry === undefined ? TIERS.unit.length - 1 : ENTRIES.indexOf(entry);
     return { path, tier: entry?.tier ?? "unit", rank };
   });
   return tests.toSorted((a, b) => a.rank - b.rank);

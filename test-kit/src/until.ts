@@ -29,7 +29,8 @@ export async function until<T>(
   // The error is created here, so that its stack shows the caller.
   const timeout = new Error();
   const { promise: deadline, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(reject, timeoutMs, timeout);
+  // Without a reference, the timer does not disturb a probe that counts the active resources.
+  const timer = setTimeout(reject, timeoutMs, timeout).unref();
   const startMs = now();
   try {
     for (;;) {
