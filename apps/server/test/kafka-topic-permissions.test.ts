@@ -1,8 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { ClusterAcl } from "@dt/cluster";
+import { MqClient, MqCommand } from "@dt/mq";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import kafkajs, { type Admin } from "kafkajs";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { int32, openFrames, request, text } from "./kafka-frames.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
 
@@ -69,6 +70,31 @@ test("a waiting fetch returns no message that was written after a revocation", a
   // The error code follows the correlation ID, the throttle time, the topic and the partition.
   expect(response?.readInt16BE(28)).toBe(29);
   expect(response?.includes("secret")).toBe(false);
+});
+
+test("a waiting fetch of a native consumer returns no message that was written after a revocation", async () => {
+  const node = await startWithTopics("orders");
+  await node.acl.grant("dev", "read", "orders", "topics");
+  await node.acl.assign("scram:alice", ["dev"]);
+  await using producer = new MqClient(node.connect("root")).producer();
+  await producer.send("orders", { value: "public" });
+  const alice = node.connect("alice");
+  const calls = vi.spyOn(alice, "call");
+  const seen: string[] = [];
+  const mq = new MqClient(alice);
+  const outcome = mq
+    .consumer("orders", { from: "earliest" })
+    .run((message) => void seen.push(message.text()))
+    .catch((error: Error) => error.message);
+  const fetches = (): number =>
+    calls.mock.calls.filter(([command]) => command === MqCommand.fetch).length;
+  await until("the second fetch", () => fetches() > 1);
+  // This call follows the fetch on the same connection.
+  await mq.describe("orders");
+  await node.acl.assign("scram:alice", [], ["dev"]);
+  await producer.send("orders", { value: "secret" });
+  expect(await outcome).toMatch(/alice.*read.*orders/u);
+  expect(seen).toEqual(["public"]);
 });
 
 test("the create permission covers the internal topics of a Streams application, and no others", async () => {

@@ -52,6 +52,10 @@ export function addBroker(node: OpenNode): Broker {
         new Promise((resolve, reject) => {
           node.configGroup.read({ ready: resolve, fail: reject }, true);
         }),
+      mayRead: (request) =>
+        guard?.isOn !== true ||
+        (guard.isCurrent(request, false) &&
+          guard.allowsTopic(request.connection.peer, "read", topics.nameOf(groupId))),
       rollLog: () => log?.roll(),
       onError: (error) =>
         logger.warn(

@@ -5,11 +5,14 @@ import type {
   ReadWaiter,
   ResolvedGroupOptions,
 } from "@dt/raft";
+import type { IncomingRequest } from "@dt/rpc";
 
 /** What a partition uses of its node. */
 export interface PartitionHooks {
   /** Resolves when the partition's options are up to date. */
   confirmOptions?(): Promise<void>;
+  /** Whether the client may still read the partition. Default: true. */
+  mayRead?(request: IncomingRequest): boolean;
   /** Starts a new log segment. */
   rollLog?(): void;
   /** Reports a failure of background work. */

@@ -120,6 +120,10 @@ export class Partition {
     });
   }
 
+  mayRead(request: IncomingRequest): boolean {
+    return this.#hooks.mayRead?.(request) ?? true;
+  }
+
   /** Rejects with DT_RAFT_COMPACTED if the messages were deleted. */
   read(offset: number, maxBytes: number): Promise<ReadBatches> {
     return this.#reader.read(offset, maxBytes);

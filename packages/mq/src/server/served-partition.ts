@@ -1,4 +1,5 @@
 import type { RaftError } from "@dt/raft";
+import type { IncomingRequest } from "@dt/rpc";
 import type { PartitionState } from "../partition/partition-state.ts";
 import type { ReadBatches } from "./fetch/partition-reader.ts";
 
@@ -11,5 +12,6 @@ export interface ServedPartition {
   readonly isFollowing: boolean;
   whenLeading(then: () => void, fail: (error: RaftError) => void): void;
   confirm(mayAskLeader?: boolean): Promise<void>;
+  mayRead(request: IncomingRequest): boolean;
   read(offset: number, maxBytes: number): Promise<ReadBatches>;
 }

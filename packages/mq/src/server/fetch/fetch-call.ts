@@ -166,6 +166,11 @@ export class FetchCall implements CancelTarget {
       this.#wait(parts, leftMs);
       return;
     }
+    // The permission may have been revoked while the fetch waited. The client's retry gets the denial.
+    if (parts.some(({ groupId }) => this.#find(groupId)?.mayRead(this.#request) === false)) {
+      this.#fail(new RaftError({ code: "DT_RAFT_NOT_READY" }));
+      return;
+    }
     // The connection counts the response, and would drop it if the batches still took its room.
     this.#unreserve();
     try {
