@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { startCluster, type Cluster } from "@dt/server";
+import { until } from "@dt/test-kit";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { DT, dt, DtProcess } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
@@ -14,9 +15,7 @@ beforeAll(async () => {
   cluster = await startCluster({ directory, nodeCount: 1 });
   env = { DT_ENDPOINTS: cluster.endpoints };
   // A new cluster supports locks once its members know each other's versions.
-  await expect
-    .poll(() => dt(["kv", "lock", "ready", "--", "true"], { env }))
-    .toMatchObject({ code: 0 });
+  await until(async () => (await dt(["kv", "lock", "ready", "--", "true"], { env })).code === 0);
 });
 
 afterAll(() => cluster?.close());

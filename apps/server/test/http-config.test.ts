@@ -5,6 +5,7 @@ import { ClusterAcl } from "@dt/cluster";
 import { KvClient, Releases, type CanaryTarget } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
+import { until } from "@dt/test-kit";
 import { load } from "cloud-config-client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { selfSignedCertificate } from "./certificate.ts";
@@ -49,7 +50,7 @@ beforeAll(async () => {
   atEnd(() => client.close());
   kv = new KvClient(client, { groupId: 1, session: true });
   acl = new ClusterAcl(client);
-  await expect.poll(() => acl.turn(true).then(() => true)).toBe(true);
+  await until("the ACL", () => acl.turn(true).catch(() => null));
 }, 120_000);
 
 afterAll(() => cleanups.disposeAsync());

@@ -112,7 +112,13 @@ export class KafkaLoad implements Workload {
     if (offset < this.#nextOffset) {
       this.#history.push({ event: "move", consumer: "kafka", partition, offset });
     }
-    this.#history.push({ event: "read", consumer: "kafka", partition, offset, value: `${value}` });
+    this.#history.push({
+      event: "read",
+      consumer: "kafka",
+      partition,
+      offset,
+      value: String(value),
+    });
     this.#nextOffset = offset + 1;
   }
 

@@ -93,7 +93,7 @@ async function startWorkloads(secured: SecuredCluster) {
     ROLE,
     "write",
     "app",
-    JSON.parse(`${store?.kind === "value" && store.value}`).group,
+    JSON.parse(store?.kind === "value" ? String(store.value) : "").group,
   );
   await acl.grant(ROLE, "write", "app", "topics");
   for (const user of [APP, ...VISITORS]) {
