@@ -9,6 +9,8 @@ const { setTimeout, clearTimeout, setImmediate } = globalThis;
 const now = performance.now.bind(performance);
 
 type NotYet = false | null | undefined;
+/** Excludes `void`, because a probe that returns nothing would never end the wait. */
+type Done = NonNullable<unknown>;
 type Probe<T> = () => T | NotYet | PromiseLike<T | NotYet>;
 /** What the test waits for. A function is called only for the error message. */
 type Subject = string | (() => string);
@@ -17,9 +19,13 @@ type Subject = string | (() => string);
  * Calls `probe` until it returns something other than `false`, `null` or `undefined`, and resolves with that value.
  * Rejects if the probe throws. Also rejects at the deadline, even if the probe never settles.
  */
-export function until<T>(probe: Probe<T>): Promise<T>;
-export function until<T>(what: Subject, probe: Probe<T>, timeoutMs?: number): Promise<T>;
-export async function until<T>(
+export function until<T extends Done>(probe: Probe<T>): Promise<T>;
+export function until<T extends Done>(
+  what: Subject,
+  probe: Probe<T>,
+  timeoutMs?: number,
+): Promise<T>;
+export async function until<T extends Done>(
   first: Subject | Probe<T>,
   second?: Probe<T>,
   timeoutMs: number = TIMEOUT_MS,

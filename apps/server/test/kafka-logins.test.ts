@@ -29,7 +29,12 @@ describe.each([
     atEnd(() => admin.disconnect());
     // A new cluster can create groups shortly after it starts.
     for (const topic of ["orders", "ledger"]) {
-      await until(topic, () => admin.createTopics({ topics: [{ topic }] }).catch(() => null));
+      await until(topic, () =>
+        admin.createTopics({ topics: [{ topic }] }).then(
+          () => true,
+          () => null,
+        ),
+      );
     }
     await node.acl.grant("dev", "write", "orders", "topics");
     await node.acl.assign("scram:alice", ["dev"]);

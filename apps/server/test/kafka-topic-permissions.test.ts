@@ -30,7 +30,12 @@ async function startWithTopics(...names: string[]): Promise<SecuredNode> {
   const node = await startSecured("kafka", false, onTestFinished);
   const root = await connected(clientOf(node, "root").admin());
   for (const topic of names) {
-    await until(topic, () => root.createTopics({ topics: [{ topic }] }).catch(() => null));
+    await until(topic, () =>
+      root.createTopics({ topics: [{ topic }] }).then(
+        () => true,
+        () => null,
+      ),
+    );
   }
   return node;
 }

@@ -19,7 +19,12 @@ async function startKafka(): Promise<Kafka> {
   await admin.connect();
   onTestFinished(() => admin.disconnect());
   const topics = [{ topic: "orders", numPartitions: 2 }];
-  await until("a topic", () => admin.createTopics({ topics }).catch(() => null));
+  await until("a topic", () =>
+    admin.createTopics({ topics }).then(
+      () => true,
+      () => null,
+    ),
+  );
   return kafka;
 }
 

@@ -45,6 +45,10 @@ export class Child {
     }
   }
 
+  writeLine(): void {
+    this.#process.stdin?.write("\n");
+  }
+
   /** Sends a signal and does not wait. */
   signal(name: NodeJS.Signals): void {
     this.#process.kill(name);

@@ -19,6 +19,13 @@ function start(path: string): Child {
   return child;
 }
 
+async function tryAgain(child: Child): Promise<string | undefined> {
+  const count = child.lines.length + 1;
+  child.writeLine();
+  await child.untilLines(count);
+  return child.lines[count - 1];
+}
+
 function open(path: string): Promise<DataDirectory> {
   return DataDirectory.open({ path, clusterId: "lock", nodeId: 1 });
 }
@@ -60,18 +67,24 @@ test("D20 a crash releases the directory immediately, and leaves no stale lock",
 
 test("D20 at most one of several racing processes gets a directory", async () => {
   const path = await newDirectory();
+  let owner: Child | undefined = start(path);
+  await owner.untilLines(1);
+  const contenders: Child[] = [];
   for (let round = 0; round < 6; round++) {
-    const children = Array.from({ length: 5 }, () => start(path));
-    await Promise.all(children.map((child) => child.untilLines(1)));
-    const outcomes = children.map((child) => child.lines[0] ?? "");
-    const owners = children.filter((child) => child.lines[0] === "owned");
-    expect(owners.length).toBeLessThanOrEqual(1);
-    const pids = new Set(children.map((child) => child.pid));
-    for (const outcome of outcomes.filter((each) => each !== "owned")) {
-      expect(outcome).toMatch(/^DT_LOG_IN_USE \d+$/);
-      expect(pids).toContain(Number(outcome.split(" ")[1]));
+    // New contenders start while the owner lives. Then it crashes, and all of them try at once.
+    while (owner !== undefined && contenders.length < 5) {
+      contenders.push(start(path));
     }
-    await Promise.all(children.map((child) => child.kill()));
+    await Promise.all(contenders.map((child) => child.untilLines(1)));
+    await owner?.kill();
+    const outcomes = await Promise.all(contenders.map(tryAgain));
+    const rejections = outcomes.filter((outcome) => outcome !== "owned");
+    expect(outcomes.length - rejections.length).toBeLessThanOrEqual(1);
+    const expected = contenders.map(({ pid }) => `DT_LOG_IN_USE ${pid}`);
+    rejections.forEach((outcome) => expect(expected).toContain(outcome));
+    owner = outcomes.includes("owned")
+      ? contenders.splice(outcomes.indexOf("owned"), 1)[0]
+      : undefined;
   }
 });
 

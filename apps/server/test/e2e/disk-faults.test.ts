@@ -53,15 +53,12 @@ it("D13 exits with its code when a sync fails, acknowledges no affected write an
   const keys = Array.from({ length: 30 }, (_, i) => `before/${i}`);
   await Promise.all(keys.map((key) => tree.put(key, key)));
   inject(node, { operation: "sync", path: SEGMENTS, error: "EIO", count: 1 });
-  const acknowledged = await until("a write that fails", async () => {
-    try {
-      await tree.put("later", "later");
-      return null;
-    } catch {
-      return false;
-    }
-  });
-  expect(acknowledged).toBe(false);
+  await until("a write that fails", () =>
+    tree.put("later", "later").then(
+      () => false,
+      () => true,
+    ),
+  );
   expect(await node?.exited).toEqual({ code: ExitCode.group, signal: null });
   await cluster.start();
   await cluster.waitUntilServing();
