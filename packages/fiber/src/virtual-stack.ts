@@ -10,7 +10,9 @@ const RESUME_FRAME = /^\s+at Fiber\.run\b/;
  * resumed the fiber. Empty when the error has no stack.
  */
 export function fiberFrames(error: unknown): string {
-  const stack = error instanceof Error ? error.stack : undefined;
+  // An error of another context, such as one of Node's built-in modules in Jest, is no `instanceof Error`.
+  const isForeign = Object.prototype.toString.call(error) === "[object Error]";
+  const stack = isForeign || error instanceof Error ? (error as Error).stack : undefined;
   if (stack === undefined) {
     return "";
   }

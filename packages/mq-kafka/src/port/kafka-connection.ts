@@ -1,6 +1,7 @@
 // Hot path: per request. Bench: apps/server/bench/kafka.bench.ts.
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
+import { asError } from "@dt/codec/internal";
 import { memoryBudget, readIntoMemory } from "@dt/rpc";
 import { pace, Reservation } from "@dt/rpc/internal";
 import {
@@ -108,7 +109,7 @@ export class KafkaConnection {
       this.#requestMemory.noteTransfer(end);
       this.#read();
     } catch (error) {
-      this.#end(error instanceof Error ? error : new Error(String(error)));
+      this.#end(asError(error));
     }
   };
 
@@ -195,7 +196,7 @@ export class KafkaConnection {
           this.#socket.destroySoon();
         }
       } catch (error) {
-        this.#end(error instanceof Error ? error : new Error(String(error)));
+        this.#end(asError(error));
       }
       memory.close();
       frame.release();

@@ -5,6 +5,7 @@ import {
   type Server as TlsServer,
   type TlsOptions,
 } from "node:tls";
+import { asError } from "@dt/codec/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
 
@@ -91,7 +92,7 @@ export class KafkaPort {
       new KafkaConnection(socket, host, peer, this.#maxRequestBytes, onError).start();
     } catch (error) {
       socket.destroy();
-      onError(error instanceof Error ? error : new Error(String(error)));
+      onError(asError(error));
     }
   }
 }

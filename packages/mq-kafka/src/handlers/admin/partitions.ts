@@ -1,3 +1,4 @@
+import { isError } from "@dt/codec/internal";
 import { decodeOffset, encodeOffset, MqCommand } from "@dt/mq";
 import { codeOf, ErrorCode } from "../../protocol/error-code.ts";
 import type { KafkaHost } from "../../kafka-host.ts";
@@ -57,7 +58,7 @@ export async function createPartitions(
       }
       return respond(ErrorCode.none, null);
     } catch (error) {
-      return respond(codeOf(error), error instanceof Error ? error.message : null);
+      return respond(codeOf(error), isError(error) ? error.message : null);
     }
   });
   return { results: await results };
