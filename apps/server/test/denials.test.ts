@@ -42,6 +42,17 @@ test("a denial on the native port names the user, the permission and the key or 
     remoteCode: "DT_RPC_DENIED",
     message: expect.stringContaining("scram:bob is not permitted to read the cluster metadata"),
   });
+  const topics = new TopicAdmin(raft);
+  for (const [action, call] of [
+    ["create", () => topics.create({ name: "orders" })],
+    ["alter", () => topics.alter("orders", { partitions: 2 })],
+    ["delete", () => topics.delete("orders")],
+  ] as const) {
+    await expect(call()).rejects.toMatchObject({
+      remoteCode: "DT_RPC_DENIED",
+      message: expect.stringContaining(`cannot ${action} the topic "orders": scram:bob is not`),
+    });
+  }
 });
 
 test("a denial on the HTTP and etcd ports names them too, and etcd's own text is unchanged", async () => {

@@ -248,7 +248,12 @@ export class TopicAdmin {
   }
 
   /** Creates a topic. Resolves when every partition has a leader. */
-  async create({ name, partitions = 1, replicas, options = {} }: NewTopic): Promise<TopicEntry> {
+  async create(topic: NewTopic): Promise<TopicEntry> {
+    const { name } = topic;
+    return this.#create(topic).catch(nameDenial("create", name));
+  }
+
+  async #create({ name, partitions = 1, replicas, options = {} }: NewTopic): Promise<TopicEntry> {
     const nodes = await this.#nodes();
     const wanted = replicas ?? DEFAULT_REPLICAS;
     const size = replicas ?? Math.min(wanted, nodes.length);
@@ -265,7 +270,7 @@ export class TopicAdmin {
       throw new MqError({ code: "DT_MQ_TOPIC_EXISTS", topic: name });
     }
     if (before !== null) {
-      await this.delete(name);
+      await this.#delete(await this.#get(name));
     }
     const revision = await this.#store(name, entry, 0);
     if (revision === null) {
@@ -341,7 +346,11 @@ export class TopicAdmin {
    * Alters a topic. New settings apply immediately. New partitions and a new replica count are in
    * effect when this resolves.
    */
-  async alter(
+  alter(name: string, change: TopicChange): Promise<TopicEntry> {
+    return this.#alter(name, change).catch(nameDenial("alter", name));
+  }
+
+  async #alter(
     name: string,
     { partitions, replicas, options = {} }: TopicChange,
   ): Promise<TopicEntry> {
@@ -405,8 +414,10 @@ export class TopicAdmin {
   }
 
   /** Deletes a topic and its messages on all nodes. */
-  async delete(name: string): Promise<void> {
-    await this.#delete(await this.#get(name));
+  delete(name: string): Promise<void> {
+    return this.#get(name)
+      .then((known) => this.#delete(known))
+      .catch(nameDenial("delete", name));
   }
 
   async #delete({ name, entry, revision }: KnownTopic): Promise<void> {
@@ -560,6 +571,17 @@ export class TopicAdmin {
     );
     return result.isSwapped ? result.revision : null;
   }
+}
+
+/** Adds the topic to a denial. The node sees only a request for the cluster metadata. */
+function nameDenial(action: string, topic: string): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof RpcError && isDenied(error) && error.fault.code === "DT_RPC_REMOTE") {
+      const remoteMessage = `cannot ${action} the topic ${JSON.stringify(topic)}: ${error.fault.remoteMessage}`;
+      throw new RpcError({ ...error.fault, remoteMessage }, { cause: error });
+    }
+    throw error;
+  };
 }
 
 function toListed(name: string, node: KvNode | null): ListedTopic | null {
