@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { askNodes } from "@dt/cluster/internal";
 import { ByteWriter } from "@dt/codec";
 import { DIRECTORY_KINDS, encodeCas, EntryKind, KvClient, KvStateMachine, valuesIn } from "@dt/kv";
 import {
@@ -75,6 +76,12 @@ test("M14 recovers from a survivor after a permanent majority loss, with a confi
   expect(await dt("kv", "put", "again", "served")).toMatchObject({ code: CliExit.ok });
   const { stdout } = await dt("cluster", "members", "--output", "json");
   expect(JSON.parse(stdout)).toMatchObject({ members: [{ nodeId: survivor.nodeId }] });
+
+  const raft = new RaftClient({ endpoints: [survivor] });
+  onTestFinished(() => raft.close());
+  const [response] = await askNodes(raft, [survivor], PATIENCE_MS);
+  const lost = [1, 2, 3].filter((id) => id !== survivor.nodeId);
+  expect(response?.report?.abandoned?.nodeIds).toEqual(lost);
 });
 
 test("M14 a two-replica group elects no leader based on a witness record from before the config group's recovery", async () => {
