@@ -130,10 +130,10 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     const { core } = this;
     // A leader can commit entries before its own write of them is complete.
     const index = this.#keepsOwnCommit ? Math.min(core.commitIndex, core.durableIndex) : 0;
+    // After a snapshot has replaced the log, no entry is durable until the next write completes.
+    const term = index === 0 ? 0 : core.termAt(index);
     const { heardCommit } = core;
-    this.#log.keepHeardCommit?.(
-      index === 0 ? heardCommit : { ...heardCommit, own: { index, term: core.termAt(index) } },
-    );
+    this.#log.keepHeardCommit?.(term > 0 ? { ...heardCommit, own: { index, term } } : heardCommit);
   }
 
   /**
