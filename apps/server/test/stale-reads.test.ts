@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
-import { RaftClient } from "@dt/raft";
+import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
@@ -52,6 +52,9 @@ async function startCluster() {
   const root = clientOf("root", TIMEOUT_MS);
   const placement = await new KvClient(root, { groupId: 1, tree: "directory" }).get("etcd/store");
   const { group } = JSON.parse(placement?.kind === "value" ? String(placement.value) : "{}");
+  // A leader that closes starts a new term at the third node, and its log would then store the commit index too.
+  const admin = new RaftAdmin(root, 1);
+  await until(() => admin.transferLeadership(3).catch(() => null));
   const acl = new ClusterAcl(root);
   await acl.grant("dev", "read", "app");
   await acl.grant("dev", "read", "app", group);
