@@ -33,6 +33,16 @@ test("writes the commit index at most once a second, and when the log closes", a
   expect(again.latest).toEqual({ index: 2991, term: 2, entryTerm: 1 });
 });
 
+test("stores a withdrawn commit index of the node's own", async () => {
+  const disk = new FaultyDisk();
+  const path = await directoryOn(disk);
+  const file = await openOn(disk, path, IDENTITY);
+  file.keep({ index: 9, term: 1, own: { index: 9, term: 1 } }, 0);
+  file.keep({ index: 9, term: 1, own: NOTHING }, 1);
+  await file.close();
+  expect((await openOn(disk, path, IDENTITY)).latest).toEqual({ index: 9, term: 1, own: NOTHING });
+});
+
 test("ignores a file that is torn or belongs to another group", async () => {
   const disk = new FaultyDisk();
   const path = await directoryOn(disk);

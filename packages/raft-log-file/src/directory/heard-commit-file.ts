@@ -98,7 +98,8 @@ export class HeardCommitFile {
 
   get #isDirty(): boolean {
     const { index, own } = this.#written;
-    return this.#latest.index > index || (this.#latest.own?.index ?? 0) > (own?.index ?? 0);
+    const latest = this.#latest;
+    return latest.index > index || (latest.own !== undefined && latest.own.index !== own?.index);
   }
 
   #write(): void {

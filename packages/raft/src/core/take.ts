@@ -58,6 +58,13 @@ function hasUnwritten(s: CoreState): boolean {
   return s.writes.isHardStateDirty || s.writes.issuedIndex < s.log.lastIndex;
 }
 
+/** A commit index that is known only from `HeardCommit.own` must stay revocable, so it is not stored in the hard state. */
+function storableCommitIndex({ commitIndex, config: { state } }: CoreState): number {
+  return commitIndex === state.heardCommit?.own?.index
+    ? Math.min(commitIndex, state.hardState.commitIndex)
+    : commitIndex;
+}
+
 function takeWrite(s: CoreState): Write {
   const writes = s.writes;
   const isHardStateDirty = writes.isHardStateDirty;
@@ -67,7 +74,7 @@ function takeWrite(s: CoreState): Write {
   // The hard state becomes durable before the truncation. A commit index above the durable part of
   // the current log would mark entries as committed that are about to be truncated.
   const commitIndex =
-    reset === null ? Math.min(s.commitIndex, writes.durableIndex) : writes.baseCommitIndex;
+    reset === null ? Math.min(storableCommitIndex(s), writes.durableIndex) : writes.baseCommitIndex;
   const sequence = writes.issue(s.log.lastIndex);
   return {
     io: { term: s.term, sequence },

@@ -1,10 +1,27 @@
 import { expect, test } from "vitest";
 import type { HeardCommit } from "../../src/core/log/log-state.ts";
 import { MemoryLog } from "../../src/log/memory-log.ts";
-import { ListMachine } from "./group-cluster.ts";
+import type { LogState } from "../../src/log/raft-log.ts";
+import { forceMembers, planForcedMembers } from "../../src/node/recovery/forced-members.ts";
+import { GroupCluster, ListMachine } from "./group-cluster.ts";
 import { compact, items, started, write } from "./snapshot-cluster.test.kit.ts";
 
 const SYNC_MS = 300;
+
+const makeMachine = (): ListMachine => Object.assign(new ListMachine(), { servesStaleReads: true });
+
+/** Returns the last commit record at the next start, as a file log does. */
+class RecordingLog extends MemoryLog {
+  readonly records: HeardCommit[] = [{ index: 0, term: 0 }];
+
+  keepHeardCommit(heard: HeardCommit): void {
+    this.records.push(heard);
+  }
+
+  override async open(): Promise<LogState> {
+    return { ...(await super.open()), heardCommit: this.records.at(-1)! };
+  }
+}
 
 test("a member records no commit index of its own until the log after a snapshot is durable", async () => {
   const cluster = await started(3, {}, [3]);
@@ -13,15 +30,52 @@ test("a member records no commit index of its own until the log after a snapshot
   const { index, term } = await compact(cluster, group);
 
   const { clock } = cluster;
-  const log = new MemoryLog({ defer: (task) => clock.setTimer(clock.nowMs() + SYNC_MS, task) });
-  const recorded: NonNullable<HeardCommit["own"]>[] = [];
-  const keepHeardCommit = ({ own }: HeardCommit): void => void (own && recorded.push(own));
-  cluster.node(3).log = Object.assign(log, { keepHeardCommit });
-  cluster.makeMachine = () => Object.assign(new ListMachine(), { servesStaleReads: true });
+  const log = new RecordingLog({ defer: (task) => clock.setTimer(clock.nowMs() + SYNC_MS, task) });
+  cluster.node(3).log = log;
+  cluster.makeMachine = makeMachine;
   await cluster.start(3);
   await cluster.runUntil("the follower", () => items(cluster, 3).length === 50);
   await cluster.run(2 * SYNC_MS);
 
   // A file log cannot encode the unknown term of an entry before the snapshot.
-  expect(recorded[0]).toEqual({ index, term });
+  expect(log.records.flatMap(({ own }) => own ?? [])[0]).toEqual({ index, term });
+});
+
+test("a survivor that has applied more than a forced log follows that log after a restart", async () => {
+  const cluster = new GroupCluster(3);
+  cluster.makeMachine = makeMachine;
+  for (const node of cluster.nodes) {
+    node.log = new RecordingLog({ defer: (task) => cluster.clock.defer(task) });
+  }
+  await cluster.start();
+  const { id: lost, group } = await cluster.leader();
+  const [behind = 0, ahead = 0] = [1, 2, 3].filter((id) => id !== lost);
+  await write(cluster, group, 1, "kept");
+  await cluster.runUntil("the first write", () => items(cluster, behind).length === 1);
+  await cluster.stop(behind);
+  await write(cluster, group, 3, "dropped");
+  await cluster.runUntil("all writes", () => items(cluster, ahead).length === 4);
+  await cluster.stop(ahead);
+  await cluster.stop(lost);
+
+  const { log } = cluster.node(behind);
+  const start = [1, 2, 3].map((id) => ({ nodeId: id, host: `host${id}`, port: 7000 + id }));
+  const voters = start.filter(({ nodeId }) => nodeId !== lost);
+  const wanted = { nodeId: behind, voters, start, snapshotConfig: null, wallMs: 1 };
+  const forced = forceMembers(log, planForcedMembers(await log.open(), wanted));
+  await cluster.run(10);
+  await forced;
+  const closed = log.close();
+  await cluster.run(10);
+  await closed;
+
+  await cluster.start(behind, ahead);
+  const survivor = cluster.node(ahead);
+  await cluster.runUntil("the conflict", () => survivor.group?.stopped !== null);
+  expect(survivor.group?.stopped?.code).toBe("DT_RAFT_INTERNAL");
+  await cluster.stop(ahead);
+  await cluster.start(ahead);
+  await write(cluster, (await cluster.leader()).group, 1, "later");
+  await cluster.runUntil("the later write", () => items(cluster, ahead).length === 2);
+  expect(items(cluster, ahead)).toEqual(["kept0", "later0"]);
 });

@@ -127,13 +127,23 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   }
 
   #keepCommit(): void {
+    const { heardCommit } = this.core;
+    const own = this.#keepsOwnCommit ? this.#ownCommit() : undefined;
+    this.#log.keepHeardCommit?.(own === undefined ? heardCommit : { ...heardCommit, own });
+  }
+
+  #ownCommit(): HeardCommit["own"] {
+    // A recovery may have discarded entries that this node has applied. The conflict stops the group, and the next
+    // start can truncate those entries only if it does not take them as committed.
+    if (this.#parts.availability.stopped?.code === "DT_RAFT_INTERNAL") {
+      return { index: 0, term: 0 };
+    }
     const { core } = this;
     // A leader can commit entries before its own write of them is complete.
-    const index = this.#keepsOwnCommit ? Math.min(core.commitIndex, core.durableIndex) : 0;
+    const index = Math.min(core.commitIndex, core.durableIndex);
     // After a snapshot has replaced the log, no entry is durable until the next write completes.
-    const term = index === 0 ? 0 : core.termAt(index);
-    const { heardCommit } = core;
-    this.#log.keepHeardCommit?.(term > 0 ? { ...heardCommit, own: { index, term } } : heardCommit);
+    const term = core.termAt(index);
+    return term > 0 ? { index, term } : undefined;
   }
 
   /**
