@@ -25,10 +25,10 @@ let mq: MqClient;
 let producer: Producer;
 let checkRetention: () => void;
 
-async function start(options: Partial<PartitionOptions>): Promise<void> {
+async function start(options: Partial<PartitionOptions>, group = {}): Promise<void> {
   vi.useFakeTimers({ toFake: ["Date"] });
   const intervals = vi.spyOn(globalThis, "setInterval");
-  cluster = await startMqCluster(1, [GROUP], options);
+  cluster = await startMqCluster(1, [GROUP], options, group);
   mq = new MqClient(cluster.client, { groupId: GROUP });
   producer = mq.producer();
   // The partition's leader starts the only interval of 10 seconds.
@@ -153,25 +153,37 @@ it.each([
   },
 );
 
+/** Stores the queue "old" as a21dfb20 did. */
+async function storeOldQueue(): Promise<PartitionState> {
+  const group = (await cluster.leaderOf(GROUP)).groups().find(({ groupId }) => groupId === GROUP)!;
+  const state = group.stateMachine as PartitionState;
+  const change = encodeWorkChange({
+    queue: "old",
+    tags: [],
+    version: 0,
+    nextOffset: 0,
+    jobs: new Map(),
+    ids: new Map(),
+  });
+  await new Promise((succeed, fail) =>
+    group.propose(EntryKind.work, change, 0, change.length, { succeed, fail }),
+  );
+  return state;
+}
+
+it("at feature level 1, keeps the jobs of a queue that its leader has not served, and accepts sends", async () => {
+  await start(BY_SIZE, { maxLevel: 1 });
+  await storeOldQueue();
+  await producer.sendBatch("orders", [{ value: LARGE }, { value: LARGE }, { value: LARGE }]);
+  expect(await startAfter(0)).toBe(0);
+  expect(await producer.send("orders", "next")).toMatchObject({ offset: 3 });
+});
+
 it.each([false, true])(
   "waits for a queue of an earlier version only once it is used (used: %s)",
   async (isUsed) => {
     await start(BY_SIZE);
-    const group = (await cluster.leaderOf(GROUP))
-      .groups()
-      .find(({ groupId }) => groupId === GROUP)!;
-    const state = group.stateMachine as PartitionState;
-    const change = encodeWorkChange({
-      queue: "old",
-      tags: [],
-      version: 0,
-      nextOffset: 0,
-      jobs: new Map(),
-      ids: new Map(),
-    });
-    await new Promise((succeed, fail) =>
-      group.propose(EntryKind.work, change, 0, change.length, { succeed, fail }),
-    );
+    const state = await storeOldQueue();
     if (isUsed) {
       expect(await drain("old")).toEqual([]);
     }

@@ -52,8 +52,13 @@ export class WorkQueues {
 
   /** The queues whose jobs retention keeps. Only the leader's decisions and descriptions may depend on this. */
   active(startOffset: number): WorkQueue[] {
+    return this.intact(startOffset).filter((queue) => !isAbandoned(queue, startOffset));
+  }
+
+  /** The queues that have lost no unread message, whether they are in use or not. */
+  intact(startOffset: number): WorkQueue[] {
     return [...this.#queues]
-      .filter(([name, queue]) => !isReserved(name) && !isAbandoned(queue, startOffset))
+      .filter(([name, { nextOffset }]) => !isReserved(name) && nextOffset >= startOffset)
       .map(([, queue]) => queue);
   }
 

@@ -231,7 +231,7 @@ export class Partition {
     if (
       isAhead ||
       this.#placeholder.isExpired(nowMs) ||
-      retainedOffset(this.state, this.#options(), nowMs) > startOffset
+      this.#retainedOffset(nowMs) > startOffset
     ) {
       if (this.#hooks.confirmOptions === undefined) {
         this.#retain();
@@ -240,6 +240,10 @@ export class Partition {
         this.#hooks.confirmOptions().then(this.#retain, this.#onUnconfirmed);
       }
     }
+  }
+
+  #retainedOffset(nowMs: number): number {
+    return retainedOffset(this.state, this.#options(), nowMs, this.#group.status().level);
   }
 
   /** Retention waits for the metadata, unless that would keep a disk full. Compacted messages always wait. */
@@ -260,7 +264,7 @@ export class Partition {
       if (this.#placeholder.isExpired(lastStampMs)) {
         this.#placeholder.remove();
       }
-      const retained = retainedOffset(this.state, this.#options(), lastStampMs);
+      const retained = this.#retainedOffset(lastStampMs);
       const offset = Math.min(retained, this.#placeholder.firstPendingOffset);
       if (offset > this.state.startOffset) {
         this.#begin(offset, () => {});

@@ -1,4 +1,5 @@
 import type { PartitionState } from "../partition/partition-state.ts";
+import { EXTENSION_LEVEL } from "../partition/work-change.ts";
 import { firstUnfinished, PLACEHOLDER_QUEUE } from "../partition/work-queues.ts";
 import type { PartitionOptions } from "./partition-options.ts";
 
@@ -6,19 +7,22 @@ const DEFAULT_HOLD_MS = 7 * 24 * 3_600_000;
 
 /**
  * The offset at which a partition may start: retention deletes expired messages up to the first unfinished job of a work queue.
- * `nowMs` is the time according to the log's timestamps.
+ * `nowMs` is the time according to the log's timestamps, and `level` is the partition's feature level.
  */
 export function retainedOffset(
   state: PartitionState,
   options: PartitionOptions,
   nowMs: number,
+  level: number = EXTENSION_LEVEL,
 ): number {
   const { startOffset, queues } = state;
   let offset = expiredOffset(state, options, nowMs);
   if (offset <= startOffset) {
     return startOffset;
   }
-  for (const queue of queues.active(startOffset)) {
+  // Below this level, the log does not tell a new leader which queues are in use.
+  const holding = level < EXTENSION_LEVEL ? queues.intact(startOffset) : queues.active(startOffset);
+  for (const queue of holding) {
     offset = Math.min(offset, firstUnfinished(queue));
   }
   return Math.max(startOffset, Math.min(offset, firstHeldOffset(state, options, nowMs)));
