@@ -26,7 +26,7 @@ export interface WorkQueue {
   readonly ids: SeenIds;
   /** Whether a change with an extension was applied. Until then, the fields below have their initial values. */
   isExtended: boolean;
-  /** Whether this node has served a request of the queue as leader. It is not replicated. */
+  /** Whether this node has served a request of the queue as leader before it was extended. It is not replicated. */
   isServed: boolean;
   /** False if a cancellation has created the queue, until its first take. */
   hasWorker: boolean;

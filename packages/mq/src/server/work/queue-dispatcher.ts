@@ -222,9 +222,9 @@ export class QueueDispatcher {
     }
     await this.#store(plan);
     const stored = this.#state.queues.all.get(this.#name);
-    if (stored !== undefined) {
+    if (stored?.isExtended === false) {
       stored.isServed = true;
-      if (!stored.isExtended && !this.#awaitsLevel) {
+      if (!this.#awaitsLevel) {
         this.#extendAtLevel(FIRST_LEVEL_CHECK_MS);
       }
     }
