@@ -83,7 +83,11 @@ test("turbo builds, lints and tests every workspace after its dependencies", () 
       });
     }
   }
-  expect(find("@dt/rpc#build")?.dependencies).toEqual(["@dt/codec#build", "@dt/rpc#gen", "@dt/test-kit#build"]);
+  expect(find("@dt/rpc#build")?.dependencies).toEqual([
+    "@dt/codec#build",
+    "@dt/rpc#gen",
+    "@dt/test-kit#build",
+  ]);
 });
 
 function readManifest(directory: string): Manifest {
