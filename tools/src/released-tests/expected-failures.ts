@@ -39,6 +39,27 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "it compares the current commands with the manual of the release",
   },
   {
+    releases: ["2cc2ba62"],
+    file: "apps/server/test/http-stores.test.ts",
+    tests: ["serves the etcd store under"],
+    kind: "corrected",
+    reason: "the denial named neither the user nor the key",
+  },
+  {
+    releases: ["2cc2ba62"],
+    file: "apps/server/test/kafka-logins.test.ts",
+    tests: ["a revoked permission takes effect"],
+    kind: "corrected",
+    reason: "the list of all topics had unreadable ones, which stopped pattern consumers",
+  },
+  {
+    releases: ["2cc2ba62"],
+    file: "packages/mq/test/input.test.ts",
+    tests: ["rejects { id: 17 }"],
+    kind: "corrected",
+    reason: "the error named an ignored field instead of the missing value",
+  },
+  {
     releases: ["a21dfb20"],
     file: "apps/cli/test/config.test.ts",
     tests: ["changes a setting", "releases the documents", "keeps text as text"],
