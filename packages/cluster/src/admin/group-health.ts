@@ -127,7 +127,8 @@ function adviceOnOutage(facts: GroupFacts, up: number): string {
     (hasWitness && (faults.includes("behind") || faults.includes("absent")));
   if (gone.length > 0 && isStuck && !(hasWitness && faults.includes("silent"))) {
     const next = hasWitness && up > 0 ? takeOverHint : "Recover the group with dt log recover";
-    return `${outage}: ${nodes(gone)} was abandoned and must stay stopped. ${next}`;
+    const cause = faults.includes("absent") ? "the witness record is lost; " : "";
+    return `${outage}: ${cause}${nodes(gone)} was abandoned and must stay stopped. ${next}`;
   }
   if (up === 0) {
     return voters.length === 0 ? "" : `no node of the group responds: start ${nodes(missing)}`;
