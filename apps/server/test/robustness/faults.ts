@@ -3,7 +3,9 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ClusterNode } from "../../src/index.ts";
 import type { SecuredCluster } from "./secured-cluster.ts";
+import { GRACE_MS } from "./visitors.ts";
 
+/** How long clients use a node that cannot know the current permissions. */
 const ALONE_MS = 3000;
 
 type End = () => Promise<void> | void;
@@ -29,10 +31,13 @@ export const FAULTS: Record<
     return () => rmSync(ballast);
   },
 
-  // Clients still reach the node.
+  // Clients still reach the node, also when its permissions have expired.
   "lagging follower": (node, { cluster }) => {
     cluster.nodes.forEach((other) => cluster.cut(node.nodeId, other.nodeId));
-    return () => cluster.heal();
+    return async () => {
+      await pause(GRACE_MS + ALONE_MS);
+      cluster.heal();
+    };
   },
 
   // The node misses the changes of this round, and is the only one that runs for a while.

@@ -15,7 +15,7 @@ import { Loops, type Workload } from "./workload.ts";
 
 /** By default, each kind of fault happens once. `DT_MINUTES=30` repeats them for that long. */
 const MINUTES = Number(process.env["DT_MINUTES"] ?? 0);
-/** The longest fault. It outlasts a node's permissions and a job's lease. */
+/** Faults last for a random time up to this, which is longer than a job's lease. */
 const FAULT_MS = 9000;
 /** The pause of each of a queue's 100 senders. */
 const SEND_PAUSE_MS = 4000;

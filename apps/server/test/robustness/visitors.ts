@@ -12,7 +12,7 @@ import { Loops, type Workload } from "./workload.ts";
 
 export const ROLE = "application";
 /** The documented time after which every node applies a revocation, and a second for a busy machine. */
-const GRACE_MS = 6000;
+export const GRACE_MS = 6000;
 const PROBE_MS = 3000;
 const PAUSE_MS = 500;
 
