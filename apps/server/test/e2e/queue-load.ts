@@ -12,6 +12,7 @@ import {
 } from "@dt/mq";
 import { RaftError, type RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { onTestFinished } from "vitest";
 import { runChecker } from "./run-checker.ts";
 
 /** Messages in flight per producer. */
@@ -148,6 +149,8 @@ export class QueueLoad {
       this.#history.add({ event: "compact", partition: "0" });
       this.#history.add({ event: "move", consumer: "second", partition: "0", offset: 0 });
     }
+    // After a failure, the producers would otherwise spin on the closed client.
+    onTestFinished(() => this.#over.abort());
     this.#topic = topic;
     this.#raft = raft;
     this.#mq = new MqClient(raft);
@@ -180,7 +183,9 @@ export class QueueLoad {
     } else if (first !== undefined) {
       const { member, name } = first;
       // Seek back to reread some messages. No partition moves forward.
-      const offset = Math.max(0, Math.min(...member.positions().map((each) => each.offset)) - STEP);
+      const offsets = member.positions().map((each) => each.offset);
+      // The member has no partition while the group rebalances.
+      const offset = offsets.length === 0 ? 0 : Math.max(0, Math.min(...offsets) - STEP);
       for (const { partition } of member.positions()) {
         const location = { partition: String(partition), offset };
         this.#history.add({ event: "move", consumer: name, group: GROUP, ...location });
