@@ -148,7 +148,7 @@ describe("a number that is not in its shortest form", () => {
   });
 });
 
-it("gray replaces the selectors and says so, and canary adds to them", async () => {
+it("gray replaces the selectors and warns, and canary adds to them", async () => {
   const rings = async (): Promise<unknown> =>
     (await new Releases(kv, "rings").state()).current?.rules.map(({ labels }) => labels?.["ring"]);
   await run("config publish rings --from -", "pool: 1");
