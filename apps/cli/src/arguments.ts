@@ -1,4 +1,4 @@
-import { parseAddress } from "@dt/server";
+import { parseAddress } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { InvalidArgumentError } from "commander";
 

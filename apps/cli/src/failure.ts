@@ -1,10 +1,10 @@
+import { ServerError } from "@dt/cluster";
 import { isError } from "@dt/codec/internal";
 import { KvError } from "@dt/kv";
 import { MqError } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import { LogError, SnapshotError } from "@dt/raft-log-file";
 import { RpcError } from "@dt/rpc";
-import { ServerError } from "@dt/server";
 import { InvalidArgumentError } from "commander";
 import { CliError, type CliFault } from "./cli-error.ts";
 import { CallFailure } from "./client/call-failure.ts";

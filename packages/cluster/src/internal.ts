@@ -62,5 +62,6 @@ export { DiskSpace, type Space } from "./node/disk-space.ts";
 export { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./node/group-limits.ts";
 export { NodeClient, ENDPOINTS_ROLE } from "./node/node-client.ts";
 export { retryUntil } from "./retry-until.ts";
+export { TimeLimit, within } from "./time-limit.ts";
 export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";
 export { LABEL, labelsOf } from "./zones/labels.ts";

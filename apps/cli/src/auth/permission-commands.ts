@@ -1,4 +1,10 @@
-import { ClusterAcl, CONFIG_GROUP_ID, PERMISSIONS, type Right, type AclRules } from "@dt/server";
+import {
+  ClusterAcl,
+  CONFIG_GROUP_ID,
+  PERMISSIONS,
+  type Permission,
+  type AclRules,
+} from "@dt/cluster";
 import { Argument, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
@@ -69,7 +75,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .addArgument(ROLE)
     .addArgument(PERMISSION)
     .addArgument(PREFIX)
-    .action((role: string, right: Right, prefix: string, options: SpaceOptions) =>
+    .action((role: string, right: Permission, prefix: string, options: SpaceOptions) =>
       change(context, options, (acl) => acl.grant(role, right, trimKey(prefix), spaceOf(options))),
     );
   spaceCommand(auth, "revoke")
@@ -91,7 +97,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .addArgument(PERMISSION)
     .addArgument(PREFIX)
     .option("--as <user>", "check for another user (administrators only)")
-    .action((right: Right, key: string, options: SpaceOptions & { readonly as?: string }) =>
+    .action((right: Permission, key: string, options: SpaceOptions & { readonly as?: string }) =>
       canI(context, right, key, options),
     );
 }
@@ -178,7 +184,7 @@ async function quotaCommand(
 
 async function canI(
   context: CliContext,
-  right: Right,
+  right: Permission,
   key: string,
   options: SpaceOptions & { readonly as?: string },
 ): Promise<void> {

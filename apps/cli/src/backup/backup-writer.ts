@@ -1,5 +1,5 @@
 import type { FileHandle } from "node:fs/promises";
-import type { BackupHead } from "@dt/server";
+import type { BackupHead } from "@dt/cluster/internal";
 import {
   writeEnd,
   writeEntries,

@@ -1,9 +1,10 @@
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { GroupEntry } from "@dt/cluster";
+import { keepRestored } from "@dt/cluster/internal";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, type DataDirectoryOptions } from "@dt/raft-log-file";
-import { keepRestored, type GroupEntry } from "@dt/server";
 import { usageError, fileError } from "../cli-error.ts";
 import { storeSnapshot } from "../snapshot/snapshot-file.ts";
 

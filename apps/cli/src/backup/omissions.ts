@@ -1,5 +1,5 @@
+import type { GroupEntry } from "@dt/cluster";
 import type { PartitionState } from "@dt/mq";
-import type { GroupEntry } from "@dt/server";
 
 /** Identifies a group in reports. */
 export interface NamedGroup {

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
+import type { GroupEntry } from "@dt/cluster";
+import { placeRestored, restoredValue } from "@dt/cluster/internal";
 import { moveRevisions, type TreeSurvey } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
 import { renewSnapshot, type Member, type RenewState } from "@dt/raft";
-import { placeRestored, restoredValue, type GroupEntry } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { formatJson } from "../output.ts";
 import { SnapshotFile, type SavedGroup } from "../snapshot/snapshot-file.ts";

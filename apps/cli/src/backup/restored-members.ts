@@ -1,5 +1,5 @@
+import { formatAddress } from "@dt/cluster/internal";
 import { encodeConfigPayload, type Member } from "@dt/raft";
-import { formatAddress } from "@dt/server";
 import { InvalidArgumentError } from "commander";
 import { parseMember } from "../arguments.ts";
 

@@ -1,8 +1,9 @@
+import { ClusterAdmin, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
+import type { TimeLimit } from "@dt/cluster/internal";
 import { MqError } from "@dt/mq";
+import { TopicAdmin } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
 import type { ClientOptions } from "@dt/rpc";
-import { ClusterAdmin, CONFIG_GROUP_ID, TopicAdmin, type HostPort } from "@dt/server";
-import type { TimeLimit } from "../client/time-limit.ts";
 import { nameCall } from "../failure.ts";
 import {
   reportGroup,

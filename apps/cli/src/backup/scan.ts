@@ -1,8 +1,9 @@
 import { createHash, type Hash } from "node:crypto";
+import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/cluster";
+import { groupsIn, PARTITION_KIND } from "@dt/cluster/internal";
 import { surveyTree, type TreeSurvey } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
 import { renewSnapshot } from "@dt/raft";
-import { groupsIn, CONFIG_GROUP_ID, PARTITION_KIND, type GroupEntry } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import { startProgress } from "../progress.ts";
 import { watched } from "../snapshot/save.ts";

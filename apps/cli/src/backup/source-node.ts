@@ -1,15 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { createClient, RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
+import type { HostPort } from "@dt/cluster";
 import {
   BACKUP_COMMANDS,
   BackupDefinition,
   type BackupEntries,
   type BackupHead,
   type BackupPart,
-  type HostPort,
-} from "@dt/server";
+  within,
+  type TimeLimit,
+} from "@dt/cluster/internal";
+import { createClient, RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
 import { CliError } from "../cli-error.ts";
-import { within, type TimeLimit } from "../client/time-limit.ts";
 
 /** A snapshot or log entries. Read the content to its end before the next part. */
 export type SentPart = { readonly content: AsyncIterable<Buffer> } & (

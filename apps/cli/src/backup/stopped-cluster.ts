@@ -1,8 +1,9 @@
+import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/cluster";
+import { groupsIn } from "@dt/cluster/internal";
 import type { KvStateMachine } from "@dt/kv";
 import { decodeConfigPayload, type SnapshotMeta } from "@dt/raft";
 import { LogError, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
 import { openReadOnly } from "@dt/raft-log-file/internal";
-import { groupsIn, CONFIG_GROUP_ID, type GroupEntry } from "@dt/server";
 import { CliError, usageError, messageOf } from "../cli-error.ts";
 import {
   reportGroup,

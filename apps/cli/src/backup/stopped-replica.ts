@@ -1,10 +1,9 @@
+import { backupParts, PARTITION_KIND } from "@dt/cluster/internal";
 import { KvStateMachine } from "@dt/kv";
 import { CoordinatorState, PartitionState } from "@dt/mq";
 import { type LogState, type SnapshotMeta, type StateMachine } from "@dt/raft";
-import { replayLog } from "@dt/raft/internal";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
-import { PARTITION_KIND } from "@dt/server";
-import { backupParts } from "@dt/cluster/internal";
+import { replayLog } from "@dt/raft/internal";
 import { partsOf, type SentPart } from "./source-node.ts";
 
 /** The position of a log entry. */

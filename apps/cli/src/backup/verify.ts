@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { groupsIn } from "@dt/server";
+import { groupsIn } from "@dt/cluster/internal";
 import type { CliContext } from "../cli-context.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { SnapshotFile } from "../snapshot/snapshot-file.ts";

@@ -1,5 +1,5 @@
+import { PARTITION_KIND } from "@dt/cluster/internal";
 import { MqError } from "@dt/mq";
-import { PARTITION_KIND } from "@dt/server";
 import type { LeftOut, NamedGroup } from "./omissions.ts";
 
 /** Selects what to save in addition to the config group. */

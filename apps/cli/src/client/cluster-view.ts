@@ -1,7 +1,8 @@
+import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
 import { isError } from "@dt/codec/internal";
-import { RpcError } from "@dt/rpc";
-import { formatAddress, CONFIG_GROUP_ID, type HostPort } from "@dt/server";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
+import { RpcError } from "@dt/rpc";
 
 /** A node's own status, or the reason why it is unreachable. */
 export type NodeView =

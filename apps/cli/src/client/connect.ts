@@ -1,3 +1,4 @@
+import { TimeLimit, within } from "@dt/cluster/internal";
 import type { ChannelCallOptions, KvChannel, KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import type { Decode, Encode } from "@dt/rpc";
@@ -10,7 +11,6 @@ import { CallFailure } from "./call-failure.ts";
 import { ConnectionProbe } from "./connection-probe.ts";
 import { resolveSecurity, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
 import { openStore, openTree, type Open } from "./open-store.ts";
-import { TimeLimit, within } from "./time-limit.ts";
 import { positiveInteger } from "../arguments.ts";
 
 export interface ConnectOptions extends SecurityFlags {

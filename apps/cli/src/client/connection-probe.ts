@@ -1,9 +1,9 @@
-import { RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
-import type { RaftClient } from "@dt/raft";
-import { formatAddress, type HostPort } from "@dt/server";
-import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts";
-import { within } from "./time-limit.ts";
 import { connect } from "node:tls";
+import type { HostPort } from "@dt/cluster";
+import { formatAddress, within } from "@dt/cluster/internal";
+import type { RaftClient } from "@dt/raft";
+import { RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
+import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts";
 
 /** Errors that a TLS client gets from a node without TLS. */
 const NO_TLS: ReadonlySet<string> = new Set([

@@ -4,7 +4,7 @@ import {
   type ClusterAdminOptions,
   type ClusterStatus,
   type Risk,
-} from "@dt/server";
+} from "@dt/cluster";
 import { Option, type Command } from "commander";
 import { positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";

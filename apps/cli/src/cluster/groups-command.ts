@@ -1,11 +1,11 @@
-import { failureDomains } from "@dt/cluster";
 import {
+  failureDomains,
   ServerError,
   type ClusterAdmin,
   type GroupHealth,
   type GroupRow,
   type ListedGroup,
-} from "@dt/server";
+} from "@dt/cluster";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";

@@ -1,5 +1,5 @@
+import { formatAddress } from "@dt/cluster/internal";
 import type { RaftAdmin } from "@dt/raft";
-import { formatAddress } from "@dt/server";
 
 type Status = Awaited<ReturnType<RaftAdmin["status"]>>;
 

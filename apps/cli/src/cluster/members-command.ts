@@ -1,11 +1,6 @@
+import { ClusterAdmin, CONFIG_GROUP_ID, riskOfDeparture } from "@dt/cluster";
+import { askNodes, formatAddress, type TimeLimit } from "@dt/cluster/internal";
 import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
-import {
-  askNodes,
-  ClusterAdmin,
-  formatAddress,
-  CONFIG_GROUP_ID,
-  riskOfDeparture,
-} from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { describeFailure, isCallError } from "../failure.ts";
@@ -22,7 +17,6 @@ import {
 import { withClient } from "../client/connect.ts";
 import { collectMembers, parseMember, parseNodeId, positiveInteger } from "../arguments.ts";
 import { describeMembers, type MemberView } from "./member-list.ts";
-import type { TimeLimit } from "../client/time-limit.ts";
 
 interface GroupOptions extends AdminCommandOptions {
   readonly group: number;

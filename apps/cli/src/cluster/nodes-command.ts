@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Member } from "@dt/raft";
 import {
   ClusterAdmin,
-  formatAddress,
   riskOfAbsence,
   riskOfDeparture,
   type ClusterStatus,
   type HostPort,
   type NodeRow,
-} from "@dt/server";
+} from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
+import type { Member } from "@dt/raft";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";

@@ -1,4 +1,5 @@
-import { ClusterAdmin, TopicAdmin } from "@dt/server";
+import { ClusterAdmin } from "@dt/cluster";
+import { TopicAdmin } from "@dt/mq/broker";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import {

@@ -1,5 +1,6 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { formatAddress, within } from "@dt/cluster/internal";
 import { messageOf } from "@dt/codec/internal";
-import { formatAddress, CONFIG_GROUP_ID } from "@dt/server";
 import type { RaftClient } from "@dt/raft";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -8,7 +9,6 @@ import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
-import { within } from "../client/time-limit.ts";
 import type { AdminCommandOptions } from "./admin.ts";
 
 /** The result from one node. */

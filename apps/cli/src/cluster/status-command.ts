@@ -1,15 +1,13 @@
-import { errorCodeOf } from "@dt/codec/internal";
-import type { RaftClient } from "@dt/raft";
+import { CONFIG_GROUP_ID, GroupAdmin, type HostPort } from "@dt/cluster";
 import {
+  describeUnderReplication,
   askNodes,
-  CONFIG_GROUP_ID,
   describeDifference,
   formatAddress,
-  GroupAdmin,
-  type HostPort,
   type NodeReport,
-} from "@dt/server";
-import { describeUnderReplication } from "@dt/cluster/internal";
+} from "@dt/cluster/internal";
+import { errorCodeOf } from "@dt/codec/internal";
+import type { RaftClient } from "@dt/raft";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";

@@ -1,5 +1,5 @@
+import { CONFIG_GROUP_ID, ServerError, type ListedGroup } from "@dt/cluster";
 import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, toleranceOf } from "@dt/cluster/internal";
-import { CONFIG_GROUP_ID, ServerError, type ListedGroup } from "@dt/server";
 import { nameGroups } from "./admin.ts";
 
 /** Groups of one kind, or a port, that tolerate fewer node failures than the size of the cluster suggests. */

@@ -1,4 +1,4 @@
-import { ServerError, type TakeOverPlan } from "@dt/server";
+import { ServerError, type TakeOverPlan } from "@dt/cluster";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, withAdmin, type AdminCommandOptions, type ConfirmOptions } from "./admin.ts";

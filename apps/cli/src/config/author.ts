@@ -1,6 +1,6 @@
 import { userInfo } from "node:os";
+import { ClusterAcl } from "@dt/cluster";
 import type { ReleaseNote } from "@dt/kv";
-import { ClusterAcl } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { resolveSecurity } from "../client/security-options.ts";

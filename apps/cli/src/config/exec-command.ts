@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
+import { within } from "@dt/cluster/internal";
 import { releaseVariables } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
-import { within } from "../client/time-limit.ts";
 import { CliExit } from "../exit-code.ts";
 import { RunningCommand } from "../running-command.ts";
 import { warn, type Terminal } from "../terminal.ts";

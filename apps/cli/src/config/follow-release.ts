@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { ignore } from "@dt/codec/internal";
 import { KvClient, KvError, Settings, type Instance, type StoredValues } from "@dt/kv";
 import type { SettingsContent } from "@dt/kv/internal";
-import { CONFIG_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { messageOf } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";

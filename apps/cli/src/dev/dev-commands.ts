@@ -1,4 +1,5 @@
-import { describeExit, formatAddress, type Cluster, type ClusterNode } from "@dt/server";
+import { describeExit, formatAddress } from "@dt/cluster/internal";
+import type { Cluster, ClusterNode } from "@dt/server";
 import { usageError } from "../cli-error.ts";
 import { parseNodeId } from "../arguments.ts";
 import { formatTable } from "../output.ts";

@@ -1,14 +1,9 @@
 import { relative, resolve } from "node:path";
 import { createInterface } from "node:readline";
-import {
-  describeExit,
-  formatAddress,
-  readClusterFile,
-  startCluster,
-  type Cluster,
-  type ClusterNode,
-  type NodeExit,
-} from "@dt/server";
+import { execFileSync } from "node:child_process";
+import type { NodeExit } from "@dt/cluster";
+import { describeExit, formatAddress } from "@dt/cluster/internal";
+import { readClusterFile, startCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/endpoints.ts";
@@ -18,7 +13,6 @@ import { print, type Terminal } from "../terminal.ts";
 import { ControlPort, type ControlResponse } from "./control-port.ts";
 import { DevCommands } from "./dev-commands.ts";
 import { StopSignal } from "../stop-signal.ts";
-import { execFileSync } from "node:child_process";
 
 export interface DevOptions {
   readonly nodes?: number;

@@ -1,10 +1,11 @@
 import { join } from "node:path";
+import { type GroupEntry, CONFIG_GROUP_ID } from "@dt/cluster";
+import { groupEntriesIn, isMetadataEntry, TOPICS } from "@dt/cluster/internal";
 import { KvStateMachine, surveyTree, valuesIn } from "@dt/kv";
+import type { TopicEntry } from "@dt/mq/broker";
 import { EntryType } from "@dt/raft";
 import { inspectLog, inspectSnapshots, readStoredSnapshot } from "@dt/raft-log-file";
 import { type ReadOnlyView } from "@dt/raft-log-file/internal";
-import { type GroupEntry, CONFIG_GROUP_ID, type TopicEntry } from "@dt/server";
-import { groupEntriesIn, isMetadataEntry, TOPICS } from "@dt/cluster/internal";
 import { scanSnapshot } from "../backup/scan.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 

@@ -1,9 +1,8 @@
+import { COORDINATOR_KIND, PARTITION_KIND } from "@dt/cluster/internal";
 import { CoordinatorState, PartitionState, partitionName } from "@dt/mq";
 import type { ForcedMembers } from "@dt/raft";
 import { LogError } from "@dt/raft-log-file";
 import { type ReadOnlyView } from "@dt/raft-log-file/internal";
-import { PARTITION_KIND } from "@dt/server";
-import { COORDINATOR_KIND } from "@dt/cluster/internal";
 import type { ClusterMetadata } from "./cluster-metadata.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 import type { GroupPlan } from "./group-plan.ts";

@@ -1,5 +1,5 @@
+import type { GroupEntry } from "@dt/cluster";
 import type { Configuration, ForcedMembers, Member } from "@dt/raft";
-import type { GroupEntry } from "@dt/server";
 
 /** What the recovery does with a group. */
 export type GroupAction =

@@ -1,12 +1,12 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { adoptCopy, isCopy } from "@dt/raft-log-file";
 import type { Command } from "commander";
-import { CONFIG_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { collectMembers, positiveInteger } from "../arguments.ts";
 import { dumpLog } from "./dump.ts";
 import { recoverNode } from "./recover.ts";
 import { repairDirectory } from "./repair.ts";
 import { verifyDirectories } from "./verify.ts";
-import { adoptCopy, isCopy } from "@dt/raft-log-file";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
 import { findDataDirectory } from "./data-directory.ts";

@@ -1,4 +1,6 @@
 import { basename, dirname } from "node:path";
+import type { GroupEntry } from "@dt/cluster";
+import { PARTITION_KIND } from "@dt/cluster/internal";
 import {
   isSnapshotDamaged,
   RaftError,
@@ -9,10 +11,9 @@ import {
   type StateMachine,
   type Write,
 } from "@dt/raft";
-import { replayLog } from "@dt/raft/internal";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
 import type { ReadOnlyView } from "@dt/raft-log-file/internal";
-import { type GroupEntry, PARTITION_KIND } from "@dt/server";
+import { replayLog } from "@dt/raft/internal";
 import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";
 
 const READ_BYTES = 4 << 20;

@@ -1,8 +1,8 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { addAbandoned, GroupRecords, putGroupEntry, forgetWitnesses } from "@dt/cluster/internal";
 import { forceMembers } from "@dt/raft";
 import { type DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
 import { restoreStatus } from "@dt/raft-log-file/internal";
-import { forgetWitnesses, CONFIG_GROUP_ID } from "@dt/server";
-import { addAbandoned, GroupRecords, putGroupEntry } from "@dt/cluster/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";

@@ -1,3 +1,5 @@
+import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/cluster";
+import { GroupRecords, recoveredEntry, restartedEntry } from "@dt/cluster/internal";
 import {
   planForcedMembers,
   RaftError,
@@ -9,8 +11,6 @@ import {
 } from "@dt/raft";
 import { LogError } from "@dt/raft-log-file";
 import { openReadOnly, type ReadOnlyView, restoreStatus } from "@dt/raft-log-file/internal";
-import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/server";
-import { GroupRecords, recoveredEntry, restartedEntry } from "@dt/cluster/internal";
 import { type ClusterMetadata, readMetadata } from "./cluster-metadata.ts";
 import { type OffsetPlan, planOffsets } from "./consumer-offsets.ts";
 import type { GroupAction, GroupPlan } from "./group-plan.ts";

@@ -1,5 +1,5 @@
-import { CONFIG_GROUP_ID, PARTITION_KIND } from "@dt/server";
-import { COORDINATOR_KIND } from "@dt/cluster/internal";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { COORDINATOR_KIND, PARTITION_KIND } from "@dt/cluster/internal";
 import { formatTable } from "../output.ts";
 import type { RecoveredPartition } from "./consumer-offsets.ts";
 import type { GroupPlan } from "./group-plan.ts";

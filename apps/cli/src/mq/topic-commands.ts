@@ -1,12 +1,12 @@
+import { describeUnderReplication } from "@dt/cluster/internal";
+import { definedFields } from "@dt/codec/internal";
 import {
   MqError,
   resolvePartitionOptions,
   type PartitionOptions,
   type PartitionSummary,
 } from "@dt/mq";
-import { TopicAdmin, type ListedTopic } from "@dt/server";
-import { definedFields } from "@dt/codec/internal";
-import { describeUnderReplication } from "@dt/cluster/internal";
+import { TopicAdmin, type ListedTopic } from "@dt/mq/broker";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminOptions } from "../cluster/admin.ts";

@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { parseAddress } from "@dt/cluster/internal";
 import { MqClient } from "@dt/mq";
 import { RecordingReader, RpcClient, RpcError, replayRecording, type ReplayResult } from "@dt/rpc";
-import { parseAddress } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import { withClient } from "../client/connect.ts";

@@ -1,5 +1,6 @@
 import { glob, open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import type { GroupEntry } from "@dt/cluster";
 import {
   inspectSnapshots,
   nodeFileSystem,
@@ -7,7 +8,6 @@ import {
   readStoredSnapshot,
   SnapshotError,
 } from "@dt/raft-log-file";
-import type { GroupEntry } from "@dt/server";
 import { describeOmissions, nameGroup, type LeftOut } from "../backup/omissions.ts";
 import type { CliContext } from "../cli-context.ts";
 import { fileError } from "../cli-error.ts";

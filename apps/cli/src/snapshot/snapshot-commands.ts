@@ -1,5 +1,5 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { Command } from "commander";
-import { CONFIG_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { listSnapshots, verifySnapshots } from "./inspect.ts";
 import { restoreSnapshot } from "./restore.ts";

@@ -1,4 +1,4 @@
-import { formatAddress } from "@dt/server";
+import { formatAddress } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { Interval, quantileMs, type Scrape } from "./interval.ts";
 

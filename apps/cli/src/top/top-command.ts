@@ -1,8 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { errorCode } from "@dt/cluster/internal";
 import { settled } from "@dt/codec/internal";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
-import { errorCode, CONFIG_GROUP_ID, MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
+import { MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
