@@ -1,5 +1,6 @@
 // Hot path: per applied entry. Bench: bench/store.bench.ts. No closures, no promises, no views.
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
+import { scheduler } from "@dt/rpc/internal";
 import {
   DIRECTORY_KINDS,
   DIRECTORY_LEVEL,
@@ -14,8 +15,7 @@ import { TreeSnapshot } from "./snapshot/tree-snapshot.ts";
 import { digestTrees } from "./store/digest.ts";
 import { FLAT_KEYS } from "./store/key-rules.ts";
 import { MAX_NODES, Tree } from "./store/tree.ts";
-import { complete, LONGEST_SLICE, type Job } from "./store/work.ts";
-import { applyTurn } from "./apply/apply-turn.ts";
+import { complete, LONGEST_SLICE, SLICE_COST, SLICE_WORK, type Job } from "./store/work.ts";
 import { isJob, TreeWriter, type Applying, type KvResult } from "./apply/tree-writer.ts";
 
 /** Concatenates two snapshots, each taken when it was created. */
@@ -45,6 +45,9 @@ function notify({ history }: Tree): void {
   history.onResized();
 }
 
+/** Each store may do this work even in a turn that is used up, so a busy store does not starve the others. */
+const MIN_TURN_WORK = 4096;
+
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
 /**
@@ -60,6 +63,8 @@ export class KvStateMachine implements StateMachine<KvResult> {
   #directory: TreeWriter | null = null;
   /** The entry that is partly applied, and the cursor that expects its result. */
   #pending: { readonly job: Job<KvResult>; readonly entries: EntryCursor } | null = null;
+  /** The last turn of the scheduler in which this store had a slice. */
+  #turn = -1;
 
   constructor(tree: Tree = new Tree()) {
     this.tree = tree;
@@ -114,15 +119,14 @@ export class KvStateMachine implements StateMachine<KvResult> {
     }
     // The cursor may come from the application or from an older version of @dt/raft.
     const canYield = entries.canYield === true;
-    const granted = canYield ? applyTurn.grant(this) : LONGEST_SLICE;
-    slice.left = granted;
+    slice.left = canYield ? Math.min(slice.left, SLICE_WORK) : LONGEST_SLICE;
+    if (slice.left <= 0) {
+      this.#nextSlice();
+    }
     if (this.#pending === null) {
       this.#applyEntries(entries, results, canYield);
     } else {
       this.#runSlice(this.#pending.job, entries, results);
-    }
-    if (canYield) {
-      applyTurn.spend(this, granted - slice.left);
     }
     notify(this.tree);
     if (this.#directory !== null) {
@@ -150,15 +154,29 @@ export class KvStateMachine implements StateMachine<KvResult> {
       } else {
         results.push(applying);
       }
-      if (canYield && (this.#pending !== null || this.tree.slice.spend(1))) {
+      if (
+        canYield &&
+        (this.#pending !== null || (this.tree.slice.spend(1) && !this.#nextSlice()))
+      ) {
         entries.yieldTurn();
       }
     }
   }
 
+  /** Starts another slice of work. Returns false if the store must continue in a later turn. */
+  #nextSlice(): boolean {
+    const minWork = this.#turn === scheduler.turn ? 0 : MIN_TURN_WORK;
+    this.#turn = scheduler.turn;
+    this.tree.slice.left = scheduler.admitUrgent(SLICE_COST) ? SLICE_WORK : minWork;
+    return this.tree.slice.left > 0;
+  }
+
   #runSlice(job: Job<KvResult>, entries: EntryCursor, results: KvResult[]): void {
     this.tree.isPaused = false;
-    const step = job.next();
+    let step = job.next();
+    while (step.done !== true && this.#nextSlice()) {
+      step = job.next();
+    }
     if (step.done === true) {
       this.#pending = null;
       results.push(step.value);

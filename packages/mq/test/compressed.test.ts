@@ -329,5 +329,5 @@ it("runs a bounded number of slices in one turn of the event loop, however many 
   }
   await Promise.all(Array.from({ length: 50 }, () => runPaced(work(), SLICE_BYTES)));
   clearImmediate(immediate);
-  expect(most).toBeLessThanOrEqual(8);
+  expect(most).toBeLessThanOrEqual(16);
 });

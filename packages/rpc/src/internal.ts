@@ -2,5 +2,6 @@
 export { linkOptionsOf } from "./auth/login-options.ts";
 export { withMethod } from "./errors.ts";
 export { RepeatLog } from "./logging/repeat-log.ts";
-export { pace } from "./pace.ts";
 export { Reservation } from "./reservation.ts";
+export { Lane, pace, scheduler } from "./scheduler.ts";
+export { PortListener } from "./socket/port-listener.ts";

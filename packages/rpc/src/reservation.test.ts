@@ -1,6 +1,5 @@
 import { beforeEach, expect, it, vi } from "vitest";
 import { memoryBudget } from "./memory-budget.ts";
-import { pace } from "./pace.ts";
 import { Reservation } from "./reservation.ts";
 
 const MIB = 1 << 20;
@@ -46,15 +45,9 @@ it.each([
   expect(onStall).toHaveBeenCalledTimes(stalls);
 });
 
-it("paces heavy steps over several turns, in order, and lets light steps pass them", async () => {
-  const done: string[] = [];
-  const steps = ["a", "b", "c"].map(async (name) => {
-    await pace(100_000);
-    done.push(name);
-  });
-  await pace(1);
-  done.push("light");
-  await Promise.all(steps);
-  expect(done.filter((name) => name !== "light")).toEqual(["a", "b", "c"]);
-  expect(done.indexOf("light")).toBeLessThan(done.indexOf("c"));
+it("gives up after its own wait time, and holds nothing then", async () => {
+  using first = new Reservation("requests");
+  using second = new Reservation("requests", 1);
+  first.resize(600 * MIB);
+  expect([await second.grow(600 * MIB), second.bytes]).toEqual([false, 0]);
 });

@@ -1,27 +1,27 @@
 import { memoryBudget, type MemoryUse } from "./memory-budget.ts";
+import { TransferProgress } from "./transfer-progress.ts";
 
-/** The longest wait for the budget. Reservations that wait for each other's memory fail after this time. */
-const WAIT_MS = 20_000;
-/** Each waiter holds some socket buffers, so their number is limited. */
+/** Reservations that wait for each other's memory fail after this time. */
+const DEFAULT_WAIT_MS = 20_000;
+/** Each waiter holds some socket buffers, so the number of those that wait this long is limited. */
 const MAX_WAITERS = 1000;
-/** While the budget is exhausted, a client has this many seconds to transfer `MIN_SHARE` of the memory held for it. */
-const MAX_STALLED_CHECKS = 5;
-const MIN_SHARE = 1 / 8;
 
 let waiterCount = 0;
 
-/** The part of the memory budget that one request, response or stream of a protocol port holds. */
+/** The part of the memory budget that one request, response, stream or read holds. */
 export class Reservation {
   readonly #use: MemoryUse;
+  readonly #waitMs: number;
+  readonly #progress = new TransferProgress();
   #bytes = 0;
   #isClosed = false;
   #endWait: ((isReserved: boolean) => void) | null = null;
   #onStall: (() => void) | null = null;
-  #stalledChecks = 0;
-  #transferredBytes = 0;
 
-  constructor(use: MemoryUse) {
+  /** `waitMs` limits each wait for the budget, and may be Infinity. */
+  constructor(use: MemoryUse, waitMs: number = DEFAULT_WAIT_MS) {
     this.#use = use;
+    this.#waitMs = waitMs;
   }
 
   get bytes(): number {
@@ -56,25 +56,29 @@ export class Reservation {
   }
 
   /**
-   * After `tryGrow` has failed, waits until the bytes fit and adds them. Resolves with false if the wait times out, too
-   * many are waiting, or the reservation is closed. Only one wait may be in progress.
+   * Waits until the bytes fit and adds them. Resolves with false if the wait times out, too many are waiting, or the
+   * reservation is closed. Only one wait may be in progress.
    */
   grow(bytes: number): Promise<boolean> {
-    if (this.#isClosed || waiterCount >= MAX_WAITERS) {
+    if (this.tryGrow(bytes)) {
+      return Promise.resolve(true);
+    }
+    const counted = this.#waitMs === DEFAULT_WAIT_MS ? 1 : 0;
+    if (this.#isClosed || waiterCount + counted > MAX_WAITERS) {
       return Promise.resolve(false);
     }
     return new Promise((resolve) => {
       const end = (isReserved: boolean): void => {
-        waiterCount--;
+        waiterCount -= counted;
         this.#endWait = null;
         clearTimeout(timer);
         cancel();
         this.#bytes += isReserved ? bytes : 0;
         resolve(isReserved);
       };
-      const timer = setTimeout(end, WAIT_MS, false);
+      const timer = this.#waitMs === Infinity ? undefined : setTimeout(end, this.#waitMs, false);
       const cancel = memoryBudget.wait(this.#use, bytes, () => end(true));
-      waiterCount++;
+      waiterCount += counted;
       this.#endWait = end;
     });
   }
@@ -97,15 +101,11 @@ export class Reservation {
 
   /** Records that the client has sent or read this many bytes. */
   noteTransfer(bytes: number): void {
-    this.#transferredBytes += bytes;
-    if (this.#transferredBytes >= this.#bytes * MIN_SHARE) {
-      this.#transferredBytes = 0;
-      this.#stalledChecks = 0;
-    }
+    this.#progress.add(bytes);
   }
 
   onPressure(): void {
-    if (++this.#stalledChecks > MAX_STALLED_CHECKS) {
+    if (this.#progress.isStalled(this.#bytes)) {
       this.#onStall?.();
     }
   }
@@ -116,5 +116,9 @@ export class Reservation {
     this.awaitClient(null);
     this.resize(0);
     this.#isClosed = true;
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 }

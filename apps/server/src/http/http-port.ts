@@ -278,8 +278,10 @@ function withinBudget(
 ): HttpResponse & { readonly body: Uint8Array | AsyncIterable<string> } {
   const body = typeof response.body === "string" ? Buffer.from(response.body) : response.body;
   const bytes = body instanceof Uint8Array ? body.length : 0;
-  memory.hold("requests", 0);
-  const fits = memory.hold("responses", bytes);
+  const { requests, responses } = memory;
+  requests.resize(0);
+  const fits = bytes <= responses.bytes || responses.tryKeep(bytes - responses.bytes);
+  responses.resize(bytes);
   return fits || bytes <= SMALL_RESPONSE_BYTES || response.isEssential === true
     ? { ...response, body }
     : withinBudget(budgetExhausted(!isRead(request)).toResponse(), request, memory);

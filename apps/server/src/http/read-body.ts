@@ -36,16 +36,16 @@ export async function readBody(
       }
       if (wasSmall && bytes > UNRESERVED_BYTES) {
         await memory.reserve("requests", COPIES * expectedBytes);
-        memory.expect(expectedBytes);
+        memory.requests.awaitClient(memory.disconnect);
       }
-      memory.moved(chunk.length);
+      memory.requests.noteTransfer(COPIES * chunk.length);
       chunks.push(chunk);
     }
   } finally {
-    memory.expect(0);
+    memory.requests.awaitClient(null);
     // Drain any rest, so that the client can read the response.
     request.resume();
   }
-  memory.hold("requests", COPIES * bytes);
+  memory.requests.resize(COPIES * bytes);
   return Buffer.concat(chunks, bytes);
 }

@@ -35,16 +35,16 @@ async function writePiece(
   memory: RequestMemory,
   gone: AbortSignal,
 ): Promise<void> {
-  memory.hold("responses", piece.length);
-  const timer = setTimeout(() => memory.hold("watches", BACKLOG_BYTES), BACKLOG_AFTER_MS);
+  memory.responses.resize(piece.length);
+  const timer = setTimeout(() => memory.watches.resize(BACKLOG_BYTES), BACKLOG_AFTER_MS);
   try {
     await write(response, piece, memory, gone);
   } finally {
     clearTimeout(timer);
   }
-  memory.expect(0);
-  memory.hold("responses", 0);
-  memory.hold("watches", 0);
+  memory.responses.awaitClient(null);
+  memory.responses.resize(0);
+  memory.watches.resize(0);
 }
 
 async function write(
@@ -53,12 +53,12 @@ async function write(
   memory: RequestMemory,
   gone: AbortSignal,
 ): Promise<void> {
-  memory.expect(bytes.length);
+  memory.responses.awaitClient(memory.disconnect);
   for (let at = 0; at < bytes.length; at += PART_BYTES) {
     const part = bytes.subarray(at, at + PART_BYTES);
     if (!response.write(part)) {
       await once(response, "drain", { signal: gone });
     }
-    memory.moved(part.length);
+    memory.responses.noteTransfer(part.length);
   }
 }

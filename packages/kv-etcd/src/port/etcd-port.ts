@@ -9,13 +9,9 @@ import {
   type ServerHttp2Stream,
   type ServerHttp2Session,
 } from "node:http2";
-import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import {
-  createServer as createTlsServer,
-  type SecureContextOptions,
-  type Server as TlsServer,
-  type TlsOptions,
-} from "node:tls";
+import type { Socket } from "node:net";
+import type { TlsOptions } from "node:tls";
+import { PortListener } from "@dt/rpc/internal";
 import type { EtcdHost } from "../etcd-host.ts";
 import { GrpcStatus } from "../protocol/etcd-error.ts";
 import { EtcdStore } from "../services/store.ts";
@@ -55,20 +51,17 @@ const IDLE_MS = 30_000;
 const SESSION_MIB = 256;
 /** Maximum concurrent streams per connection. Clients queue further calls, and thousands may be waiting for a lock. */
 const MAX_STREAMS = 10_000;
-/** Detects clients that disappeared without closing the connection. */
-const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
 /** Serves the etcd v3 API, with gRPC and the JSON gateway on the same port. */
-export class EtcdPort {
-  readonly #server: Server;
-  /** Null without TLS. */
-  readonly #tlsServer: TlsServer | null;
+export class EtcdPort extends PortListener {
   readonly #http: HttpServer;
   readonly #http2: Http2Server;
-  readonly #sockets = new Set<Socket>();
 
   constructor(host: EtcdHost, options: EtcdPortOptions = {}) {
     const { tls, maxConnections = 10_000, refusal = () => null, onError = () => {} } = options;
+    super(tls && { ...tls, ALPNProtocols: PROTOCOLS }, maxConnections, (socket) =>
+      this.#serve(socket),
+    );
     const store = new EtcdStore(host);
     const report =
       (socket: Socket | undefined) =>
@@ -107,51 +100,9 @@ export class EtcdPort {
     this.#http2.on("session", requireSettings);
     // Disconnects are normal, and each affected call handles its own error.
     this.#http2.on("sessionError", () => {});
-    const serve = (socket: Socket): void => this.#serve(socket);
-    this.#tlsServer =
-      tls === undefined
-        ? null
-        : createTlsServer({ ...KEEP_ALIVE, ...tls, ALPNProtocols: PROTOCOLS }, serve);
-    // Node reports a handshake that has timed out, but leaves its socket open.
-    this.#tlsServer?.on("tlsClientError", (_, socket) => socket.destroy());
-    this.#server = this.#tlsServer ?? createServer(KEEP_ALIVE, serve);
-    this.#server.on("connection", (socket: Socket) => {
-      this.#sockets.add(socket);
-      socket.on("close", () => this.#sockets.delete(socket));
-    });
-    this.#server.maxConnections = maxConnections;
-  }
-
-  /**
-   * Starts listening and resolves with the port. Rejects with the system error. Workers of `node:cluster` share the
-   * port unless it is `exclusive`, which a port that serves one node must be.
-   */
-  listen(host: string, port: number, options: { exclusive?: boolean } = {}): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once("error", reject);
-      this.#server.listen({ host, port, exclusive: options.exclusive }, () => {
-        this.#server.off("error", reject);
-        resolve((this.#server.address() as AddressInfo).port);
-      });
-    });
-  }
-
-  /** Replaces the TLS certificates for new connections. */
-  reloadTls(material: SecureContextOptions): void {
-    this.#tlsServer?.setSecureContext(material);
-  }
-
-  /** Closes all connections and stops listening. */
-  close(): Promise<void> {
-    this.#sockets.forEach((socket) => socket.destroy());
-    return new Promise((resolve) => {
-      this.#server.close(() => resolve());
-    });
   }
 
   #serve(socket: Socket): void {
-    socket.setNoDelay(true);
-    socket.on("error", () => socket.destroy());
     const silent = setTimeout(() => socket.destroy(), SILENT_MS).unref();
     // Use `readable` rather than `data`, so that the bytes can be put back for the HTTP server.
     socket.once("readable", () => {

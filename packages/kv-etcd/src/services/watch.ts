@@ -1,3 +1,4 @@
+import { addAbortListener } from "node:events";
 import type { KvClient, KvEvent, KvWatch } from "@dt/kv";
 import { memoryBudget } from "@dt/rpc";
 import { pace, Reservation } from "@dt/rpc/internal";
@@ -466,18 +467,9 @@ function sizeOfEvent({ key, node, previous }: KvEvent): number {
 }
 
 /** Resolves when the budget has room for the bytes. Rejects when the watch ends. */
-function untilRoom(bytes: number, signal: AbortSignal): Promise<void> {
+async function untilRoom(bytes: number, signal: AbortSignal): Promise<void> {
+  using memory = new Reservation("watches", Infinity);
+  using _ = addAbortListener(signal, () => memory.close());
+  await memory.grow(bytes);
   signal.throwIfAborted();
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => {
-      cancel();
-      reject(signal.reason as Error);
-    };
-    const cancel = memoryBudget.wait("watches", bytes, () => {
-      memoryBudget.release("watches", bytes);
-      signal.removeEventListener("abort", onAbort);
-      resolve();
-    });
-    signal.addEventListener("abort", onAbort);
-  });
 }

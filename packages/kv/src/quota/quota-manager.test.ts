@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { until } from "@dt/test-kit";
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it, vi } from "vitest";
+import { scheduler } from "@dt/rpc/internal";
 import { payload } from "../../test/payload.ts";
 import { encodeDelete } from "../command/write/delete.ts";
 import { EntryKind } from "../command/numbers.ts";
@@ -58,6 +59,7 @@ it("counts many keys during concurrent writes and tracks later changes", async (
   for (let i = 0; i < 5000; i++) {
     put(`app/${i % 7}/${i}`, "12345");
   }
+  vi.spyOn(scheduler, "hasTime").mockReturnValueOnce(false);
   const counting = usageOf("app");
   put("app/late", "1");
   remove("app/3");

@@ -1,4 +1,5 @@
 // Hot path with quotas: `plan`, per value that is written. No closures, no promises.
+import { Lane, scheduler } from "@dt/rpc/internal";
 import type { ChangeCursor } from "../store/history/change-cursor.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
@@ -51,9 +52,8 @@ class QuotaUsage {
   }
 }
 
-/** Time slice for counting before yielding to the event loop. */
-const TURN_MS = 2;
-const NODES_PER_TIME_CHECK = 200;
+const NODES_PER_TIME_CHECK = 4096;
+const counting = new Lane("long");
 
 /**
  * Tracks the usage of directories that have a quota. It counts once, in time slices, and then
@@ -171,12 +171,11 @@ export class QuotaManager {
       this.#quotas = usages === this.#usages ? [] : this.#quotas;
       return;
     }
-    const untilMs = performance.now() + TURN_MS;
     let last = after;
     for (let next = at; next < usages.length; next++) {
-      last = countSome(pinned, usages[next] as QuotaUsage, last, untilMs);
+      last = countSome(pinned, usages[next] as QuotaUsage, last);
       if (last !== null) {
-        setImmediate(() => this.#count(pinned, cursor, usages, next, last)).unref();
+        counting.defer(() => this.#count(pinned, cursor, usages, next, last));
         return;
       }
     }
@@ -188,12 +187,7 @@ export class QuotaManager {
 }
 
 /** Returns the key to continue after, or null when the count is complete. */
-function countSome(
-  pinned: PinnedTree,
-  usage: QuotaUsage,
-  after: ByteKey | null,
-  untilMs: number,
-): ByteKey | null {
+function countSome(pinned: PinnedTree, usage: QuotaUsage, after: ByteKey | null): ByteKey | null {
   const directory = pinned.find(usage.directory);
   if (!(directory instanceof DirectoryNode)) {
     return null;
@@ -208,7 +202,7 @@ function countSome(
       usage.keys++;
       usage.bytes += node.key.length + node.valueLength;
     }
-    if (visited % NODES_PER_TIME_CHECK === 0 && performance.now() > untilMs) {
+    if (visited % NODES_PER_TIME_CHECK === 0 && !scheduler.hasTime()) {
       return node.key;
     }
   }

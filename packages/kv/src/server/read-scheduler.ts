@@ -1,18 +1,15 @@
 // Hot path: `serveRead`, per list and batch get. Bench: bench/handlers.bench.ts. No promises.
 import { failRequest, RaftError } from "@dt/raft";
 import { memoryBudget, Status, type IncomingRequest } from "@dt/rpc";
+import { Lane, scheduler } from "@dt/rpc/internal";
 import { encodeRevision } from "../command/write/put.ts";
 import { Rejection, rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";
 import type { PinnedTree } from "../store/history/tree-at.ts";
 import type { TreeReader } from "../store/tree-reader.ts";
 import type { Tree } from "../store/tree.ts";
-import { nextTurn, Slice, type Job, type Meter } from "../store/work.ts";
+import { Slice, SLICE_WORK, type Job, type Meter } from "../store/work.ts";
 
-/** The time that short reads, and then long reads, get in one turn of the event loop. */
-const TURN_MS = 10;
-/** The work of one slice. A read that needs more is long. */
-const SLICE_WORK = 16_384;
 /** Further long reads wait, and hold neither memory nor history. */
 const MAX_LONG_READS = 4;
 /** The charge for the page that a long read builds. */
@@ -27,98 +24,63 @@ export interface Read {
   run(view: TreeReader, meter: Meter): Job<void>;
 }
 
-interface LongRead {
-  readonly read: Read;
-  readonly view: PinnedTree;
-  readonly job: Job<void>;
-}
-
 const slice = new Slice(0);
 /** Reads that arrived after the turn was used up. */
-const deferred = new Set<Read>();
+const shortReads = new Lane("small");
+/** Reads that need more than one slice. */
+const longReads = new Lane("long");
 /** Long reads that have not started. */
 const waiting = new Set<Read>();
-/** Long reads in round-robin order. */
-const running: LongRead[] = [];
-let spentMs = 0;
-let isScheduled = false;
+let runningCount = 0;
 
 /**
  * Serves a read whose consistency condition is met. A short read runs immediately if this turn has time left. A long
  * read runs in slices on a view of one revision.
  */
 export function serveRead(read: Read): void {
-  schedule();
-  if (spentMs < TURN_MS && deferred.size === 0) {
+  if (shortReads.size === 0 && scheduler.hasTime()) {
     attempt(read);
   } else {
-    deferred.add(read);
-  }
-}
-
-function schedule(): void {
-  if (!isScheduled) {
-    isScheduled = true;
-    nextTurn(onTurn);
+    shortReads.defer(() => void (dropIfLate(read) || attempt(read)));
   }
 }
 
 /** Tries to finish the read in one slice, which needs no pinned view. */
 function attempt(read: Read): void {
-  const startMs = performance.now();
   const view = viewOf(read);
   if (view !== null && !runSlice(read, read.run(view, slice))) {
     waiting.add(read);
-  }
-  spentMs += performance.now() - startMs;
-}
-
-function onTurn(): void {
-  isScheduled = false;
-  spentMs = 0;
-  for (const read of deferred) {
-    if (spentMs >= TURN_MS) {
-      break;
-    }
-    deferred.delete(read);
-    if (!dropIfLate(read)) {
-      attempt(read);
-    }
-  }
-  const untilMs = performance.now() + TURN_MS;
-  while (running.length + waiting.size > 0 && performance.now() < untilMs) {
-    const [next] = running.length < MAX_LONG_READS ? waiting : [];
-    if (next === undefined) {
-      advance(running.shift() as LongRead);
-    } else {
-      waiting.delete(next);
-      start(next);
-    }
-  }
-  if (deferred.size + waiting.size + running.length > 0) {
-    schedule();
+    longReads.defer(startNext);
   }
 }
 
-function start(read: Read): void {
+function startNext(): void {
+  const [read] = runningCount < MAX_LONG_READS ? waiting : [];
+  if (read === undefined) {
+    return;
+  }
+  waiting.delete(read);
+  longReads.defer(startNext);
   const revision = viewOf(read)?.revision;
   if (revision !== undefined) {
     const view = read.tree.pin(false, revision);
+    runningCount++;
     memoryBudget.charge("responses", LONG_READ_BYTES);
-    running.push({ read, view, job: read.run(view, slice) });
+    advance(read, view, read.run(view, slice));
   }
 }
 
-function advance(long: LongRead): void {
-  const { read, view, job } = long;
+function advance(read: Read, view: PinnedTree, job: Job<void>): void {
   if (view.isReplaced) {
     failRequest(read.request, new RaftError({ code: "DT_RAFT_NOT_READY" }));
   } else if (!dropIfLate(read) && !runSlice(read, job)) {
-    running.push(long);
+    longReads.defer(() => advance(read, view, job));
     return;
   }
   view.close();
+  runningCount--;
   memoryBudget.release("responses", LONG_READ_BYTES);
+  longReads.defer(startNext);
 }
 
 /** Returns true if the read has ended. */

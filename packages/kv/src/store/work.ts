@@ -13,6 +13,11 @@ export interface Meter {
   spend(units: number): boolean;
 }
 
+/** The work between two questions to the scheduler. */
+export const SLICE_WORK = 16_384;
+/** The estimated time of that work in microseconds. */
+export const SLICE_COST: number = SLICE_WORK / 5;
+
 /** The cost of creating, deleting or restoring a node, in addition to its bytes. */
 export const NODE_WORK = 16;
 /** The cost of overwriting a node, in addition to its bytes. */
@@ -55,9 +60,6 @@ export function complete<T>(job: Job<T>, slice: Slice): T {
     }
   }
 }
-
-/** The real `setImmediate`, so that process-wide schedules survive an application's fake timers. */
-export const nextTurn: (callback: () => void) => void = setImmediate;
 
 /** A sorted run up to this length can also grow at its start. */
 const SHORT_RUN = 256;

@@ -9,6 +9,7 @@ import {
   type IncomingRequest,
   type PeerInfo,
 } from "@dt/rpc";
+import { Lane } from "@dt/rpc/internal";
 import { HISTORY_LEVEL } from "../command/numbers.ts";
 import { WatchItem } from "../command/watch/watch-message.ts";
 import {
@@ -33,6 +34,7 @@ import { WatchOutbox } from "./watch-outbox.ts";
 
 /** Maximum watches to remove per turn when a stream closes. */
 const REMOVED_AT_ONCE = 2000;
+const forgetting = new Lane("long");
 /** Shared by all streams, because its contents never outlive a call. */
 const message = new MessageWriter();
 
@@ -231,7 +233,7 @@ export class ServedWatches implements WatchSubscriber {
     let left = REMOVED_AT_ONCE;
     for (const id of this.#watches.keys()) {
       if (left-- === 0) {
-        setImmediate(this.#forgetSome);
+        forgetting.defer(this.#forgetSome);
         return;
       }
       this.#remove(id);

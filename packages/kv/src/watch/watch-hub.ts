@@ -8,6 +8,7 @@ import { watchedKeysOf, type WatchedKey, type Watch } from "./watch.ts";
 import { WatchIndex } from "./watch-index.ts";
 import { Retention, type HistoryReader } from "./retention.ts";
 import { memoryBudget, type PeerInfo } from "@dt/rpc";
+import { Lane, scheduler } from "@dt/rpc/internal";
 import { WatchScope } from "../command/watch/watch-request.ts";
 import { toByteKey, type ByteKey } from "../store/byte-key.ts";
 
@@ -26,12 +27,14 @@ const SMALL_BATCH_BYTES = 4096;
 const ROOM_BYTES = 512 << 10;
 /** Up to this many streams are flushed immediately, before the writers get their responses. */
 const MAX_EAGER_STREAMS = 8;
-/** Time slice for watches before yielding to the event loop. */
-const TURN_MS = 5;
 /** The interval of idle bookmarks and staleness checks. */
 const CHECK_INTERVAL_MS = 5000;
 /** A replica whose data may be older than this contacts its leader. */
 const MAX_AGE_MS = 10_000;
+
+/** Streams that catch up have their own lane, so that constant writes cannot starve them. */
+const distributing = new Lane("long");
+const catchingUp = new Lane("long");
 
 /** The hub's interface to one client stream. */
 export interface WatchSubscriber extends HistoryReader {
@@ -217,36 +220,34 @@ export class WatchHub implements HistoryListener, HistoryReader {
 
   readonly #run = (): void => {
     this.#isScheduled = false;
-    const untilMs = performance.now() + TURN_MS;
-    const isDistributed = this.#distributeNew(untilMs);
+    const isDistributed = this.#distributeNew();
     if (this.#streams.size === 0) {
       this.#retention.reset(this.#cursor === null ? Infinity : this.#next);
     } else if (this.#retention.isDue) {
       this.#retention.review(this, this.#streams, false);
     }
     this.#callBack();
-    // Streams that catch up get their own time, so that constant writes cannot starve them.
-    const hasCaughtUp = this.#late.size === 0 || this.#catchUp(performance.now() + TURN_MS);
-    if (!isDistributed || !hasCaughtUp) {
+    if (!isDistributed) {
       this.#isScheduled = true;
-      setImmediate(this.#run);
+      distributing.defer(this.#run);
     }
+    this.#catchUp();
   };
 
-  /** Advances the late streams in round-robin order. Returns false if the time slice ran out. */
-  #catchUp(untilMs: number): boolean {
+  /** Advances the late streams in round-robin order. */
+  readonly #catchUp = (): void => {
     for (const stream of this.#late) {
+      if (!scheduler.hasTime()) {
+        catchingUp.defer(this.#catchUp);
+        return;
+      }
       if (this.#isWaitingForRoom || !hasRoom()) {
         this.#waitForRoom();
-        return true;
+        return;
       }
       this.#advance(stream);
-      if (performance.now() >= untilMs) {
-        return false;
-      }
     }
-    return true;
-  }
+  };
 
   #advance(stream: WatchSubscriber): void {
     stream.advance(this.#lateBatch);
@@ -280,8 +281,8 @@ export class WatchHub implements HistoryListener, HistoryReader {
     }
   }
 
-  /** Distributes newly applied changes. Returns false if the time slice ran out. */
-  #distributeNew(untilMs: number): boolean {
+  /** Distributes newly applied changes. Returns false if the turn has no time left. */
+  #distributeNew(): boolean {
     const cursor = this.#cursor;
     const batch = this.#batch;
     if (cursor === null) {
@@ -324,7 +325,7 @@ export class WatchHub implements HistoryListener, HistoryReader {
         }
         firstPosition = batch.count;
         firstByte = batch.bytes;
-        if (isCheckDue && performance.now() >= untilMs) {
+        if (isCheckDue && !scheduler.hasTime()) {
           this.#flush();
           return false;
         }

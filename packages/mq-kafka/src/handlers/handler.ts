@@ -68,7 +68,7 @@ export async function refreshTopics(host: KafkaHost, waitMs: number = 0): Promis
 
 /** Reserves memory for a response. Rejects with a ProtocolError if the budget stays exhausted. */
 export async function reserve(memory: Reservation, bytes: number): Promise<void> {
-  if (!memory.tryGrow(bytes) && !(await memory.grow(bytes))) {
+  if (!(await memory.grow(bytes))) {
     throw new ProtocolError(BUDGET_EXHAUSTED);
   }
 }

@@ -266,7 +266,7 @@ export class KafkaConnection {
     try {
       const mostElements = Math.min(frame.length >> 2, MAX_ELEMENTS);
       const mostBytes = ELEMENT_BYTES * mostElements;
-      if (!memory.tryGrow(mostBytes) && !(await memory.grow(mostBytes))) {
+      if (!(await memory.grow(mostBytes))) {
         throw new ProtocolError(BUDGET_EXHAUSTED);
       }
       const request = await decodeLargeRequest(frame, this.#login);

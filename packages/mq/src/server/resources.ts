@@ -1,38 +1,15 @@
 import { RaftError } from "@dt/raft";
-import { memoryBudget } from "@dt/rpc";
+import { pace as paceStep, Reservation } from "@dt/rpc/internal";
 import { SLICE_BYTES, type Slices } from "../batch/slices.ts";
 
-/** The work that all partitions together may do in one turn of the event loop, in bytes processed. */
-const TURN_BYTES = 2 << 20;
-/** A request that waits for memory may hold some too, so the wait is limited. */
-const RESERVE_MS = 2000;
+/** The bytes of records that one microsecond processes. */
+const BYTES_PER_US = 128;
+/** A request that waits for memory may hold some too, so the wait is short. */
+export const RESERVE_MS = 2000;
 
-let spentBytes = 0;
-const waiting = new Set<{ readonly bytes: number; readonly resolve: () => void }>();
-
-/** Resolves when there is time for `bytes` of work: now, or in a later turn of the event loop. Callers are served in order. */
-export async function pace(bytes: number): Promise<void> {
-  if (waiting.size === 0 && spentBytes < TURN_BYTES) {
-    spentBytes += bytes;
-    return;
-  }
-  if (waiting.size === 0) {
-    setImmediate(nextTurn);
-  }
-  await new Promise<void>((resolve) => void waiting.add({ bytes, resolve }));
-}
-
-function nextTurn(): void {
-  spentBytes = 0;
-  for (const waiter of waiting) {
-    if (spentBytes >= TURN_BYTES) {
-      setImmediate(nextTurn);
-      return;
-    }
-    waiting.delete(waiter);
-    spentBytes += waiter.bytes;
-    waiter.resolve();
-  }
+/** Returns null if there is time for `bytes` of work now, or else a promise for its turn. */
+export function pace(bytes: number): Promise<void> | null {
+  return paceStep(bytes / BYTES_PER_US);
 }
 
 /** Runs the slices of work on `bytes` of data, with pauses for other requests. */
@@ -52,19 +29,13 @@ export function overBudget(): RaftError {
   return new RaftError({ code: "DT_RAFT_NOT_READY" }, { cause });
 }
 
-/** Reserves memory for reading the log, which the caller must release. Rejects with `overBudget()` after a short wait. */
-export async function reserve(use: "rpc" | "responses", bytes: number): Promise<void> {
-  if (memoryBudget.tryReserve(use, bytes)) {
-    return;
+/** Reserves memory for reading the log. Rejects with `overBudget()` after a short wait. */
+export async function reserve(
+  bytes: number,
+  memory: Reservation = new Reservation("responses", RESERVE_MS),
+): Promise<Reservation> {
+  if (!(await memory.grow(bytes))) {
+    throw overBudget();
   }
-  await new Promise<void>((resolve, reject) => {
-    const cancel = memoryBudget.wait(use, bytes, () => {
-      clearTimeout(timer);
-      resolve();
-    });
-    const timer = setTimeout(() => {
-      cancel();
-      reject(overBudget());
-    }, RESERVE_MS);
-  });
+  return memory;
 }

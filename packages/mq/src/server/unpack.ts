@@ -1,6 +1,7 @@
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
 import { memoryBudget } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { builtInDecompress } from "../batch/compression.ts";
 import { BATCH_HEADER_BYTES, codecOf, MAX_UNPACKED_BYTES, recordCount } from "../batch/layout.ts";
 import { lz4Slices } from "../batch/read-lz4.ts";
@@ -54,27 +55,23 @@ export async function unpack(batch: Buffer): Promise<Unpacked | RejectionCode> {
 async function unpackSmall(decompress: () => Buffer): Promise<Unpacked | RejectionCode> {
   // Pacing admits only a few batches in a turn, so the rest of the output can be counted afterwards.
   await pace(SMALL_BYTES / 4);
-  await reserve(SMALL_PACKED_BYTES);
+  using _memory = await reserve(SMALL_PACKED_BYTES);
   try {
     return hold(decompress());
   } catch (error) {
     return rejectionOf(error);
-  } finally {
-    memoryBudget.release("decompression", SMALL_PACKED_BYTES);
   }
 }
 
 async function unpackLarge(codec: number, packed: Buffer): Promise<Unpacked | RejectionCode> {
   for (const maxBytes of LIMITS) {
-    await reserve(maxBytes);
+    using _memory = await reserve(maxBytes);
     try {
       return hold(await decompressLarge(codec, packed, maxBytes));
     } catch (error) {
       if (rejectionOf(error) !== "DT_MQ_BATCH_TOO_LARGE") {
         return rejectionOf(error);
       }
-    } finally {
-      memoryBudget.release("decompression", maxBytes);
     }
   }
   return "DT_MQ_BATCH_TOO_LARGE";
@@ -95,10 +92,10 @@ async function decompressLarge(codec: number, packed: Buffer, maxBytes: number):
  * The wait has no timeout, because the retry of a produced batch would be stored after later ones. It ends because
  * decompression has a guaranteed share of the budget, and its users release that share without a client's help.
  */
-async function reserve(bytes: number): Promise<void> {
-  if (!memoryBudget.tryReserve("decompression", bytes)) {
-    await new Promise<void>((resolve) => void memoryBudget.wait("decompression", bytes, resolve));
-  }
+async function reserve(bytes: number): Promise<Reservation> {
+  const memory = new Reservation("decompression", Infinity);
+  await memory.grow(bytes);
+  return memory;
 }
 
 function hold(records: Buffer): Unpacked {

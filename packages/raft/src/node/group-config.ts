@@ -12,6 +12,7 @@ import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { Logger } from "./logger.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import type { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
+import type { ReadLane } from "./pipeline/read-queue.ts";
 import type { Ticker } from "./scheduler/ticker.ts";
 import type { QuiescentGroups } from "./quiesce/quiescent-groups.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -72,6 +73,8 @@ export interface GroupDeps {
   readonly snapshotSlots?: SnapshotSlots;
   /** The memory budget shared by the node's groups. Default: not shared. */
   readonly memory?: NodeMemory;
+  /** Spreads expensive reads over turns of the event loop. Default: they run in one turn. @internal */
+  readonly readLane?: ReadLane;
   /** The ticker shared by the node's groups. Default: not shared. */
   readonly ticker?: Ticker;
   /** Lets the node's idle groups become quiescent and stop sending their own heartbeats. Default: they never do. */

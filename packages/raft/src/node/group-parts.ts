@@ -180,7 +180,16 @@ export function makeGroupParts<R>(
     transport,
     drawSecret,
   });
-  const reads = new ReadStage({ core, clock, applies, availability, signal, options, waiters });
+  const reads = new ReadStage({
+    core,
+    clock,
+    applies,
+    availability,
+    signal,
+    options,
+    waiters,
+    lane: deps.readLane,
+  });
   const shared = { core, applies, availability, signal, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
   const executor = new OutputExecutor({

@@ -20,6 +20,7 @@ import {
   type ResolvedGroupOptions,
 } from "../node/group-options.ts";
 import { SILENT_LOGGER, type Logger } from "../node/logger.ts";
+import { readLane } from "./read-lane.ts";
 import { RaftGroup } from "../node/raft-group.ts";
 import type { Member } from "../node/group-config.ts";
 import { NodeMemory } from "../node/node-memory.ts";
@@ -322,6 +323,7 @@ export class RaftServer {
         quiescentGroups: this.#quiescent,
         memory: this.#memory,
         ticker: this.#ticker,
+        readLane,
         closing: ending,
         // Other members may need this node's entries for their own repairs.
         onRepair: async () => void (await this.listen()),

@@ -1,5 +1,6 @@
 // Hot path: per chunk and per write. Bench: bench/echo.bench.ts. No allocation below the budget.
 import { SMALL_BYTES, memoryBudget, type MemoryHolder, type MemoryUse } from "../memory-budget.ts";
+import { TransferProgress } from "../transfer-progress.ts";
 import type { Permits } from "./permits.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { Receiver } from "./receiver.ts";
@@ -9,9 +10,6 @@ import type { SendBuffer, SendLimit } from "../socket/send-buffer.ts";
 const REQUEST_BYTES = 1024;
 /** The decoder allocates up to this much for a partial frame before more of it arrives. */
 const UNRESERVED_FRAME_BYTES = 64 * 1024;
-/** While the budget is exhausted, a peer must transfer this part of the bytes it holds between two checks. */
-const MIN_PROGRESS = 1 / 16;
-const MAX_SLOW_CHECKS = 2;
 /** Requests hold memory after their connection has closed. They count this long at most, in case they never end. */
 const LINGER_MS = 10_000;
 
@@ -44,12 +42,11 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
   /** The wait has ended, so the next chunk is admitted. */
   #hasWaited = false;
   #isClosed = false;
-  /** The progress since the last check. */
-  #receivedBytes = 0;
+  readonly #received = new TransferProgress();
+  readonly #sent = new TransferProgress();
+  /** The state of the send buffer at the last check. */
   #seenWrites = 0;
   #seenUnwrittenBytes = 0;
-  #slowReceives = 0;
-  #slowSends = 0;
 
   constructor({ inFlight, out, receiver }: Pipeline, events: AccountEvents) {
     this.#receiver = receiver;
@@ -92,11 +89,9 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
 
   /** Records a processed chunk. */
   onChunk(byteCount: number): void {
-    this.#receivedBytes += byteCount;
-    if (this.#receiver.hasEndedFrame) {
-      this.#isFrameReserved = false;
-      this.#slowReceives = 0;
-    }
+    const { hasEndedFrame } = this.#receiver;
+    this.#received.add(hasEndedFrame ? Infinity : byteCount);
+    this.#isFrameReserved &&= !hasEndedFrame;
     this.update();
   }
 
@@ -127,20 +122,13 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
   onPressure(): void {
     this.update();
     const { bufferedBytes, writesDone, unwrittenBytes } = this.#out;
-    const isReceiveSlow =
-      this.#frameBytes() > 0 &&
-      this.deferredBytes === 0 &&
-      this.#receivedBytes < this.#frameBytes() * MIN_PROGRESS;
-    const isSendSlow =
-      bufferedBytes > 0 &&
-      writesDone === this.#seenWrites &&
-      this.#seenUnwrittenBytes - unwrittenBytes < bufferedBytes * MIN_PROGRESS;
-    this.#slowReceives = isReceiveSlow ? this.#slowReceives + 1 : 0;
-    this.#slowSends = isSendSlow ? this.#slowSends + 1 : 0;
-    this.#receivedBytes = 0;
+    const sentBytes = Math.max(0, this.#seenUnwrittenBytes - unwrittenBytes);
+    this.#sent.add(writesDone === this.#seenWrites ? sentBytes : Infinity);
     this.#seenWrites = writesDone;
     this.#seenUnwrittenBytes = unwrittenBytes;
-    if (Math.max(this.#slowReceives, this.#slowSends) > MAX_SLOW_CHECKS) {
+    // A connection that this side has stopped reading is not slow.
+    const unreceivedBytes = this.deferredBytes === 0 ? this.#frameBytes() : 0;
+    if (this.#received.isStalled(unreceivedBytes) || this.#sent.isStalled(bufferedBytes)) {
       this.#events.onStalled();
     }
   }

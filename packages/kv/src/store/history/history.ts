@@ -1,4 +1,5 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
+import { Lane } from "@dt/rpc/internal";
 import { ChangeCursor } from "./change-cursor.ts";
 import { ChangeLog, slotOf } from "./change-log.ts";
 import { NO_CHANGE, oldVersion, type Node } from "../node.ts";
@@ -7,7 +8,7 @@ import { CHANGE_BYTES, DEFAULT_LIMITS, type HistoryLimits } from "./history-limi
 import type { RecordSpace } from "../record-space.ts";
 import { readModRevision } from "../record.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
-import { keyWork, nextTurn, NODE_WORK, UPDATE_WORK, type Job, type Meter } from "../work.ts";
+import { keyWork, NODE_WORK, SLICE_WORK, UPDATE_WORK, type Job, type Meter } from "../work.ts";
 
 /** The overhead charged for a deleted key that only the history retains. */
 const REMOVED_KEY_BYTES = 128;
@@ -17,7 +18,7 @@ const LINK_MASK = 0x3fff_ffff;
 
 /** The work that a write spends on freeing discarded changes. The rest is freed in later turns. */
 const INLINE_FREE_WORK = 2048;
-const TURN_FREE_WORK = 50_000;
+const freeing = new Lane("long");
 
 export type { ChangeCursor } from "./change-cursor.ts";
 
@@ -436,27 +437,12 @@ export class History {
     this.#oldest = this.#revisionAt(log.begin);
     if (log.begin < this.#begin && !this.#isFreeing) {
       this.#isFreeing = true;
-      History.#freeLater(this);
+      freeing.defer(() => {
+        this.#isFreeing = false;
+        this.#free(SLICE_WORK);
+        this.onResized();
+      });
     }
-  }
-
-  /** The histories with changes to free. They take turns, one per turn of the event loop. */
-  static readonly #freeing: History[] = [];
-
-  static #freeLater(history: History): void {
-    if (History.#freeing.push(history) === 1) {
-      nextTurn(History.#freeNext);
-    }
-  }
-
-  static #freeNext(this: void): void {
-    const history = History.#freeing.shift() as History;
-    if (History.#freeing.length > 0) {
-      nextTurn(History.#freeNext);
-    }
-    history.#isFreeing = false;
-    history.#free(TURN_FREE_WORK);
-    history.onResized();
   }
 
   /** Returns the number of the first readable change at or after `revision`, or of the first uncommitted one. */

@@ -1,5 +1,4 @@
 import { RaftError } from "@dt/raft";
-import { memoryBudget } from "@dt/rpc";
 import { BatchField, readInt64 } from "../../batch/layout.ts";
 import { CHUNK_HEADER_BYTES, readChunkHeader, type Chunk } from "../../partition/compacted-log.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
@@ -66,12 +65,12 @@ export class CompactedReader {
   /** Yields a range of offsets like `StoredRecords.of`. Throws DT_RAFT_NOT_READY if a trim overtakes it. */
   async *scan(fromOffset: number, endOffset: number): AsyncGenerator<StoredRecords> {
     for (let offset = fromOffset; offset < endOffset;) {
-      await reserve("responses", SCAN_BYTES);
+      using memory = await reserve(SCAN_BYTES);
       const chunk = this.#chunkAt(offset);
-      const reading =
-        chunk === undefined ? this.#tail.read(offset, SCAN_BYTES) : this.#readChunk(chunk);
-      const read = await reading.finally(() => memoryBudget.release("responses", SCAN_BYTES));
-      memoryBudget.charge("responses", read.heldBytes);
+      const read = await (chunk === undefined
+        ? this.#tail.read(offset, SCAN_BYTES)
+        : this.#readChunk(chunk));
+      memory.resize(read.heldBytes);
       try {
         if (offset < this.#state.startOffset || read.batches.length === 0) {
           const cause = new Error(`offset ${offset} was deleted during a scan`);
@@ -85,7 +84,6 @@ export class CompactedReader {
         }
       } finally {
         read.release();
-        memoryBudget.release("responses", read.heldBytes);
       }
     }
   }

@@ -1,4 +1,3 @@
-import { memoryBudget } from "@dt/rpc";
 import { encodeChunk } from "../../partition/compacted-log.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import { reserve } from "../resources.ts";
@@ -63,30 +62,26 @@ export class CompactionPass {
     const keyCount = Math.min(dirtyCount, maxKeys);
     const bitmapBytes = Math.ceil((compacted.count + dirtyCount) / 8);
     const heldBytes = keyCount * BYTES_PER_KEY + bitmapBytes + 3 * chunkBytes;
-    await reserve("responses", heldBytes);
-    try {
-      const keys = new KeyMap(keyCount);
-      // One bit for each message, by its position in a scan from the start.
-      const superseded = new Uint8Array(bitmapBytes);
-      let survivingBytes = compacted.bytes;
-      for (let offset = this.#dirtyOffset; offset < this.#endOffset;) {
-        const mappedEnd = await this.#map(keys, offset);
-        if (mappedEnd > offset) {
-          survivingBytes = await this.#mark(keys, superseded, mappedEnd);
-        }
-        offset = mappedEnd;
+    using _memory = await reserve(heldBytes);
+    const keys = new KeyMap(keyCount);
+    // One bit for each message, by its position in a scan from the start.
+    const superseded = new Uint8Array(bitmapBytes);
+    let survivingBytes = compacted.bytes;
+    for (let offset = this.#dirtyOffset; offset < this.#endOffset;) {
+      const mappedEnd = await this.#map(keys, offset);
+      if (mappedEnd > offset) {
+        survivingBytes = await this.#mark(keys, superseded, mappedEnd);
       }
-      if (this.#endOffset > this.#dirtyOffset || compacted.hasTombstones(expiredByMs)) {
-        const roomBytes = this.#options.room?.(survivingBytes) ?? Infinity;
-        if (survivingBytes > roomBytes) {
-          await this.#shorten(superseded, roomBytes);
-        }
-        if (this.extent !== "none") {
-          await this.#copy(superseded);
-        }
+      offset = mappedEnd;
+    }
+    if (this.#endOffset > this.#dirtyOffset || compacted.hasTombstones(expiredByMs)) {
+      const roomBytes = this.#options.room?.(survivingBytes) ?? Infinity;
+      if (survivingBytes > roomBytes) {
+        await this.#shorten(superseded, roomBytes);
       }
-    } finally {
-      memoryBudget.release("responses", heldBytes);
+      if (this.extent !== "none") {
+        await this.#copy(superseded);
+      }
     }
   }
 

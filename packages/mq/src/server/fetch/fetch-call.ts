@@ -1,6 +1,7 @@
 // Hot path: per fetch. Bench: apps/bench mq.
 import { failRequest, RaftError } from "@dt/raft";
 import { memoryBudget, type CancelTarget, type IncomingRequest } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import {
   encodeFetchReply,
   PartOutcome,
@@ -9,7 +10,7 @@ import {
   type FoundPart,
   type WantedPart,
 } from "../../command/fetch.ts";
-import { overBudget, pace, reserve } from "../resources.ts";
+import { overBudget, pace, reserve, RESERVE_MS } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
 
 const NONE: FoundBatches = { batches: [], release: () => {} };
@@ -40,7 +41,7 @@ export class FetchCall implements CancelTarget {
    * The bytes reserved for the batches. They count as "rpc", which has a guaranteed share of the budget, because the
    * Kafka port holds "responses" while it fetches from its own node.
    */
-  #heldBytes = 0;
+  readonly #memory = new Reservation("rpc", RESERVE_MS);
 
   constructor(
     request: IncomingRequest,
@@ -133,26 +134,18 @@ export class FetchCall implements CancelTarget {
       compacted.at(offset)?.bytes ??
       Math.min(maxBytes, bytes - (marks.atOffset(offset)?.bytes ?? 0));
     if (this.#found.length === 0) {
-      await reserve("rpc", expected);
-    } else if (this.#heldBytes >= MAX_HELD_BYTES || !memoryBudget.tryReserve("rpc", expected)) {
+      await reserve(expected, this.#memory);
+    } else if (this.#memory.bytes >= MAX_HELD_BYTES || !this.#memory.tryGrow(expected)) {
       return NONE;
     }
-    this.#heldBytes += expected;
     const found = await partition.read(offset, maxBytes);
     this.#found.push(found);
-    memoryBudget.charge("rpc", found.heldBytes);
-    memoryBudget.release("rpc", expected);
-    this.#heldBytes += found.heldBytes - expected;
+    this.#memory.resize(this.#memory.bytes + found.heldBytes - expected);
     return found;
   }
 
-  #unreserve(): void {
-    memoryBudget.release("rpc", this.#heldBytes);
-    this.#heldBytes = 0;
-  }
-
   #release(): void {
-    this.#unreserve();
+    this.#memory.resize(0);
     this.#found.splice(0).forEach((found) => found.release());
   }
 
@@ -172,7 +165,7 @@ export class FetchCall implements CancelTarget {
       return;
     }
     // The connection counts the response, and would drop it if the batches still took its room.
-    this.#unreserve();
+    this.#memory.resize(0);
     try {
       this.#request.reply(encodeFetchReply, { nodeId: this.#partition.nodeId, parts });
     } finally {

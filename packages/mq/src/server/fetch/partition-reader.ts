@@ -1,6 +1,5 @@
 // Hot path: per fetched batch. Bench: apps/bench mq.
 import { RaftError, type GroupEntries } from "@dt/raft";
-import { memoryBudget } from "@dt/rpc";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
 import type { FoundBatches } from "../../command/fetch.ts";
 import { EntryKind } from "../../command/numbers.ts";
@@ -92,7 +91,7 @@ export class PartitionReader {
     const indexEntry = marks.beforeTime(timestampMs);
     let position: ReadPosition | null = indexEntry;
     while (position !== null && position.offset < this.#state.nextOffset) {
-      await reserve("responses", SEARCH_BYTES);
+      using _memory = await reserve(SEARCH_BYTES);
       let read: GroupEntries | undefined;
       try {
         read = await this.#group.entries(position.index, SEARCH_BYTES);
@@ -110,7 +109,6 @@ export class PartitionReader {
         position = this.#skipAhead({ index: read.nextIndex, offset: next });
       } finally {
         read?.release();
-        memoryBudget.release("responses", SEARCH_BYTES);
       }
     }
     return this.#state.nextOffset;

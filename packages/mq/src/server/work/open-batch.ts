@@ -191,7 +191,7 @@ export class BatchFinder {
   }
 
   async #readFrom(offset: number): Promise<readonly FoundBatch[]> {
-    await reserve("responses", READ_BYTES);
+    using _memory = await reserve(READ_BYTES);
     try {
       const { batches, heldBytes } = await this.#reader.read(offset, READ_BYTES);
       memoryBudget.charge("responses", heldBytes);
@@ -203,8 +203,6 @@ export class BatchFinder {
         return [];
       }
       throw error;
-    } finally {
-      memoryBudget.release("responses", READ_BYTES);
     }
   }
 }

@@ -84,8 +84,16 @@ describe("read queue", () => {
 test("slow reads are spread over turns, and the rest fails only once", () => {
   const deferred: (() => void)[] = [];
   const served = (): number => waiters.filter(({ outcome }) => outcome === "ready").length;
-  const clock = { nowMs: () => 5 * served(), defer: (run: () => void) => void deferred.push(run) };
-  const queue: ReadQueue = new ReadQueue(undefined, { clock, onMore: () => queue.serve(1) });
+  let endMs = 20;
+  const lane = {
+    nowMs: () => 5 * served(),
+    hasTime: (nowMs: number) => nowMs < endMs,
+    defer: (run: () => void) => {
+      endMs += 20;
+      deferred.push(run);
+    },
+  };
+  const queue: ReadQueue = new ReadQueue(undefined, lane, () => queue.serve(1));
   const waiters = add(queue, 20);
   queue.grant(queue.openRound(), 1);
   queue.serve(1);

@@ -1,19 +1,16 @@
-import type { Clock } from "@dt/fiber";
 import type { RaftError } from "../../errors.ts";
 import type { ReadWaiter } from "../state-machine.ts";
 import { WaiterGuard } from "./waiter-guard.ts";
 
-/** A group serves reads for this long in one event loop turn. */
-const SLICE_MS = 20;
 /** The clock is read after this many reads, and after every read once they have been slow. */
 const READS_PER_CLOCK_READ = 8;
 const SLOW_MS = 1;
 
-/** Spreads expensive reads over several event loop turns. */
-export interface ReadPace {
-  readonly clock: Pick<Clock, "nowMs" | "defer">;
-  /** Asks for another call of `serve`. */
-  onMore(): void;
+/** The host's scheduler, which spreads expensive reads over several event loop turns. */
+export interface ReadLane {
+  nowMs(): number;
+  hasTime(nowMs: number): boolean;
+  defer(task: () => void): void;
 }
 
 /** Reads that share a confirmation round and wait for the same index. */
@@ -36,17 +33,19 @@ export class ReadQueue {
   #rounds: Round[] = [];
   #nextToken = 1;
   #count = 0;
-  readonly #pace: ReadPace | null;
-  /** The time slice of this event loop turn is used up. */
+  readonly #lane: ReadLane | undefined;
+  /** The reads wait for their lane. */
   #isPaused = false;
-  readonly #resume = (): void => {
-    this.#isPaused = false;
-    this.#pace?.onMore();
-  };
+  readonly #resume: () => void;
 
-  constructor(waiters: WaiterGuard = new WaiterGuard(), pace: ReadPace | null = null) {
+  /** `onMore` must call `serve`. Without a lane, `serve` never stops early. */
+  constructor(waiters: WaiterGuard = new WaiterGuard(), lane?: ReadLane, onMore?: () => void) {
     this.#waiters = waiters;
-    this.#pace = pace;
+    this.#lane = lane;
+    this.#resume = () => {
+      this.#isPaused = false;
+      onMore?.();
+    };
   }
 
   /** The number of waiting reads. */
@@ -79,7 +78,7 @@ export class ReadQueue {
     }
   }
 
-  /** Serves every granted round whose index is applied, or as many reads as fit in the time slice. */
+  /** Serves every granted round whose index is applied, or as many reads as the turn has time for. */
   serve(appliedIndex: number): void {
     if (this.#count === 0 || this.#isPaused) {
       return;
@@ -95,19 +94,18 @@ export class ReadQueue {
   }
 
   #serveSlice(rounds: readonly Round[]): void {
-    const clock = this.#pace?.clock;
-    const startMs = clock?.nowMs() ?? 0;
-    let checkedMs = startMs;
+    const lane = this.#lane;
+    let checkedMs = this.#count > 1 ? (lane?.nowMs() ?? 0) : 0;
     let untilCheck = 1;
     for (const round of rounds) {
       while (round.done < round.waiters.length) {
         this.#count--;
         this.#waiters.ready(round.waiters[round.done++] as ReadWaiter);
-        if (--untilCheck === 0 && clock !== undefined && this.#count > 0) {
-          const nowMs = clock.nowMs();
-          if (nowMs - startMs >= SLICE_MS) {
+        if (--untilCheck === 0 && lane !== undefined && this.#count > 0) {
+          const nowMs = lane.nowMs();
+          if (!lane.hasTime(nowMs)) {
             this.#isPaused = true;
-            clock.defer(this.#resume);
+            lane.defer(this.#resume);
             return;
           }
           untilCheck = nowMs - checkedMs >= SLOW_MS ? 1 : READS_PER_CLOCK_READ;

@@ -17,7 +17,7 @@ test("Q13 a read that begins late in a turn is not served by a lease that ended 
   const stage = new ReadStage({
     core,
     clock,
-    applies: { isIncomplete: false, appliedIndex: core.commitIndex },
+    applies: { readableIndex: -1, isIncomplete: false, appliedIndex: core.commitIndex },
     availability: { rejection: null } as GroupAvailability,
     signal: new TurnSignal(new Dispatcher({ clock }).group("reads")),
     options: { maxPendingReads: 10 },

@@ -7,7 +7,7 @@ import type { ApplyStage } from "./apply-stage.ts";
 import type { GroupQuiescence } from "../quiesce/group-quiescence.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { GroupAvailability } from "../group-availability.ts";
-import { ReadQueue } from "./read-queue.ts";
+import { ReadQueue, type ReadLane } from "./read-queue.ts";
 import type { Freshness, ReadWaiter } from "../state-machine.ts";
 import type { TurnSignal } from "../scheduler/turn-signal.ts";
 import type { WaiterGuard } from "./waiter-guard.ts";
@@ -15,11 +15,12 @@ import type { WaiterGuard } from "./waiter-guard.ts";
 export interface ReadParts {
   readonly core: RaftCore;
   readonly clock: Clock;
-  readonly applies: Pick<ApplyStage<unknown>, "appliedIndex" | "isIncomplete">;
+  readonly applies: Pick<ApplyStage<unknown>, "appliedIndex" | "readableIndex" | "isIncomplete">;
   readonly availability: GroupAvailability;
   readonly signal: TurnSignal;
   readonly options: Pick<ResolvedGroupOptions, "maxPendingReads">;
   readonly waiters?: WaiterGuard;
+  readonly lane?: ReadLane | undefined;
 }
 
 /** Decides when a group's reads may be served. */
@@ -38,10 +39,8 @@ export class ReadStage {
   };
 
   constructor(parts: ReadParts) {
-    this.queue = new ReadQueue(parts.waiters, {
-      clock: parts.clock,
-      onMore: () => parts.signal.give(),
-    });
+    const { waiters, lane, applies } = parts;
+    this.queue = new ReadQueue(waiters, lane, () => this.queue.serve(applies.readableIndex));
     this.#parts = parts;
   }
 
