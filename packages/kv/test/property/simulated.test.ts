@@ -1,4 +1,5 @@
 import { ProcessClock, SIM_EPOCH_MS, SimNetwork, simulateStateMachine } from "@dt/raft/testing";
+import { scheduler } from "@dt/rpc/internal";
 import type { EntryCursor } from "@dt/raft";
 import { RUN_FACTOR, SEED } from "@dt/test-kit";
 import fc from "fast-check";
@@ -246,6 +247,8 @@ it("matches the model across crashes, leader changes and snapshots", async () =>
 
 it("matches the model when faults strike partly applied entries", async () => {
   let current = new AppliedLog();
+  // Every entry pauses at the end of its slice, whatever the real time is.
+  vi.spyOn(scheduler, "admitUrgent").mockReturnValue(false);
   // The turn that continues an entry takes virtual time, so that other events fall in between.
   vi.spyOn(ProcessClock.prototype, "defer").mockImplementation(function (
     this: ProcessClock,

@@ -23,7 +23,9 @@ export class ResultRegistry {
       const indexes = recordIndexes(entries);
       const compare = (): void => {
         Reflect.deleteProperty(entries, "next");
-        indexes.forEach((index, i) => this.#compare(nodeId, index, results[before + i]));
+        // The last entry has no result yet if it continues in a later turn.
+        const done = indexes.slice(0, results.length - before);
+        done.forEach((index, i) => this.#compare(nodeId, index, results[before + i]));
       };
       const work = applyBatch(entries, results);
       return asAsync(machine) === null ? compare() : Promise.resolve(work).then(compare);
