@@ -1,4 +1,9 @@
 // For the other packages of this repository. These names can change in any release.
+export { addNode, itemsOf, type Branch } from "./document/branch.ts";
+export * from "./document/escapes.ts";
+export * from "./document/key-segment.ts";
+export * from "./document/leaf-text.ts";
+export * from "./document/scalar-text.ts";
 export { canaryAssignment } from "./releases/assignment.ts";
 export { thisInstance } from "./releases/canary-rule.ts";
 export { toDocument } from "./releases/json-schema.ts";

@@ -4,6 +4,13 @@ const REWORDED = "it matches the wording of a text that 2cc2ba62 changed";
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
+    releases: ["bdf1e77", "a21dfb20", "2cc2ba62"],
+    file: "apps/cli/test/property/tree-round-trip.test.ts",
+    tests: [],
+    kind: "internals",
+    reason: "it imports private modules that moved to @dt/kv",
+  },
+  {
     releases: ["2cc2ba62"],
     file: "apps/cli/test/import-export.test.ts",
     tests: ["round-trip a real file"],

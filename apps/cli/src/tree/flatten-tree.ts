@@ -1,6 +1,5 @@
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "@dt/kv";
-import { EMPTY_LIST, encodeLeaf, type Leaf } from "./leaf-text.ts";
-import { itemSegment, keySegment } from "./key-segment.ts";
+import { encodeLeaf, itemSegment, keySegment, type Leaf } from "@dt/kv/internal";
 import {
   isTreeList,
   isTreeMap,
@@ -47,7 +46,7 @@ function visit(tree: Tree, key: string, nodes: StoredNode[], problems: TreeProbl
   if (isTreeList(tree) && tree.length > 0) {
     return tree.every((item, index) => visit(item, join(key, itemSegment(index)), nodes, problems));
   }
-  const leaf: Leaf | Exact = isTreeList(tree) ? EMPTY_LIST : tree;
+  const leaf: Leaf | Exact = isTreeList(tree) ? [] : tree;
   const problem = checkLeaf(leaf, key);
   if (problem === null) {
     nodes.push({ kind: "value", key, value: storedAs(leaf) });

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { exactKey, keyOfText, keyText } from "./key-segment.ts";
+import { exactKey, keyOfText, keyText } from "@dt/kv/internal";
 import type { Exact, MapKey, Tree } from "./tree.ts";
 
 /*

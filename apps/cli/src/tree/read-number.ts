@@ -1,7 +1,6 @@
-import { spelledNumber } from "@dt/kv/internal";
+import { parsePlain, plainText, spelledNumber, type Scalar } from "@dt/kv/internal";
 import type { Reading } from "./reading.ts";
-import { parsePlain, plainText } from "./scalar-text.ts";
-import type { Exact, Scalar } from "./tree.ts";
+import type { Exact } from "./tree.ts";
 
 const INTEGER = /^([-+]?)(\d+|0x[\da-f]+|0o[0-7]+|0b[01]+)$/iu;
 /** Any 64-bit float can be written with this many significant digits. */

@@ -1,5 +1,5 @@
+import { keyOfText } from "@dt/kv/internal";
 import { parse, TomlError } from "smol-toml";
-import { keyOfText } from "./key-segment.ts";
 import type { Reading } from "./reading.ts";
 import type { Tree } from "./tree.ts";
 

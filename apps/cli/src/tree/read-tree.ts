@@ -1,8 +1,9 @@
+import { keyOfText, leafOf, type Scalar } from "@dt/kv/internal";
 import { decodeText } from "./decode-text.ts";
 import { overlay } from "./overlay.ts";
 import type { Reading } from "./reading.ts";
 import { readYaml } from "./read-yaml.ts";
-import type { Tree, TreeMap, MapKey, Scalar } from "./tree.ts";
+import type { Tree, TreeMap, MapKey } from "./tree.ts";
 import { messageOf, parseJson } from "@dt/codec/internal";
 import stripJsonComments from "strip-json-comments";
 import { fromJsonKey, fromJsonTag } from "./json-tags.ts";
@@ -11,8 +12,6 @@ import { readToml } from "./read-toml.ts";
 import type { SourceFormat } from "./source-format.ts";
 import { parseLines } from "dot-properties";
 import { parseEnvLines } from "./env-lines.ts";
-import { keyOfText } from "./key-segment.ts";
-import { leafOf } from "./leaf-text.ts";
 
 const LINE_BREAK = /\r\n?/gu;
 const COMMENT = /^\s*[#!]/u;

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { describeYamlError } from "@dt/codec/internal";
+import { exactKey, keyOfText, leafOf } from "@dt/kv/internal";
 import {
   isAlias,
   isMap,
@@ -13,8 +14,6 @@ import {
   type Node,
   type Scalar as YamlScalar,
 } from "yaml";
-import { exactKey, keyOfText } from "./key-segment.ts";
-import { leafOf } from "./leaf-text.ts";
 import type { Reading } from "./reading.ts";
 import { readInexact, readNumber } from "./read-number.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";

@@ -1,10 +1,10 @@
+import type { Scalar } from "@dt/kv/internal";
+
 /**
  * The contents of a document. Maps are `Map`s, so that keys keep their type and none is special to
- * JavaScript. A `bigint` is only used for an integer that a number cannot represent exactly.
+ * JavaScript.
  */
 export type Tree = Scalar | Exact | readonly Tree[] | TreeMap;
-
-export type Scalar = string | number | bigint | boolean | null;
 
 /**
  * Bytes that are stored verbatim: a binary value, a string that would decode as another value, a

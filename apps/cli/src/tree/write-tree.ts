@@ -1,8 +1,7 @@
+import { escapeUnseen, keyText, plainText } from "@dt/kv/internal";
 import { writeYaml } from "./write-yaml.ts";
 import { tooDeep } from "./too-deep.ts";
 import { toJsonKey, toJsonTag } from "./json-tags.ts";
-import { keyText } from "./key-segment.ts";
-import { plainText } from "./scalar-text.ts";
 import { isTreeList, isTreeMap, type Tree, type TreeProblem, type TreeMap } from "./tree.ts";
 
 const INDENT = "  ";
@@ -63,9 +62,6 @@ function enclose(open: string, parts: readonly string[], close: string, margin: 
 export const TREE_FORMATS = ["yaml", "json"] as const;
 export type TreeFormat = (typeof TREE_FORMATS)[number];
 
-/** Characters that terminals and line-based tools do not pass through unchanged. */
-const UNSEEN = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/gu;
-
 /**
  * Serializes a document. Reports unrepresentable values and excessive nesting in `problems`. A document that is a
  * single string is quoted, because the YAML library writes some strings as blocks that it cannot read back.
@@ -76,14 +72,9 @@ export function writeTree(tree: Tree, format: TreeFormat, problems: TreeProblem[
       format === "json" || typeof tree === "string"
         ? `${writeJson(tree, problems)}\n`
         : writeYaml(tree);
-    // Both formats put these characters in double quotes and use the same escapes.
-    return text.replace(UNSEEN, escape);
+    return escapeUnseen(text);
   } catch (error) {
     problems.push(tooDeep(error));
     return "";
   }
-}
-
-function escape(character: string): string {
-  return String.raw`\u` + character.charCodeAt(0).toString(16).padStart(4, "0");
 }

@@ -1,10 +1,16 @@
+import {
+  decodeLeaf,
+  encodeLeaf,
+  keyOfText,
+  keySegment,
+  leafOf,
+  readSegment,
+} from "@dt/kv/internal";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parse, stringify as toYaml } from "yaml";
 import { buildTree } from "../../src/tree/build-tree.ts";
 import { flattenTree, type StoredNode } from "../../src/tree/flatten-tree.ts";
-import { decodeLeaf, encodeLeaf, leafOf } from "../../src/tree/leaf-text.ts";
-import { keyOfText, keySegment, readSegment } from "../../src/tree/key-segment.ts";
 import { readTree } from "../../src/tree/read-tree.ts";
 import { startReading } from "../../src/tree/reading.ts";
 import type { Tree, TreeProblem } from "../../src/tree/tree.ts";

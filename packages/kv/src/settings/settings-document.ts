@@ -1,5 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { addNode, itemsOf, type Branch } from "../document/branch.ts";
+import { indexOf, nameOf } from "../document/key-segment.ts";
+import { decodeLeaf, unquote } from "../document/leaf-text.ts";
+import { parsePlain } from "../document/scalar-text.ts";
 import { canonicalOf } from "../releases/spelled-number.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 
@@ -9,19 +13,13 @@ interface Leaf {
   readonly other: unknown;
 }
 
-type Branch = Map<string, Branch | Leaf>;
+type Part = Branch<Leaf> | Leaf;
 
 const KEYS_PER_TURN = 4096;
-const LIST_ITEM = /^@\d+$/u;
 /** A number in JSON or YAML, such as `-1e3`, `+1`, `.5` and `0x1F`. */
 const NUMBER = /^(?:[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?|0x[\da-fA-F]+|0o[0-7]+)$/u;
-const LONG_INTEGER = /^-?[1-9]\d{15,300}$/u;
-const NOT_FINITE: ReadonlyMap<string, number> = new Map([
-  [".inf", Infinity],
-  ["-.inf", -Infinity],
-  [".nan", Number.NaN],
-]);
-const ESCAPE = /%([0-9A-F]{2})/gu;
+/** Numbers that remain strings: the writers would lose the sign of -0, and parsing a very long integer is slow. */
+const KEPT_AS_TEXT = /^(?:-0$|-?\d{302})/u;
 
 /**
  * Rebuilds the document that `dt kv import` stored. A directory becomes an object, or an array if its
@@ -29,7 +27,7 @@ const ESCAPE = /%([0-9A-F]{2})/gu;
  * Objects are merged, and a list is replaced whole.
  */
 export class SettingsDocument {
-  #root: Branch | Leaf;
+  #root: Part;
 
   /** With `prefersSpelling`, a `spelledNumber` is a string unless the schema rejects that. */
   constructor(layers: readonly StoredValues[], prefersSpelling: boolean = false) {
@@ -37,12 +35,12 @@ export class SettingsDocument {
     this.#root = layers
       .filter(({ size }) => size > 0)
       .map((values) => addValues(new Map(), values, read))
-      .reduce<Branch | Leaf>(overlay, new Map());
+      .reduce<Part>(overlay, new Map());
   }
 
   /** Reads one namespace with `readExactLeaf`. A node calls this, so a large namespace takes several turns. */
   static async exact(values: StoredValues): Promise<SettingsDocument> {
-    const root: Branch = new Map();
+    const root: Branch<Leaf> = new Map();
     const entries = [...values];
     for (let at = 0; at < entries.length; at += KEYS_PER_TURN) {
       addValues(root, entries.slice(at, at + KEYS_PER_TURN), typed(readExactLeaf));
@@ -60,26 +58,19 @@ export class SettingsDocument {
 }
 
 function addValues(
-  root: Branch,
+  root: Branch<Leaf>,
   values: Iterable<[string, Buffer | null]>,
   read: (bytes: Buffer) => Leaf,
-): Branch {
+): Branch<Leaf> {
   for (const [key, value] of values) {
-    const segments = key.split("/");
-    const name = segments.pop() ?? "";
-    const branch = segments.reduce(branchAt, root);
-    if (value === null) {
-      branchAt(branch, name);
-    } else {
-      branch.set(name, read(value));
-    }
+    addNode(root, key, value === null ? null : read(value));
   }
   return root;
 }
 
 /** Merges `upper` into `lower` if both are objects. Otherwise `upper` wins. */
-function overlay(lower: Branch | Leaf | undefined, upper: Branch | Leaf): Branch | Leaf {
-  if (!(lower instanceof Map && upper instanceof Map) || isList(lower) || isList(upper)) {
+function overlay(lower: Part | undefined, upper: Part): Part {
+  if (!(lower instanceof Map && upper instanceof Map) || (itemsOf(lower) ?? itemsOf(upper))) {
     return upper;
   }
   for (const [name, child] of upper) {
@@ -88,36 +79,18 @@ function overlay(lower: Branch | Leaf | undefined, upper: Branch | Leaf): Branch
   return lower;
 }
 
-function isList(branch: Branch): boolean {
-  return branch.size > 0 && [...branch.keys()].every((name) => LIST_ITEM.test(name));
-}
-
-/** Returns the branch at `segment`, and creates it if necessary. */
-function branchAt(branch: Branch, segment: string): Branch {
-  const child = branch.get(segment);
-  if (child instanceof Map) {
-    return child;
-  }
-  const made: Branch = new Map();
-  branch.set(segment, made);
-  return made;
-}
-
-function toPlain(node: Branch | Leaf, path: string, others: ReadonlySet<string>): unknown {
+function toPlain(node: Part, path: string, others: ReadonlySet<string>): unknown {
   if (!(node instanceof Map)) {
     return others.size > 0 && others.has(path) ? node.other : node.value;
   }
-  const below = (name: string, child: Branch | Leaf): unknown =>
-    toPlain(child, `${path}\0${name}`, others);
-  if (isList(node)) {
-    const items = [...node].map(([name, child]) => [Number(name.slice(1)), child] as const);
-    return items
-      .toSorted(([a], [b]) => a - b)
-      .map(([, child], index) => below(String(index), child));
+  const below = (name: string, child: Part): unknown => toPlain(child, `${path}\0${name}`, others);
+  const items = itemsOf(node);
+  if (items !== null) {
+    return items.map((child, index) => below(String(index), child));
   }
   return Object.fromEntries(
     [...node].map(([segment, child]) => {
-      const name = decodeName(segment);
+      const name = nameOf(segment);
       return [name, below(name, child)];
     }),
   );
@@ -125,9 +98,7 @@ function toPlain(node: Branch | Leaf, path: string, others: ReadonlySet<string>)
 
 /** Returns the path of a stored value and the texts of its interpretations, as a validator sees them. */
 export function describeLeaf(key: string, value: Buffer): { path: string; texts: string[] } {
-  const names = key
-    .split("/")
-    .map((name) => (LIST_ITEM.test(name) ? name.slice(1) : decodeName(name)));
+  const names = key.split("/").map((segment) => indexOf(segment) ?? nameOf(segment));
   const { other } = readLeaf(value);
   const texts = [
     unquote(value.toString("utf8")),
@@ -138,13 +109,6 @@ export function describeLeaf(key: string, value: Buffer): { path: string; texts:
 
 function joinPath(path: readonly PropertyKey[]): string {
   return path.map((part) => `\0${String(part)}`).join("");
-}
-
-/** The import escapes characters that are invalid or ambiguous in a key. */
-function decodeName(segment: string): string {
-  return segment === "%"
-    ? ""
-    : segment.replace(ESCAPE, (_, digits: string) => String.fromCharCode(parseInt(digits, 16)));
 }
 
 /** Makes `read` return a `spelledNumber` as a number, with its spelling as the alternative. */
@@ -171,17 +135,9 @@ function readLeaf(bytes: Buffer): Leaf {
       ? { value: number, other: text }
       : { value: text, other: number };
   }
-  switch (text) {
-    case "true":
-    case "false":
-      return { value: text === "true", other: text };
-    case "null":
-      return { value: null, other: text };
-    case "[]":
-      return { value: [], other: text };
-    default:
-      return { value: unquote(text), other: text };
-  }
+  const leaf = decodeLeaf(text);
+  const isText = typeof leaf === "string" || typeof leaf === "number";
+  return { value: isText ? unquote(text) : leaf, other: text };
 }
 
 /** Like `readLeaf`, but large integers and infinities are numbers, and quotes that an import did not add are kept. */
@@ -191,27 +147,15 @@ function readExactLeaf(bytes: Buffer): Leaf {
     return leaf;
   }
   const text = bytes.toString("utf8");
-  if (LONG_INTEGER.test(text) && !Number.isSafeInteger(Number(text))) {
-    return { value: BigInt(text), other: text };
+  const plain = KEPT_AS_TEXT.test(text) ? undefined : parsePlain(text);
+  if (plain !== undefined) {
+    return { value: plain, other: text };
   }
   if (typeof leaf.value !== "string" || leaf.value === text) {
-    return NOT_FINITE.has(text) ? { value: NOT_FINITE.get(text), other: text } : leaf;
+    return leaf;
   }
   const inner = leaf.value;
   const needsQuotes =
     inner === "-0" || unquote(inner) !== inner || readExactLeaf(Buffer.from(inner)).value !== inner;
   return needsQuotes ? leaf : { value: text, other: inner };
-}
-
-/** An ambiguous string is stored in quotes. */
-function unquote(text: string): string {
-  if (text.startsWith('"')) {
-    try {
-      const value: unknown = JSON.parse(text);
-      return typeof value === "string" ? value : text;
-    } catch {
-      // The quotes are part of the value.
-    }
-  }
-  return text;
 }

@@ -1,6 +1,5 @@
+import { EMPTY_LIST_TEXT, indexOf } from "@dt/kv/internal";
 import type { StoredNode } from "../../tree/flatten-tree.ts";
-import { readSegment } from "../../tree/key-segment.ts";
-import { EMPTY_LIST, encodeLeaf } from "../../tree/leaf-text.ts";
 import { parentsOf } from "../leased-keys.ts";
 
 /** The keys of a document by kind. */
@@ -12,12 +11,9 @@ export interface DocumentShape {
   readonly lists: ReadonlySet<string>;
 }
 
-export const EMPTY_LIST_TEXT: string = encodeLeaf(EMPTY_LIST);
-
 /** Whether the last segment is a list index. */
 export function isItemKey(key: string): boolean {
-  const segment = key.slice(key.lastIndexOf("/") + 1);
-  return segment.startsWith("@") && readSegment(segment).kind === "item";
+  return indexOf(key.slice(key.lastIndexOf("/") + 1)) !== null;
 }
 
 export function shapeOf(nodes: readonly StoredNode[], prefix: string): DocumentShape {

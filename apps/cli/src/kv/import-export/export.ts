@@ -1,6 +1,7 @@
 import { chmod, mkdir, rename, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { KvClient, KvNode } from "@dt/kv";
+import { leafOf } from "@dt/kv/internal";
 import { CliError, fileError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
@@ -8,7 +9,6 @@ import { formatJson, type OutputFormat } from "../../output.ts";
 import { startProgress, type Progress } from "../../progress.ts";
 import { print } from "../../terminal.ts";
 import { buildTree } from "../../tree/build-tree.ts";
-import { leafOf } from "../../tree/leaf-text.ts";
 import { countLeaves, type Tree, type TreeProblem } from "../../tree/tree.ts";
 import { writeTree, type TreeFormat } from "../../tree/write-tree.ts";
 import { hasLeasedParent, leasedKeys, warnOfLeased } from "../leased-keys.ts";

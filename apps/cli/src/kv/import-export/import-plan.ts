@@ -1,7 +1,8 @@
 import type { KvClient, KvNode } from "@dt/kv";
+import { EMPTY_LIST_TEXT } from "@dt/kv/internal";
 import type { StoredNode } from "../../tree/flatten-tree.ts";
 import { hasLeasedParent, leasedKeys, parentsOf } from "../leased-keys.ts";
-import { EMPTY_LIST_TEXT, isItemKey, shapeOf, type DocumentShape } from "./document-shape.ts";
+import { isItemKey, shapeOf, type DocumentShape } from "./document-shape.ts";
 import { readHeld } from "./read-held.ts";
 
 export interface Change {

@@ -38,8 +38,3 @@ export function unwritable(path: Path, problem: string): KvError {
   const problems = [path.length === 0 ? problem : `${path.join("/")}: ${problem}`];
   return new KvError({ code: "DT_KV_SETTINGS_INVALID", problems });
 }
-
-/** Escapes one UTF-16 code unit for JSON, YAML and properties files. */
-export function unicodeEscape(unit: string): string {
-  return String.raw`\u` + unit.charCodeAt(0).toString(16).padStart(4, "0");
-}

@@ -1,13 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import {
-  isScalar,
-  leavesOf,
-  unicodeEscape,
-  unwritable,
-  type Document,
-  type Leaf,
-  type Path,
-} from "./document.ts";
+import { unicodeEscape } from "@dt/kv/internal";
+import { isScalar, leavesOf, unwritable, type Document, type Leaf, type Path } from "./document.ts";
 
 const LEAVES_PER_TURN = 4096;
 

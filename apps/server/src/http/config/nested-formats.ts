@@ -1,15 +1,7 @@
+import { escapeUnseen } from "@dt/kv/internal";
 import { stringify } from "smol-toml";
-import {
-  childrenOf,
-  isScalar,
-  leavesOf,
-  unicodeEscape,
-  unwritable,
-  type Document,
-} from "./document.ts";
+import { childrenOf, isScalar, leavesOf, unwritable, type Document } from "./document.ts";
 
-/** JSON allows these characters unescaped, but YAML does not. */
-const UNSEEN = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/gu;
 /** A key that is a string in every version of YAML. */
 const PLAIN_KEY = /^(?!(?:y|yes|n|no|true|false|on|off|null|e[\d-]+)$)[a-z][\w.-]*$/u;
 /** A longer YAML key needs the explicit form. */
@@ -60,7 +52,7 @@ function yamlLeaf(value: Document): string {
       .replace("Infinity", ".inf")
       .replace("NaN", ".nan");
   }
-  return JSON.stringify(value).replace(UNSEEN, unicodeEscape);
+  return escapeUnseen(JSON.stringify(value));
 }
 
 export function writeToml(document: Document): string {

@@ -1,14 +1,11 @@
 import { isUtf8 } from "node:buffer";
-import { parsePlain, plainText } from "./scalar-text.ts";
-import type { Exact, Scalar } from "./tree.ts";
+import { parsePlain, plainText, type Scalar } from "./scalar-text.ts";
 
 /** An empty list is a leaf, because it has no children that could represent it. */
 export type Leaf = Scalar | readonly [];
 
-export const EMPTY_LIST: readonly [] = [];
-
-const EMPTY_LIST_TEXT = "[]";
-const QUOTE = '"';
+/** The stored value of an empty list. */
+export const EMPTY_LIST_TEXT = "[]";
 
 /**
  * Encodes a leaf for the store. A string is stored unchanged, so that `dt kv get` and `dt kv put` need no
@@ -27,17 +24,18 @@ export function encodeLeaf(leaf: Leaf): string {
 /** Decodes a stored string. Every string is a valid leaf. */
 export function decodeLeaf(text: string): Leaf {
   if (text === EMPTY_LIST_TEXT) {
-    return EMPTY_LIST;
+    return [];
   }
-  if (text.startsWith(QUOTE)) {
-    return unquote(text) ?? text;
+  const inner = unquote(text);
+  if (inner !== text) {
+    return JSON.stringify(inner) === text ? inner : text;
   }
   const plain = parsePlain(text);
   return plain === undefined ? text : plain;
 }
 
 /** Returns the leaf that encodes to exactly these bytes, or the bytes themselves if there is none. */
-export function leafOf(value: Buffer): Leaf | Exact {
+export function leafOf(value: Buffer): Leaf | Buffer {
   if (!isUtf8(value)) {
     return value;
   }
@@ -46,13 +44,12 @@ export function leafOf(value: Buffer): Leaf | Exact {
   return encodeLeaf(leaf) === text ? leaf : value;
 }
 
-/** Returns null unless the text is a canonical JSON string. */
-function unquote(text: string): string | null {
+/** Returns the content of a JSON string, and any other text unchanged. */
+export function unquote(text: string): string {
   try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === "string" && JSON.stringify(value) === text ? value : null;
+    return text.startsWith('"') ? (JSON.parse(text) as string) : text;
   } catch {
-    // Not JSON: the text is the string itself.
-    return null;
+    // The quotes are part of the value.
+    return text;
   }
 }

@@ -1,4 +1,5 @@
-import type { Scalar } from "./tree.ts";
+/** A `bigint` is only used for an integer that a number cannot represent exactly. */
+export type Scalar = string | number | bigint | boolean | null;
 
 /** Returns the text of a non-string value, which is the same in YAML and in the store. */
 export function plainText(value: Exclude<Scalar, string>): string {
@@ -8,10 +9,7 @@ export function plainText(value: Exclude<Scalar, string>): string {
   return Number.isNaN(value) ? ".nan" : value > 0 ? ".inf" : "-.inf";
 }
 
-const WORDS: ReadonlyMap<string, Exclude<Scalar, string>> = new Map<
-  string,
-  Exclude<Scalar, string>
->([
+const WORDS = new Map<string, Exclude<Scalar, string>>([
   ["null", null],
   ["true", true],
   ["false", false],

@@ -1,8 +1,7 @@
-import { parsePlain, plainText } from "./scalar-text.ts";
-import type { MapKey, Scalar } from "./tree.ts";
+import { parsePlain, plainText, type Scalar } from "./scalar-text.ts";
 
 /** The meaning of a key segment: a map key or a list index. */
-export type Step =
+type Step =
   | { readonly kind: "key"; readonly key: Scalar }
   | { readonly kind: "item"; readonly index: number };
 
@@ -13,6 +12,7 @@ const ITEM = /^@(0|[1-9]\d*)$/u;
 const SPECIAL = /[%/\u0000-\u001F\u007F]/gu;
 const ESCAPE = /%([0-9A-F]{2})/gu;
 
+/** The segment of a list item. */
 export function itemSegment(index: number): string {
   return `@${index}`;
 }
@@ -21,7 +21,7 @@ export function itemSegment(index: number): string {
  * Encodes a map key as a segment. A non-string key becomes its text. In a string, special characters become `%`
  * and two hex digits. A string that would decode as another type has its first character escaped.
  */
-export function keySegment(key: MapKey): string {
+export function keySegment(key: Scalar | Buffer): string {
   if (Buffer.isBuffer(key)) {
     return key.toString("utf8");
   }
@@ -39,11 +39,14 @@ export function keySegment(key: MapKey): string {
 
 /** Decodes a segment. A hand-written segment that `keySegment` never produces decodes to itself. */
 export function readSegment(segment: string): Step {
-  const item = ITEM.exec(segment)?.[1];
-  if (item !== undefined && Number.isSafeInteger(Number(item))) {
-    return { kind: "item", index: Number(item) };
-  }
-  return { kind: "key", key: readKey(segment) };
+  const index = indexOf(segment);
+  return index === null ? { kind: "key", key: readKey(segment) } : { kind: "item", index };
+}
+
+/** Returns the index of a list item's segment, and null for a map key. */
+export function indexOf(segment: string): number | null {
+  const index = Number(ITEM.exec(segment)?.[1]);
+  return Number.isSafeInteger(index) ? index : null;
 }
 
 /** Returns the segment's bytes if `keySegment` produces it from no other key, otherwise null. */
@@ -53,8 +56,14 @@ export function exactKey(segment: string): Buffer | null {
 }
 
 /** The text of a key in a document. */
-export function keyText(key: MapKey): string {
+export function keyText(key: Scalar | Buffer): string {
   return typeof key === "string" || Buffer.isBuffer(key) ? key.toString() : plainText(key);
+}
+
+/** The name of a segment in a JavaScript object. */
+export function nameOf(segment: string): string {
+  // Only an escape makes a name differ from its segment.
+  return segment.includes("%") ? keyText(readKey(segment)) : segment;
 }
 
 /** Decodes a key of a format that only has string keys, such as JSON. */
