@@ -15,3 +15,4 @@ export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/spelle
 export type { SettingsContent } from "./settings/settings.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
 export { changedValuesIn } from "./store/query/values-in.ts";
+export { Slice, sortInSlices } from "./store/work.ts";

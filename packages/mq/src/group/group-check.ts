@@ -1,4 +1,4 @@
-import { isCount, isRecord } from "@dt/codec/internal";
+import { describeJsonExcess, isCount, isRecord } from "@dt/codec/internal";
 import { readJson } from "./group-request.ts";
 
 const MAX_NAME = 249;
@@ -49,7 +49,8 @@ export function checkRequest(
   start: number,
   end: number,
 ): object | null {
-  if (end - start > MAX_VALUES && countValues(body, start, end) > MAX_VALUES) {
+  const isLong = end - start > MAX_VALUES;
+  if (isLong && describeJsonExcess(body.subarray(start, end), MAX_VALUES, Infinity) !== null) {
     return null;
   }
   let message: unknown;
@@ -60,22 +61,6 @@ export function checkRequest(
     return null;
   }
   return isRecord(message) && CHECKS[name]?.(message) === true ? message : null;
-}
-
-/** An upper bound: the number of commas, opening brackets and opening braces. */
-function countValues(body: Buffer, start: number, end: number): number {
-  const bytes = body.subarray(start, end);
-  let count = 0;
-  for (const byte of Buffer.from(",[{")) {
-    for (
-      let at = bytes.indexOf(byte);
-      at >= 0 && count <= MAX_VALUES;
-      at = bytes.indexOf(byte, at + 1)
-    ) {
-      count++;
-    }
-  }
-  return count;
 }
 
 function isMember(member: Fields): boolean {
