@@ -40,7 +40,6 @@ catalog:
   dot-properties: 1.1.2
   etcd3: 1.1.2
   fast-check: 4.10.2
-  hdr-histogram-js: 3.0.1
   ioredis: 6.2.0
   kafkajs: 2.2.4
   knip: 6.56.0

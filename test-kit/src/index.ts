@@ -1,4 +1,5 @@
 // Child processes of tests also import this file, so it must not load vitest or fast-check.
+export { measure, measureLoop, print, printEnvironment } from "./measure.ts";
 export { findProgram, needs, NEEDS_LINUX, needsPrograms, type Requirement } from "./needs.ts";
 export { findPython, runPython } from "./python.ts";
 export { RUN_FACTOR, SEED, seededIntegers } from "./seed.ts";

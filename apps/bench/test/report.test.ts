@@ -51,6 +51,9 @@ describe("histogram", () => {
     }
     const { p50Us, p99Us, maxUs } = histogram.percentiles();
     assert.deepEqual([p50Us, p99Us, maxUs], [500, 990, 1000]);
+    histogram.recordMs(123.456, 2000);
+    histogram.recordMs(200);
+    assert.equal(histogram.percentiles().p50Us, 123_519);
     histogram.recordMs(1e9);
     assert.ok(Math.abs(histogram.percentiles().maxUs / 60_000_000 - 1) < 0.001);
   });

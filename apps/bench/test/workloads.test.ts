@@ -95,7 +95,7 @@ describe("workloads", () => {
 
   test("rejects more connections than the open file limit allows, and names the required limit", () => {
     assert.equal(openFilesProblem(900, 1000), null);
-    assert.equal(openFilesProblem(901, null), null);
+    assert.equal(openFilesProblem(901, Infinity), null);
     assert.match(
       openFilesProblem(901, 1000) ?? "",
       /1001 open files .* limit is 1000.*ulimit -n 1001/,

@@ -1,7 +1,7 @@
 // Finds the length at which native code becomes faster than the lookup tables.
 import { crc32 as zlibCrc32 } from "node:zlib";
 import { crc32 } from "@dt/codec";
-import { heading, measure } from "./measure.ts";
+import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 
 const data = Buffer.allocUnsafeSlow(65_536).map((_, at) => (at * 31) ^ (at >> 8));
 const buf = Buffer.from(data.buffer);
@@ -15,24 +15,25 @@ function tables(start: number, end: number, seed: number): number {
   return sum;
 }
 
-heading("crc32");
+printEnvironment();
+print("crc32");
 for (const length of [4, 36, 128, 256, 320, 384, 512, 1024, 4096]) {
   const starts = 1023;
-  measure(`${length} bytes: crc32`, (count) => {
+  measureLoop(`${length} bytes: crc32`, (count) => {
     let sum = 0;
     for (let at = 0; at < count; at++) {
       sum = crc32(buf, at & starts, (at & starts) + length, sum);
     }
     return sum;
   });
-  measure(`${length} bytes: tables`, (count) => {
+  measureLoop(`${length} bytes: tables`, (count) => {
     let sum = 0;
     for (let at = 0; at < count; at++) {
       sum = tables(at & starts, (at & starts) + length, sum);
     }
     return sum;
   });
-  measure(`${length} bytes: zlib.crc32 of a view`, (count) => {
+  measureLoop(`${length} bytes: zlib.crc32 of a view`, (count) => {
     let sum = 0;
     for (let at = 0; at < count; at++) {
       sum = zlibCrc32(buf.subarray(at & starts, (at & starts) + length), sum);

@@ -1,13 +1,13 @@
 // Measures the cost per field, and the length at which a native copy becomes faster than a loop.
 import { ByteReader, ByteWriter } from "@dt/codec";
-import { heading, measure } from "./measure.ts";
+import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 
 const writer = new ByteWriter(1 << 16);
 const source = Buffer.allocUnsafeSlow(1 << 16).fill(7);
 const ROOM = 1 << 15;
 
 function write(name: string, field: (writer: ByteWriter, at: number) => void): void {
-  measure(`write ${name}`, (count) => {
+  measureLoop(`write ${name}`, (count) => {
     writer.reset();
     for (let at = 0; at < count; at++) {
       field(writer, at);
@@ -25,7 +25,8 @@ function loop(target: Buffer, pos: number, start: number, end: number): void {
   }
 }
 
-heading("fields");
+printEnvironment();
+print("fields");
 write("u8", (w, at) => w.u8(at));
 write("u32", (w, at) => w.u32(at));
 write("u64 < 2^32", (w, at) => w.u64(at));
@@ -36,19 +37,19 @@ write("varint > 2^31", (w, at) => w.varint(at + 2 ** 40));
 write("zigzag", (w, at) => w.zigzag(-at));
 for (const length of [8, 16, 32, 48, 64, 128, 1024]) {
   write(`range of ${length}`, (w, at) => w.range(source, at & 1023, (at & 1023) + length));
-  measure(`  loop of ${length}`, (count) => {
+  measureLoop(`  loop of ${length}`, (count) => {
     for (let at = 0; at < count; at++) {
       loop(writer.buf, at & 1023, at & 511, (at & 511) + length);
     }
     return writer.buf[7] ?? 0;
   });
-  measure(`  Buffer.copy of ${length}`, (count) => {
+  measureLoop(`  Buffer.copy of ${length}`, (count) => {
     for (let at = 0; at < count; at++) {
       source.copy(writer.buf, at & 1023, at & 511, (at & 511) + length);
     }
     return writer.buf[7] ?? 0;
   });
-  measure(`  set of a view of ${length}`, (count) => {
+  measureLoop(`  set of a view of ${length}`, (count) => {
     for (let at = 0; at < count; at++) {
       writer.buf.set(source.subarray(at & 511, (at & 511) + length), at & 1023);
     }
@@ -64,7 +65,7 @@ for (let at = 0; at < FIELDS; at++) {
   record.varint(at);
 }
 const reader = new ByteReader();
-measure("read u32 + u64 + varint", (count) => {
+measureLoop("read u32 + u64 + varint", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     if (at % FIELDS === 0) {

@@ -1,6 +1,6 @@
 // Measures the cost per frame, both within one chunk and across chunk boundaries.
 import { FrameDecoder } from "@dt/codec";
-import { heading, measure } from "./measure.ts";
+import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 
 const FRAME_BYTES = 128;
 const CHUNK_BYTES = 65_536;
@@ -25,14 +25,15 @@ for (let pos = 0; pos < stream.length; pos += 100) {
   pieces.push(stream.subarray(pos, pos + 100));
 }
 
-heading("frame decoder, 128-byte frames");
+printEnvironment();
+print("frame decoder, 128-byte frames");
 for (const [name, chunks] of [
   ["chunks of 64 KiB", whole],
   ["one straddling frame per 64 KiB", shifted],
   ["chunks of 100 bytes, every frame straddles", pieces],
 ] as const) {
   const decoder = new FrameDecoder({ maxFrameBytes: 1 << 20, minFrameBytes: 12 }, sink);
-  measure(`one frame, ${name}`, (count) => {
+  measureLoop(`one frame, ${name}`, (count) => {
     const last = frameCount + count;
     while (frameCount < last) {
       for (const chunk of chunks) {

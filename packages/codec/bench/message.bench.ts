@@ -7,8 +7,8 @@ import {
   decodeMessage,
   encodeMessage,
 } from "@dt/codec";
+import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 import { Leaf, Older, Sample } from "../test/src/gen/sample.ts";
-import { heading, measure } from "./measure.ts";
 
 const message = Sample.fromPartial({
   aUint64: 2 ** 40 + 7,
@@ -36,21 +36,22 @@ function encode(count: number, run: () => void): number {
   return writer.pos;
 }
 
-heading("messages");
-measure("encode 2 fields: encodeMessage", (count) =>
+printEnvironment();
+print("messages");
+measureLoop("encode 2 fields: encodeMessage", (count) =>
   encode(count, () => encodeMessage(writer, Leaf, leaf)),
 );
-measure("encode 6 of 38 fields: encodeMessage", (count) =>
+measureLoop("encode 6 of 38 fields: encodeMessage", (count) =>
   encode(count, () => encodeMessage(writer, Sample, message)),
 );
-measure("encode 6 of 38 fields: finish()", (count) => {
+measureLoop("encode 6 of 38 fields: finish()", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += Sample.encode(message).finish().length;
   }
   return sum;
 });
-measure("encode 6 of 38 fields: @bufbuild/protobuf", (count) => {
+measureLoop("encode 6 of 38 fields: @bufbuild/protobuf", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     const plain = new PlainWriter() as unknown as BinaryWriter;
@@ -58,28 +59,28 @@ measure("encode 6 of 38 fields: @bufbuild/protobuf", (count) => {
   }
   return sum;
 });
-measure("decode 2 fields: decodeMessage", (count) => {
+measureLoop("decode 2 fields: decodeMessage", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += decodeMessage(Leaf, leafBuf, 0, leafBuf.length).id & 1;
   }
   return sum;
 });
-measure("decode 6 of 38 fields: decodeMessage", (count) => {
+measureLoop("decode 6 of 38 fields: decodeMessage", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += decodeMessage(Sample, buf, 0, buf.length).aUint32;
   }
   return sum;
 });
-measure("decode 6 of 38 fields: decode(bytes)", (count) => {
+measureLoop("decode 6 of 38 fields: decode(bytes)", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += Sample.decode(buf).aUint32;
   }
   return sum;
 });
-measure("skip 5 unknown fields: decodeMessage", (count) => {
+measureLoop("skip 5 unknown fields: decodeMessage", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += decodeMessage(Older, buf, 0, buf.length).aUint32;
@@ -87,7 +88,7 @@ measure("skip 5 unknown fields: decodeMessage", (count) => {
   return sum;
 });
 const reader = new BinaryReader(buf);
-measure("create a BinaryReader", (count) => {
+measureLoop("create a BinaryReader", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += new BinaryReader(buf).len;

@@ -1,7 +1,7 @@
 // Compares the streaming parser with decoding the message into an object.
 import { ByteWriter, PbParser, type PbSink, decodeMessage, encodeMessage } from "@dt/codec";
+import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 import { Sample } from "../test/src/gen/sample.ts";
-import { heading, measure } from "./measure.ts";
 
 class Counter implements PbSink {
   sum = 0;
@@ -42,9 +42,10 @@ const { buf, pos: length } = writer;
 const parser = new PbParser();
 const counter = new Counter();
 
-heading("streaming parser, 6 fields, 179 bytes");
+printEnvironment();
+print("streaming parser, 6 fields, 179 bytes");
 for (const step of [length, 50, 1]) {
-  measure(`parse in parts of ${step}`, (count) => {
+  measureLoop(`parse in parts of ${step}`, (count) => {
     for (let at = 0; at < count; at++) {
       parser.start(length, counter);
       for (let pos = 0; pos < length; pos += step) {
@@ -54,7 +55,7 @@ for (const step of [length, 50, 1]) {
     return counter.sum | 0;
   });
 }
-measure("decodeMessage, whole message", (count) => {
+measureLoop("decodeMessage, whole message", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += decodeMessage(Sample, buf, 0, length).aUint32;

@@ -1,8 +1,9 @@
 // Compares a pooled slab with a newly allocated one.
 import { SlabPool } from "@dt/codec";
-import { heading, measure } from "./measure.ts";
+import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 
-heading("slabs of 64 KiB, first and last page touched");
+printEnvironment();
+print("slabs of 64 KiB, first and last page touched");
 function touch(slab: Buffer): number {
   slab[0] = 1;
   slab[slab.length - 1] = 1;
@@ -10,7 +11,7 @@ function touch(slab: Buffer): number {
 }
 for (const debug of [false, true]) {
   const pool = new SlabPool({ debug });
-  measure(`acquire and release, debug ${debug}`, (count) => {
+  measureLoop(`acquire and release, debug ${debug}`, (count) => {
     let sum = 0;
     for (let at = 0; at < count; at++) {
       const slab = pool.acquire();
@@ -20,7 +21,7 @@ for (const debug of [false, true]) {
     return sum;
   });
 }
-measure("Buffer.allocUnsafeSlow", (count) => {
+measureLoop("Buffer.allocUnsafeSlow", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += touch(Buffer.allocUnsafeSlow(65_536));

@@ -1,6 +1,6 @@
 // Finds the length up to which an ASCII loop is faster than native code.
 import { readUtf8, utf8Length, writeUtf8 } from "@dt/codec";
-import { heading, measure } from "./measure.ts";
+import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 
 const buf = Buffer.allocUnsafeSlow(4096).fill(0x61);
 
@@ -11,7 +11,8 @@ function loop(target: Buffer, pos: number, text: string): number {
   return pos + text.length;
 }
 
-heading("utf8");
+printEnvironment();
+print("utf8");
 for (const length of [4, 8, 12, 16, 24, 32, 64, 128]) {
   const texts = Array.from({ length: 64 }, (_, at) =>
     Buffer.from(String(at).padStart(length, "k")).toString("latin1"),
@@ -23,32 +24,32 @@ for (const length of [4, 8, 12, 16, 24, 32, 64, 128]) {
     }
     return sum;
   };
-  measure(
+  measureLoop(
     `${length} chars: writeUtf8`,
     each((text, at) => writeUtf8(buf, at, text)),
   );
-  measure(
+  measureLoop(
     `${length} chars:   loop`,
     each((text, at) => loop(buf, at, text)),
   );
-  measure(
+  measureLoop(
     `${length} chars:   Buffer.write`,
     each((text, at) => buf.write(text, at)),
   );
   const joined = texts.map((text) => text.slice(0, 2) + text.slice(2));
-  measure(
+  measureLoop(
     `${length} chars:   Buffer.write, concatenated`,
     each((_text, at) => buf.write(joined[at & 63] ?? "", at)),
   );
-  measure(
+  measureLoop(
     `${length} chars:   loop, concatenated`,
     each((_text, at) => loop(buf, at, joined[at & 63] ?? "")),
   );
-  measure(
+  measureLoop(
     `${length} chars: utf8Length`,
     each((text) => utf8Length(text)),
   );
-  measure(
+  measureLoop(
     `${length} chars: readUtf8`,
     each((_, at) => readUtf8(buf, at, at + length).length),
   );

@@ -3,13 +3,13 @@
 import { ByteWriter } from "@dt/codec";
 import type { Freshness, Proposal, ReadWaiter } from "@dt/raft";
 import { CommandTable, IncomingRequest, type Encode, type Handler } from "@dt/rpc";
+import { measure, printEnvironment, seededIntegers } from "@dt/test-kit";
 import { KvStateMachine, type KvResult } from "../src/state-machine.ts";
 import { KvCommand } from "../src/command/numbers.ts";
 import { encodeGet } from "../src/command/read/get.ts";
 import { encodePut } from "../src/command/write/put.ts";
 import type { GroupHandle } from "../src/server/group-handle.ts";
 import { addKvCommands } from "../src/server/kv-commands.ts";
-import { measure, printEnvironment, pseudoRandom } from "./measure.ts";
 
 const KEY_COUNT = Number(process.argv[2] ?? 100_000);
 const DEPTH = Number(process.argv[3] ?? 2000);
@@ -135,7 +135,7 @@ for (let i = 0; i < KEY_COUNT; i++) {
 }
 group.commit();
 
-const random = pseudoRandom(1);
+const random = seededIntegers(1);
 const puts = new Requests(table, KvCommand.put);
 const gets = new Requests(table, KvCommand.get);
 for (let i = 0; i < REQUEST_COUNT; i++) {

@@ -1,9 +1,9 @@
 // Compares a key lookup by bytes in KeyIndex with a lookup by string in a Map.
 // Run: node dist/bench/key-index.bench.js [keys]
+import { measure, printEnvironment, seededIntegers } from "@dt/test-kit";
 import { readKey, toByteKey, type ByteKey } from "../src/store/byte-key.ts";
 import { KeyIndex } from "../src/store/key-index.ts";
 import { ValueNode, type Node } from "../src/store/node.ts";
-import { measure, printEnvironment, pseudoRandom } from "./measure.ts";
 
 const KEY_COUNT = Number(process.argv[2] ?? 100_000);
 const SAMPLE_COUNT = 1 << 14;
@@ -21,7 +21,7 @@ for (let i = 0; i < KEY_COUNT; i++) {
   map.set(node.key, node);
 }
 
-const random = pseudoRandom(1);
+const random = seededIntegers(1);
 const samples = Array.from({ length: SAMPLE_COUNT }, () => keyName(random(KEY_COUNT)));
 const bytes = Buffer.from(samples.join(""));
 const ends = [0];

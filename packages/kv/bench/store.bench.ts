@@ -1,13 +1,13 @@
 // Measures the cost of applying one entry and of looking up a key.
 // Run: node dist/bench/store.bench.js [keys]
 import { ByteWriter } from "@dt/codec";
+import { measure, print, printEnvironment, seededIntegers } from "@dt/test-kit";
 import { EntryKind } from "../src/command/numbers.ts";
 import { encodePut } from "../src/command/write/put.ts";
 import { KvStateMachine } from "../src/state-machine.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
 import { DirectoryNode } from "../src/store/node.ts";
 import { listPage } from "../test/list-page.ts";
-import { measure, print, printEnvironment, pseudoRandom } from "./measure.ts";
 
 const KEY_COUNT = Number(process.argv[2] ?? 100_000);
 const NEW_KEY_COUNT = Math.max(KEY_COUNT, 100_000);
@@ -62,7 +62,7 @@ function filled(keyCount: number): KvStateMachine {
 }
 
 function putExisting(): void {
-  const random = pseudoRandom(1);
+  const random = seededIntegers(1);
   const stateMachine = filled(KEY_COUNT);
   const payloads = new Payloads();
   for (let i = 0; i < PAYLOAD_COUNT; i++) {
@@ -89,7 +89,7 @@ function putNew(name: string, keyOf: (i: number) => string): void {
 }
 
 function find(): void {
-  const random = pseudoRandom(2);
+  const random = seededIntegers(2);
   const { tree } = filled(KEY_COUNT);
   const keys = Array.from({ length: PAYLOAD_COUNT }, () => keyName(random(KEY_COUNT)));
   const keyBytes = Buffer.byteLength(keys[0] ?? "");
@@ -126,7 +126,7 @@ function list(): void {
 
 printEnvironment();
 putExisting();
-const random = pseudoRandom(3);
+const random = seededIntegers(3);
 putNew("ascending, 100 directories", keyName);
 putNew("random, 100 directories", () => keyName(random(1e8)));
 putNew("random, one directory", () => `all/key-${String(random(1e8)).padStart(8, "0")}`);

@@ -2,7 +2,7 @@
 // Run: node dist/bench/values.bench.js [keys] [value bytes] [puts]. Each representation runs in its own process.
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { print, printEnvironment, pseudoRandom } from "./measure.ts";
+import { print, printEnvironment, seededIntegers } from "@dt/test-kit";
 
 const KEY_COUNT = Number(process.argv[2] ?? 1_000_000);
 const VALUE_BYTES = Number(process.argv[3] ?? 256);
@@ -100,7 +100,7 @@ const FORMS: Readonly<Record<string, () => Form>> = {
 function runForm(name: string, form: Form): void {
   const source = Buffer.alloc(SLAB_BYTES + VALUE_BYTES, "value");
   const reply = Buffer.alloc(VALUE_BYTES);
-  const random = pseudoRandom(1);
+  const random = seededIntegers(1);
   const before = process.memoryUsage();
   for (let key = 0; key < KEY_COUNT; key++) {
     form.put(key, source, random(SLAB_BYTES));

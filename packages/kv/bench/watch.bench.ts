@@ -3,8 +3,8 @@
 // Run: node dist/bench/watch.bench.js
 import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { print, printEnvironment } from "@dt/test-kit";
 import { addKvCommands, KvClient, KvStateMachine, type KvWatch } from "../src/index.ts";
-import { print, printEnvironment } from "./measure.ts";
 
 const PUTS = 100_000;
 const DEPTH = 1000;

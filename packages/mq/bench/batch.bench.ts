@@ -1,10 +1,10 @@
 // Measures the cost per message of writing a batch, validating it on the server and reading it.
+import { measure } from "@dt/test-kit";
 import { BatchWriter, type RecordInput } from "../src/batch/batch-writer.ts";
 import { checkBatch } from "../src/batch/check-batch.ts";
 import { BatchCodecs } from "../src/batch/compression.ts";
 import { crc32c } from "@dt/codec";
 import { MessageReader } from "../src/client/consumer/read-messages.ts";
-import { measure } from "./measure.ts";
 
 const RECORDS = 1000;
 const RUNS = 300;

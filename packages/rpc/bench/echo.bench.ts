@@ -8,8 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { createHistogram } from "node:perf_hooks";
 import { RpcClient, type Address, type CallCompletion, type RpcError } from "../src/index.ts";
-import { Histogram } from "./histogram.ts";
 import type { ByteWriter } from "@dt/codec";
 
 const ECHO = 256;
@@ -31,7 +31,7 @@ const { values } = parseArgs({
 const depth = Number(values.depth);
 const timeoutMs = Number(values.timeout);
 const payload = Buffer.alloc(Number(values.payload), 7);
-const latencies = new Histogram();
+const latencies = createHistogram();
 let completed = 0;
 let endMs = 0;
 /** CPU time of this process per call in the last run. */
@@ -58,7 +58,7 @@ async function callInTurn(client: RpcClient): Promise<void> {
   while (performance.now() < endMs) {
     const startedMs = performance.now();
     check(await client.call(ECHO, 0, timeoutMs, writeBytes, payload, lengthOf));
-    latencies.record((performance.now() - startedMs) * 1e6);
+    latencies.record(Math.ceil((performance.now() - startedMs) * 1e6) || 1);
     for (let untimed = 1; untimed < CALLS_PER_SAMPLE; untimed++) {
       check(await client.call(ECHO, 0, timeoutMs, writeBytes, payload, lengthOf));
     }
@@ -90,7 +90,7 @@ class StartInTurn implements CallCompletion {
     check(end - start);
     if (this.#count++ % CALLS_PER_SAMPLE === 0) {
       const nowMs = performance.now();
-      latencies.record((nowMs - this.#startedMs) * 1e6);
+      latencies.record(Math.ceil((nowMs - this.#startedMs) * 1e6) || 1);
       if (nowMs >= endMs) {
         completed += this.#count;
         this.#onEnd();
@@ -126,7 +126,7 @@ async function run(client: RpcClient, seconds: number): Promise<number> {
 }
 
 function micros(share: number): string {
-  return (latencies.percentile(share) / 1000).toFixed(1);
+  return (latencies.percentile(share * 100) / 1000).toFixed(1);
 }
 
 const serverArgs = [

@@ -1,7 +1,7 @@
-import { build, type Histogram } from "hdr-histogram-js";
-
 /** Latencies are capped at one minute. */
 const MAX_US = 60_000_000;
+/** Each doubling of the latency has 2 ** 10 buckets. */
+const BUCKET_BITS = 10;
 
 export interface Percentiles {
   readonly p50Us: number;
@@ -12,31 +12,32 @@ export interface Percentiles {
 
 /** Latencies in microseconds, with three significant digits. */
 export class LatencyHistogram {
-  readonly #histogram: Histogram = build({
-    bitBucketSize: 32,
-    lowestDiscernibleValue: 1,
-    highestTrackableValue: MAX_US,
-    numberOfSignificantValueDigits: 3,
-    autoResize: false,
-    useWebAssembly: false,
-  });
+  count = 0;
+  readonly #counts = new Float64Array(bucketOf(MAX_US) + 1);
+  #maxUs = 0;
 
   /** Records `count` operations with a latency in milliseconds. */
   recordMs(ms: number, count: number = 1): void {
-    const us = Math.round(ms * 1000);
-    this.#histogram.recordValueWithCount(us < 1 ? 1 : Math.min(us, MAX_US), count);
-  }
-
-  get count(): number {
-    return this.#histogram.totalCount;
+    const us = Math.min(Math.max(Math.round(ms * 1000), 1), MAX_US);
+    (this.#counts[bucketOf(us)] as number) += count;
+    this.count += count;
+    this.#maxUs = Math.max(this.#maxUs, us);
   }
 
   percentiles(): Percentiles {
-    const histogram = this.#histogram;
-    const maxUs = histogram.maxValue;
+    const maxUs = this.#maxUs;
     // A percentile is the upper bound of its bucket, which may exceed the largest value.
-    const at = (percentile: number): number =>
-      Math.min(histogram.getValueAtPercentile(percentile), maxUs);
-    return { p50Us: at(50), p99Us: at(99), p999Us: at(99.9), maxUs };
+    const at = (perMille: number): number => {
+      let left = (this.count * perMille) / 1000;
+      const bucket = this.#counts.findIndex((count) => (left -= count) <= 0);
+      const shift = Math.max((bucket >> BUCKET_BITS) - 1, 0);
+      return Math.min(((bucket - (shift << BUCKET_BITS) + 1) << shift) - 1, maxUs);
+    };
+    return { p50Us: at(500), p99Us: at(990), p999Us: at(999), maxUs };
   }
+}
+
+function bucketOf(us: number): number {
+  const shift = Math.max(31 - BUCKET_BITS - Math.clz32(us), 0);
+  return (shift << BUCKET_BITS) + (us >> shift);
 }

@@ -1,3 +1,4 @@
+import { openFilesLimit } from "@dt/rpc";
 import { Command } from "commander";
 import {
   common,
@@ -13,7 +14,7 @@ import {
   type Flags,
 } from "../harness/command-options.ts";
 import { compareWithGrpc, type CompareGrpcOptions } from "../peers/compare-grpc.ts";
-import { openFilesLimit, openFilesProblem } from "./idle/open-files.ts";
+import { openFilesProblem } from "./idle/open-files.ts";
 import { grouped, type OutputFormat } from "../harness/report.ts";
 import { runRpcBench, type RpcBenchOptions } from "./rpc-bench.ts";
 import { runIdleBench } from "./idle/rpc-idle-bench.ts";

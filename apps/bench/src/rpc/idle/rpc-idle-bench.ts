@@ -1,8 +1,9 @@
+import { openFilesLimit } from "@dt/rpc";
 import { BenchChild } from "../../harness/bench-child.ts";
 import type { HostPort } from "../echo/echo-caller.ts";
 import { describeEnvironment, type Environment } from "../../harness/environment.ts";
 import type { MemorySample } from "../../harness/memory-sample.ts";
-import { openFilesLimit, openFilesProblem } from "./open-files.ts";
+import { openFilesProblem } from "./open-files.ts";
 import { ProcessorShare } from "../../harness/process-usage.ts";
 import { pause } from "../../harness/wait.ts";
 import { rounded } from "../../harness/statistics.ts";
