@@ -16,16 +16,20 @@ export class HistoryError extends Error {
 
 /** Parses one JSON operation per line and skips empty lines. Throws a `HistoryError` for an invalid line. */
 export function parseHistory(text: string): Operation[] {
-  const operations: Operation[] = [];
-  for (const [i, line] of text.split("\n").entries()) {
-    if (line.trim() !== "") {
-      operations.push(parseLine(line, i + 1));
-    }
-  }
-  return operations;
+  return parseLines(text, problemOf) as Operation[];
 }
 
-function parseLine(text: string, line: number): Operation {
+/** Returns what is wrong with the object of a line, or null. */
+type Check = (fields: Record<string, unknown>) => string | null;
+
+/** Like `parseHistory`, for any objects that pass `check`. */
+export function parseLines(text: string, check: Check): object[] {
+  return text
+    .split("\n")
+    .flatMap((line, at) => (line.trim() === "" ? [] : [parseLine(line, at + 1, check)]));
+}
+
+function parseLine(text: string, line: number, check: Check): object {
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -35,11 +39,11 @@ function parseLine(text: string, line: number): Operation {
   if (typeof value !== "object" || value === null) {
     throw new HistoryError(line, "not an object");
   }
-  const problem = problemOf(value as Record<string, unknown>);
+  const problem = check(value as Record<string, unknown>);
   if (problem !== null) {
     throw new HistoryError(line, problem);
   }
-  return value as Operation;
+  return value;
 }
 
 function problemOf(fields: Record<string, unknown>): string | null {

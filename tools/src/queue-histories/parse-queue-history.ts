@@ -1,30 +1,11 @@
-import { HistoryError } from "../histories/parse-history.ts";
+import { parseLines } from "../histories/parse-history.ts";
 import type { QueueEvent } from "./queue-event.ts";
 
 const OUTCOMES: readonly unknown[] = ["ok", "failed", "unknown"];
 
 /** Parses one JSON event per line and skips empty lines. Throws a `HistoryError` for an invalid line. */
 export function parseQueueHistory(text: string): QueueEvent[] {
-  return text
-    .split("\n")
-    .flatMap((line, at) => (line.trim() === "" ? [] : [parseLine(line, at + 1)]));
-}
-
-function parseLine(text: string, line: number): QueueEvent {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    throw new HistoryError(line, "invalid JSON", { cause });
-  }
-  if (typeof value !== "object" || value === null) {
-    throw new HistoryError(line, "not an object");
-  }
-  const problem = problemOf(value as Record<string, unknown>);
-  if (problem !== null) {
-    throw new HistoryError(line, problem);
-  }
-  return value as QueueEvent;
+  return parseLines(text, problemOf) as QueueEvent[];
 }
 
 function problemOf(fields: Record<string, unknown>): string | null {
