@@ -69,9 +69,6 @@ catalogs:
     fast-check:
       specifier: 4.10.2
       version: 4.10.2
-    hdr-histogram-js:
-      specifier: 3.0.1
-      version: 3.0.1
     ioredis:
       specifier: 6.2.0
       version: 6.2.0
@@ -193,9 +190,6 @@ importers:
       dot-properties:
         specifier: 1.1.2
         version: 1.1.2
-      hdr-histogram-js:
-        specifier: 3.0.1
-        version: 3.0.1
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -321,9 +315,6 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
-      hdr-histogram-js:
-        specifier: 'catalog:'
-        version: 3.0.1
       selfsigned:
         specifier: 'catalog:'
         version: 5.5.0
@@ -843,9 +834,6 @@ importers:
         version: 2.9.1
 
 packages:
-
-  '@assemblyscript/loader@0.19.23':
-    resolution: {integrity: sha512-ulkCYfFbYj01ie1MDOyxv2F6SpRN1TOj7fQxbP07D6HmeR+gr2JLSmINKjga2emB+b1L2KGrFKBTc+e00p54nw==}
 
   '@bufbuild/buf-darwin-arm64@1.75.0':
     resolution: {integrity: sha512-QiQYSmtVUcKy9DK/d+zJ3+D4iUQmmiDQ3i8/yBr8cf7Nr28lqKMAIKznJE/uGRsjr90fHaUQO+Xsedec0ArN5g==}
@@ -2557,10 +2545,6 @@ packages:
     resolution: {integrity: sha512-vQKXkjX2W/gG5tm4ONpQTQe/7kDnij4Zb7M+QD7px80jVo9xZLwep2jz3UuYvY18WrsJkzKPGafp1nvwshe/0w==}
     engines: {node: ^20.19.0 || >=22.12.0}
 
-  hdr-histogram-js@3.0.1:
-    resolution: {integrity: sha512-l3GSdZL1Jr1C0kyb461tUjEdrRPZr8Qry7jByltf5JGrA0xvqOSrxRBfcrJqqV/AMEtqqhHhC6w8HW0gn76tRQ==}
-    engines: {node: '>=14'}
-
   human-id@4.2.2:
     resolution: {integrity: sha512-Z+8unD6em/MJwyrkWQ2M3wygRGI1+MztbutiNwk1DCuEPXOZRWGjtcMPZYP1exY9iNZMhd7ZOSMQSo9WYtiQRw==}
     hasBin: true
@@ -2840,9 +2824,6 @@ packages:
 
   package-manager-detector@1.9.0:
     resolution: {integrity: sha512-zAMfbta9nPA8AKkA4WdmNAT8R8s6Dk0/xwPsqNnRidMFcLo1YkLuPDTgs2f64XdzS8vbLNnoJ+uUIkgbz7oRHA==}
-
-  pako@1.0.11:
-    resolution: {integrity: sha512-4hLB8Py4zZce5s4yd9XzopqwVv/yGNhV1Bl8NTmCq1763HeK2+EwVTv+leGeL13Dnh2wfbqowVPXCIO0z4taYw==}
 
   parse-standard-args@0.3.0:
     resolution: {integrity: sha512-SH663jox6V7vxSZgroZJw9DgvSbcNHWOnjHjgvsPyj0/+OIbFraNJyDQbA+ATaAUIi0OGAmV27bIGUgcAEM41g==}
@@ -3217,8 +3198,6 @@ packages:
     resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
 
 snapshots:
-
-  '@assemblyscript/loader@0.19.23': {}
 
   '@bufbuild/buf-darwin-arm64@1.75.0':
     optional: true
@@ -4463,12 +4442,6 @@ snapshots:
     dependencies:
       picomatch: 4.0.7
 
-  hdr-histogram-js@3.0.1:
-    dependencies:
-      '@assemblyscript/loader': 0.19.23
-      base64-js: 1.5.1
-      pako: 1.0.11
-
   human-id@4.2.2: {}
 
   ieee754@1.2.1: {}
@@ -4795,8 +4768,6 @@ snapshots:
       oxlint-tsgolint: 7.0.2007
 
   package-manager-detector@1.9.0: {}
-
-  pako@1.0.11: {}
 
   parse-standard-args@0.3.0(@clack/prompts@1.9.0):
     dependencies:
