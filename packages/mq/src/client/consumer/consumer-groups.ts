@@ -1,7 +1,6 @@
-import { encodeFind, type SeekTarget } from "../../command/find.ts";
+import type { SeekTarget } from "../../command/find.ts";
 import { decodeSummary, type PartitionSummary } from "../../command/describe.ts";
 import { MqCommand } from "../../command/numbers.ts";
-import { decodeOffset } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
 import { partitionName, readPartitionName, type PartitionName } from "../../group/assign.ts";
 import {
@@ -16,6 +15,7 @@ import { resolveClientOptions } from "../client-options.ts";
 import { checkSeek } from "./partition-choice.ts";
 import { toMqError } from "../to-mq-error.ts";
 import { TopicCache } from "../topic-cache.ts";
+import { findOffset } from "./find-offset.ts";
 
 /** The progress of a consumer group in one partition. */
 export interface GroupProgress {
@@ -124,8 +124,7 @@ export class ConsumerGroups {
     to: SeekTarget | { readonly offset: number },
   ): Promise<number> {
     if (typeof to === "string" || !("offset" in to)) {
-      const options = { idempotent: true, toError: toMqError };
-      return this.#channel.call(MqCommand.find, groupId, encodeFind, to, decodeOffset, options);
+      return findOffset(this.#channel, groupId, to);
     }
     const { offset } = to;
     const { startOffset, nextOffset } = await this.#summary(groupId);

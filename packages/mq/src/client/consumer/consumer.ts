@@ -1,8 +1,7 @@
 // Hot path: per message. Bench: apps/bench mq.
 import type { BatchCodecs } from "../../batch/compression.ts";
-import { encodeFind, type SeekTarget } from "../../command/find.ts";
+import type { SeekTarget } from "../../command/find.ts";
 import { MqCommand } from "../../command/numbers.ts";
-import { decodeOffset } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
@@ -12,12 +11,12 @@ import {
   type ResolvedConsumerOptions,
 } from "./consumer-options.ts";
 import { Fetcher } from "./fetcher.ts";
+import { findOffset } from "./find-offset.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
 import { OutageRetry } from "../outage.ts";
 import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
 import { PartitionPosition } from "./partition-position.ts";
 import type { ReceivedMessage } from "./received-message.ts";
-import { toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
 import type { Tracer } from "../tracer.ts";
 
@@ -239,13 +238,8 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   }
 
   async #find(groupId: number, target: SeekTarget | { readonly offset: number }): Promise<number> {
-    if (typeof target !== "string" && "offset" in target) {
-      return target.offset;
-    }
-    return this.#channel.call(MqCommand.find, groupId, encodeFind, target, decodeOffset, {
-      idempotent: true,
-      toError: toMqError,
-    });
+    const isOffset = typeof target !== "string" && "offset" in target;
+    return isOffset ? target.offset : findOffset(this.#channel, groupId, target);
   }
 
   #take(): ConsumerRun | null {

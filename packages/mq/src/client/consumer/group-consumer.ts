@@ -1,50 +1,30 @@
 // Hot path: per message. Bench: apps/bench mq.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { randomUUID } from "node:crypto";
 import { is } from "@dt/codec/internal";
-import { RaftError } from "@dt/raft";
 import type { BatchCodecs } from "../../batch/compression.ts";
-import { encodeFind, type SeekTarget } from "../../command/find.ts";
+import type { SeekTarget } from "../../command/find.ts";
 import { MqCommand } from "../../command/numbers.ts";
-import { decodeOffset } from "../../command/offset.ts";
-import { MqError } from "../../errors.ts";
-import { partitionName, readPartitionName, type PartitionName } from "../../group/assign.ts";
-import type { GroupPosition } from "../../group/consumer-group.ts";
-import { MAX_POSITIONS } from "../../group/group-check.ts";
-import {
-  decodeJson,
-  encodeJson,
-  type CommitReply,
-  type GroupDescription,
-  type JoinRequest,
-  type Shares,
-} from "../../group/group-request.ts";
-import { staticMemberId } from "../../group/member-id.ts";
-import type { ChannelCallOptions, MqChannel } from "../channel.ts";
+import { readPartitionName, type PartitionName } from "../../group/assign.ts";
+import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
+import { OutageRetry } from "../outage.ts";
+import type { TopicCache } from "../topic-cache.ts";
+import type { Tracer } from "../tracer.ts";
+import type { AssignedPartition, MemberPosition } from "./assigned-partition.ts";
 import { ConcurrentRun, type RunHost } from "./concurrent-run.ts";
 import { Fetcher } from "./fetcher.ts";
+import { findOffset } from "./find-offset.ts";
+import { GroupMember, isClientClosed, isFinal } from "./group-member.ts";
 import {
   resolveGroupOptions,
   type GroupConsumerOptions,
   type ResolvedGroupOptions,
 } from "./group-options.ts";
-import { AssignedPartition, type MemberPosition } from "./assigned-partition.ts";
-import { AssignmentCallbacks } from "./assignment-callbacks.ts";
-import { GroupStart } from "./group-start.ts";
 import { isInLoop, markLoop } from "./loop-context.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
-import { isOutage, OutageRetry } from "../outage.ts";
 import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
 import type { ReceivedMessage } from "./received-message.ts";
-import { isDenied, isGone, toMqError } from "../to-mq-error.ts";
-import type { TopicCache } from "../topic-cache.ts";
-import type { Tracer } from "../tracer.ts";
 
-const NO_SHARES: Shares = { version: 0, held: [], revoked: [] };
-const RETRY_MS = 200;
-/** The response timeout, in addition to the long-poll time of a heartbeat. */
-const RESPONSE_MS = 10_000;
 /** How long `close()` waits for the body of a `for await` loop, which may be waiting for the caller of `close()`. */
 const LOOP_WAIT_MS = 10_000;
 /** How long a closed member waits for the handlers of `run`. The coordinator waits as long for a rebalance. */
@@ -69,6 +49,18 @@ export interface RejectedPosition {
   readonly code: "DT_MQ_NOT_OWNER";
 }
 
+interface Closing {
+  /** Settles when the member has left the group. */
+  readonly done: Promise<void>;
+  /** The error of the callback that has closed the consumer. */
+  readonly cause: { readonly error: unknown } | null;
+  /**
+   * Where `close()` was called: in a handler of `run`, while the body of a loop ran, or outside both. In the first two cases
+   * the loop waits for `done`. "inLoop" becomes "resolvedEarly" when the call resolves before the member has left.
+   */
+  state: "outside" | "inHandler" | "inLoop" | "resolvedEarly";
+}
+
 /**
  * A member of a consumer group. The members share the partitions of the group's topics, and the group stores their
  * committed offsets. Iterate over it in a single loop, or call `run`. A message counts as processed when the loop
@@ -76,45 +68,22 @@ export interface RejectedPosition {
  */
 export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly group: string;
-  #memberId: string;
-  #wasEvicted = false;
   readonly #channel: MqChannel;
-  readonly #topics: TopicCache;
-  readonly #names: readonly string[];
   readonly #options: ResolvedGroupOptions;
+  readonly #member: GroupMember;
   readonly #fetcher: Fetcher;
-  readonly #start: GroupStart;
-  readonly #callbacks: AssignmentCallbacks;
   readonly #tracer: Tracer | null;
-  readonly #parts = new Map<PartitionName, AssignedPartition>();
-  /** Start offsets that are not committed yet, by raft group. A retry after an outage must not find later ones. */
-  readonly #startOffsets = new Map<number, number>();
-  /** Aborted when a closing member has no more running handlers. This stops its heartbeats. */
-  readonly #leaving = new AbortController();
   /** The partitions of which the application holds messages, even if the member has dropped them since. */
   readonly #active: AssignedPartition[] = [];
   /** Calls of `run` in progress. */
   #runCalls = 0;
   /** The messages whose handlers are running and have not called `close()`. */
   readonly #handlers = new Set<ReceivedMessage>();
-  #isClosedByHandler = false;
   #onIdle: (() => void) | null = null;
-  /** A call of `close()` may resolve before the member has left, so the loop waits for that. */
-  #isLoopClosing = false;
-  #hasClosedEarly = false;
-  /** The error of the callback that has closed the member. */
-  #closedBy: { readonly error: unknown } | null = null;
-  #shares = NO_SHARES;
+  /** Null until the consumer is closed. */
+  #closing: Closing | null = null;
   #next = 0;
   #error: Error | null = null;
-  /** Settles when the member has left the group. Null until `close` is called. */
-  #closed: Promise<void> | null = null;
-  /** The member's own view, which may be stale. */
-  #isMember = false;
-  #following: Promise<void> | null = null;
-  /** Aborts the pending heartbeat when there is something to report. */
-  #waiting: AbortController | null = null;
-  #commitTimer: NodeJS.Timeout | null = null;
   #wake: (() => void) | null = null;
 
   constructor(
@@ -129,41 +98,40 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#tracer = tracer;
     this.group = group;
     this.#channel = channel;
-    this.#topics = topics;
-    this.#names = names;
     this.#options = resolveGroupOptions(group, names, options);
-    this.#memberId = this.#newMemberId();
-    this.#start = new GroupStart(this.#options.from, names);
-    this.#callbacks = new AssignmentCallbacks(this.#options, (parts) => this.#onCallback(parts));
-    const retry = new OutageRetry(this.#options.onError, this.#leaving.signal, channel);
+    this.#member = new GroupMember(channel, topics, group, names, this.#options, {
+      isClosed: () => this.#isClosed,
+      isFree: (name) => this.#isFree(name),
+      onAssigned: (parts) => {
+        this.#fetcher.follow(parts);
+        this.#notify();
+      },
+      onCallback: (parts) => this.#onCallback(parts),
+      onFailed: (error) => this.#fail(error),
+      onFinalError: (error) => {
+        this.#fetcher.close();
+        this.#error = error;
+        this.#notify();
+      },
+    });
+    const retry = new OutageRetry(this.#options.onError, this.#member.leaving, channel);
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
       skipsDeleted: true,
-      onGone: ({ topic, partition }) => {
-        this.#topics.forget(topic);
-        this.#drop([partitionName(topic, partition)]);
-        // Look up the partition again.
-        this.#waiting?.abort();
-      },
+      onGone: ({ topic, partition }) => this.#member.reopen(topic, partition),
     });
   }
 
   /** The id of this member. It changes if the group evicts the member. */
   get memberId(): string {
-    return this.#memberId;
+    return this.#member.memberId;
   }
 
   /** Joins the group. Reading does this automatically. */
   open(): void {
-    if (this.#following === null && !this.#isClosed) {
-      this.#following = this.#follow();
-      const { commitEveryMs } = this.#options;
-      if (commitEveryMs > 0) {
-        // A failed commit is covered by the next one.
-        this.#commitTimer = setInterval(() => void this.commit().catch(() => {}), commitEveryMs);
-        this.#commitTimer.unref();
-      }
+    if (!this.#isClosed) {
+      this.#member.open();
     }
   }
 
@@ -229,7 +197,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     concurrency: number,
   ): Promise<void> {
     const host: RunHost = {
-      parts: this.#parts,
+      parts: this.#member.parts,
       acquire: () => this.#acquire(),
       release: (part) => this.#release(part),
       take: (part) => this.#takeMessages(part),
@@ -275,12 +243,15 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   get #isIdle(): boolean {
-    return this.#active.length === 0 || (this.#isClosedByHandler && this.#handlers.size === 0);
+    return (
+      this.#active.length === 0 ||
+      (this.#closing?.state === "inHandler" && this.#handlers.size === 0)
+    );
   }
 
   /** Returns the partitions assigned to this member, each with the offset of its first unprocessed message. */
   positions(): MemberPosition[] {
-    return Array.from(this.#parts.values(), (part) => part.progress());
+    return Array.from(this.#member.parts.values(), (part) => part.progress());
   }
 
   /**
@@ -288,7 +259,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * another member owns them. That member receives the messages since the last commit again.
    */
   async commit(): Promise<RejectedPosition[]> {
-    const rejected = await this.#commit([...this.#parts.values()]);
+    const rejected = await this.#member.commit();
     return rejected.map((name) => ({ ...readPartitionName(name), code: "DT_MQ_NOT_OWNER" }));
   }
 
@@ -316,7 +287,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     await Promise.all(
       this.#chosen(choice).map(async (part) => {
         const isOffset = typeof to !== "string" && "offset" in to;
-        part.seek(isOffset ? to.offset : await this.#find(part.groupId, to));
+        part.seek(isOffset ? to.offset : await findOffset(this.#channel, part.groupId, to));
       }),
     );
     this.#fetcher.schedule();
@@ -332,42 +303,48 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * The member then leaves when the body ends.
    */
   close(): Promise<void> {
-    this.#closed ??= this.#close();
-    if (this.#callbacks.isCaller) {
+    const closing = this.#startClosing(null);
+    if (this.#member.callbacks.isCaller) {
       // The member waits for the callback. A later call of `close()` gets the error.
-      this.#closed.catch(() => {});
+      closing.done.catch(() => {});
       return Promise.resolve();
     }
     const message = handling.getStore();
     if (message !== undefined && this.#handlers.has(message)) {
-      this.#isClosedByHandler = true;
+      closing.state = "inHandler";
       this.#releaseHandler(message);
     } else if (this.#active.length === 0 || this.#runCalls > 0) {
-      return this.#closed;
+      return closing.done;
+    } else if (closing.state === "outside") {
+      closing.state = "inLoop";
     }
-    this.#isLoopClosing = true;
-    const result = this.#isClosedByHandler ? this.#closed : this.#closeEarly(this.#closed);
+    const result = closing.state === "inHandler" ? closing.done : this.#closeEarly(closing);
     // A caller that does not wait gets the error from its loop.
     result.catch(() => {});
     return result;
   }
 
-  /** Only commits if the body of the loop continues to run, because the body may be waiting for the result. */
-  async #closeEarly(closed: Promise<void>): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, isInLoop(this) ? 0 : LOOP_WAIT_MS);
-    await Promise.race([closed, promise]).finally(() => clearTimeout(timer));
-    if (this.#leaving.signal.aborted) {
-      return closed;
-    }
-    await this.commit();
-    this.#hasClosedEarly = true;
+  #startClosing(cause: Closing["cause"]): Closing {
+    return (this.#closing ??= { done: this.#close(cause), cause, state: "outside" });
   }
 
-  async #close(): Promise<void> {
+  /** Only commits if the body of the loop continues to run, because the body may be waiting for the result. */
+  async #closeEarly(closing: Closing): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, isInLoop(this) ? 0 : LOOP_WAIT_MS);
+    await Promise.race([closing.done, promise]).finally(() => clearTimeout(timer));
+    if (this.#member.leaving.aborted) {
+      return closing.done;
+    }
+    await this.commit();
+    closing.state = "resolvedEarly";
+  }
+
+  async #close(cause: Closing["cause"]): Promise<void> {
+    const { parts, callbacks } = this.#member;
     // The loop ends after its current message. The next owner receives the rest.
-    this.#parts.forEach((part) => (part.isRevoked = true));
-    // Yield, so that `#closed` is set before the code below runs.
+    parts.forEach((part) => (part.isRevoked = true));
+    // Yield, so that `#closing` is set before the code below runs.
     await Promise.resolve();
     this.#fetcher.close();
     this.#notify();
@@ -379,32 +356,24 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     if (!this.#isIdle) {
       await Promise.race([late.promise, new Promise<void>((resolve) => (this.#onIdle = resolve))]);
     }
-    this.#callbacks.revoke([...this.#parts.values()], !this.#isIdle);
-    await Promise.race([late.promise, this.#callbacks.settled]);
+    callbacks.revoke([...parts.values()], !this.#isIdle);
+    await Promise.race([late.promise, callbacks.settled]);
     clearTimeout(timer);
-    this.#leaving.abort();
-    this.#waiting?.abort();
-    clearInterval(this.#commitTimer ?? undefined);
-    if (this.#following !== null) {
-      await this.#following;
-      await this.commit();
-      if (this.#isMember && this.#options.instanceId === "") {
-        await this.#leave();
-      }
-    }
-    if (this.#callbacks.failure !== this.#closedBy) {
-      throw this.#callbacks.failure?.error;
+    await this.#member.close();
+    if (callbacks.failure !== cause) {
+      throw callbacks.failure?.error;
     }
   }
 
   #onCallback(parts: readonly AssignedPartition[]): void {
-    if (this.#callbacks.failure !== null && !this.#isClosed) {
-      this.#closedBy = this.#callbacks.failure;
+    const { failure } = this.#member.callbacks;
+    if (failure !== null && !this.#isClosed) {
+      this.#startClosing(failure);
       // The loop reports the callback's error, and a later call of `close()` reports this one.
       this.close().catch(() => {});
     }
     if (parts.some(({ isRevoked }) => isRevoked)) {
-      this.#waiting?.abort();
+      this.#member.wake();
     }
     this.#fetcher.schedule();
     this.#notify();
@@ -415,7 +384,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   get #isClosed(): boolean {
-    return this.#closed !== null;
+    return this.#closing !== null;
   }
 
   async *#runs(): AsyncGenerator<GroupRun, void, void> {
@@ -440,8 +409,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   #throwError(): void {
-    if (this.#closedBy !== null) {
-      throw this.#closedBy.error;
+    if (this.#closing?.cause) {
+      throw this.#closing.cause.error;
     }
     const error = this.#error;
     if (error !== null && !this.#isClosed) {
@@ -453,10 +422,11 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   /** A loop whose body or handler has called `close()` ends when the member has left. */
   async #awaitOwnClose(): Promise<void> {
-    if (this.#isLoopClosing) {
-      await this.#closed?.catch((error: unknown) => {
+    const closing = this.#closing;
+    if (closing !== null && closing.state !== "outside") {
+      await closing.done.catch((error: unknown) => {
         // The application may close its client as soon as `close()` has resolved.
-        if (!this.#hasClosedEarly || !isClientClosed(error)) {
+        if (closing.state !== "resolvedEarly" || !isClientClosed(error)) {
           throw error;
         }
       });
@@ -465,12 +435,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   #chosen(choice: PartitionChoice): AssignedPartition[] {
     checkChoice(choice);
-    return [...this.#parts.values()].filter((part) => isChosen(part, choice));
+    return [...this.#member.parts.values()].filter((part) => isChosen(part, choice));
   }
 
   /** Reserves the next partition with messages, in round-robin order. */
   #acquire(): AssignedPartition | null {
-    const parts = [...this.#parts.values()];
+    const parts = [...this.#member.parts.values()];
     for (let tried = 0; tried < parts.length; tried++) {
       const part = parts[this.#next++ % parts.length] as AssignedPartition;
       const isHeld = part.isRevoked || part.isPaused || part.pendingCallbacks > 0;
@@ -492,7 +462,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#active.splice(this.#active.indexOf(part), 1);
     this.#fetcher.schedule();
     if (part.isRevoked) {
-      this.#waiting?.abort();
+      this.#member.wake();
     }
     if (this.#active.length === 0) {
       this.#onIdle?.();
@@ -500,281 +470,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /** Compares names, because handlers from an earlier assignment of the partition may still be running. */
-  readonly #isFree = (name: PartitionName): boolean =>
-    !this.#active.some((part) => part.name === name);
-
-  #newMemberId(): string {
-    const { instanceId } = this.#options;
-    return instanceId === "" ? randomUUID() : staticMemberId(instanceId);
-  }
-
-  /** Maintains the membership and applies the group's assignments. */
-  async #follow(): Promise<void> {
-    let lastResponseMs = performance.now();
-    // A closing member keeps its partitions while its handlers run, but it does not join again.
-    while (!this.#leaving.signal.aborted && (this.#isMember || !this.#isClosed)) {
-      try {
-        const shares = this.#isMember ? await this.#heartbeat() : await this.#join();
-        this.#isMember = true;
-        lastResponseMs = performance.now();
-        await this.#take(shares);
-      } catch (error) {
-        const isOut = isUnknown(error);
-        const isLate = performance.now() - lastResponseMs > this.#options.sessionTimeoutMs;
-        if (isOut || isFenced(error) || isLate) {
-          // Other members may own the partitions by now. The coordinator decides whether this one is still a member.
-          this.#shares = NO_SHARES;
-          this.#drop([...this.#parts.keys()]);
-          this.#fetcher.follow([]);
-        }
-        if (this.#channel.isClosed === true) {
-          clearInterval(this.#commitTimer ?? undefined);
-          this.#fail(new RaftError({ code: "DT_RAFT_CLIENT_CLOSED" }, { cause: error }));
-          return;
-        }
-        if (isFinal(error)) {
-          this.#fetcher.close();
-          this.#error = error;
-          this.#notify();
-          return;
-        }
-        if (isOut) {
-          this.#isMember = false;
-          // A commit that is still in flight must not be accepted if the member gets the same partition again.
-          this.#memberId = this.#newMemberId();
-          this.#wasEvicted = true;
-        }
-        if (!isOut) {
-          this.#report(error);
-          await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-        }
-      }
-    }
-  }
-
-  /** A rejected request ends the loop. Any other failure is passed to `onError`. */
-  #report(error: unknown): void {
-    if (error instanceof MqError || (isDenied(error) && !isOutage(error))) {
-      this.#fail(error as Error);
-      return;
-    }
-    try {
-      this.#options.onError(error);
-    } catch (thrown) {
-      this.#fail(thrown as Error);
-    }
-  }
-
-  async #join(): Promise<Shares> {
-    await this.#start.prepare(this.#topics);
-    const { instanceId, clientId, sessionTimeoutMs, forgetAfterMs } = this.#options;
-    const { memberId, group } = this;
-    const topics = this.#names;
-    const member = { memberId, instanceId, clientId, topics, sessionTimeoutMs, forgetAfterMs };
-    const request: JoinRequest = { group, member, isRejoin: this.#wasEvicted };
-    return this.#call(MqCommand.join, request, decodeJson<Shares>);
-  }
-
-  async #leave(): Promise<void> {
-    const { group, memberId } = this;
-    try {
-      await this.#call(MqCommand.leave, { group, memberId }, () => null);
-    } catch (error) {
-      if (!isUnknown(error)) {
-        throw error;
-      }
-    }
-  }
-
-  async #heartbeat(): Promise<Shares> {
-    const { group, memberId } = this;
-    const { version, revoked } = this.#shares;
-    const released = this.#releasable(revoked);
-    await this.#commit(this.#partsOf(released));
-    this.#drop(released);
-    // A handler may have ended during the commit, or the member may be leaving by now.
-    const isUrgent = this.#leaving.signal.aborted || this.#releasable(revoked).length > 0;
-    const waitMs = isUrgent ? 0 : Math.floor(this.#options.sessionTimeoutMs / 3);
-    this.#waiting = new AbortController();
-    const { signal } = this.#waiting;
-    const request = { group, memberId, version, released, waitMs };
-    try {
-      const options = { signal, timeoutMs: waitMs + RESPONSE_MS };
-      return await this.#call(MqCommand.heartbeat, request, decodeJson<Shares>, options);
-    } catch (error) {
-      if (signal.aborted) {
-        return this.#shares;
-      }
-      throw error;
-    }
-  }
-
-  /** Starts `onRevoked` for the partitions whose handlers have ended. Returns those whose callbacks have ended too. */
-  #releasable(revoked: readonly PartitionName[]): PartitionName[] {
-    const free = revoked.filter(this.#isFree);
-    this.#callbacks.revoke(this.#partsOf(free), false);
-    return free.filter((name) => (this.#parts.get(name)?.pendingCallbacks ?? 0) === 0);
-  }
-
-  #partsOf(names: readonly PartitionName[]): AssignedPartition[] {
-    return names.flatMap((name) => this.#parts.get(name) ?? []);
-  }
-
-  async #take(shares: Shares): Promise<void> {
-    this.#shares = shares;
-    const revoked = new Set(shares.revoked);
-    const held = new Set(shares.held);
-    for (const part of this.#parts.values()) {
-      // A revocation may have been canceled.
-      part.isRevoked = this.#isClosed || revoked.has(part.name);
-    }
-    const isKept = (name: PartitionName): boolean => held.has(name) || revoked.has(name);
-    this.#drop([...this.#parts.keys()].filter((name) => !isKept(name)));
-    // A partition that is revoked before it was opened gets its start position too, because the next owner would find a later one.
-    const owned = this.#start.needsCommit ? [...shares.held, ...shares.revoked] : shares.held;
-    const added = owned.filter((name) => !this.#parts.has(name));
-    if (added.length > 0 && !this.#isClosed) {
-      for (const part of await this.#openParts(added)) {
-        part.isRevoked = this.#isClosed || revoked.has(part.name);
-        this.#parts.set(part.name, part);
-      }
-    }
-    const reading = [...this.#parts.values()].filter(({ isRevoked }) => !isRevoked);
-    this.#callbacks.assign(reading);
-    this.#fetcher.follow(reading);
-    this.#notify();
-  }
-
-  /** Resolves when the start positions are committed, with the partitions that this member still owns. */
-  async #openParts(names: readonly PartitionName[]): Promise<AssignedPartition[]> {
-    const own = await this.#committed(names.length <= MAX_POSITIONS ? names : undefined);
-    const committed = this.#start.canResolve(names, own) ? own : await this.#committed();
-    const opened = await Promise.all(names.map((name) => this.#openPart(name, committed)));
-    const parts = opened.filter((part) => part !== null);
-    const rejected = await this.#commit(parts);
-    this.#startOffsets.clear();
-    return parts.filter(({ name }) => !rejected.includes(name));
-  }
-
-  /** Returns null if the topic matched only a pattern and was deleted. */
-  async #openPart(
-    name: PartitionName,
-    committed: ReadonlyMap<PartitionName, GroupPosition>,
-  ): Promise<AssignedPartition | null> {
-    const { topic, partition } = readPartitionName(name);
-    if (!this.#names.includes(topic) && (await this.#isDeleted(topic))) {
-      return null;
-    }
-    try {
-      return await this.#openPartition(topic, partition, committed);
-    } catch (error) {
-      const isOld = error instanceof MqError && error.code === "DT_MQ_PARTITION_UNKNOWN";
-      if (!isOld && !isGone(error)) {
-        throw error;
-      }
-      // The topic has gained partitions or was recreated.
-      this.#topics.forget(topic);
-      const isDeleted = !this.#names.includes(topic) && (await this.#isDeleted(topic));
-      return isDeleted ? null : this.#openPartition(topic, partition, committed);
-    }
-  }
-
-  /** Rejects with DT_MQ_PARTITION_UNKNOWN. */
-  async #openPartition(
-    topic: string,
-    partition: number,
-    committed: ReadonlyMap<PartitionName, GroupPosition>,
-  ): Promise<AssignedPartition> {
-    const { groupIds } = await this.#topics.find(topic);
-    const groupId = groupIds[partition];
-    if (groupId === undefined) {
-      throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
-    }
-    const { target, metadata } = this.#start.resolve(topic, groupId, committed);
-    const position = committed.get(partitionName(topic, partition));
-    if (position !== undefined && (position.groupId ?? groupId) === groupId) {
-      return new AssignedPartition(topic, partition, groupId, position.offset, metadata);
-    }
-    const offset = this.#startOffsets.get(groupId) ?? (await this.#find(groupId, target));
-    const part = new AssignedPartition(topic, partition, groupId, offset, metadata);
-    if (this.#start.needsCommit) {
-      this.#startOffsets.set(groupId, offset);
-      part.committedOffset = null;
-    }
-    return part;
-  }
-
-  async #isDeleted(topic: string): Promise<boolean> {
-    try {
-      await this.#topics.find(topic);
-      return false;
-    } catch (error) {
-      if (error instanceof MqError && error.code === "DT_MQ_TOPIC_UNKNOWN") {
-        return true;
-      }
-      throw error;
-    }
-  }
-
-  /** Returns the offsets of at least `partitions`, or of all partitions. */
-  async #committed(
-    partitions?: readonly PartitionName[],
-  ): Promise<ReadonlyMap<PartitionName, GroupPosition>> {
-    const { group } = this;
-    const decode = decodeJson<readonly GroupDescription[]>;
-    const [found] = await this.#call(MqCommand.describeGroup, { group, partitions }, decode);
-    return new Map(found?.positions);
-  }
-
-  #drop(names: readonly PartitionName[]): void {
-    const parts = this.#partsOf(names);
-    for (const part of parts) {
-      part.isRevoked = true;
-      this.#parts.delete(part.name);
-    }
-    // This has no effect on the partitions that were released in a rebalance.
-    this.#callbacks.revoke(parts, true);
-  }
-
-  /** Resolves with the partitions whose commit was rejected. */
-  async #commit(parts: readonly AssignedPartition[]): Promise<readonly PartitionName[]> {
-    const due = parts.filter((part) => part.doneOffset !== part.committedOffset);
-    if (due.length === 0) {
-      return [];
-    }
-    const offsets = due.map(({ doneOffset }) => doneOffset);
-    const positions = due.map(({ name, groupId, metadata }, at) => [
-      name,
-      { offset: offsets[at], metadata, groupId },
-    ]);
-    const { group, memberId } = this;
-    const request = { group, memberId, positions };
-    const { refused } = await this.#call(MqCommand.commit, request, decodeJson<CommitReply>);
-    due.forEach((part, at) => {
-      if (!refused.includes(part.name)) {
-        part.committedOffset = offsets[at] as number;
-      }
-    });
-    return refused;
-  }
-
-  #find(groupId: number, target: SeekTarget): Promise<number> {
-    return this.#channel.call(MqCommand.find, groupId, encodeFind, target, decodeOffset, {
-      idempotent: true,
-      toError: toMqError,
-    });
-  }
-
-  async #call<T>(
-    command: number,
-    request: object,
-    decode: (body: Buffer, start: number, end: number) => T,
-    own: Pick<ChannelCallOptions, "signal" | "timeoutMs"> = {},
-  ): Promise<T> {
-    const coordinator = await this.#topics.coordinatorOf(this.group);
-    // All group requests are idempotent: see group-request.ts.
-    const options = { idempotent: true, toError: toMqError, ...own };
-    return this.#channel.call(command, coordinator, encodeJson, request, decode, options);
+  #isFree(name: PartitionName): boolean {
+    return !this.#active.some((part) => part.name === name);
   }
 
   #fail(error: Error): void {
@@ -810,25 +507,4 @@ class GroupRun implements MessageRun {
     part.doneOffset = message === undefined ? part.offset : message.offset;
     return message !== undefined && !part.isRevoked;
   }
-}
-
-/** The member is no longer in the group. */
-function isUnknown(error: unknown): boolean {
-  return error instanceof MqError && error.code === "DT_MQ_MEMBER_UNKNOWN";
-}
-
-/** A newer member has the same instance id. */
-function isFenced(error: unknown): error is MqError {
-  return error instanceof MqError && error.code === "DT_MQ_MEMBER_FENCED";
-}
-
-/**
- * The member cannot continue: its channel is closed, or rejoining would fence the current holder of its instance id.
- */
-function isFinal(error: unknown): error is Error {
-  return isFenced(error) || isClientClosed(error);
-}
-
-function isClientClosed(error: unknown): boolean {
-  return error instanceof RaftError && error.code === "DT_RAFT_CLIENT_CLOSED";
 }
