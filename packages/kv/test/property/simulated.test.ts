@@ -120,6 +120,7 @@ class PausingMachine extends KvStateMachine {
       return isThere;
     };
     const before = results.length;
+    tree.slice.left = Infinity;
     super.applyBatch(entries, results);
     for (const result of results.slice(before)) {
       const { index, ...entry } = this.#open.shift()!;
