@@ -47,6 +47,7 @@ export const TIERS = {
     "packages/kv/test/releases",
     "packages/kv/test/schema-thread",
     "packages/mq/test/worker",
+    "packages/cluster/test/backup-and-recovery",
     "packages/cluster/test/readme",
     "packages/rpc/test/examples",
     "packages/mq/test/broker",

@@ -6,7 +6,7 @@ import { RaftError } from "@dt/raft";
 import { LogError, SnapshotError } from "@dt/raft-log-file";
 import { RpcError } from "@dt/rpc";
 import { InvalidArgumentError } from "commander";
-import { CliError, type CliFault } from "./cli-error.ts";
+import { CliError, usageError, type CliFault } from "./cli-error.ts";
 import { CallFailure } from "./client/call-failure.ts";
 import type { ClusterView } from "./client/cluster-view.ts";
 import { CliExit } from "./exit-code.ts";
@@ -20,6 +20,10 @@ export interface Failure {
 
 /** Formats an error for the user: the code, the current leader, and a hint. `advice` replaces the default hint. */
 export function describeFailure(error: unknown, advice: string | null = null): Failure {
+  const own = error instanceof ServerError ? asCliError(error) : null;
+  if (own !== null) {
+    return describeFailure(own);
+  }
   if (error instanceof CallFailure) {
     const { cause, view, from, isRead } = error;
     const isOneGroup = nameCall(cause).code === "DT_RAFT_NO_LEADER" && view.leader !== null;
@@ -44,6 +48,27 @@ export function describeFailure(error: unknown, advice: string | null = null): F
   }
   const text = isError(error) ? `${error.name}: ${error.message}` : String(error);
   return { exitCode: CliExit.failed, text: `unexpected error: ${text}` };
+}
+
+/** The flags and wording that replace those of the backup and recovery functions. */
+const FLAGS: Readonly<Record<string, string>> = {
+  "returns the required": "prints the commands for the other nodes, with the required",
+  "id returned by": "id printed by",
+  "`clusterId`": "--cluster",
+  "`members`": "--members",
+  "`history`": "--history",
+  "`except`": "--except",
+  "`groups`": "--group",
+};
+
+function asCliError({ fault }: ServerError): CliError | null {
+  if (fault.code === "DT_SERVER_ARGUMENT") {
+    const flags = Object.entries(FLAGS);
+    return usageError(flags.reduce((text, [name, flag]) => text.replace(name, flag), fault.reason));
+  }
+  return fault.code === "DT_SERVER_BACKUP_FILE"
+    ? new CliError({ ...fault, code: "DT_CLI_FILE" })
+    : null;
 }
 
 function isLocal(error: unknown): error is ServerError | LogError | SnapshotError {

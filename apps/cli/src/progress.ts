@@ -1,18 +1,16 @@
+import type { Progress } from "@dt/cluster";
+import { NO_PROGRESS } from "@dt/cluster/internal";
 import { Presets, SingleBar } from "cli-progress";
 import type { Terminal } from "./terminal.ts";
 
-/** Reports the progress of a long operation. */
-export interface Progress {
-  advance(count: number): void;
-  stop(): void;
-}
+export type { Progress };
 
 const COUNT_MS = 1000;
 
 /** Prints the count and the rate once a second if the stream is a terminal. */
 export function startCount(stream: Terminal["stderr"], what: string): Progress {
   if (stream.isTTY !== true) {
-    return SILENT;
+    return NO_PROGRESS(what, 0);
   }
   let count = 0;
   let before = 0;
@@ -37,7 +35,7 @@ const ENDING = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** Shows a progress bar if the stream is a terminal. */
 export function startProgress(stream: Terminal["stderr"], name: string, total: number): Progress {
   if (stream.isTTY !== true) {
-    return SILENT;
+    return NO_PROGRESS(name, total);
   }
   const bar = new SingleBar(
     {
@@ -78,12 +76,3 @@ function onSignal(restore: () => void): () => void {
   }
   return release;
 }
-
-const SILENT: Progress = {
-  advance() {
-    // Not a terminal.
-  },
-  stop() {
-    // Not a terminal.
-  },
-};

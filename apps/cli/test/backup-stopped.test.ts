@@ -13,7 +13,7 @@ import {
   type Cluster,
 } from "@dt/server";
 import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import type { Omissions } from "../src/backup/omissions.ts";
+import type { Omissions } from "@dt/cluster";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { restore } from "./restored.kit.ts";
@@ -192,7 +192,7 @@ describe("dt backup save --data", () => {
     expect((await ask(cluster, "kv", "get", "late")).stdout).toBe("first-value");
   });
 
-  it("saves the newest snapshot of a kind that it cannot replay, and warns", async () => {
+  it("saves the snapshot and the later entries of a kind that it cannot replay", async () => {
     const program = fileURLToPath(new URL("own-kind-server.kit.js", import.meta.url));
     const own = await startCluster({ directory: join(directory, "own"), nodeCount: 1, program });
     onTestFinished(() => own.close());
@@ -203,12 +203,12 @@ describe("dt backup save --data", () => {
     await new KvClient(before, { groupId: 7 }).put("key", "after the snapshot");
     await own.node(1).kill("SIGKILL");
     const saved = await dt("backup", "save", "own.backup", "--data", own.node(1).dataDir);
-    expect(saved.stderr).toMatch(/^warning: group 7: .* cannot replay the log of kind own\n$/u);
+    expect(saved).toMatchObject({ code: CliExit.ok, stderr: "" });
 
     const cluster = await restored("own.backup", { program });
     await using raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
     expect(await new KvClient(raft, { groupId: 7 }).get("key")).toMatchObject({
-      value: Buffer.from("in the snapshot"),
+      value: Buffer.from("after the snapshot"),
     });
   });
 

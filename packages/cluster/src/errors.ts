@@ -105,6 +105,15 @@ export type ServerFault =
   | { readonly code: "DT_SERVER_RIGHTS_DENIED"; readonly reason: string }
   /** The change to the ACL is invalid. Nothing was changed. */
   | { readonly code: "DT_SERVER_RIGHTS_INVALID"; readonly reason: string }
+  /** An argument of a backup, a restore or a recovery does not fit the data. Nothing was changed. */
+  | { readonly code: "DT_SERVER_ARGUMENT"; readonly reason: string }
+  /** A file or directory of a backup cannot be read or written, or is invalid. */
+  | { readonly code: "DT_SERVER_BACKUP_FILE"; readonly file: string; readonly reason: string }
+  /** The state of these groups cannot be saved. No file was written. */
+  | {
+      readonly code: "DT_SERVER_BACKUP_INCOMPLETE";
+      readonly groups: readonly { readonly groupId: number; readonly reason: string }[];
+    }
   /** A replica on disk is unreadable, or its incarnation differs from the cluster metadata. Its data is kept. */
   | {
       readonly code: "DT_SERVER_GROUP_OTHER";
@@ -123,6 +132,16 @@ export class ServerError extends Error {
     this.code = fault.code;
     this.fault = fault;
   }
+}
+
+/** `reason` names options in backticks, so that the CLI can name its flags instead. */
+export function argumentError(reason: string, options?: ErrorOptions): ServerError {
+  return new ServerError({ code: "DT_SERVER_ARGUMENT", reason }, options);
+}
+
+export function fileError(file: string, reason: unknown, cause?: unknown): ServerError {
+  const fault = { code: "DT_SERVER_BACKUP_FILE", file, reason: messageOf(reason) } as const;
+  return new ServerError(fault, { cause: typeof reason === "string" ? cause : reason });
 }
 
 /** Runs one step of node startup. Rejects with DT_SERVER_START, whose cause is the error of the step. */
@@ -195,6 +214,11 @@ function describe(fault: ServerFault, cause: unknown): string {
       return fault.known.includes(fault.kind)
         ? `group kind ${fault.kind} is already registered`
         : `group kind ${fault.kind} is not registered; the known kinds are ${fault.known.join(", ")}`;
+    case "DT_SERVER_BACKUP_FILE":
+      return `${fault.file}: ${fault.reason}`;
+    case "DT_SERVER_BACKUP_INCOMPLETE":
+      return fault.groups.map(({ groupId, reason }) => `group ${groupId}: ${reason}`).join("; ");
+    case "DT_SERVER_ARGUMENT":
     case "DT_SERVER_NOT_READY":
     case "DT_SERVER_RIGHTS_DENIED":
     case "DT_SERVER_RIGHTS_INVALID":

@@ -9,15 +9,15 @@ export {
   type ClusterAdminOptions,
 } from "./admin/cluster-admin.ts";
 export type { ClusterStatus, GroupRow, NodeRow } from "./admin/cluster-status.ts";
-export {
-  failureDomains,
-  riskOfAbsence,
-  riskOfDeparture,
-  type FailureDomain,
-  type Risk,
-} from "./admin/fault-tolerance.ts";
+export { failureDomains, type FailureDomain } from "./admin/fault-tolerance.ts";
 export type { TakeOverPlan } from "./admin/forced-takeover.ts";
 export type { GroupHealth } from "./admin/group-health.ts";
+export type { LeftOut, Omissions } from "./backup/omissions.ts";
+export type { Progress } from "./backup/progress.ts";
+export { restoreBackup, type RestoredNode, type RestoreOptions } from "./backup/restore.ts";
+export { saveBackup, type SavedBackup, type SaveOptions } from "./backup/save.ts";
+export type { BackupOptions } from "./backup/scan.ts";
+export { verifyBackup, type VerifiedBackup } from "./backup/verify.ts";
 export { ServerError, type ServerFault, type ConfigProblem, type NodeExit } from "./errors.ts";
 export { ExitCode } from "./exit-code.ts";
 export type { CanIReply, RightsBook as AclRules } from "./gen/rights.ts";
@@ -46,4 +46,10 @@ export {
   type Placement,
   type PlacementStrategy,
 } from "./placement/placement.ts";
+export { applyRecovery } from "./recovery/apply-recovery.ts";
+export type { GroupPlan, OffsetPlan, RecoveredPartition } from "./recovery/group-plan.ts";
+export type { OfflineKind, OfflineQueue } from "./recovery/offline-kinds.ts";
+export { planRecovery, type RecoveryOptions, type RecoveryPlan } from "./recovery/recovery-plan.ts";
 export type { LabelsByNode, NodeLabels } from "./zones/labels.ts";
+
+export * from "./legacy.ts";

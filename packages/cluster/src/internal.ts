@@ -9,14 +9,22 @@ export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
 export { sparesOf, sparesWith as toleranceOf } from "./admin/fault-tolerance.ts";
 export { askNodes, type NodeResponse } from "./admin/node-reports.ts";
-export { BACKUP_COMMANDS, backupParts } from "./backup/backup-service.ts";
+export { BACKUP_COMMANDS } from "./backup/backup-service.ts";
+export type { BackupWriter, SavedCluster } from "./backup/backup-writer.ts";
+export { formatMembers } from "./backup/history.ts";
+export { nameGroup } from "./backup/omissions.ts";
+export { NO_PROGRESS, watched } from "./backup/progress.ts";
+export { saveRunning } from "./backup/running-cluster.ts";
+export { writeBackup } from "./backup/save.ts";
 export {
-  groupEntriesIn,
-  isMetadataEntry,
-  putGroupEntry,
-  recoveredEntry,
-  restartedEntry,
-} from "./backup/recovered-groups.ts";
+  SnapshotFile,
+  storeSnapshot,
+  writeSnapshotFile,
+  type SavedHead,
+} from "./backup/snapshot-file.ts";
+export { isTransient } from "./backup/source-node.ts";
+export { saveStopped, UNREADABLE_GROUP } from "./backup/stopped-cluster.ts";
+export type { WantedGroups } from "./backup/wanted-groups.ts";
 export { groupsIn, keepRestored, placeRestored, restoredValue } from "./backup/restored-groups.ts";
 export { REPORT_COMMANDS } from "./commands.ts";
 export {
@@ -61,6 +69,9 @@ export { RESERVE_FILE, DiskGuard } from "./node/disk-guard.ts";
 export { DiskSpace, type Space } from "./node/disk-space.ts";
 export { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./node/group-limits.ts";
 export { NodeClient, ENDPOINTS_ROLE } from "./node/node-client.ts";
+export { dropCorruptEntries } from "./recovery/apply-recovery.ts";
+export { groupEntriesIn } from "./recovery/recovered-groups.ts";
+export type { Replay } from "./recovery/group-plan.ts";
 export { retryUntil } from "./retry-until.ts";
 export { TimeLimit, within } from "./time-limit.ts";
 export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";

@@ -10,11 +10,16 @@ test("exports these names and no others", () => {
     "GroupAdmin",
     "PERMISSIONS",
     "ServerError",
+    "applyRecovery",
     "failureDomains",
     "mayUse",
     "placeEvenly",
+    "planRecovery",
+    "restoreBackup",
     "riskOfAbsence",
     "riskOfDeparture",
+    "saveBackup",
     "startNode",
+    "verifyBackup",
   ]);
 });

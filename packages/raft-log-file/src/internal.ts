@@ -1,3 +1,3 @@
 // For the other packages of this repository. These names can change in any release.
-export { openReadOnly, type ReadOnlyView } from "./inspect/read-only-view.ts";
+export { openReadOnly, requireIdentity, type ReadOnlyView } from "./inspect/read-only-view.ts";
 export { restoreStatus } from "./inspect/restore-status.ts";

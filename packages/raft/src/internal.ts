@@ -1,3 +1,3 @@
 // For the other packages of this repository. These names can change in any release.
-export { replayLog } from "./node/recovery/replay-log.ts";
+export { canReplay, loadStore, replayLog } from "./node/recovery/replay-log.ts";
 export { nameCommands } from "./transport/wire/command-names.ts";

@@ -12,6 +12,20 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     releases: ["2cc2ba62"],
+    file: "apps/cli/test/released/backs-up.test.ts",
+    tests: [],
+    kind: "internals",
+    reason: "it imports a source file that has moved to @dt/cluster",
+  },
+  {
+    releases: ["2cc2ba62"],
+    file: "apps/cli/test/backup-stopped.test.ts",
+    tests: ["a kind that it cannot replay"],
+    kind: "corrected",
+    reason: "the backup lacked the acknowledged writes after the newest snapshot",
+  },
+  {
+    releases: ["2cc2ba62"],
     file: "apps/cli/test/import-export.test.ts",
     tests: ["round-trip a real file"],
     kind: "corrected",

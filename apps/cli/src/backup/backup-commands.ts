@@ -1,12 +1,13 @@
-import { Option, type Command } from "commander";
+import { formatAddress } from "@dt/cluster/internal";
+import type { Member } from "@dt/raft";
+import { InvalidArgumentError, Option, type Command } from "commander";
+import { parseMember, parseNodeId } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
-import { parseNodeId } from "../arguments.ts";
-import { restoreBackup } from "./restore.ts";
-import { parseMembers } from "./restored-members.ts";
-import { saveBackup } from "./save.ts";
-import { verifyBackup } from "./verify.ts";
 import { outputOption } from "../output.ts";
+import { restoreCommand } from "./restore.ts";
+import { saveCommand } from "./save.ts";
+import { verifyCommand } from "./verify.ts";
 
 export function registerBackupCommands(program: Command, context: CliContext): void {
   const backup = program
@@ -34,13 +35,13 @@ export function registerBackupCommands(program: Command, context: CliContext): v
       [],
     )
     .addOption(outputOption())
-    .action((file, options) => saveBackup(context, file, options));
+    .action((file, options) => saveCommand(context, file, options));
   backup
     .command("verify")
     .description("check a backup as a restore would, and show what it contains and omits")
     .argument("<file>", "file written by dt backup save")
     .addOption(outputOption())
-    .action((file, options) => verifyBackup(context, file, options));
+    .action((file, options) => verifyCommand(context, file, options));
   backup
     .command("restore")
     .description("create the data directory for one node of a new cluster; run once for each node")
@@ -58,9 +59,20 @@ export function registerBackupCommands(program: Command, context: CliContext): v
       "history id printed by the first node's restore; required for the other nodes",
     )
     .addOption(outputOption())
-    .action((file, options) => restoreBackup(context, file, options));
+    .action((file, options) => restoreCommand(context, file, options));
 }
 
 function split(text: string): readonly string[] {
   return text.split(",").map((each) => each.trim());
+}
+
+/** Parses `1=host:port,2=host:port` and sorts the members by id. */
+function parseMembers(text: string): readonly Member[] {
+  const members = text.split(",").map((each) => parseMember(each.trim()));
+  const ids = new Set(members.map(({ nodeId }) => nodeId));
+  const addresses = new Set(members.map(formatAddress));
+  if (ids.size < members.length || addresses.size < members.length) {
+    throw new InvalidArgumentError("An id or an address appears twice.");
+  }
+  return members.toSorted((a, b) => a.nodeId - b.nodeId);
 }

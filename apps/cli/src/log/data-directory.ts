@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { CliError } from "../cli-error.ts";
 
 const MARK = "identity";
@@ -13,14 +12,4 @@ export function findDataDirectory(cwd: string, name: string): string {
     throw new CliError({ code: "DT_CLI_NO_DATA", directory: name });
   }
   return found;
-}
-
-/** Locks and opens the data directory of a stopped node in order to change it. */
-export async function openDataDirectory(path: string): Promise<DataDirectory> {
-  const identity = await readIdentity(nodeFileSystem, path);
-  if (identity === null) {
-    throw new CliError({ code: "DT_CLI_NO_DATA", directory: path });
-  }
-  const { clusterId, nodeId } = identity;
-  return DataDirectory.open({ path, clusterId, nodeId });
 }

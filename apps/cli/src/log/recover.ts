@@ -1,24 +1,19 @@
-import { CONFIG_GROUP_ID } from "@dt/cluster";
-import { addAbandoned, GroupRecords, putGroupEntry, forgetWitnesses } from "@dt/cluster/internal";
-import { forceMembers } from "@dt/raft";
-import { type DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
-import { restoreStatus } from "@dt/raft-log-file/internal";
+import { applyRecovery, planRecovery, type RecoveryOptions, type RecoveryPlan } from "@dt/cluster";
+import { offlineQueue } from "@dt/mq/broker";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
-import { findDataDirectory, openDataDirectory } from "./data-directory.ts";
-import { DroppedFiles } from "./dropped-files.ts";
+import { findDataDirectory } from "./data-directory.ts";
 import {
-  forcedPlan,
-  planRecovery,
-  type RecoveryPlan,
-  type RecoveryRequest,
-} from "./recovery-plan.ts";
-import { describeNextSteps, describePlan, emptiedGroups, sentenceOf } from "./recovery-text.ts";
-import type { GroupPlan } from "./group-plan.ts";
-import { OfflineReplica } from "./offline-replica.ts";
+  describeDropped,
+  describeNextSteps,
+  describePlan,
+  emptiedGroups,
+  sentenceOf,
+} from "./recovery-text.ts";
 
-export interface RecoverOptions extends RecoveryRequest {
+export interface RecoverOptions extends RecoveryOptions {
+  readonly group?: readonly number[];
   /** The exact sentence that the plan prints. */
   readonly confirm?: string;
 }
@@ -35,7 +30,8 @@ export async function recoverNode(
   const { cwd, stdout } = context.terminal;
   const path = findDataDirectory(cwd, name);
   const [nodesPart = "", groupsPart = ""] = options.confirm?.split("; ") ?? [];
-  let plan = await planRecovery(path, options);
+  const request = { ...options, groups: options.group, queue: offlineQueue };
+  let plan = await planRecovery(path, request);
   const isConfirmed =
     confirmsNodes(plan, nodesPart) &&
     options.confirm === sentenceOf(numbersIn(nodesPart), numbersIn(groupsPart));
@@ -43,7 +39,7 @@ export async function recoverNode(
   const unconfirmed = emptiedGroups(plan).filter((id) => !numbersIn(groupsPart).includes(id));
   if (isConfirmed && unconfirmed.length > 0) {
     const except = [...(options.except ?? []), ...unconfirmed];
-    plan = await planRecovery(path, { ...options, except });
+    plan = await planRecovery(path, { ...request, except });
   }
   await print(stdout, describePlan(plan));
   if (!isConfirmed) {
@@ -52,24 +48,11 @@ export async function recoverNode(
     context.exitCode = CliExit.failed;
     return;
   }
-  if (plan.groups.some(({ action }) => action.kind === "force" && action.foundIndex !== null)) {
-    // It removes the index hints that would hide the damage from the next open.
-    await repairLogs(path);
-  }
-  const dropped = new DroppedFiles(path);
-  const data = await openDataDirectory(path);
-  try {
-    await addAbandoned(path, plan.gone);
-    // Rewinds are first: after an interruption, a recovered partition no longer shows that it may have lost messages.
-    // The config group is last: the node cannot serve before every other group is recovered.
-    const rank = ({ groupId }: GroupPlan): number => (plan.offsets.commands.has(groupId) ? 0 : 1);
-    for (const group of plan.groups.toReversed().toSorted((a, b) => rank(a) - rank(b))) {
-      await recoverGroup(data, plan, group, dropped);
-    }
-  } finally {
-    await data.close();
-  }
-  await print(stdout, dropped.describe() + describeNextSteps(plan, options.group !== undefined));
+  const { droppedDir } = await applyRecovery(plan);
+  await print(
+    stdout,
+    describeDropped(droppedDir) + describeNextSteps(plan, options.group !== undefined),
+  );
   if (unconfirmed.length > 0) {
     const sentence = sentenceOf(numbersIn(nodesPart), unconfirmed);
     await print(
@@ -98,41 +81,4 @@ function confirmsNodes({ gone, removed }: RecoveryPlan, text: string): boolean {
 
 function numbersIn(text: string): number[] {
   return text.match(/\d+/gu)?.map(Number) ?? [];
-}
-
-async function recoverGroup(
-  data: DataDirectory,
-  plan: RecoveryPlan,
-  { groupId, action, entry, nextEntry, began, problem }: GroupPlan,
-  dropped: DroppedFiles,
-): Promise<void> {
-  const isReplaced = action.kind === "restart" || action.kind === "elsewhere";
-  if (isReplaced && problem !== null && (nextEntry ?? entry)?.members.includes(plan.nodeId)) {
-    await dropped.move(groupId);
-  }
-  const commands =
-    groupId === CONFIG_GROUP_ID ? metadataCommands(plan) : plan.offsets.commands.get(groupId);
-  const appendsAsOnlyVoter = action.kind === "leave" && commands !== undefined;
-  const members =
-    action.kind === "force" ? action.members : appendsAsOnlyVoter ? action.asOnlyVoter : undefined;
-  if (members !== undefined) {
-    await restoreStatus({ data, fileSystem: nodeFileSystem }, groupId, entry?.incarnation);
-    await OfflineReplica.use(data, groupId, entry, async (replica) => {
-      const state = await replica.dropDamage(dropped);
-      await forceMembers(replica.log, forcedPlan(state, members, commands));
-    });
-  }
-  if (!isReplaced && began !== null && nextEntry !== null && plan.metadata !== null) {
-    // A starting node replays old metadata. With a later revision in its record, it does not follow the old members.
-    const revision = plan.metadata.revision + 1;
-    const record = { entry: nextEntry, revision, phase: "here", began } as const;
-    await new GroupRecords(data, nodeFileSystem).write(groupId, record);
-  }
-}
-
-function metadataCommands({ metadata, groups }: RecoveryPlan): ReturnType<typeof putGroupEntry>[] {
-  const puts = groups.flatMap(({ groupId, nextEntry }) =>
-    nextEntry === null ? [] : [putGroupEntry(groupId, nextEntry)],
-  );
-  return metadata === null ? [] : [forgetWitnesses(), ...puts];
 }

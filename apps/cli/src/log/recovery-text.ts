@@ -1,9 +1,11 @@
-import { CONFIG_GROUP_ID } from "@dt/cluster";
+import {
+  CONFIG_GROUP_ID,
+  type GroupPlan,
+  type RecoveredPartition,
+  type RecoveryPlan,
+} from "@dt/cluster";
 import { COORDINATOR_KIND, PARTITION_KIND } from "@dt/cluster/internal";
 import { formatTable } from "../output.ts";
-import type { RecoveredPartition } from "./consumer-offsets.ts";
-import type { GroupPlan } from "./group-plan.ts";
-import type { RecoveryPlan } from "./recovery-plan.ts";
 
 /**
  * Builds the confirmation sentence. It names the abandoned nodes and the emptied groups, so that it
@@ -52,6 +54,11 @@ export function describePlan({ groups, gone, offsets, otherSurvivors }: Recovery
       ),
     ])
   );
+}
+
+/** Returns an empty string if nothing was dropped. */
+export function describeDropped(directory: string | null): string {
+  return directory === null ? "" : `the dropped files are saved in ${directory}\n`;
 }
 
 /** Describes the operator's next steps after the recovery. */

@@ -1,20 +1,13 @@
-import {
-  planRepair,
-  repairLogs,
-  nodeFileSystem,
-  type LogRepair,
-  type RepairReport,
-} from "@dt/raft-log-file";
+import { dropCorruptEntries } from "@dt/cluster/internal";
+import { planRepair, repairLogs, type LogRepair, type RepairReport } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
+import { usageError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
-import { findDataDirectory, openDataDirectory } from "./data-directory.ts";
-import { DroppedFiles } from "./dropped-files.ts";
+import { findDataDirectory } from "./data-directory.ts";
+import { describeDropped } from "./recovery-text.ts";
 import { withSegmentBar } from "./segment-bar.ts";
-import { GroupRecords } from "@dt/cluster/internal";
-import { OfflineReplica } from "./offline-replica.ts";
-import { usageError } from "../cli-error.ts";
 
 interface RepairOptions {
   readonly dryRun: boolean;
@@ -43,11 +36,15 @@ export async function repairDirectory(
   let report = await runRepair(options.yes ? repairLogs : planRepair);
   const loss = options.keepWhole ? lossOf(report.groups) : "";
   const isCut = loss !== "" && options.confirm === loss;
-  const dropped = new DroppedFiles(directory);
+  let dropped: string | null = null;
   if (isCut) {
     // It removes the index hints that would hide the damage from the next open.
     await runRepair(repairLogs);
-    await keepWhole(directory, report.groups, dropped);
+    const corrupt = report.groups.filter(({ damaged }) => damaged.length > 0);
+    dropped = await dropCorruptEntries(
+      directory,
+      corrupt.map(({ groupId }) => groupId),
+    );
     report = await runRepair(planRepair);
   }
   const isUntouched = !options.yes && (report.hasJournal || report.groups.some(needsWork));
@@ -62,7 +59,7 @@ export async function repairDirectory(
       await print(stdout, "nothing was changed; pass --yes to repair\n");
     }
     if (isCut) {
-      await print(stdout, `${dropped.describe()}done: ${loss}\n`);
+      await print(stdout, `${describeDropped(dropped)}done: ${loss}\n`);
     } else if (loss !== "") {
       await print(
         stdout,
@@ -125,22 +122,4 @@ function lossOf(groups: readonly LogRepair[]): string {
         `group ${groupId} loses all entries from ${damaged[0]?.firstIndex} on`,
     )
     .join(", ");
-}
-
-/** Drops each group's corrupt entries and the entries that depend on them, for when no other member has them. */
-async function keepWhole(
-  path: string,
-  groups: readonly LogRepair[],
-  dropped: DroppedFiles,
-): Promise<void> {
-  const data = await openDataDirectory(path);
-  try {
-    const records = await new GroupRecords(data, nodeFileSystem).read();
-    for (const { groupId } of groups.filter(({ damaged }) => damaged.length > 0)) {
-      const entry = records.get(groupId)?.entry ?? null;
-      await OfflineReplica.use(data, groupId, entry, (replica) => replica.dropDamage(dropped));
-    }
-  } finally {
-    await data.close();
-  }
 }

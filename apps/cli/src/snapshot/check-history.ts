@@ -1,7 +1,7 @@
+import type { SavedHead } from "@dt/cluster/internal";
 import { recordHeaderCrc, recordOffset, type LogState, type RaftLog } from "@dt/raft";
 import type { Identity } from "@dt/raft-log-file";
 import { CliError } from "../cli-error.ts";
-import type { SavedHead } from "./snapshot-file.ts";
 
 /** The node that receives the snapshot. */
 export interface SnapshotTarget {

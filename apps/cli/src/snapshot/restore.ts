@@ -1,16 +1,15 @@
 import { resolve } from "node:path";
+import { nameGroup, SnapshotFile, storeSnapshot, watched } from "@dt/cluster/internal";
 import { DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
-import { describeOmissions, nameGroup } from "../backup/omissions.ts";
+import { describeOmissions } from "../backup/omission-text.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
-import { checkHistory } from "./check-history.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
 import { formatJson } from "../output.ts";
 import { startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
-import { watched } from "./save.ts";
-import { SnapshotFile, storeSnapshot } from "./snapshot-file.ts";
+import { checkHistory } from "./check-history.ts";
 
 interface RestoreOptions {
   readonly yes: boolean;

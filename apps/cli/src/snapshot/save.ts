@@ -1,6 +1,7 @@
 import { glob, open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { GroupEntry } from "@dt/cluster";
+import type { GroupEntry, LeftOut } from "@dt/cluster";
+import { nameGroup, watched, writeSnapshotFile } from "@dt/cluster/internal";
 import {
   inspectSnapshots,
   nodeFileSystem,
@@ -8,14 +9,13 @@ import {
   readStoredSnapshot,
   SnapshotError,
 } from "@dt/raft-log-file";
-import { describeOmissions, nameGroup, type LeftOut } from "../backup/omissions.ts";
+import { describeOmissions } from "../backup/omission-text.ts";
 import type { CliContext } from "../cli-context.ts";
 import { fileError } from "../cli-error.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
 import { formatJson } from "../output.ts";
-import { type Progress, startProgress } from "../progress.ts";
+import { startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
-import { writeSnapshotFile } from "./snapshot-file.ts";
 
 const ADVICE =
   "a snapshot holds no messages and no jobs; to save all groups of a stopped cluster: dt backup save FILE --data DIR --messages all\n";
@@ -110,15 +110,4 @@ async function storedEntries(directory: string): Promise<Map<number, GroupEntry 
     entries.set(Number.parseInt(path, 10), entry);
   }
   return entries;
-}
-
-/** Passes the content through and reports its progress. */
-export async function* watched(
-  content: AsyncIterable<Buffer>,
-  progress: Progress,
-): AsyncGenerator<Buffer, void> {
-  for await (const chunk of content) {
-    progress.advance(chunk.length);
-    yield chunk;
-  }
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { prepareCluster } from "@dt/server";
 import { expect, onTestFinished, test } from "vitest";
-import { SnapshotFile, writeSnapshotFile } from "../../src/snapshot/snapshot-file.ts";
+import { SnapshotFile, writeSnapshotFile } from "@dt/cluster/internal";
 import { restore } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
 import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";

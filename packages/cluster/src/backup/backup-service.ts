@@ -53,7 +53,7 @@ export function addBackupService(table: CommandTable, parts: BackupParts): void 
 
 async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerator<BackupPart> {
   // Read this before the snapshot is taken. A later value could exclude entries that the snapshot refers to.
-  const first = firstRetainedOf(parts);
+  const first = parts.group.stateMachine.firstRetainedIndex?.() ?? Infinity;
   const release = withLog ? parts.group.stateMachine.holdLog?.() : undefined;
   const opening = open(parts);
   // Awaited below. This avoids an unhandled rejection if the caller cancels first.
@@ -82,18 +82,14 @@ async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerat
 /** The backup of a replica as of the snapshot of `reader`. `withLog` adds the log of a group that keeps its data there. */
 export async function* backupParts(
   source: BackupSource,
-  reader: SnapshotReader,
+  reader: Pick<SnapshotReader, "meta" | "read">,
   withLog: boolean,
-  firstRetained: number = firstRetainedOf(source),
+  firstRetained: number,
 ): AsyncGenerator<BackupPart> {
   if (withLog) {
     yield* logBefore(source, firstRetained, reader.meta.index);
   }
   yield* contentOf(reader, reader.meta.index, source.identity());
-}
-
-function firstRetainedOf({ group }: BackupSource): number {
-  return group.stateMachine.firstRetainedIndex?.() ?? Infinity;
 }
 
 /**
@@ -137,7 +133,7 @@ async function* logBefore(
   yield* entriesOf(group, next, endIndex);
 }
 
-async function* entriesOf(
+export async function* entriesOf(
   group: BackupSource["group"],
   firstIndex: number,
   endIndex: number,
@@ -162,7 +158,7 @@ async function* entriesOf(
 }
 
 async function* contentOf(
-  reader: SnapshotReader,
+  reader: Pick<SnapshotReader, "meta" | "read">,
   endIndex: number,
   { clusterId, historyId, nodeId }: Identity,
 ): AsyncGenerator<BackupPart> {

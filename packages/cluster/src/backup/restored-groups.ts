@@ -1,4 +1,5 @@
 import { valuesIn, type KvStateMachine } from "@dt/kv";
+import type { Member } from "@dt/raft";
 import { nodeFileSystem, type DataDirectory } from "@dt/raft-log-file";
 import { ServerError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
@@ -69,12 +70,13 @@ export function restoredValue(placed: ReadonlyMap<number, GroupEntry>, key: stri
   return entry === undefined ? null : Buffer.from(encodeGroupEntry(groupId as number, entry));
 }
 
-/** Makes a node run a group whose data was copied into its data directory. */
+/** Makes a node run a group whose data was copied into its data directory. `began` are its members if that data names none. */
 export async function keepRestored(
   data: DataDirectory,
   groupId: number,
   entry: GroupEntry,
+  began: readonly Member[] = [],
 ): Promise<void> {
-  const record = { entry, revision: 0, phase: "here", began: [] } as const;
+  const record = { entry, revision: 0, phase: "here", began } as const;
   await new GroupRecords(data, nodeFileSystem).write(groupId, record);
 }

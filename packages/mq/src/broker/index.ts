@@ -1,6 +1,7 @@
 // The broker side of the queue. The client entry point does not load it.
 export { addBroker, type Broker } from "./add-broker.ts";
 export { startBroker, type BrokerOptions, type EmbeddedBroker } from "./start-broker.ts";
+export { offlineQueue } from "./offline-queue.ts";
 export { LocalTopics } from "./local-topics.ts";
 export {
   TopicAdmin,

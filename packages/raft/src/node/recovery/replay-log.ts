@@ -2,14 +2,17 @@ import type { LogState } from "../../core/log/log-state.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { RaftError } from "../../errors.ts";
 import { isCorrupt, type RaftLog } from "../../log/raft-log.ts";
-import type { SnapshotMeta, SnapshotStore } from "../../log/snapshot-store.ts";
+import type { SnapshotMeta, SnapshotStore, SnapshotWriter } from "../../log/snapshot-store.ts";
 import { EntryCursor } from "../pipeline/entry-cursor.ts";
 import { keepsResults } from "../group-parts.ts";
 import { KindCheck } from "../pipeline/kind-check.ts";
 import { SILENT_LOGGER } from "../logger.ts";
 import { SessionStage } from "../sessions/session-stage.ts";
 import { SessionTable } from "../sessions/session-table.ts";
-import type { StateMachine } from "../state-machine.ts";
+import { asAsync, type StateMachine } from "../state-machine.ts";
+import { DurableState } from "../store/durable-state.ts";
+import { recoverStore } from "../store/recover-store.ts";
+import { SnapshotStream } from "../store/snapshot-stream.ts";
 import { EnvelopeSource } from "../snapshots/envelope.ts";
 import { targetOf } from "./open-state.ts";
 import { configOf, recoverState } from "./recover-state.ts";
@@ -76,7 +79,6 @@ export async function replayLog<R>(replica: StoredReplica<R>): Promise<SnapshotM
   }
   const config = state.configs.findLast((each) => each.index <= index) ?? configOf(snapshot);
   const meta = {
-    id: `${index}-${chain.toString(16).padStart(8, "0")}-replayed`,
     index,
     term,
     chain,
@@ -86,6 +88,62 @@ export async function replayLog<R>(replica: StoredReplica<R>): Promise<SnapshotM
   };
   const source = stateMachine.takeSnapshot(cursor.level);
   return store(snapshots, meta, new EnvelopeSource(table.encode(), source, cursor.level));
+}
+
+/** Whether `replayLog` accepts the state machine. */
+export function canReplay(stateMachine: StateMachine): boolean {
+  return asAsync(stateMachine) === null && stateMachine.takeSnapshot !== undefined;
+}
+
+/** The durable store of a stopped replica. */
+export interface LoadedStore {
+  /** The last entry that it has applied. */
+  readonly position: SnapshotMeta;
+  /**
+   * Adds its state to the open `snapshots`, unless the log starts later or the state machine takes no snapshots. Resolves with
+   * the state of the log, which it resets as a start would. Rejects with DT_RAFT_STORE_FAILED for the store of another log.
+   */
+  snapshot(log: RaftLog, state: LogState, snapshots: SnapshotStore): Promise<LogState>;
+}
+
+/** Reads a store, and commits nothing to it. Null if there is none, or if it is empty or incomplete. Rejects with DT_RAFT_STORE_FAILED. */
+export async function loadStore(
+  stateMachine: StateMachine,
+  groupId: number,
+  incarnation: number,
+): Promise<LoadedStore | null> {
+  const machine = asAsync(stateMachine);
+  if (machine?.store === undefined) {
+    return null;
+  }
+  const table = new SessionTable();
+  const durable = new DurableState(machine.store, table, groupId, incarnation);
+  await durable.load();
+  const position = durable.loaded;
+  if (position === null) {
+    return null;
+  }
+  const snapshot: LoadedStore["snapshot"] = async (log, opened, snapshots) => {
+    if (position.index < opened.prevIndex) {
+      return opened;
+    }
+    const parts = { groupId, log, nodeId: 0, start: [], logger: SILENT_LOGGER };
+    const { state } = await recoverStore(
+      { ...parts, catalog: null, target: null },
+      opened,
+      durable,
+    );
+    const { level } = position;
+    const stream = machine.streamSnapshot?.bind(machine, level);
+    const source = stream
+      ? new SnapshotStream(stream, (first) => first())
+      : machine.takeSnapshot?.(level);
+    if (source !== undefined) {
+      await store(snapshots, position, new EnvelopeSource(table.encode(), source, level));
+    }
+    return state;
+  };
+  return { position, snapshot };
 }
 
 async function* intactBatches(
@@ -116,12 +174,28 @@ async function* intactBatches(
 
 async function store(
   snapshots: SnapshotStore,
-  meta: Omit<SnapshotMeta, "byteLength">,
+  meta: Omit<SnapshotMeta, "id" | "byteLength">,
   source: EnvelopeSource,
 ): Promise<SnapshotMeta> {
-  const writer = await snapshots.create(meta);
+  const { index, term, chain, timestampMs, membership, membershipIndex } = meta;
+  const id = `${index}-${chain.toString(16).padStart(8, "0")}-replayed`;
+  const next = async (): Promise<Buffer[] | null> => {
+    await source.stream?.fill();
+    return source.next(CHUNK_BYTES);
+  };
+  let writer: SnapshotWriter | undefined;
   try {
-    for (let parts = source.next(CHUNK_BYTES); parts !== null; parts = source.next(CHUNK_BYTES)) {
+    let parts = await next();
+    writer = await snapshots.create({
+      id,
+      index,
+      term,
+      chain,
+      timestampMs,
+      membership,
+      membershipIndex,
+    });
+    for (; parts !== null; parts = await next()) {
       for (const part of parts) {
         await writer.write(part, true);
       }
@@ -129,6 +203,7 @@ async function store(
     return await writer.finish();
   } finally {
     source.close();
-    await writer.abort();
+    await writer?.abort();
+    await source.stream?.drain();
   }
 }

@@ -14,6 +14,10 @@ export class SavedLog {
   /** The last entry so far, or null before the first part. */
   #end: LogBase | null = null;
 
+  get term(): number {
+    return (this.#end ?? START).term;
+  }
+
   /** Decodes the entries. Throws if they are corrupt or do not follow the previous part. */
   add(bytes: Buffer): EntryBatch[] {
     const { index, term, chain } = this.#end ?? START;
@@ -38,13 +42,14 @@ export class SavedLog {
 /** Rewrites a saved log for a restored group, with new members and a checksum chain unique to this restore. */
 export class RenewedLog {
   readonly #saved = new SavedLog();
-  readonly #membership: Buffer;
+  /** Null leaves the configuration to the initial members. */
+  readonly #membership: Buffer | null;
   readonly #firstChain: number;
   #chain = 0;
   /** Index of the configuration entry, or 0 before the first part. */
   #membershipIndex = 0;
 
-  constructor(historyId: Buffer, membership: Buffer) {
+  constructor(historyId: Buffer, membership: Buffer | null) {
     this.#firstChain = crc32(historyId, 0, historyId.length);
     this.#membership = membership;
   }
@@ -64,8 +69,8 @@ export class RenewedLog {
       term,
       chain,
       timestampMs,
-      membership: this.#membership,
-      membershipIndex: this.#membershipIndex,
+      membership: this.#membership ?? Buffer.alloc(0),
+      membershipIndex: this.#membership === null ? 0 : this.#membershipIndex,
     };
   }
 

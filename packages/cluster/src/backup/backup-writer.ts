@@ -1,16 +1,9 @@
 import type { FileHandle } from "node:fs/promises";
-import type { BackupHead } from "@dt/cluster/internal";
-import {
-  writeEnd,
-  writeEntries,
-  writeSnapshotFile,
-  type SavedHead,
-} from "../snapshot/snapshot-file.ts";
-import type { Terminal } from "../terminal.ts";
+import type { BackupHead } from "../gen/backup.ts";
 import type { GroupWarning, LeftOut, NamedGroup } from "./omissions.ts";
+import { watched, type Progress, type StartProgress } from "./progress.ts";
+import { writeEnd, writeEntries, writeSnapshotFile, type SavedHead } from "./snapshot-file.ts";
 import type { SentPart } from "./source-node.ts";
-import { startProgress, type Progress } from "../progress.ts";
-import { watched } from "../snapshot/save.ts";
 
 /** Progress of saving one group: in snapshot bytes, or in entries if its log is saved too. */
 class PartProgress {
@@ -18,13 +11,13 @@ class PartProgress {
   /** The last saved index, or null when progress is counted in bytes. */
   #index: number | null;
 
-  constructor({ stderr }: Terminal, groupId: number, first: SentPart) {
+  constructor(startProgress: StartProgress, groupId: number, first: SentPart) {
     const { endIndex, byteLength } = "head" in first ? first.head : first.entries;
     const start = "head" in first ? first.head.index : first.entries.firstIndex - 1;
     const isSnapshotOnly = start === endIndex;
     this.#index = isSnapshotOnly ? null : start;
     const total = isSnapshotOnly ? byteLength : endIndex - start;
-    this.#progress = startProgress(stderr, `group ${groupId}`, total);
+    this.#progress = startProgress(`group ${groupId}`, total);
   }
 
   /** Returns the content of the next part, and counts it as progress. */
@@ -46,12 +39,14 @@ class PartProgress {
 export interface WrittenGroup {
   /** The head of the group's newest snapshot. */
   readonly head: BackupHead;
+  /** The last saved entry. */
+  readonly index: number;
   /** Total size of all parts. */
   readonly bytes: number;
 }
 
-/** A group other than the config group, as `save` reports it. */
-export interface ReportedGroup extends NamedGroup {
+/** A saved group other than the config group. `index` is its last saved entry. */
+export interface SavedGroupSummary extends NamedGroup {
   readonly hasMessages: boolean;
   readonly index: number;
   readonly bytes: number;
@@ -61,9 +56,11 @@ export interface ReportedGroup extends NamedGroup {
 export interface SavedCluster {
   /** The head of the config group's snapshot. */
   readonly head: BackupHead;
-  readonly groups: readonly ReportedGroup[];
+  readonly groups: readonly SavedGroupSummary[];
   readonly leftOut: readonly LeftOut[];
   readonly warnings: readonly GroupWarning[];
+  /** The selected groups whose state could not be saved. */
+  readonly failed: readonly Pick<LeftOut, "groupId" | "reason">[];
 }
 
 /** Stored with each snapshot of a group. */
@@ -72,13 +69,13 @@ export type HeadNotes = Pick<SavedHead, "hasOthers" | "warning" | "isReplayed">;
 /** Appends groups to a file that is open for appending. The config group comes first. */
 export class BackupWriter {
   readonly #handle: FileHandle;
-  readonly #terminal: Terminal;
+  readonly #startProgress: StartProgress;
   #parts = 0;
   #hasOthers = false;
 
-  constructor(handle: FileHandle, terminal: Terminal) {
+  constructor(handle: FileHandle, startProgress: StartProgress) {
     this.#handle = handle;
-    this.#terminal = terminal;
+    this.#startProgress = startProgress;
   }
 
   /**
@@ -92,12 +89,13 @@ export class BackupWriter {
   ): Promise<WrittenGroup> {
     const { size } = await this.#handle.stat();
     let head: BackupHead | null = null;
+    let index = 0;
     let bytes = 0;
     let count = 0;
     let progress: PartProgress | null = null;
     try {
       for await (const part of parts) {
-        progress ??= new PartProgress(this.#terminal, groupId, part);
+        progress ??= new PartProgress(this.#startProgress, groupId, part);
         const content = progress.watch(part);
         if ("head" in part) {
           head = part.head;
@@ -110,6 +108,7 @@ export class BackupWriter {
           await writeEntries(this.#handle, { groupId, ...entries }, content);
           bytes += entries.byteLength;
         }
+        index = "head" in part ? part.head.index : part.entries.lastIndex;
         count++;
       }
       if (head === null) {
@@ -123,7 +122,7 @@ export class BackupWriter {
       progress?.stop();
     }
     this.#parts += count;
-    return { head, bytes };
+    return { head, index, bytes };
   }
 
   /** Completes the file after the last group. */
@@ -137,9 +136,9 @@ export class BackupWriter {
 export function reportGroup(
   { groupId, kind, topic }: NamedGroup,
   withLog: boolean,
-  { head, bytes }: WrittenGroup,
-): ReportedGroup {
-  return { groupId, kind, topic, hasMessages: topic !== null && withLog, index: head.index, bytes };
+  { index, bytes }: WrittenGroup,
+): SavedGroupSummary {
+  return { groupId, kind, topic, hasMessages: topic !== null && withLog, index, bytes };
 }
 
 function toSaved(groupId: number, head: BackupHead): SavedHead {

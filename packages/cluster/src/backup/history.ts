@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { Member } from "@dt/raft";
-import { formatMembers } from "./restored-members.ts";
-import { usageError } from "../cli-error.ts";
+import { formatAddress } from "../address.ts";
+import { argumentError } from "../errors.ts";
 
 /** The inputs that must be identical on all nodes of a restored cluster. */
 export interface RestoredCluster {
@@ -32,18 +32,17 @@ export function newHistory(restored: RestoredCluster, nowMs: number): Buffer {
 }
 
 /**
- * Parses the history id from another node's restore. Throws DT_CLI_USAGE unless that restore used the same file,
+ * Parses the history id from another node's restore. Throws DT_SERVER_ARGUMENT unless that restore used the same file,
  * cluster id and members, because nodes with the same history id would not detect that their data differs.
  */
 export function readHistory(text: string, restored: RestoredCluster): Buffer {
   const history = Buffer.from(HISTORY.test(text) ? text : "", "hex");
   if (history.length === 0) {
-    const message = "--history must be the id printed by the first node's restore";
-    throw usageError(message);
+    throw argumentError("`history` must be the id returned by the first node's restore");
   }
   if (!complete(history.subarray(0, TIME_BYTES + RANDOM_BYTES), restored).equals(history)) {
-    const message = `history ${text} was created with a different file, --cluster or --members: use the same values and the same version of dt for every node`;
-    throw usageError(message);
+    const message = `history ${text} was created with a different file, \`clusterId\` or \`members\`: use the same values and the same version of dt for every node`;
+    throw argumentError(message);
   }
   return history;
 }
@@ -64,4 +63,12 @@ function complete(
   const facts = JSON.stringify([cluster, formatMembers(members), ...groups]);
   const check = createHash("sha256").update(start).update(digest).update(facts).digest();
   return Buffer.concat([start, check.subarray(0, 4)]);
+}
+
+/** Returns `1=host:port,2=host:port`. */
+export function formatMembers(members: readonly Member[]): string {
+  return members
+    .toSorted((a, b) => a.nodeId - b.nodeId)
+    .map((member) => `${member.nodeId}=${formatAddress(member)}`)
+    .join(",");
 }

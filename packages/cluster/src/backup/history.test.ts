@@ -1,12 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { firstRevision, newHistory, readHistory } from "./history.ts";
-import { parseMembers } from "./restored-members.ts";
 
 const NOW_MS = Date.UTC(2026, 0, 1);
+const membersWith = (port: number) => [
+  { nodeId: 1, host: "a", port: 1 },
+  { nodeId: 2, host: "b", port },
+];
 const RESTORED = {
   digest: Buffer.alloc(32, 1),
   cluster: "config",
-  members: parseMembers("1=a:1,2=b:2"),
+  members: membersWith(2),
 };
 
 describe("the history id of a restore", () => {
@@ -14,17 +17,17 @@ describe("the history id of a restore", () => {
     const history = newHistory(RESTORED, NOW_MS);
     expect(newHistory(RESTORED, NOW_MS)).not.toEqual(history);
     const text = history.toString("hex");
-    const members = parseMembers("2=b:2, 1=a:1");
+    const members = membersWith(2).toReversed();
     expect(readHistory(text, { ...RESTORED, members })).toEqual(history);
     for (const other of [
       { ...RESTORED, digest: Buffer.alloc(32, 2) },
       { ...RESTORED, cluster: "other" },
       { ...RESTORED, groups: [[2, { members: [1] }]] },
-      { ...RESTORED, members: parseMembers("1=a:1,2=b:3") },
+      { ...RESTORED, members: membersWith(3) },
     ]) {
       expect(() => readHistory(text, other)).toThrow("was created with a different file");
     }
-    expect(() => readHistory("first", RESTORED)).toThrow("DT_CLI_USAGE");
+    expect(() => readHistory("first", RESTORED)).toThrow("DT_SERVER_ARGUMENT");
   });
 
   it("yields revisions above those of every earlier restore, even with a wrong clock", () => {

@@ -1,12 +1,12 @@
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { GroupEntry } from "@dt/cluster";
-import { keepRestored } from "@dt/cluster/internal";
 import { settled, unlessMissing } from "@dt/codec/internal";
-import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
+import type { EntryBatch, LogBase, Member, SnapshotMeta } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, type DataDirectoryOptions } from "@dt/raft-log-file";
-import { usageError, fileError } from "../cli-error.ts";
-import { storeSnapshot } from "../snapshot/snapshot-file.ts";
+import { argumentError, fileError } from "../errors.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { keepRestored } from "./restored-groups.ts";
+import { storeSnapshot } from "./snapshot-file.ts";
 
 /** What a file system puts on a new volume. */
 const VOLUME_NAMES: readonly string[] = ["lost+found", ".snapshot", ".zfs"];
@@ -18,7 +18,7 @@ const IDENTITY = "identity";
 const MOVED_NAME = /^(LOCK|peers|journal-(0|1|life)|[1-9]\d*)$/u;
 
 /**
- * Throws DT_CLI_USAGE if the directory is not empty. Returns what an interrupted restore has left
+ * Throws DT_SERVER_ARGUMENT if the directory is not empty. Returns what an interrupted restore has left
  * beside its staging directory, or null if the directory does not exist.
  */
 export async function checkNew(path: string): Promise<string[] | null> {
@@ -33,7 +33,7 @@ export async function checkNew(path: string): Promise<string[] | null> {
   const names = all.filter((name) => name !== STAGING && !VOLUME_NAMES.includes(name));
   const wasInterrupted = (await list(join(path, STAGING)))?.includes(IDENTITY) === true;
   if (!names.every((name) => wasInterrupted && MOVED_NAME.test(name))) {
-    throw usageError(`${path} is not empty: restore the backup into a new directory`);
+    throw argumentError(`${path} is not empty: restore the backup into a new directory`);
   }
   return names;
 }
@@ -54,6 +54,8 @@ export interface NewGroupData {
   readonly parts: AsyncIterable<NewPart>;
   /** Null for the config group. */
   readonly entry: GroupEntry | null;
+  /** The initial members. Empty if `parts` has a configuration. */
+  readonly began: readonly Member[];
 }
 
 /** Creates a data directory from the groups' snapshots and entries. No node can start on a partial result. */
@@ -112,10 +114,10 @@ function remove(path: string): Promise<void> {
 
 async function fill(
   data: DataDirectory,
-  { groupId, parts, entry, term }: NewGroupData,
+  { groupId, parts, entry, term, began }: NewGroupData,
 ): Promise<void> {
   if (entry !== null) {
-    await keepRestored(data, groupId, entry);
+    await keepRestored(data, groupId, entry, began);
   }
   const log = data.log(groupId);
   if (entry !== null) {
@@ -133,13 +135,10 @@ async function fill(
     } else {
       const hardState = sequence === 0 ? { term, vote: 0, commitIndex: 0 } : null;
       const io = { term, sequence: sequence++ };
-      await append(log, { io, hardState, reset: start, truncateFrom: 0, batches: part.batches });
+      const write = { io, hardState, reset: start, truncateFrom: 0, batches: part.batches };
+      await settled((done) => log.write(write, done));
       start = null;
     }
   }
   await Promise.all([log.close(), snapshots.close()]);
-}
-
-function append(log: RaftLog, write: Write): Promise<void> {
-  return settled((done) => log.write(write, done));
 }

@@ -1,30 +1,37 @@
 import { createHash, type Hash } from "node:crypto";
-import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/cluster";
-import { groupsIn, PARTITION_KIND } from "@dt/cluster/internal";
 import { surveyTree, type TreeSurvey } from "@dt/kv";
-import { PartitionState } from "@dt/mq";
 import { renewSnapshot } from "@dt/raft";
-import { CliError } from "../cli-error.ts";
-import { startProgress } from "../progress.ts";
-import { watched } from "../snapshot/save.ts";
-import type { SavedGroup, SavedPart, SnapshotFile } from "../snapshot/snapshot-file.ts";
-import type { Terminal } from "../terminal.ts";
+import { fileError, ServerError } from "../errors.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { CONFIG_GROUP_ID, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "../metadata/names.ts";
+import { requireQueue, type OfflineOptions } from "../recovery/offline-kinds.ts";
 import {
   byTopic,
-  messagesOf,
   nameGroup,
   UNKNOWN_GROUP,
   type LeftOutMessages,
   type NamedGroup,
   type Omissions,
 } from "./omissions.ts";
+import { NO_PROGRESS, watched, type StartProgress } from "./progress.ts";
+import { groupsIn } from "./restored-groups.ts";
 import { joined, SavedLog } from "./saved-log.ts";
+import type { SavedGroup, SavedPart, SnapshotFile } from "./snapshot-file.ts";
+
+/** Options of every function that writes or reads a backup. */
+export interface BackupOptions extends Pick<OfflineOptions, "queue"> {
+  readonly progress?: StartProgress | undefined;
+  /** The name of the file in errors. Default: its path. @internal */
+  readonly displayName?: string;
+}
 
 /** The contents of one group in a backup. */
 export interface ScannedGroup {
   readonly saved: SavedGroup;
   /** Feature level of the source group. */
   readonly level: number;
+  /** Term of the last entry. */
+  readonly term: number;
   /** Null unless the group is a key-value store. */
   readonly tree: TreeSurvey | null;
   /** Null unless the group is a partition. */
@@ -34,7 +41,6 @@ export interface ScannedGroup {
 interface PartitionScan {
   /** 0 if only the offsets were saved. */
   readonly messages: number;
-  readonly nextOffset: number;
   /** Null if its messages were saved. */
   readonly leftOut: LeftOutMessages | null;
 }
@@ -49,37 +55,43 @@ export interface BackupScan {
   readonly omissions: Omissions;
 }
 
-/** Reads a whole backup and validates it as a restored node would. Rejects with DT_CLI_FILE. */
+/** Reads a whole backup and validates it as a restored node would. Rejects with DT_SERVER_BACKUP_FILE. */
 export async function scanBackup(
-  file: string,
+  path: string,
   { first, others }: SnapshotFile,
-  { stderr }: Terminal,
+  options: BackupOptions,
 ): Promise<BackupScan> {
+  const { displayName: file = path, progress: startProgress = NO_PROGRESS } = options;
   if (first.head.groupId !== CONFIG_GROUP_ID) {
-    throw invalidFile(file, `the file contains group ${first.head.groupId}, not the config group`);
+    throw fileError(file, `the file contains group ${first.head.groupId}, not the config group`);
   }
   const hash = createHash("sha256");
   const parts = [first, ...others.flatMap((group) => group.parts)];
   const bytes = parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
-  const progress = startProgress(stderr, "verify", bytes);
+  const progress = startProgress("verify", bytes);
   const read = (part: SavedPart): AsyncGenerator<Buffer> =>
     hashed(watched(part.content(), progress), hash);
   try {
-    const saved = { newest: first, parts: [first] };
-    const { tree, ...rest } = await scanGroup(saved, { kind: "tree", topic: null }, read);
+    const saved = { newest: first, parts: [first], lastIndex: first.head.meta.index };
+    const { tree, ...rest } = await scanGroup(
+      saved,
+      { kind: TREE_KIND, topic: null },
+      read,
+      options,
+    );
     if (tree === null) {
-      throw invalidFile(file, "the file contains no tree");
+      throw fileError(file, "the file contains no tree");
     }
     const entries = groupsIn(tree.directory);
     const groups: ScannedGroup[] = [];
     for (const group of others) {
       const { groupId } = group.newest.head;
-      groups.push(await scanGroup(group, nameGroup(groupId, entries.get(groupId)), read));
+      groups.push(await scanGroup(group, nameGroup(groupId, entries.get(groupId)), read, options));
     }
     const omissions = findOmissions(entries, rest.saved, groups);
     return { first: { ...rest, tree }, others: groups, digest: hash.digest(), omissions };
   } catch (error) {
-    throw error instanceof CliError ? error : invalidFile(file, String(error), error);
+    throw error instanceof ServerError ? error : fileError(file, String(error), error);
   } finally {
     progress.stop();
   }
@@ -114,45 +126,33 @@ async function scanGroup(
   saved: SavedGroup,
   { kind, topic }: Omit<NamedGroup, "groupId">,
   read: Read,
+  options: BackupOptions,
 ): Promise<ScannedGroup> {
   const { newest, parts } = saved;
   const log = new SavedLog();
-  for (const part of parts.slice(0, -1)) {
-    if (part.isSnapshot()) {
-      log.meet(part.head.meta);
-      await scanSnapshot(read(part), drain);
-    } else {
-      log.add(await joined(read(part)));
-    }
-  }
-  log.meet(newest.head.meta);
-  if (kind === PARTITION_KIND) {
-    const { state, level } = await readPartition(read(newest));
-    const { nextOffset, messageCount } = state;
-    const partition =
-      parts.length === 1
-        ? { messages: 0, nextOffset, leftOut: messagesOf(topic ?? "?", state) }
-        : { messages: messageCount, nextOffset, leftOut: null };
-    return { saved, level, tree: null, partition };
-  }
   let tree: TreeSurvey | null = null;
-  const level = await scanSnapshot(read(newest), async (chunks, itsLevel) => {
-    if (kind === "tree" || kind === "flat") {
-      tree = await surveyTree(chunks, itsLevel, kind === "flat");
+  let partition: PartitionScan | null = null;
+  let level = 0;
+  const inspect = async (chunks: AsyncIterable<Buffer>, itsLevel: number): Promise<void> => {
+    if (kind === PARTITION_KIND) {
+      const counts = await requireQueue(options).countMessages(chunks);
+      const leftOut = parts.length === 1 ? { topic: topic ?? "?", ...counts } : null;
+      partition = { messages: leftOut === null ? counts.messages : 0, leftOut };
+    } else if (kind === TREE_KIND || kind === FLAT_KIND) {
+      tree = await surveyTree(chunks, itsLevel, kind === FLAT_KIND);
     } else {
       await drain(chunks);
     }
-  });
-  return { saved, level, tree, partition: null };
-}
-
-/** Reads the state and the feature level from a partition's snapshot. */
-export async function readPartition(
-  content: AsyncGenerator<Buffer>,
-): Promise<{ readonly state: PartitionState; readonly level: number }> {
-  const state = new PartitionState();
-  const level = await scanSnapshot(content, (chunks) => state.restoreSnapshot(chunks));
-  return { state, level };
+  };
+  for (const part of parts) {
+    if (!part.isSnapshot()) {
+      log.add(await joined(read(part)));
+    } else if (part.head.meta.index > 0) {
+      log.meet(part.head.meta);
+      level = await scanSnapshot(read(part), part === newest ? inspect : drain);
+    }
+  }
+  return { saved, level, term: log.term, tree, partition };
 }
 
 /** Resolves with the snapshot's feature level. The callback must read the state to its end. */
@@ -186,8 +186,4 @@ async function drain(chunks: AsyncIterable<Buffer>): Promise<void> {
   while (next.done !== true) {
     next = await iterator.next();
   }
-}
-
-function invalidFile(file: string, reason: string, cause?: unknown): CliError {
-  return new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
 }

@@ -1,16 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { HostPort } from "@dt/cluster";
+import { createClient, RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
+import type { HostPort } from "../address.ts";
+import { argumentError } from "../errors.ts";
 import {
-  BACKUP_COMMANDS,
   BackupDefinition,
   type BackupEntries,
   type BackupHead,
   type BackupPart,
-  within,
-  type TimeLimit,
-} from "@dt/cluster/internal";
-import { createClient, RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
-import { CliError } from "../cli-error.ts";
+} from "../gen/backup.ts";
+import { within, type TimeLimit } from "../time-limit.ts";
+import { BACKUP_COMMANDS } from "./backup-service.ts";
 
 /** A snapshot or log entries. Read the content to its end before the next part. */
 export type SentPart = { readonly content: AsyncIterable<Buffer> } & (
@@ -157,7 +156,7 @@ function explained(error: unknown): unknown {
   if (!(error instanceof RpcError) || error.remoteCode !== "DT_RPC_UNKNOWN_COMMAND") {
     return error;
   }
-  const message =
+  const reason =
     "the node's version does not support backups: run dt snapshot save on its data directory";
-  return new CliError({ code: "DT_CLI_USAGE", message }, { cause: error });
+  return argumentError(reason, { cause: error });
 }

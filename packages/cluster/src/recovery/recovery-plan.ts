@@ -1,5 +1,3 @@
-import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/cluster";
-import { GroupRecords, recoveredEntry, restartedEntry } from "@dt/cluster/internal";
 import {
   planForcedMembers,
   RaftError,
@@ -8,28 +6,42 @@ import {
   type ForcedPlan,
   type LogState,
   type Member,
+  type SnapshotMeta,
 } from "@dt/raft";
 import { LogError } from "@dt/raft-log-file";
-import { openReadOnly, type ReadOnlyView, restoreStatus } from "@dt/raft-log-file/internal";
-import { type ClusterMetadata, readMetadata } from "./cluster-metadata.ts";
-import { type OffsetPlan, planOffsets } from "./consumer-offsets.ts";
-import type { GroupAction, GroupPlan } from "./group-plan.ts";
+import { openReadOnly, restoreStatus, type ReadOnlyView } from "@dt/raft-log-file/internal";
+import { loadStore } from "@dt/raft/internal";
+import { argumentError } from "../errors.ts";
+import { GroupRecords } from "../groups/group-records.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
+import { readMetadata, type ClusterMetadata } from "./cluster-metadata.ts";
+import type { GroupAction, GroupPlan, OffsetPlan, Replay } from "./group-plan.ts";
+import { findKind, requireQueue, type OfflineOptions } from "./offline-kinds.ts";
 import { OfflineReplica } from "./offline-replica.ts";
-import { usageError } from "../cli-error.ts";
+import { recoveredEntry, restartedEntry } from "./recovered-groups.ts";
 
-export interface RecoveryRequest {
-  /** Recover only these groups, and leave the cluster metadata unchanged. Default: all groups. */
-  readonly group?: readonly number[];
-  readonly except?: readonly number[];
+/** Options of `planRecovery`. */
+export interface RecoveryOptions extends OfflineOptions {
+  /** The surviving nodes, including this one. */
   readonly keep: readonly Member[];
-  readonly start: readonly Member[];
+  /** The initial members of the cluster. Required only if its members have never changed. */
+  readonly start?: readonly Member[] | undefined;
+  /** Recover only these groups, and leave the cluster metadata unchanged. Default: all groups. */
+  readonly groups?: readonly number[] | undefined;
+  /** Leave the logs of these groups unchanged. */
+  readonly except?: readonly number[] | undefined;
 }
 
+/** What `applyRecovery` will do on one stopped node. */
 export interface RecoveryPlan {
+  readonly dataDir: string;
+  /** Changes whenever the data directory is opened. @internal */
+  readonly starts: number | undefined;
   readonly nodeId: number;
   /** Ascending, so the config group is the first. */
   readonly groups: readonly GroupPlan[];
-  /** Null unless the config group of a cluster is recovered. */
+  /** Null unless the config group of a cluster is recovered. @internal */
   readonly metadata: ClusterMetadata | null;
   readonly offsets: OffsetPlan;
   /** The kept nodes other than this one. */
@@ -49,12 +61,18 @@ interface LocalReplica {
   readonly mayLackEnd: boolean;
 }
 
-/** Decides what happens to each group, and writes nothing. Throws DT_LOG_IN_USE, DT_RAFT_MEMBERS_INVALID, DT_CLI_USAGE and the errors of a log that is needed. */
-export async function planRecovery(path: string, request: RecoveryRequest): Promise<RecoveryPlan> {
-  const view = await openReadOnly(path);
+/**
+ * Plans how a stopped node continues its groups after the permanent loss of a majority. Writes nothing. Rejects with
+ * DT_LOG_IN_USE, DT_RAFT_MEMBERS_INVALID, DT_SERVER_ARGUMENT, and the errors of a log or a store that is needed.
+ */
+export async function planRecovery(
+  dataDir: string,
+  options: RecoveryOptions,
+): Promise<RecoveryPlan> {
+  const view = await openReadOnly(dataDir);
   try {
     const records = await new GroupRecords(view.data, view.fileSystem).read();
-    return await new Planner(view, request, records, await view.data.groups()).plan();
+    return await new Planner(view, options, records, await view.data.groups()).plan();
   } finally {
     await view.close();
   }
@@ -73,7 +91,7 @@ export function forcedPlan(
 
 class Planner {
   readonly #view: ReadOnlyView;
-  readonly #request: RecoveryRequest;
+  readonly #request: RecoveryOptions;
   readonly #records: Records;
   readonly #stored: ReadonlySet<number>;
   readonly #nodeId: number;
@@ -81,7 +99,7 @@ class Planner {
   readonly #removed = new Set<number>();
   #metadata: ClusterMetadata | null = null;
 
-  constructor(view: ReadOnlyView, request: RecoveryRequest, records: Records, stored: number[]) {
+  constructor(view: ReadOnlyView, request: RecoveryOptions, records: Records, stored: number[]) {
     this.#view = view;
     this.#request = request;
     this.#records = records;
@@ -90,10 +108,11 @@ class Planner {
   }
 
   async plan(): Promise<RecoveryPlan> {
-    const { group: named, except = [] } = this.#request;
+    const { groups: named, except = [] } = this.#request;
     if (except.includes(CONFIG_GROUP_ID) || (named !== undefined && except.length > 0)) {
-      const message = `--except cannot be used with --group, and cannot name group ${CONFIG_GROUP_ID}`;
-      throw usageError(message);
+      throw argumentError(
+        `\`except\` cannot be used with \`groups\`, and cannot name group ${CONFIG_GROUP_ID}`,
+      );
     }
     const groups: GroupPlan[] = [];
     for (const groupId of ascending(named ?? [CONFIG_GROUP_ID])) {
@@ -103,7 +122,7 @@ class Planner {
       const all = ascending([...this.#stored, ...(this.#metadata?.entries.keys() ?? [])]);
       const unknown = except.find((id) => !all.includes(id));
       if (unknown !== undefined) {
-        throw usageError(`there is no group ${unknown}`);
+        throw argumentError(`there is no group ${unknown}`);
       }
       for (const groupId of all.filter((id) => id !== CONFIG_GROUP_ID)) {
         const entry = this.#entryOf(groupId);
@@ -117,15 +136,38 @@ class Planner {
     const otherSurvivors = ascending(this.#request.keep.map((each) => each.nodeId)).filter(
       (id) => id !== nodeId,
     );
-    const offsets = await planOffsets(this.#view, groups, metadata);
-    return { nodeId, groups, metadata, offsets, otherSurvivors, ...nodes };
+    const offsets = await this.#planOffsets(groups);
+    const { path: dataDir, peers } = this.#view.data;
+    const starts = peers.ownStart?.number;
+    return { dataDir, starts, nodeId, groups, metadata, offsets, otherSurvivors, ...nodes };
+  }
+
+  async #planOffsets(groups: readonly GroupPlan[]): Promise<OffsetPlan> {
+    const problems: string[] = [];
+    if (!groups.some(({ entry }) => entry?.kind === PARTITION_KIND)) {
+      return { rewinds: [], commands: new Map(), unchecked: [], problems };
+    }
+    // An entry that one state machine cannot apply must not prevent the recovery of the other groups.
+    const replay: Replay = (group, state) =>
+      OfflineReplica.replay(this.#view, group, state).catch((error: unknown) => {
+        if (error instanceof LogError) {
+          throw error;
+        }
+        problems.push(`the offsets of group ${group.groupId} cannot be read: ${String(error)}`);
+        return null;
+      });
+    const partitions = this.#metadata?.partitions ?? null;
+    return {
+      ...(await requireQueue(this.#request).planOffsets(replay, groups, partitions)),
+      problems,
+    };
   }
 
   /** The config group, and a group that the operator named, are forced even if their majority is kept. */
   async #planForced(groupId: number): Promise<GroupPlan> {
     const { data } = this.#view;
     if (!this.#stored.has(groupId)) {
-      throw usageError(`${data.path} has no data for group ${groupId}`);
+      throw argumentError(`${data.path} has no data for group ${groupId}`);
     }
     const entry = this.#entryOf(groupId);
     const { force } = await this.#examine(groupId, entry);
@@ -239,7 +281,8 @@ class Planner {
     // The local record has the incarnation of the data.
     const { incarnation } = this.#records.get(groupId)?.entry ?? entry ?? {};
     await restoreStatus(this.#view, groupId, incarnation);
-    return OfflineReplica.use(this.#view.data, groupId, entry, (replica) => {
+    const stored = entry && (await this.#storedPosition(groupId, entry));
+    return OfflineReplica.use(this.#view.data, { groupId, entry }, stored, (replica) => {
       const { state, config: snapshotConfig, lastKeptIndex: lastIndex } = replica;
       const isConfig = groupId === CONFIG_GROUP_ID;
       const known = {
@@ -256,19 +299,36 @@ class Planner {
       const voters = keep.filter((each) => isConfig || replicasOf(before).includes(each.nodeId));
       const end = {
         lastIndex,
-        term: state.termRuns.findLast((run) => run.firstIndex <= lastIndex)?.term ?? state.prevTerm,
+        term: replica.positionAt(lastIndex).term,
         foundIndex: replica.isDamaged ? state.lastIndex : null,
       };
-      const force = { kind: "force", members: { ...known, voters }, before, ...end } as const;
+      const force = {
+        kind: "force",
+        members: { ...known, voters },
+        before,
+        stored,
+        ...end,
+      } as const;
       return { force, mayLackEnd: replica.log.lostEnd !== null };
     });
+  }
+
+  async #storedPosition(groupId: number, entry: GroupEntry): Promise<SnapshotMeta | null> {
+    const node = { nodeId: this.#nodeId, dataDir: this.#view.data.path };
+    const parts = findKind(this.#request, entry.kind)?.(groupId, entry, node);
+    try {
+      const store = parts && (await loadStore(parts.stateMachine, groupId, entry.incarnation));
+      return store?.position ?? null;
+    } finally {
+      await Promise.resolve(parts?.onStopped?.());
+    }
   }
 
   /** The initial members matter only for a log without a configuration entry, and only their ids are used. */
   #initialMembers(groupId: number, entry: GroupEntry | null): readonly Member[] {
     const record = this.#records.get(groupId);
     if (entry === null) {
-      return this.#request.start;
+      return this.#request.start ?? [];
     }
     return record?.entry
       ? record.began

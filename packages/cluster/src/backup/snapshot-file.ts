@@ -1,8 +1,8 @@
-import type { FileSnapshotStore } from "@dt/raft-log-file";
+import { open, type FileHandle } from "node:fs/promises";
 import { crc32 } from "@dt/codec";
-import { type FileHandle, open } from "node:fs/promises";
 import type { SnapshotMeta } from "@dt/raft";
-import { CliError, fileError } from "../cli-error.ts";
+import type { FileSnapshotStore } from "@dt/raft-log-file";
+import { fileError } from "../errors.ts";
 
 /**
  * File format. A snapshot part has: magic, head length (4), head CRC (4), JSON head, content,
@@ -12,7 +12,8 @@ import { CliError, fileError } from "../cli-error.ts";
  * file then ends with the end magic, the number of parts (4) and the CRC of both (4).
  *
  * A group that keeps its data in its log has several snapshots, with log records between them in
- * parts that have a different magic. The last part of each group is its newest snapshot.
+ * parts that have a different magic. Log records may also follow the newest snapshot of a group whose
+ * stopped replica was not replayed. That snapshot has the index 0 and no content if the log starts at index 1.
  */
 const MAGIC = Buffer.from("DTSNAPF1", "latin1");
 const ENTRIES_MAGIC = Buffer.from("DTSNAPL1", "latin1");
@@ -130,7 +131,7 @@ export class SavedPart<H extends SavedHead | SavedEntries = SavedHead | SavedEnt
     return this.#contentAt + this.byteLength + 4;
   }
 
-  /** Yields the content. Throws DT_CLI_FILE at the end if the checksum does not match. */
+  /** Yields the content. Throws DT_SERVER_BACKUP_FILE at the end if the checksum does not match. */
   async *content(): AsyncGenerator<Buffer, void> {
     const { byteLength } = this;
     let crc = 0;
@@ -142,7 +143,7 @@ export class SavedPart<H extends SavedHead | SavedEntries = SavedHead | SavedEnt
     }
     const end = await readAt(this.#handle, this.#contentAt + byteLength, 4);
     if (end.length !== 4 || end.readUInt32BE(0) !== crc) {
-      throw invalidFile(this.#path, "content checksum mismatch");
+      throw fileError(this.#path, "content checksum mismatch");
     }
   }
 }
@@ -155,11 +156,11 @@ async function readPart(handle: FileHandle, path: string, at: number): Promise<S
   const isSnapshot = magic.equals(MAGIC);
   const headBytes = start.length === HEAD_AT ? start.readUInt32BE(8) : MAX_HEAD_BYTES + 1;
   if ((!isSnapshot && (at === 0 || !magic.equals(ENTRIES_MAGIC))) || headBytes > MAX_HEAD_BYTES) {
-    throw invalidFile(path, at === 0 ? "not a snapshot or backup file" : "the file is incomplete");
+    throw fileError(path, at === 0 ? "not a snapshot or backup file" : "the file is incomplete");
   }
   const bytes = await readAt(handle, at + HEAD_AT, headBytes);
   if (bytes.length !== headBytes || crc32(bytes, 0, headBytes) !== start.readUInt32BE(12)) {
-    throw invalidFile(path, "header checksum mismatch");
+    throw fileError(path, "header checksum mismatch");
   }
   const head = isSnapshot ? toHead(bytes) : (JSON.parse(bytes.toString()) as SavedEntries);
   return new SavedPart(handle, path, head, at + HEAD_AT + headBytes);
@@ -176,10 +177,10 @@ function toHead(bytes: Buffer): SavedHead {
 /** The parts of one group in a file. */
 export interface SavedGroup {
   readonly newest: SavedSnapshot;
-  /**
-   * In log order. The newest snapshot is the last part, and the only one unless the group keeps its data in the log.
-   */
+  /** In log order. */
   readonly parts: readonly SavedPart[];
+  /** The last entry. The restored group applies the entries after `newest`. */
+  readonly lastIndex: number;
 }
 
 /** A snapshot or backup file, with verified heads. */
@@ -195,7 +196,7 @@ export class SnapshotFile {
     this.others = others;
   }
 
-  /** Throws DT_CLI_FILE if the file has another format or is incomplete. */
+  /** Throws DT_SERVER_BACKUP_FILE if the file has another format or is incomplete. */
   static async open(path: string): Promise<SnapshotFile> {
     const handle = await open(path, "r").catch((cause: Error) => {
       throw fileError(path, cause);
@@ -216,7 +217,7 @@ export class SnapshotFile {
         at = end.equals(endOf(1 + others.length)) ? at + endBytes : -1;
       }
       if (size !== at) {
-        throw invalidFile(path, "the file is incomplete");
+        throw fileError(path, "the file is incomplete");
       }
       return new SnapshotFile(handle, first, groupsOf(path, others));
     } catch (error) {
@@ -241,11 +242,12 @@ export class SnapshotFile {
 function groupsOf(path: string, all: readonly SavedPart[]): SavedGroup[] {
   const byGroup = Map.groupBy(all, ({ head }) => head.groupId);
   return Array.from(byGroup.values(), (parts) => {
-    const newest = parts.at(-1);
-    if (newest?.isSnapshot() !== true) {
-      throw invalidFile(path, "a snapshot is missing");
+    const newest = parts.findLast((part) => part.isSnapshot());
+    if (newest === undefined) {
+      throw fileError(path, "a snapshot is missing");
     }
-    return { newest, parts };
+    const { head } = parts.at(-1) ?? newest;
+    return { newest, parts, lastIndex: "meta" in head ? head.meta.index : head.lastIndex };
   });
 }
 
@@ -253,10 +255,6 @@ async function readAt(handle: FileHandle, position: number, bytes: number): Prom
   const into = Buffer.alloc(bytes);
   const { bytesRead } = await handle.read(into, 0, bytes, position);
   return into.subarray(0, bytesRead);
-}
-
-function invalidFile(file: string, reason: string): CliError {
-  return new CliError({ code: "DT_CLI_FILE", file, reason });
 }
 
 /** Writes a snapshot into a node's store. If that fails, no partial snapshot remains. */

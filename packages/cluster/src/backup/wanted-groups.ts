@@ -1,13 +1,13 @@
-import { PARTITION_KIND } from "@dt/cluster/internal";
-import { MqError } from "@dt/mq";
-import type { LeftOut, NamedGroup } from "./omissions.ts";
+import { PARTITION_KIND } from "../metadata/names.ts";
+import { requireQueue, type OfflineOptions } from "../recovery/offline-kinds.ts";
+import type { NamedGroup, LeftOut } from "./omissions.ts";
 
 /** Selects what to save in addition to the config group. */
-export interface WantedGroups {
+export interface WantedGroups extends OfflineOptions {
   /** Groups to exclude, by id or kind. */
-  readonly without: readonly string[];
-  /** Topics whose messages are saved, or `ALL_TOPICS`. */
-  readonly messages: readonly string[];
+  readonly without?: readonly (number | string)[] | undefined;
+  /** Topics whose messages are saved, or `["all"]`. Default: none. */
+  readonly messages?: readonly string[] | undefined;
 }
 
 export interface ChosenGroups<G extends NamedGroup> {
@@ -18,18 +18,22 @@ export interface ChosenGroups<G extends NamedGroup> {
 
 const ALL_TOPICS = "all";
 
-/** Applies `--without` and `--messages`. Throws DT_MQ_TOPIC_UNKNOWN for a name that is not among `topics`. */
+/** Applies `without` and `messages`. Throws DT_MQ_TOPIC_UNKNOWN for a name that is not among `topics`. */
 export function chooseGroups<G extends NamedGroup>(
   all: readonly G[],
   topics: readonly (string | null)[],
-  { without, messages }: WantedGroups,
+  wanted: WantedGroups,
 ): ChosenGroups<G> {
+  const { without = [], messages = [] } = wanted;
   const unknown = messages.find((name) => name !== ALL_TOPICS && !topics.includes(name));
   if (unknown !== undefined) {
-    throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: unknown });
+    throw requireQueue(wanted).unknownTopic(unknown);
   }
   const isExcluded = ({ groupId, kind }: G): boolean =>
-    without.includes(String(groupId)) || without.includes(kind);
+    without.some((each) => String(each) === String(groupId) || each === kind);
+  if (all.some((group) => isPartition(group) && !isExcluded(group))) {
+    requireQueue(wanted);
+  }
   const hasMessages = ({ topic }: G): boolean =>
     topic !== null && (messages.includes(topic) || messages.includes(ALL_TOPICS));
   return {

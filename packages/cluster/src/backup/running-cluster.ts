@@ -1,18 +1,17 @@
-import { ClusterAdmin, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import type { TimeLimit } from "@dt/cluster/internal";
-import { MqError } from "@dt/mq";
-import { TopicAdmin } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
-import type { ClientOptions } from "@dt/rpc";
-import { nameCall } from "../failure.ts";
+import { RpcError, type ClientOptions } from "@dt/rpc";
+import type { HostPort } from "../address.ts";
+import { ClusterAdmin } from "../admin/cluster-admin.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import type { TimeLimit } from "../time-limit.ts";
 import {
   reportGroup,
   type BackupWriter,
   type HeadNotes,
-  type ReportedGroup,
   type SavedCluster,
+  type SavedGroupSummary,
 } from "./backup-writer.ts";
-import { UNKNOWN_GROUP, type NamedGroup } from "./omissions.ts";
+import { UNKNOWN_GROUP, type LeftOut, type NamedGroup } from "./omissions.ts";
 import { firstToSend, type Wanted } from "./source-node.ts";
 import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
 
@@ -52,21 +51,21 @@ export async function saveRunning(
     others = await findGroups(client, time.leftMs(), wanted);
     return others.groups.length > 0 ? { hasOthers: true } : {};
   });
-  const groups: ReportedGroup[] = [];
-  const leftOut = [...others.leftOut];
+  const groups: SavedGroupSummary[] = [];
+  const failed: LeftOut[] = [];
   for (const group of others.groups) {
     time.renew();
     try {
       groups.push(reportGroup(group, group.withLog, await copy(group.nodes, group)));
     } catch (error) {
-      if (nameCall(error).code !== "DT_RAFT_NO_SNAPSHOTS") {
+      if (!(error instanceof RpcError) || error.remoteCode !== "DT_RAFT_NO_SNAPSHOTS") {
         throw error;
       }
       const { groupId, kind, topic } = group;
-      leftOut.push({ groupId, kind, topic, reason: "it takes no snapshots" });
+      failed.push({ groupId, kind, topic, reason: "it takes no snapshots" });
     }
   }
-  return { head, groups, leftOut, warnings: [] };
+  return { head, groups, leftOut: [...others.leftOut, ...failed], warnings: [], failed };
 }
 
 async function findGroups(
@@ -74,12 +73,8 @@ async function findGroups(
   timeoutMs: number,
   wanted: WantedGroups,
 ): Promise<ChosenGroups<RunningGroup>> {
-  const topics = await new TopicAdmin(client, { timeoutMs }).list();
-  const topicOf = new Map(
-    topics.flatMap(({ name, entry }) =>
-      entry instanceof MqError ? [] : entry.groups.map((groupId) => [groupId, name] as const),
-    ),
-  );
+  const topics = [...((await wanted.queue?.topics(client, timeoutMs)) ?? [])];
+  const topicOf = new Map(topics.flatMap(([name, ids]) => ids.map((id) => [id, name] as const)));
   const { nodes, groups } = await new ClusterAdmin(client, { timeoutMs }).look();
   const others = groups
     .filter(({ groupId, state }) => groupId !== CONFIG_GROUP_ID && state !== "removed")
@@ -94,7 +89,7 @@ async function findGroups(
       };
     });
   const known = others.filter(({ isKnown }) => isKnown);
-  const names = topics.map(({ name }) => name);
+  const names = topics.map(([name]) => name);
   const chosen = chooseGroups(known, names, wanted);
   const unknown = others
     .filter(({ isKnown }) => !isKnown)

@@ -1,19 +1,23 @@
-import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/cluster";
-import { groupsIn } from "@dt/cluster/internal";
+import { messageOf } from "@dt/codec/internal";
 import type { KvStateMachine } from "@dt/kv";
-import { decodeConfigPayload, type SnapshotMeta } from "@dt/raft";
+import { decodeConfigPayload } from "@dt/raft";
 import { LogError, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
-import { openReadOnly } from "@dt/raft-log-file/internal";
-import { CliError, usageError, messageOf } from "../cli-error.ts";
+import { openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
+import { argumentError, fileError } from "../errors.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { CONFIG_GROUP_ID, TREE_KIND } from "../metadata/names.ts";
+import { findKind } from "../recovery/offline-kinds.ts";
+import { compare, OfflineReplica, type ReplicaBackup } from "../recovery/offline-replica.ts";
 import {
   reportGroup,
   type BackupWriter,
-  type ReportedGroup,
   type SavedCluster,
+  type SavedGroupSummary,
   type WrittenGroup,
 } from "./backup-writer.ts";
 import { nameGroup, UNKNOWN_GROUP, type GroupWarning, type LeftOut } from "./omissions.ts";
-import { compare, StoppedReplica } from "./stopped-replica.ts";
+import { groupsIn } from "./restored-groups.ts";
+import { partsOf } from "./source-node.ts";
 import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
 
 /** The reason reported for a selected group that could not be saved. */
@@ -26,18 +30,18 @@ interface StoppedNode {
 
 interface StoppedGroup {
   readonly groupId: number;
-  readonly entry: Pick<GroupEntry, "kind" | "incarnation" | "members" | "founders">;
+  readonly entry: GroupEntry;
   readonly withLog: boolean;
 }
 
 interface Candidate {
-  readonly replica: StoppedReplica;
-  readonly snapshot: SnapshotMeta;
+  readonly replica: OfflineReplica;
+  readonly backup: ReplicaBackup;
 }
 
 /**
  * Saves each selected group from the directory with the most up-to-date log, without modifying any
- * directory. Rejects with DT_LOG_IN_USE if a node is running, DT_CLI_USAGE if the directories do
+ * directory. Rejects with DT_LOG_IN_USE if a node is running, DT_SERVER_ARGUMENT if the directories do
  * not belong together, or DT_MQ_TOPIC_UNKNOWN.
  */
 export async function saveStopped(
@@ -45,14 +49,19 @@ export async function saveStopped(
   paths: readonly string[],
   wanted: WantedGroups,
 ): Promise<SavedCluster> {
-  await using views = new AsyncDisposableStack();
+  const views: ReadOnlyView[] = [];
   const nodes: StoppedNode[] = [];
-  for (const path of paths) {
-    const { data } = views.use(await openReadOnly(path));
-    nodes.forEach((other) => checkSameCluster(other.data, data));
-    nodes.push({ data, groupIds: new Set(await data.groups()) });
+  try {
+    for (const path of paths) {
+      const view = await openReadOnly(path);
+      views.push(view);
+      nodes.forEach((other) => checkSameCluster(other.data, view.data));
+      nodes.push({ data: view.data, groupIds: new Set(await view.data.groups()) });
+    }
+    return await new StoppedCluster(writer, nodes, wanted).save();
+  } finally {
+    await Promise.all(views.map((view) => view.close()));
   }
-  return await new StoppedCluster(writer, nodes).save(wanted);
 }
 
 function checkSameCluster(one: DataDirectory, other: DataDirectory): void {
@@ -66,41 +75,48 @@ function checkSameCluster(one: DataDirectory, other: DataDirectory): void {
     problem = `both belong to node ${a.nodeId}`;
   }
   if (problem !== null) {
-    throw usageError(`${one.path} and ${other.path} ${problem}`);
+    throw argumentError(`${one.path} and ${other.path} ${problem}`);
   }
 }
 
 class StoppedCluster {
   readonly #writer: BackupWriter;
   readonly #nodes: readonly StoppedNode[];
+  readonly #wanted: WantedGroups;
   readonly #warnings: GroupWarning[] = [];
+  /** The groups whose latest state is missing, although a replica may have it. */
+  readonly #failed = new Set<number>();
 
-  constructor(writer: BackupWriter, nodes: readonly StoppedNode[]) {
+  constructor(writer: BackupWriter, nodes: readonly StoppedNode[], wanted: WantedGroups) {
     this.#writer = writer;
     this.#nodes = nodes;
+    this.#wanted = wanted;
   }
 
-  async save(wanted: WantedGroups): Promise<SavedCluster> {
+  async save(): Promise<SavedCluster> {
     let entries: ReadonlyMap<number, GroupEntry> = new Map();
     let others: ChosenGroups<ReturnType<typeof toGroup>> = { groups: [], leftOut: [] };
     const first = await this.#saveGroup(this.#configGroup(), ({ stateMachine }) => {
       entries = groupsIn((stateMachine as KvStateMachine).directory);
       const all = Array.from(entries, toGroup).toSorted((a, b) => a.groupId - b.groupId);
       const topics = all.map(({ topic }) => topic);
-      others = chooseGroups(all, topics, wanted);
+      others = chooseGroups(all, topics, this.#wanted);
       return others.groups.length > 0;
     });
     if (first === null) {
       const file = this.#nodes.map(({ data }) => data.path).join(", ");
-      const reasons = this.#warnings.map(({ message }) => message);
-      const reason = [`group ${CONFIG_GROUP_ID}: ${UNREADABLE_GROUP}`, ...reasons].join("; ");
-      throw new CliError({ code: "DT_CLI_FILE", file, reason });
+      const reasons = this.#warningsOf(CONFIG_GROUP_ID);
+      throw fileError(
+        file,
+        [`group ${CONFIG_GROUP_ID}: ${UNREADABLE_GROUP}`, ...reasons].join("; "),
+      );
     }
-    const groups: ReportedGroup[] = [];
+    const groups: SavedGroupSummary[] = [];
     const leftOut: LeftOut[] = [...others.leftOut];
     for (const group of others.groups) {
       const written = await this.#saveGroup(group);
       if (written === null) {
+        this.#failed.add(group.groupId);
         leftOut.push({ ...nameGroup(group.groupId, group.entry), reason: UNREADABLE_GROUP });
       } else {
         groups.push(reportGroup(group, group.withLog, written));
@@ -111,7 +127,15 @@ class StoppedCluster {
         leftOut.push({ ...nameGroup(groupId, undefined), reason: UNKNOWN_GROUP });
       }
     }
-    return { head: first.head, groups, leftOut, warnings: this.#warnings };
+    const failed = Array.from(this.#failed, (groupId) => ({
+      groupId,
+      reason: this.#warningsOf(groupId).join("; ") || UNREADABLE_GROUP,
+    }));
+    return { head: first.head, groups, leftOut, warnings: this.#warnings, failed };
+  }
+
+  #warningsOf(id: number): string[] {
+    return this.#warnings.filter(({ groupId }) => groupId === id).map(({ message }) => message);
   }
 
   /**
@@ -122,36 +146,56 @@ class StoppedCluster {
       data.identity.nodeId,
       ...data.peers.knownNodes,
     ]);
-    const entry = { kind: "tree", incarnation: 1, members: [...new Set(known)] };
+    const entry: GroupEntry = {
+      kind: TREE_KIND,
+      state: "wanted",
+      incarnation: 1,
+      options: {},
+      members: [...new Set(known)],
+    };
     return { groupId: CONFIG_GROUP_ID, entry, withLog: false };
   }
 
-  /** Returns null if no replica is readable. `hasOthers` receives the replica that is about to be written. */
+  /** Returns null if no replica is readable. `hasOthers` receives what is about to be written. */
   async #saveGroup(
     group: StoppedGroup,
-    hasOthers: (replica: StoppedReplica) => boolean = () => false,
+    hasOthers: (backup: ReplicaBackup) => boolean = () => false,
   ): Promise<WrittenGroup | null> {
-    const { groupId, entry, withLog } = group;
-    await using open = new AsyncDisposableStack();
-    const replicas: StoppedReplica[] = [];
+    const { groupId, entry } = group;
+    const replicas: OfflineReplica[] = [];
     for (const { data } of this.#nodes.filter(({ groupIds }) => groupIds.has(groupId))) {
       try {
-        const replica = await StoppedReplica.open(data, groupId, entry);
-        replicas.push(open.adopt(replica, () => replica.close()));
+        replicas.push(await OfflineReplica.open(data, groupId, entry));
       } catch (error) {
         this.#skip(groupId, data.identity.nodeId, error);
       }
     }
+    try {
+      return await this.#saveNewest(group, replicas, hasOthers);
+    } finally {
+      await Promise.all(replicas.map((replica) => replica.close()));
+    }
+  }
+
+  async #saveNewest(
+    group: StoppedGroup,
+    replicas: readonly OfflineReplica[],
+    hasOthers: (backup: ReplicaBackup) => boolean,
+  ): Promise<WrittenGroup | null> {
+    const { groupId, withLog } = group;
     const usable = new Set(replicas.toSorted((a, b) => compare(b.end, a.end)));
-    for (let best; (best = await this.#newest(groupId, usable)) !== null;) {
-      const { replica, snapshot } = best;
-      const warning = possibleLoss(group, best, replicas);
-      const notes = { isReplayed: true, warning, hasOthers: hasOthers(replica) };
+    for (let best; (best = await this.#newest(group, usable)) !== null;) {
+      const { replica, backup } = best;
+      const warning = possibleLoss(group, backup, replicas);
+      const notes = { isReplayed: true, warning, hasOthers: hasOthers(backup) };
       try {
-        const parts = replica.parts(snapshot, withLog);
+        const parts = partsOf(replica.parts(backup, withLog));
         const written = await this.#writer.write(groupId, parts, () => notes);
         if (warning !== undefined) {
           this.#warnings.push({ groupId, message: warning });
+        }
+        if (backup.hasGap === true) {
+          this.#failed.add(groupId);
         }
         return written;
       } catch (error) {
@@ -168,16 +212,19 @@ class StoppedCluster {
   /**
    * `usable` has the most up-to-date log first. Another replica is replayed only if corruption has shortened that log.
    */
-  async #newest(groupId: number, usable: Set<StoppedReplica>): Promise<Candidate | null> {
+  async #newest(
+    { groupId, entry }: StoppedGroup,
+    usable: Set<OfflineReplica>,
+  ): Promise<Candidate | null> {
     let best: Candidate | null = null;
     for (const replica of usable) {
-      if (best !== null && compare(replica.end, best.snapshot) <= 0) {
+      if (best !== null && compare(replica.end, best.backup.end) <= 0) {
         break;
       }
       try {
-        const snapshot = await replica.snapshot();
-        if (snapshot !== null && (best === null || compare(snapshot, best.snapshot) > 0)) {
-          best = { replica, snapshot };
+        const backup = await replica.backup(entry, findKind(this.#wanted, entry.kind));
+        if (backup !== null && (best === null || compare(backup.end, best.backup.end) > 0)) {
+          best = { replica, backup };
         }
       } catch (error) {
         this.#skip(groupId, replica.nodeId, error);
@@ -201,21 +248,21 @@ function toGroup([groupId, entry]: readonly [number, GroupEntry]) {
 }
 
 /**
- * Returns why a snapshot may lack acknowledged writes. It has all of them if it could win an election, that is, if a
+ * Returns why a backup may lack acknowledged writes. It has all of them if it could win an election, that is, if a
  * majority of the voters has no more up-to-date log. A witness has no log, so a group with a witness needs both
  * replicas.
  */
 function possibleLoss(
   { entry }: StoppedGroup,
-  { replica, snapshot }: Candidate,
-  replicas: readonly StoppedReplica[],
+  { end: saved, membership, hasGap }: ReplicaBackup,
+  replicas: readonly OfflineReplica[],
 ): string | undefined {
   const { voters, nextVoters } =
-    snapshot.membershipIndex === 0
+    membership === undefined
       ? { voters: entry.founders ?? entry.members, nextVoters: [] }
-      : decodeConfigPayload(snapshot.membership);
+      : decodeConfigPayload(membership);
   const covered = replicas
-    .filter(({ end, isEndKnown }) => isEndKnown && compare(end, snapshot) <= 0)
+    .filter(({ end, isEndKnown }) => isEndKnown && compare(end, saved) <= 0)
     .map(({ nodeId }) => nodeId);
   const hasMajority = (ids: readonly number[]): boolean =>
     ids.length === 0 || 2 * ids.filter((id) => covered.includes(id)).length > ids.length;
@@ -223,8 +270,8 @@ function possibleLoss(
     return undefined;
   }
   const cause =
-    replica.stateMachine === null
+    hasGap === true
       ? `dt cannot replay the log of kind ${entry.kind}`
       : `no majority of its replicas was read intact (intact: ${covered.map((id) => `node ${id}`).join(", ") || "none"})`;
-  return `acknowledged writes after index ${snapshot.index} may be missing: ${cause}`;
+  return `acknowledged writes after index ${saved.index} may be missing: ${cause}`;
 }

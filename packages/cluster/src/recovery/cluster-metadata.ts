@@ -1,13 +1,13 @@
 import { join } from "node:path";
-import { type GroupEntry, CONFIG_GROUP_ID } from "@dt/cluster";
-import { groupEntriesIn, isMetadataEntry, TOPICS } from "@dt/cluster/internal";
 import { KvStateMachine, surveyTree, valuesIn } from "@dt/kv";
-import type { TopicEntry } from "@dt/mq/broker";
 import { EntryType } from "@dt/raft";
 import { inspectLog, inspectSnapshots, readStoredSnapshot } from "@dt/raft-log-file";
-import { type ReadOnlyView } from "@dt/raft-log-file/internal";
+import type { ReadOnlyView } from "@dt/raft-log-file/internal";
 import { scanSnapshot } from "../backup/scan.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { CONFIG_GROUP_ID, TOPICS } from "../metadata/names.ts";
 import { OfflineReplica } from "./offline-replica.ts";
+import { groupEntriesIn, isMetadataEntry } from "./recovered-groups.ts";
 
 /** The cluster metadata in a stopped node's config group. */
 export interface ClusterMetadata {
@@ -27,8 +27,7 @@ export async function readMetadata(view: ReadOnlyView): Promise<ClusterMetadata 
   }
   const { directory } = await OfflineReplica.replay(
     view,
-    CONFIG_GROUP_ID,
-    null,
+    { groupId: CONFIG_GROUP_ID, entry: null },
     new KvStateMachine(),
   );
   const { revision } = directory;
@@ -42,7 +41,7 @@ export async function readMetadata(view: ReadOnlyView): Promise<ClusterMetadata 
 
 function groupsOfTopic(entry: Buffer): readonly number[] {
   try {
-    return [...(JSON.parse(entry.toString()) as TopicEntry).groups];
+    return [...(JSON.parse(entry.toString()) as { groups: number[] }).groups];
   } catch {
     // No node serves a topic with an invalid entry.
     return [];

@@ -43,9 +43,9 @@ export class DroppedFiles {
     await sync(this.#dataDirectory);
   }
 
-  /** Returns a line for the operator, or an empty string if nothing was saved. */
-  describe(): string {
-    return this.#isUsed ? `the dropped files are saved in ${this.#path}\n` : "";
+  /** Null if nothing was saved. */
+  get path(): string | null {
+    return this.#isUsed ? this.#path : null;
   }
 
   async #makeDirectory(path: string): Promise<void> {

@@ -1,0 +1,172 @@
+import { resolve } from "node:path";
+import { moveRevisions, type TreeSurvey } from "@dt/kv";
+import { encodeConfigPayload, renewSnapshot, type Member, type RenewState } from "@dt/raft";
+import { argumentError } from "../errors.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { requireQueue } from "../recovery/offline-kinds.ts";
+import { firstRevision, newHistory, readHistory } from "./history.ts";
+import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./new-directory.ts";
+import type { Omissions } from "./omissions.ts";
+import { placeRestored, restoredValue } from "./restored-groups.ts";
+import { joined, RenewedLog } from "./saved-log.ts";
+import { scanBackup, type BackupOptions, type BackupScan, type ScannedGroup } from "./scan.ts";
+import { SnapshotFile, type SavedGroup } from "./snapshot-file.ts";
+
+/** Options of `restoreBackup`. Start the node with the same `clusterId`, `nodeId`, `members` and `dataDir`. */
+export interface RestoreOptions extends BackupOptions {
+  /** May be the id of the old cluster. */
+  readonly clusterId: string;
+  readonly nodeId: number;
+  /** Every node of the new cluster. */
+  readonly members: readonly Member[];
+  /** Must be empty or absent. */
+  readonly dataDir: string;
+  /** The `history` that the restore of the node with the lowest id returned. Required for the other nodes. */
+  readonly history?: string | undefined;
+}
+
+/** The result of `restoreBackup`. `keys` and `revision` describe the config group. */
+export interface RestoredNode extends Omissions {
+  readonly cluster: string;
+  readonly node: number;
+  readonly history: string;
+  readonly keys: number;
+  readonly revision: number;
+  /** The groups on this node. */
+  readonly groups: readonly number[];
+  /** The groups for which the new cluster has too few nodes. */
+  readonly underReplicated: readonly {
+    readonly groupId: number;
+    readonly replicas: number;
+    readonly wantedReplicas: number;
+  }[];
+}
+
+/**
+ * Creates the data directory for one node of a new cluster. Restore every node before you start any, and start each with empty
+ * state stores. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT. No node can start on a partial result.
+ */
+export async function restoreBackup(file: string, options: RestoreOptions): Promise<RestoredNode> {
+  const { clusterId, nodeId } = options;
+  const members = options.members.toSorted((a, b) => a.nodeId - b.nodeId);
+  const path = resolve(options.dataDir);
+  checkNode({ ...options, members });
+  await checkNew(path);
+  const saved = await SnapshotFile.open(file);
+  try {
+    const scan = await scanBackup(file, saved, options);
+    const { tree } = scan.first;
+    const placed = placeRestored(
+      tree.directory,
+      members.map((member) => member.nodeId),
+      new Set(scan.others.map((group) => group.saved.newest.head.groupId)),
+    );
+    const restored = { digest: scan.digest, cluster: clusterId, members, groups: [...placed] };
+    const historyId =
+      options.history === undefined
+        ? newHistory(restored, Date.now())
+        : readHistory(options.history, restored);
+    const groups = groupsOf(scan, placed, historyId, { ...options, members });
+    await makeDataDirectory({ path, clusterId, nodeId, historyId }, groups);
+    return {
+      cluster: clusterId,
+      node: nodeId,
+      history: historyId.toString("hex"),
+      keys: tree.nodes,
+      revision: tree.revision + distanceOf(tree, historyId),
+      groups: groups.map(({ groupId }) => groupId),
+      underReplicated: underReplicated(placed),
+      ...scan.omissions,
+    };
+  } finally {
+    await saved.close();
+  }
+}
+
+/** Returns this node's groups. The placement is the same whichever node is restored. */
+function groupsOf(
+  { first, others }: BackupScan,
+  placed: ReadonlyMap<number, GroupEntry>,
+  historyId: Buffer,
+  options: RestoreOptions,
+): NewGroupData[] {
+  const newGroup = (group: ScannedGroup, entry: GroupEntry | null): NewGroupData => {
+    const { saved, level, term, tree, partition } = group;
+    const { groupId, meta } = saved.newest.head;
+    const edit = entry === null ? (key: string) => restoredValue(placed, key) : undefined;
+    const renew = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
+      if (tree !== null) {
+        return moveRevisions(chunks, distanceOf(tree, historyId), level, edit);
+      }
+      const isEmptied = partition !== null && saved.parts.length === 1;
+      return isEmptied ? requireQueue(options).withoutMessages(chunks, meta.index) : chunks;
+    };
+    const voters = options.members.filter(({ nodeId }) => entry?.members.includes(nodeId) ?? true);
+    // A group that applies saved entries needs its sessions, and its first entry, which may set the feature level.
+    const appliesLog = saved.lastIndex > meta.index;
+    const log = new RenewedLog(historyId, appliesLog ? null : firstConfiguration(voters));
+    const parts = renewParts(saved, log, appliesLog ? null : renew);
+    return { groupId, entry, level, term, parts, began: appliesLog ? voters : [] };
+  };
+  const own = others.flatMap((group) => {
+    const entry = placed.get(group.saved.newest.head.groupId);
+    return entry?.members.includes(options.nodeId) ? [newGroup(group, entry)] : [];
+  });
+  return [newGroup(first, null), ...own];
+}
+
+function underReplicated(placed: ReadonlyMap<number, GroupEntry>): RestoredNode["underReplicated"] {
+  return Array.from(placed, ([groupId, { members, replicas = members.length }]) => ({
+    groupId,
+    replicas: members.length,
+    wantedReplicas: replicas,
+  })).filter(({ replicas, wantedReplicas }) => replicas < wantedReplicas);
+}
+
+async function* renewParts(
+  { parts }: SavedGroup,
+  log: RenewedLog,
+  renew: RenewState | null,
+): AsyncGenerator<NewPart> {
+  for (const part of parts) {
+    if (!part.isSnapshot()) {
+      yield { batches: log.add(await joined(part.content())) };
+    } else if (part.head.meta.index > 0) {
+      const content = renew === null ? part.content() : renewSnapshot(part.content(), renew);
+      yield { meta: log.renewMeta(part.head.meta), content };
+    }
+  }
+}
+
+function distanceOf({ highestRevision, lowestRevision }: TreeSurvey, historyId: Buffer): number {
+  return firstRevision(historyId, highestRevision) - lowestRevision;
+}
+
+/** The first node creates the history id and the others must pass it, so that two restores cannot be mixed. */
+function checkNode({ clusterId, history, members, nodeId }: RestoreOptions): void {
+  const ids = members.map((member) => member.nodeId);
+  if (clusterId === "") {
+    throw argumentError("`clusterId` is empty");
+  } else if (!ids.includes(nodeId)) {
+    throw argumentError(`node ${nodeId} is not in \`members\``);
+  } else if (new Set(ids).size < ids.length) {
+    throw argumentError("an id appears twice in `members`");
+  } else if (history === undefined && nodeId !== ids[0]) {
+    throw argumentError(`restore node ${ids[0]} first: it returns the required \`history\``);
+  }
+}
+
+/** Returns the initial configuration of a restored group: all members vote, and no old member remains. */
+function firstConfiguration(members: readonly Member[]): Buffer {
+  return encodeConfigPayload({
+    members,
+    voters: members.map(({ nodeId }) => nodeId),
+    observers: [],
+    nextVoters: [],
+    nextObservers: [],
+    prepareIndex: 0,
+    leavesByItself: false,
+    removed: [],
+    isAbort: false,
+  });
+}

@@ -1,0 +1,135 @@
+import { access, open, rename, rm, type FileHandle } from "node:fs/promises";
+import { dirname } from "node:path";
+import { RaftClient } from "@dt/raft";
+import { nodeFileSystem } from "@dt/raft-log-file";
+import type { ClientOptions } from "@dt/rpc";
+import type { HostPort } from "../address.ts";
+import { argumentError, fileError, ServerError } from "../errors.ts";
+import { requireQueue } from "../recovery/offline-kinds.ts";
+import { TimeLimit } from "../time-limit.ts";
+import { BackupWriter, type SavedCluster, type SavedGroupSummary } from "./backup-writer.ts";
+import { byTopic, type LeftOutMessages, type Omissions } from "./omissions.ts";
+import { NO_PROGRESS } from "./progress.ts";
+import { saveRunning } from "./running-cluster.ts";
+import { scanSnapshot, type BackupOptions } from "./scan.ts";
+import { SnapshotFile } from "./snapshot-file.ts";
+import { saveStopped } from "./stopped-cluster.ts";
+import type { WantedGroups } from "./wanted-groups.ts";
+
+const TIMEOUT_MS = 10_000;
+
+/** Options of `saveBackup`. Pass either `endpoints` or `dataDirs`. */
+export interface SaveOptions extends BackupOptions, WantedGroups {
+  /** Some nodes of a running cluster. */
+  readonly endpoints?: readonly HostPort[] | undefined;
+  /** TLS and the login of an administrator, for `endpoints`. */
+  readonly rpc?: Omit<ClientOptions, "address"> | undefined;
+  /** The longest wait for a response from `endpoints`. Default: 10,000. */
+  readonly timeoutMs?: number | undefined;
+  /** The data directories of stopped nodes. A majority of each group's replicas has all its acknowledged writes. */
+  readonly dataDirs?: readonly string[] | undefined;
+}
+
+/** The result of `saveBackup`. `node`, `index` and `bytes` describe the snapshot of the config group. */
+export interface SavedBackup extends Omissions {
+  readonly cluster: string;
+  /** Empty for a cluster that was never restored. */
+  readonly history: string;
+  readonly node: number;
+  readonly index: number;
+  readonly bytes: number;
+  readonly groups: readonly SavedGroupSummary[];
+}
+
+/**
+ * Saves all groups of a running or stopped cluster to a new file, and changes nothing else. Leaves no file on failure. Rejects with
+ * DT_SERVER_BACKUP_INCOMPLETE if the state of a group cannot be saved; `without` excludes such a group. Also rejects with
+ * DT_SERVER_BACKUP_FILE, DT_SERVER_ARGUMENT, DT_LOG_IN_USE, DT_MQ_TOPIC_UNKNOWN and the errors of calls.
+ */
+export async function saveBackup(file: string, options: SaveOptions): Promise<SavedBackup> {
+  const { endpoints = [], dataDirs = [], rpc = {}, timeoutMs = TIMEOUT_MS } = options;
+  if ((endpoints.length === 0) === (dataDirs.length === 0)) {
+    throw argumentError("pass either `endpoints` or `dataDirs`");
+  }
+  const save = async (writer: BackupWriter): Promise<SavedCluster> => {
+    if (dataDirs.length > 0) {
+      return saveStopped(writer, dataDirs, options);
+    }
+    const client = new RaftClient({ endpoints, rpc, timeoutMs });
+    const cluster = { client, addresses: endpoints, rpc, time: new TimeLimit(timeoutMs) };
+    return saveRunning(writer, cluster, options).finally(() => client.close());
+  };
+  return await writeBackup(file, options, async (writer) => {
+    const saved = await save(writer);
+    if (saved.failed.length > 0) {
+      throw new ServerError({ code: "DT_SERVER_BACKUP_INCOMPLETE", groups: saved.failed });
+    }
+    return saved;
+  });
+}
+
+/** Atomically creates a file with the groups that `save` writes. */
+export async function writeBackup(
+  path: string,
+  options: BackupOptions,
+  save: (writer: BackupWriter) => Promise<SavedCluster>,
+): Promise<SavedBackup> {
+  const unfinished = `${path}.part`;
+  const handle = await openNew(path, unfinished).catch((cause: unknown) => {
+    throw fileError(options.displayName ?? path, cause);
+  });
+  try {
+    const writer = new BackupWriter(handle, options.progress ?? NO_PROGRESS);
+    const { head, groups, leftOut, warnings } = await save(writer);
+    await writer.end();
+    await rename(unfinished, path);
+    await nodeFileSystem.syncDirectory(dirname(path));
+    const { clusterId: cluster, historyId: history, index, byteLength: bytes, nodeId: node } = head;
+    const leftOutMessages = await findLeftOutMessages(path, groups, options);
+    return { cluster, history, node, index, bytes, groups, leftOut, warnings, leftOutMessages };
+  } catch (error) {
+    await rm(unfinished, { force: true });
+    throw error;
+  } finally {
+    await handle.close();
+  }
+}
+
+/** Overwrites the temporary file of an interrupted save. */
+async function openNew(path: string, unfinished: string): Promise<FileHandle> {
+  const isThere = await access(path).then(
+    () => true,
+    () => false,
+  );
+  if (isThere) {
+    throw new Error("the file already exists");
+  }
+  await rm(unfinished, { force: true });
+  return open(unfinished, "ax", 0o600);
+}
+
+/** Counts the omitted messages in the saved snapshots, so that the numbers match those that a restore reports. */
+async function findLeftOutMessages(
+  path: string,
+  groups: readonly SavedGroupSummary[],
+  options: BackupOptions,
+): Promise<LeftOutMessages[]> {
+  const topics = new Map(
+    groups.map((each) => [each.groupId, each.hasMessages ? null : each.topic]),
+  );
+  const file = await SnapshotFile.open(path);
+  try {
+    const partitions: LeftOutMessages[] = [];
+    for (const { newest } of file.others) {
+      const topic = topics.get(newest.head.groupId) ?? null;
+      if (topic !== null) {
+        await scanSnapshot(newest.content(), async (chunks) => {
+          partitions.push({ topic, ...(await requireQueue(options).countMessages(chunks)) });
+        });
+      }
+    }
+    return byTopic(partitions);
+  } finally {
+    await file.close();
+  }
+}

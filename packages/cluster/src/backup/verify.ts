@@ -1,0 +1,60 @@
+import type { Omissions } from "./omissions.ts";
+import { groupsIn } from "./restored-groups.ts";
+import { scanBackup, type BackupOptions, type BackupScan } from "./scan.ts";
+import { SnapshotFile } from "./snapshot-file.ts";
+
+/** The result of `verifyBackup`. `time`, `index`, `keys`, `revision` and `bytes` describe the config group. */
+export interface VerifiedBackup extends Omissions {
+  readonly cluster: string;
+  readonly history: string;
+  /** In ISO 8601 format. */
+  readonly time: string;
+  readonly index: number;
+  readonly keys: number;
+  readonly revision: number;
+  readonly bytes: number;
+  /** The other groups. `keys` and `messages` are null for a kind that has none. */
+  readonly groups: readonly {
+    readonly groupId: number;
+    readonly kind: string;
+    readonly index: number;
+    readonly keys: number | null;
+    readonly messages: number | null;
+    readonly bytes: number;
+  }[];
+  /** `incomplete` if a group is missing or may lack acknowledged writes. */
+  readonly state: "good" | "incomplete";
+}
+
+/** Reads a whole backup and checks it as a restore would. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT. */
+export async function verifyBackup(
+  file: string,
+  options: BackupOptions = {},
+): Promise<VerifiedBackup> {
+  const saved = await SnapshotFile.open(file);
+  return describe(await scanBackup(file, saved, options).finally(() => saved.close()));
+}
+
+function describe({ first, others, omissions }: BackupScan): VerifiedBackup {
+  const { meta, origin } = first.saved.newest.head;
+  const entries = groupsIn(first.tree.directory);
+  return {
+    cluster: origin?.clusterId ?? "",
+    history: origin?.historyId ?? "",
+    time: new Date(meta.timestampMs).toISOString(),
+    index: meta.index,
+    keys: first.tree.nodes,
+    revision: first.tree.revision,
+    bytes: meta.byteLength,
+    groups: others.map(({ saved: { newest, parts, lastIndex }, tree, partition }) => ({
+      groupId: newest.head.groupId,
+      kind: entries.get(newest.head.groupId)?.kind ?? "",
+      index: lastIndex,
+      keys: tree?.nodes ?? null,
+      messages: partition?.messages ?? null,
+      bytes: parts.reduce((sum, { byteLength }) => sum + byteLength, 0),
+    })),
+    state: omissions.leftOut.length + omissions.warnings.length === 0 ? "good" : "incomplete",
+    ...omissions,
+  };
+}

@@ -1,0 +1,108 @@
+import { forceMembers } from "@dt/raft";
+import { DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
+import { openReadOnly, requireIdentity, restoreStatus } from "@dt/raft-log-file/internal";
+import { argumentError } from "../errors.ts";
+import { GroupRecords } from "../groups/group-records.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { addAbandoned } from "../node/abandoned-nodes.ts";
+import { forgetWitnesses } from "../witness/witness-entry.ts";
+import { DroppedFiles } from "./dropped-files.ts";
+import type { GroupPlan } from "./group-plan.ts";
+import { OfflineReplica } from "./offline-replica.ts";
+import { putGroupEntry } from "./recovered-groups.ts";
+import { forcedPlan, type RecoveryPlan } from "./recovery-plan.ts";
+
+/**
+ * Applies a plan of `planRecovery`. **Writes that only the nodes in `plan.gone` had are lost, and those nodes must never start
+ * again.** Resolves with the directory that holds the dropped files, or null. Rejects with DT_SERVER_ARGUMENT if the data
+ * directory has been used since the plan was made. After any error, plan and apply again before the node starts.
+ */
+export async function applyRecovery(
+  plan: RecoveryPlan,
+): Promise<{ readonly droppedDir: string | null }> {
+  const { dataDir } = plan;
+  const view = await openReadOnly(dataDir);
+  const starts = view.data.peers.ownStart?.number;
+  await view.close();
+  if (starts !== plan.starts) {
+    throw argumentError(`${dataDir} has been used since the plan was made: plan again`);
+  }
+  if (plan.groups.some(({ action }) => action.kind === "force" && action.foundIndex !== null)) {
+    // It removes the index hints that would hide the damage from the next open.
+    await repairLogs(dataDir);
+  }
+  const droppedDir = await change(dataDir, async (data, dropped) => {
+    await addAbandoned(dataDir, plan.gone);
+    // Rewinds are first: after an interruption, a recovered partition no longer shows that it may have lost messages.
+    // The config group is last: the node cannot serve before every other group is recovered.
+    const rank = ({ groupId }: GroupPlan): number => (plan.offsets.commands.has(groupId) ? 0 : 1);
+    for (const group of plan.groups.toReversed().toSorted((a, b) => rank(a) - rank(b))) {
+      await recoverGroup(data, plan, group, dropped);
+    }
+  });
+  return { droppedDir };
+}
+
+/** Drops each group's corrupt entries and the entries that depend on them. Resolves with the directory of the dropped files. */
+export function dropCorruptEntries(
+  dataDir: string,
+  groupIds: readonly number[],
+): Promise<string | null> {
+  return change(dataDir, async (data, dropped) => {
+    const records = await new GroupRecords(data, nodeFileSystem).read();
+    for (const groupId of groupIds) {
+      const group = { groupId, entry: records.get(groupId)?.entry ?? null };
+      await OfflineReplica.use(data, group, null, (replica) => replica.dropDamage(dropped));
+    }
+  });
+}
+
+/** Locks the data directory for the duration of `work`. */
+async function change(
+  path: string,
+  work: (data: DataDirectory, dropped: DroppedFiles) => Promise<void>,
+): Promise<string | null> {
+  const { clusterId, nodeId } = await requireIdentity(path, nodeFileSystem);
+  const data = await DataDirectory.open({ path, clusterId, nodeId });
+  const dropped = new DroppedFiles(path);
+  await work(data, dropped).finally(() => data.close());
+  return dropped.path;
+}
+
+async function recoverGroup(
+  data: DataDirectory,
+  plan: RecoveryPlan,
+  { groupId, action, entry, nextEntry, began, problem }: GroupPlan,
+  dropped: DroppedFiles,
+): Promise<void> {
+  const isReplaced = action.kind === "restart" || action.kind === "elsewhere";
+  if (isReplaced && problem !== null && (nextEntry ?? entry)?.members.includes(plan.nodeId)) {
+    await dropped.move(groupId);
+  }
+  const commands =
+    groupId === CONFIG_GROUP_ID ? metadataCommands(plan) : plan.offsets.commands.get(groupId);
+  const appendsAsOnlyVoter = action.kind === "leave" && commands !== undefined;
+  const members =
+    action.kind === "force" ? action.members : appendsAsOnlyVoter ? action.asOnlyVoter : undefined;
+  if (members !== undefined) {
+    await restoreStatus({ data, fileSystem: nodeFileSystem }, groupId, entry?.incarnation);
+    const stored = action.kind === "force" ? action.stored : null;
+    await OfflineReplica.use(data, { groupId, entry }, stored, async (replica) => {
+      const state = await replica.dropDamage(dropped);
+      await forceMembers(replica.log, forcedPlan(state, members, commands));
+    });
+  }
+  if (!isReplaced && began !== null && nextEntry !== null && plan.metadata !== null) {
+    // A starting node replays old metadata. With a later revision in its record, it does not follow the old members.
+    const revision = plan.metadata.revision + 1;
+    const record = { entry: nextEntry, revision, phase: "here", began } as const;
+    await new GroupRecords(data, nodeFileSystem).write(groupId, record);
+  }
+}
+
+function metadataCommands({ metadata, groups }: RecoveryPlan): ReturnType<typeof putGroupEntry>[] {
+  const puts = groups.flatMap(({ groupId, nextEntry }) =>
+    nextEntry === null ? [] : [putGroupEntry(groupId, nextEntry)],
+  );
+  return metadata === null ? [] : [forgetWitnesses(), ...puts];
+}

@@ -1,0 +1,370 @@
+import { basename, dirname } from "node:path";
+import { settled } from "@dt/codec/internal";
+import {
+  isSnapshotDamaged,
+  RaftError,
+  type StateMachine,
+  type ConfigEntry,
+  type EntryBatch,
+  type LogState,
+  type SnapshotMeta,
+} from "@dt/raft";
+import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
+import type { ReadOnlyView } from "@dt/raft-log-file/internal";
+import { canReplay, loadStore, replayLog } from "@dt/raft/internal";
+import { backupParts, entriesOf } from "../backup/backup-service.ts";
+import type { BackupPart } from "../gen/backup.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { PARTITION_KIND } from "../metadata/names.ts";
+import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";
+import type { GroupPlan } from "./group-plan.ts";
+import type { OfflineKind } from "./offline-kinds.ts";
+
+const READ_BYTES = 4 << 20;
+
+/** Stands for the state before the first entry. */
+const NO_SNAPSHOT: SnapshotMeta = {
+  id: "",
+  index: 0,
+  term: 0,
+  chain: 0,
+  timestampMs: 0,
+  membership: Buffer.alloc(0),
+  membershipIndex: 0,
+  byteLength: 0,
+};
+
+/** The position of a log entry. */
+export type Position = Pick<SnapshotMeta, "term" | "index">;
+
+/** Positive if a log that ends at `a` is more up to date than one that ends at `b`, as an election compares them. */
+export function compare(a: Position, b: Position): number {
+  return a.term - b.term || a.index - b.index;
+}
+
+/** What a backup saves of a replica: a snapshot, and the entries after it up to `end`. */
+export interface ReplicaBackup {
+  readonly snapshot: SnapshotMeta;
+  readonly end: Position;
+  /** The configuration payload at `end`. Undefined for the initial members. */
+  readonly membership: Buffer | undefined;
+  /** The first entry to save before the snapshot, for a group that keeps its data in the log. */
+  readonly firstRetained: number;
+  /** The log starts after the snapshot, so the later state is only in a store that was not read. */
+  readonly hasGap?: boolean;
+  /** The state at `end`, if the log was replayed. */
+  readonly stateMachine?: StateMachine;
+}
+
+/** The log and the snapshots of one group on a stopped node, and what remains of them without help from a peer. */
+export class OfflineReplica {
+  readonly nodeId: number;
+  readonly log: FileLog;
+  /** The state in which the log was found. */
+  state: LogState;
+  /** The last stored entry, intact or not. */
+  readonly end: Position;
+  /** False if the replica lost entries after `end` that it may have acknowledged. */
+  readonly isEndKnown: boolean;
+  /** Entries are corrupt, or may be missing at the end. */
+  readonly isDamaged: boolean;
+  readonly #data: DataDirectory;
+  readonly #groupId: number;
+  #snapshots: FileSnapshotStore;
+  /** The snapshot or the store's position that the state machine starts from. */
+  #base: SnapshotMeta | null = null;
+  /** The log must be reset to start after `#base`. */
+  #needsReset = false;
+  #lastKeptIndex = 0;
+  #backup: ReplicaBackup | null | undefined;
+
+  private constructor(
+    data: DataDirectory,
+    groupId: number,
+    log: FileLog,
+    state: LogState,
+    snapshots: FileSnapshotStore,
+  ) {
+    this.nodeId = data.identity.nodeId;
+    this.#data = data;
+    this.#groupId = groupId;
+    this.log = log;
+    this.state = state;
+    this.#snapshots = snapshots;
+    const [last, [newest = last]] = [this.positionAt(state.lastIndex), snapshots.finished];
+    this.end = compare(newest, last) > 0 ? newest : last;
+    this.isEndKnown = log.lostEnd === null && compare(this.end, state.removedEnd ?? this.end) >= 0;
+    this.isDamaged = (state.damaged ?? []).length > 0 || log.lostEnd !== null;
+  }
+
+  /** `entry` is null for a group that no cluster metadata describes. Rejects with the errors of the log and the snapshots. */
+  static async open(
+    data: DataDirectory,
+    groupId: number,
+    entry: GroupEntry | null,
+  ): Promise<OfflineReplica> {
+    const [log, snapshots] = [data.log(groupId), data.snapshots(groupId)];
+    try {
+      if (entry !== null) {
+        log.setIncarnation(entry.incarnation);
+      }
+      const state = await log.open();
+      await snapshots.open();
+      return new OfflineReplica(data, groupId, log, state, snapshots);
+    } catch (error) {
+      await Promise.allSettled([log.close(), snapshots.close()]);
+      throw error;
+    }
+  }
+
+  /**
+   * Opens a replica for the duration of `work`. `stored` is the position of its state machine's store. Rejects as `open`, and
+   * with DT_RAFT_SNAPSHOT_MISSING if neither an intact snapshot nor the store covers the compacted entries.
+   */
+  static async use<T>(
+    data: DataDirectory,
+    { groupId, entry }: Pick<GroupPlan, "groupId" | "entry">,
+    stored: SnapshotMeta | null,
+    work: (replica: OfflineReplica) => T | Promise<T>,
+  ): Promise<T> {
+    const replica = await OfflineReplica.open(data, groupId, entry);
+    try {
+      if (!(await replica.#examine(entry?.kind === PARTITION_KIND, stored))) {
+        const { firstIndex } = replica.state;
+        throw new RaftError({ code: "DT_RAFT_SNAPSHOT_MISSING", groupId, firstIndex });
+      }
+      return await work(replica);
+    } finally {
+      await replica.close();
+    }
+  }
+
+  /** Applies the entries that a recovery keeps to a new state machine, and returns it. Rejects as `use` and `replayLog`. */
+  static async replay<S extends StateMachine>(
+    { data }: ReadOnlyView,
+    group: Pick<GroupPlan, "groupId" | "entry">,
+    stateMachine: S,
+  ): Promise<S> {
+    await OfflineReplica.use(data, group, null, (replica) => replica.dropDamage(null));
+    const replica = await OfflineReplica.open(data, group.groupId, group.entry);
+    await replica.#replay(stateMachine).finally(() => replica.close());
+    return stateMachine;
+  }
+
+  positionAt(index: number): Position {
+    const { termRuns, prevTerm } = this.state;
+    return { index, term: termRuns.findLast((run) => run.firstIndex <= index)?.term ?? prevTerm };
+  }
+
+  /** Covers all intact entries. Null for an empty replica. The data directory must be a read-only view. */
+  async backup(entry: GroupEntry, kind: OfflineKind | undefined): Promise<ReplicaBackup | null> {
+    if (this.#backup === undefined) {
+      const parts = kind?.(this.#groupId, entry, { nodeId: this.nodeId, dataDir: this.#data.path });
+      try {
+        this.#backup = await this.#makeBackup(entry, parts?.stateMachine);
+      } finally {
+        await Promise.resolve(parts?.onStopped?.());
+      }
+    }
+    return this.#backup;
+  }
+
+  /** Yields the result of `backup` as a running node would send it. */
+  async *parts(backup: ReplicaBackup, withLog: boolean): AsyncGenerator<BackupPart> {
+    const { snapshot, end, firstRetained } = backup;
+    const batches = async (firstIndex: number, maxBytes: number) => ({
+      batches: await this.log.read(firstIndex, end.index, maxBytes),
+    });
+    const [group, snapshots] = [{ batches, stateMachine: {} }, this.#snapshots];
+    const source = { group, snapshots, identity: () => this.#data.identity };
+    const reader = snapshot === NO_SNAPSHOT ? null : await snapshots.read(snapshot.id);
+    try {
+      const empty = { meta: NO_SNAPSHOT, read: () => Promise.resolve(Buffer.alloc(0)) };
+      yield* backupParts(source, reader ?? empty, withLog, firstRetained);
+      yield* entriesOf(group, snapshot.index + 1, end.index);
+    } finally {
+      await reader?.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    // A view keeps a new snapshot in memory until it is removed.
+    if (this.#backup && this.#backup.snapshot !== NO_SNAPSHOT) {
+      await this.#snapshots.remove(this.#backup.snapshot.id);
+    }
+    await Promise.all([this.log.close(), this.#snapshots.close()]);
+  }
+
+  /** The last entry that remains after `dropDamage`. */
+  get lastKeptIndex(): number {
+    return this.#lastKeptIndex;
+  }
+
+  /** The newest known configuration, even if `dropDamage` drops its entry; null for the initial members. */
+  get config(): ConfigEntry | null {
+    const { membershipIndex: index = 0, term = 0, membership: payload } = this.#base ?? {};
+    const ofSnapshot = index === 0 || payload === undefined ? null : { index, term, payload };
+    const ofLog = this.state.configs.at(-1);
+    const isReplaced = this.#needsReset && !this.isDamaged;
+    return ofLog === undefined || isReplaced || ofLog.index < index ? ofSnapshot : ofLog;
+  }
+
+  /**
+   * Leaves a replica that starts without its peers, and returns the state of its log. Files are saved in `dropped` before
+   * anything in them is dropped; null is for a read-only view.
+   */
+  async dropDamage(dropped: DroppedFiles | null): Promise<LogState> {
+    const base = this.#base;
+    const unusable = this.#snapshots.finished.filter(({ index }) => index > this.#lastKeptIndex);
+    if (this.isDamaged || unusable.length > 0) {
+      await dropped?.save(this.#groupId, (file) => this.#saveMethod(file, unusable.length > 0));
+    }
+    // First: a snapshot after the end of the log would replace the log.
+    for (const { id } of unusable) {
+      await this.#snapshots.remove(id);
+    }
+    const batches = base !== null && this.#needsReset ? await this.#readAfter(base.index) : [];
+    const isCut = (this.state.damaged ?? []).length > 0;
+    const cut = isCut ? await this.log.cutDamage() : this.state;
+    const reset = this.#needsReset ? base : null;
+    const lastIndex = reset === null ? cut.lastIndex : this.#lastKeptIndex;
+    const lastChain = batches.at(-1)?.chain ?? reset?.chain ?? cut.lastChain;
+    const term = Math.max(cut.hardState.term, reset?.term ?? 0);
+    const vote = term === cut.hardState.term ? cut.hardState.vote : 0;
+    const hardState = { term, vote, commitIndex: Math.min(cut.hardState.commitIndex, lastIndex) };
+    const write = { io: { term, sequence: 0 }, hardState, reset, truncateFrom: 0, batches };
+    await settled((done) => this.log.write(write, done));
+    await this.log.confirmEnd();
+    return { ...cut, hardState, lastIndex, lastChain };
+  }
+
+  async #replay(stateMachine: StateMachine): Promise<SnapshotMeta | null> {
+    await this.#snapshots.close();
+    const { log, state } = this;
+    this.#snapshots = this.#data.snapshots(this.#groupId);
+    return replayLog({
+      groupId: this.#groupId,
+      log,
+      state,
+      snapshots: this.#snapshots,
+      stateMachine,
+    });
+  }
+
+  /** Entries that cannot be replayed here are saved as they are, and the restored group applies them. */
+  async #makeBackup(entry: GroupEntry, stateMachine?: StateMachine): Promise<ReplicaBackup | null> {
+    const upTo = (snapshot: SnapshotMeta, firstRetained: number): ReplicaBackup => {
+      const membership = snapshot.membershipIndex === 0 ? undefined : snapshot.membership;
+      return { snapshot, end: snapshot, membership, firstRetained };
+    };
+    if (stateMachine !== undefined && canReplay(stateMachine)) {
+      const snapshot = await this.#replay(stateMachine);
+      const firstRetained = stateMachine.firstRetainedIndex?.() ?? Infinity;
+      return snapshot && { ...upTo(snapshot, firstRetained), stateMachine };
+    }
+    const store = stateMachine && (await loadStore(stateMachine, this.#groupId, entry.incarnation));
+    this.state = (await store?.snapshot(this.log, this.state, this.#snapshots)) ?? this.state;
+    const { finished } = this.#snapshots;
+    if (!(await this.#examine(false, null))) {
+      if (finished[0] === undefined) {
+        throw new Error(
+          "no snapshot or store covers its compacted entries; to save a store, pass the group's kind to saveBackup of dt/cluster",
+        );
+      }
+      return { ...upTo(finished[0], Infinity), hasGap: true };
+    }
+    // An unknown state machine may keep its data in the log, so every entry that a restore can use is saved.
+    const { prevIndex } = this.state;
+    const oldest =
+      prevIndex === 0 ? NO_SNAPSHOT : finished.findLast(({ index }) => index >= prevIndex);
+    const retains = stateMachine === undefined || stateMachine.firstRetainedIndex !== undefined;
+    const backup = upTo(this.#base ?? NO_SNAPSHOT, retains && oldest ? oldest.index + 1 : Infinity);
+    if (this.#lastKeptIndex > backup.end.index) {
+      return {
+        ...backup,
+        end: this.positionAt(this.#lastKeptIndex),
+        membership: this.config?.payload,
+      };
+    }
+    return this.#base && backup;
+  }
+
+  /** Chooses the base and the entries after it. Returns false if nothing covers the compacted entries. */
+  async #examine(isPartition: boolean, stored: SnapshotMeta | null): Promise<boolean> {
+    const { prevIndex, firstIndex } = this.state;
+    const candidates = this.#snapshots.finished.filter(({ index }) => index >= prevIndex);
+    // The log of a partition holds its messages. A snapshot after the damage would discard the intact ones before it.
+    const keepsStart = isPartition && this.isDamaged;
+    if (keepsStart) {
+      const end = this.#lastIntactAfter(0);
+      this.#base = await this.#firstIntact(candidates.filter(({ index }) => index <= end));
+    }
+    if (!keepsStart || firstIndex > 1) {
+      this.#base ??= await this.#firstIntact(candidates);
+    }
+    if (stored !== null && stored.index >= (this.#base?.index ?? prevIndex)) {
+      this.#base = stored;
+    }
+    await this.#findEnd();
+    return this.#base !== null || firstIndex === 1;
+  }
+
+  /** Corruption that the snapshot covers does not affect the entries after the snapshot. */
+  async #findEnd(): Promise<void> {
+    const base = this.#base;
+    const { index = 0 } = base ?? {};
+    const end = this.#lastIntactAfter(index);
+    this.#needsReset =
+      base !== null && (this.#lastIntactAfter(0) < index || this.log.termAt(index) !== base.term);
+    this.#needsReset &&= index !== this.state.prevIndex || base?.term !== this.state.prevTerm;
+    const [next] = this.#needsReset && end > index ? await this.log.read(index + 1, end, 1) : [];
+    this.#lastKeptIndex = !this.#needsReset || next?.prevChain === base?.chain ? end : index;
+  }
+
+  /** Returns the last index of the intact entries that follow `index`. */
+  #lastIntactAfter(index: number): number {
+    const range = this.state.damaged?.find(({ lastIndex }) => lastIndex > index);
+    return range === undefined ? this.state.lastIndex : range.firstIndex - 1;
+  }
+
+  async #firstIntact(metas: readonly SnapshotMeta[]): Promise<SnapshotMeta | null> {
+    for (const meta of metas) {
+      try {
+        const reader = await this.#snapshots.read(meta.id);
+        try {
+          for (let at = 0; at < meta.byteLength; at += READ_BYTES) {
+            await reader.read(at, READ_BYTES);
+          }
+        } finally {
+          await reader.close();
+        }
+        return meta;
+      } catch (error) {
+        if (!isSnapshotDamaged(error)) {
+          throw error;
+        }
+      }
+    }
+    return null;
+  }
+
+  #saveMethod(file: string, dropsSnapshots: boolean): SaveMethod {
+    if (dirname(file) !== "log") {
+      return dirname(file) === "." ? "copy" : dropsSnapshots ? "link" : "skip";
+    }
+    if (!file.endsWith(".log")) {
+      return "skip";
+    }
+    const [range] = this.state.damaged ?? [];
+    const isCut = range !== undefined && basename(file) >= basename(range.file);
+    return isCut ? "link" : this.#needsReset ? "copy" : "skip";
+  }
+
+  async #readAfter(index: number): Promise<EntryBatch[]> {
+    const batches: EntryBatch[] = [];
+    for (let last = index; last < this.#lastKeptIndex; last = batches.at(-1)?.lastIndex ?? last) {
+      batches.push(...(await this.log.read(last + 1, this.#lastKeptIndex, READ_BYTES)));
+    }
+    return batches;
+  }
+}
