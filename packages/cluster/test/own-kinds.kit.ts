@@ -128,8 +128,7 @@ export async function startApplication(
   return {
     admin: new ClusterAdmin(client, { timeoutMs: TIMEOUT_MS }),
     nodes,
-    increment: (groupId) =>
-      client.call(INCREMENT, groupId, pad, null, decode, { session: true }),
+    increment: (groupId) => client.call(INCREMENT, groupId, pad, null, decode, { session: true }),
     stop,
   };
 }

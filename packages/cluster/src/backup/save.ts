@@ -1,4 +1,5 @@
-import { access, open, rename, rm, type FileHandle } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem } from "@dt/raft-log-file";
@@ -97,11 +98,7 @@ export async function writeBackup(
 
 /** Overwrites the temporary file of an interrupted save. */
 async function openNew(path: string, unfinished: string): Promise<FileHandle> {
-  const isThere = await access(path).then(
-    () => true,
-    () => false,
-  );
-  if (isThere) {
+  if (existsSync(path)) {
     throw new Error("the file already exists");
   }
   await rm(unfinished, { force: true });

@@ -1,4 +1,4 @@
-import { createHash, type Hash } from "node:crypto";
+import { createHash } from "node:crypto";
 import { surveyTree, type TreeSurvey } from "@dt/kv";
 import { renewSnapshot } from "@dt/raft";
 import { fileError, ServerError } from "../errors.ts";
@@ -69,8 +69,12 @@ export async function scanBackup(
   const parts = [first, ...others.flatMap((group) => group.parts)];
   const bytes = parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
   const progress = startProgress("verify", bytes);
-  const read = (part: SavedPart): AsyncGenerator<Buffer> =>
-    hashed(watched(part.content(), progress), hash);
+  async function* read(part: SavedPart): AsyncGenerator<Buffer> {
+    for await (const chunk of watched(part.content(), progress)) {
+      hash.update(chunk);
+      yield chunk;
+    }
+  }
   try {
     const saved = { newest: first, parts: [first], lastIndex: first.head.meta.index };
     const { tree, ...rest } = await scanGroup(
@@ -170,14 +174,6 @@ export async function scanSnapshot(
   // The snapshot's checksum follows its content.
   await drain(content);
   return level;
-}
-
-async function* hashed(chunks: AsyncIterable<Buffer>, hash: Hash): AsyncGenerator<Buffer> {
-  const iterator = chunks[Symbol.asyncIterator]();
-  for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {
-    hash.update(next.value);
-    yield next.value;
-  }
 }
 
 async function drain(chunks: AsyncIterable<Buffer>): Promise<void> {
