@@ -53,6 +53,7 @@ export {
   type BackupHead,
   type BackupPart,
 } from "@dt/cluster/internal";
+/** @internal */
 export {
   describeExitCode,
   errorCode,

@@ -1,13 +1,24 @@
 // An application with its own state machines: a counter in memory, and one in a store.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { failRequest, RaftClient } from "@dt/raft";
-import type { EntryCursor, Member, StateMachine, StateStore } from "@dt/raft";
+import {
+  failRequest,
+  RaftClient,
+  type EntryCursor,
+  type Member,
+  type StateMachine,
+  type StateStore,
+} from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import type { ByteWriter } from "@dt/rpc";
 import { QUICK, TIMEOUT_MS } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
-import { ClusterAdmin, startNode } from "../src/index.ts";
-import type { GroupParts, OfflineKind, RunningNode } from "../src/index.ts";
+import {
+  ClusterAdmin,
+  startNode,
+  type GroupParts,
+  type OfflineKind,
+  type RunningNode,
+} from "../src/index.ts";
 
 const INCREMENT = 256;
 
@@ -122,7 +133,7 @@ export async function startApplication(
   };
   onTestFinished(stop);
   // Only whole segments of a log are deleted, so the entries have to fill several.
-  const pad = (writer: ByteWriter): void => void writer.utf8("x".repeat(1000));
+  const pad = (writer: ByteWriter): void => writer.utf8("x".repeat(1000));
   const decode = (body: Buffer, from: number, to: number): number =>
     Number(body.toString("utf8", from, to));
   return {

@@ -52,35 +52,31 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const path = resolve(options.dataDir);
   checkNode({ ...options, members });
   await checkNew(path);
-  const saved = await SnapshotFile.open(file);
-  try {
-    const scan = await scanBackup(file, saved, options);
-    const { tree } = scan.first;
-    const placed = placeRestored(
-      tree.directory,
-      members.map((member) => member.nodeId),
-      new Set(scan.others.map((group) => group.saved.newest.head.groupId)),
-    );
-    const restored = { digest: scan.digest, cluster: clusterId, members, groups: [...placed] };
-    const historyId =
-      options.history === undefined
-        ? newHistory(restored, Date.now())
-        : readHistory(options.history, restored);
-    const groups = groupsOf(scan, placed, historyId, { ...options, members });
-    await makeDataDirectory({ path, clusterId, nodeId, historyId }, groups);
-    return {
-      cluster: clusterId,
-      node: nodeId,
-      history: historyId.toString("hex"),
-      keys: tree.nodes,
-      revision: tree.revision + distanceOf(tree, historyId),
-      groups: groups.map(({ groupId }) => groupId),
-      underReplicated: underReplicated(placed),
-      ...scan.omissions,
-    };
-  } finally {
-    await saved.close();
-  }
+  await using saved = await SnapshotFile.open(file);
+  const scan = await scanBackup(file, saved, options);
+  const { tree } = scan.first;
+  const placed = placeRestored(
+    tree.directory,
+    members.map((member) => member.nodeId),
+    new Set(scan.others.map((group) => group.saved.newest.head.groupId)),
+  );
+  const restored = { digest: scan.digest, cluster: clusterId, members, groups: [...placed] };
+  const historyId =
+    options.history === undefined
+      ? newHistory(restored, Date.now())
+      : readHistory(options.history, restored);
+  const groups = groupsOf(scan, placed, historyId, { ...options, members });
+  await makeDataDirectory({ path, clusterId, nodeId, historyId }, groups);
+  return {
+    cluster: clusterId,
+    node: nodeId,
+    history: historyId.toString("hex"),
+    keys: tree.nodes,
+    revision: tree.revision + distanceOf(tree, historyId),
+    groups: groups.map(({ groupId }) => groupId),
+    underReplicated: underReplicated(placed),
+    ...scan.omissions,
+  };
 }
 
 /** Returns this node's groups. The placement is the same whichever node is restored. */

@@ -56,9 +56,9 @@ export async function saveBackup(file: string, options: SaveOptions): Promise<Sa
     if (dataDirs.length > 0) {
       return saveStopped(writer, dataDirs, options);
     }
-    const client = new RaftClient({ endpoints, rpc, timeoutMs });
+    await using client = new RaftClient({ endpoints, rpc, timeoutMs });
     const cluster = { client, addresses: endpoints, rpc, time: new TimeLimit(timeoutMs) };
-    return saveRunning(writer, cluster, options).finally(() => client.close());
+    return await saveRunning(writer, cluster, options);
   };
   return await writeBackup(file, options, async (writer) => {
     const saved = await save(writer);
@@ -114,19 +114,15 @@ async function findLeftOutMessages(
   const topics = new Map(
     groups.map((each) => [each.groupId, each.hasMessages ? null : each.topic]),
   );
-  const file = await SnapshotFile.open(path);
-  try {
-    const partitions: LeftOutMessages[] = [];
-    for (const { newest } of file.others) {
-      const topic = topics.get(newest.head.groupId) ?? null;
-      if (topic !== null) {
-        await scanSnapshot(newest.content(), async (chunks) => {
-          partitions.push({ topic, ...(await requireQueue(options).countMessages(chunks)) });
-        });
-      }
+  await using file = await SnapshotFile.open(path);
+  const partitions: LeftOutMessages[] = [];
+  for (const { newest } of file.others) {
+    const topic = topics.get(newest.head.groupId) ?? null;
+    if (topic !== null) {
+      await scanSnapshot(newest.content(), async (chunks) => {
+        partitions.push({ topic, ...(await requireQueue(options).countMessages(chunks)) });
+      });
     }
-    return byTopic(partitions);
-  } finally {
-    await file.close();
   }
+  return byTopic(partitions);
 }

@@ -237,6 +237,10 @@ export class SnapshotFile {
   close(): Promise<void> {
     return this.#handle.close();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }
 
 function groupsOf(path: string, all: readonly SavedPart[]): SavedGroup[] {

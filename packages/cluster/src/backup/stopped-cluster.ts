@@ -173,7 +173,7 @@ class StoppedCluster {
     try {
       return await this.#saveNewest(group, replicas, hasOthers);
     } finally {
-      await Promise.all(replicas.map((replica) => replica.close()));
+      await Promise.all(replicas.map((replica) => replica[Symbol.asyncDispose]()));
     }
   }
 

@@ -31,8 +31,8 @@ export async function verifyBackup(
   file: string,
   options: BackupOptions = {},
 ): Promise<VerifiedBackup> {
-  const saved = await SnapshotFile.open(file);
-  return describe(await scanBackup(file, saved, options).finally(() => saved.close()));
+  await using saved = await SnapshotFile.open(file);
+  return describe(await scanBackup(file, saved, options));
 }
 
 function describe({ first, others, omissions }: BackupScan): VerifiedBackup {

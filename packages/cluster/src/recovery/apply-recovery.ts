@@ -63,9 +63,9 @@ async function change(
   work: (data: DataDirectory, dropped: DroppedFiles) => Promise<void>,
 ): Promise<string | null> {
   const { clusterId, nodeId } = await requireIdentity(path, nodeFileSystem);
-  const data = await DataDirectory.open({ path, clusterId, nodeId });
+  await using data = await DataDirectory.open({ path, clusterId, nodeId });
   const dropped = new DroppedFiles(path);
-  await work(data, dropped).finally(() => data.close());
+  await work(data, dropped);
   return dropped.path;
 }
 

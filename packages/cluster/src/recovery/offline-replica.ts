@@ -127,16 +127,12 @@ export class OfflineReplica {
     stored: SnapshotMeta | null,
     work: (replica: OfflineReplica) => T | Promise<T>,
   ): Promise<T> {
-    const replica = await OfflineReplica.open(data, groupId, entry);
-    try {
-      if (!(await replica.#examine(entry?.kind === PARTITION_KIND, stored))) {
-        const { firstIndex } = replica.state;
-        throw new RaftError({ code: "DT_RAFT_SNAPSHOT_MISSING", groupId, firstIndex });
-      }
-      return await work(replica);
-    } finally {
-      await replica.close();
+    await using replica = await OfflineReplica.open(data, groupId, entry);
+    if (!(await replica.#examine(entry?.kind === PARTITION_KIND, stored))) {
+      const { firstIndex } = replica.state;
+      throw new RaftError({ code: "DT_RAFT_SNAPSHOT_MISSING", groupId, firstIndex });
     }
+    return await work(replica);
   }
 
   /** Applies the entries that a recovery keeps to a new state machine, and returns it. Rejects as `use` and `replayLog`. */
@@ -146,8 +142,8 @@ export class OfflineReplica {
     stateMachine: S,
   ): Promise<S> {
     await OfflineReplica.use(data, group, null, (replica) => replica.dropDamage(null));
-    const replica = await OfflineReplica.open(data, group.groupId, group.entry);
-    await replica.#replay(stateMachine).finally(() => replica.close());
+    await using replica = await OfflineReplica.open(data, group.groupId, group.entry);
+    await replica.#replay(stateMachine);
     return stateMachine;
   }
 
@@ -187,7 +183,7 @@ export class OfflineReplica {
     }
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     // A view keeps a new snapshot in memory until it is removed.
     if (this.#backup && this.#backup.snapshot !== NO_SNAPSHOT) {
       await this.#snapshots.remove(this.#backup.snapshot.id);

@@ -69,13 +69,9 @@ export async function planRecovery(
   dataDir: string,
   options: RecoveryOptions,
 ): Promise<RecoveryPlan> {
-  const view = await openReadOnly(dataDir);
-  try {
-    const records = await new GroupRecords(view.data, view.fileSystem).read();
-    return await new Planner(view, options, records, await view.data.groups()).plan();
-  } finally {
-    await view.close();
-  }
+  await using view = await openReadOnly(dataDir);
+  const records = await new GroupRecords(view.data, view.fileSystem).read();
+  return await new Planner(view, options, records, await view.data.groups()).plan();
 }
 
 /** The write that makes the kept voters the whole group. */
