@@ -1,4 +1,5 @@
 // The client, and the store that a server embeds.
+export { connect, type ConnectOptions, type KvConnection } from "./client/connect.ts";
 export { KvClient } from "./client/kv-client.ts";
 export type { Replaced } from "./client/kv-client.ts";
 export type {

@@ -25,6 +25,7 @@ it("exports these names and no others", () => {
     "acquireLock",
     "addDirectoryCommands",
     "addKvCommands",
+    "connect",
     "connectSettings",
     "decodeGetReply",
     "decodeRevision",

@@ -1,3 +1,4 @@
 // For the other packages of this repository. These names can change in any release.
+export { CONNECT_DEFAULTS, openWithClient, whenConnected } from "./client/connect-client.ts";
 export { canReplay, loadStore, replayLog } from "./node/recovery/replay-log.ts";
 export { nameCommands } from "./transport/wire/command-names.ts";

@@ -1,13 +1,11 @@
-import { RaftClient, type RaftClientOptions } from "@dt/raft";
+import type { RaftClient, RaftClientOptions } from "@dt/raft";
+import { CONNECT_DEFAULTS, openWithClient } from "@dt/raft/internal";
 import type { LoginOptions } from "@dt/rpc";
-import { linkOptionsOf } from "@dt/rpc/internal";
+import { CONFIG_GROUP_ID } from "../client/connect.ts";
 import { KvClient } from "../client/kv-client.ts";
 import { checker } from "../errors.ts";
 import type { SettingsOptions } from "./settings-options.ts";
 import { Settings } from "./settings.ts";
-
-/** The group that holds the configuration tree of `dt server`. */
-const CONFIG_GROUP_ID = 1;
 
 /** Options of `connectSettings`. */
 export interface ConnectSettingsOptions<T> extends SettingsOptions<T>, LoginOptions {
@@ -23,15 +21,9 @@ const DEFAULTS: Record<keyof ConnectSettingsOptions<unknown>, unknown> = {
   releases: true,
   instance: undefined,
   file: undefined,
-  timeoutMs: undefined,
   staleMs: undefined,
   onProblem: undefined,
-  zone: undefined,
-  tls: undefined,
-  user: undefined,
-  password: undefined,
-  token: undefined,
-  auth: undefined,
+  ...CONNECT_DEFAULTS,
 };
 
 /**
@@ -43,19 +35,12 @@ export async function connectSettings<T>(
   options: ConnectSettingsOptions<T>,
 ): Promise<ConnectedSettings<T>> {
   const resolved = checker.resolve(options, DEFAULTS, {}) as ConnectSettingsOptions<T>;
-  const raft = new RaftClient({
-    endpoints,
-    zone: resolved.zone,
-    rpc: linkOptionsOf(resolved, checker),
-  });
-  try {
+  // Here `timeoutMs` limits the wait at startup, not each call.
+  return openWithClient(endpoints, { ...resolved, timeoutMs: undefined }, checker, async (raft) => {
     const settings = new ConnectedSettings(raft, resolved);
     await settings.start();
     return settings;
-  } catch (error) {
-    await raft.close();
-    throw error;
-  }
+  });
 }
 
 /** Settings with a connection of their own. Create them with `connectSettings`. */

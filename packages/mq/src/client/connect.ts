@@ -1,6 +1,6 @@
-import { RaftClient, type RaftClientOptions } from "@dt/raft";
-import { RpcError, type LoginOptions } from "@dt/rpc";
-import { linkOptionsOf } from "@dt/rpc/internal";
+import type { RaftClientOptions } from "@dt/raft";
+import { CONNECT_DEFAULTS, openWithClient, whenConnected } from "@dt/raft/internal";
+import type { LoginOptions } from "@dt/rpc";
 import { checker } from "../errors.ts";
 import { resolveOptions } from "./check-options.ts";
 import type { MqClientOptions } from "./client-options.ts";
@@ -14,17 +14,7 @@ export interface ConnectOptions extends LoginOptions, Pick<MqClientOptions, "cod
   readonly zone?: string | undefined;
 }
 
-const DEFAULTS: ConnectOptions = {
-  codecs: [],
-  tracing: null,
-  tls: undefined,
-  user: undefined,
-  password: undefined,
-  token: undefined,
-  auth: undefined,
-  timeoutMs: undefined,
-  zone: undefined,
-};
+const DEFAULTS: ConnectOptions = { codecs: [], tracing: null, ...CONNECT_DEFAULTS };
 
 /**
  * Connects to a broker or a cluster. `endpoints` names one or more nodes, such as `"db-1:7001,db-2:7001"`. Resolves when
@@ -36,26 +26,8 @@ export async function connect(
   options: ConnectOptions = {},
 ): Promise<MqConnection> {
   const resolved = resolveOptions(options, DEFAULTS, {});
-  const { timeoutMs, zone, codecs = [], tracing = null } = resolved;
-  const raft = new RaftClient({
-    endpoints,
-    timeoutMs,
-    zone,
-    rpc: linkOptionsOf(resolved, checker),
-  });
-  try {
-    const connection = new MqConnection(raft, { codecs, tracing });
-    await Promise.any(raft.endpoints().map((endpoint) => raft.connectTo(endpoint)));
-    return connection;
-  } catch (error) {
-    await raft.close();
-    // A rejected login or certificate explains more than a node that is down.
-    throw error instanceof AggregateError
-      ? (error.errors.find((each) => !isUnreachable(each)) ?? error.errors[0])
-      : error;
-  }
-}
-
-function isUnreachable(error: unknown): boolean {
-  return error instanceof RpcError && error.code.startsWith("DT_RPC_CONNECT");
+  const { codecs = [], tracing = null } = resolved;
+  return openWithClient(endpoints, resolved, checker, (raft) =>
+    whenConnected(new MqConnection(raft, { codecs, tracing })),
+  );
 }

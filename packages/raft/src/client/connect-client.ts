@@ -1,0 +1,51 @@
+import type { OptionChecker } from "@dt/codec/internal";
+import { RpcError, type LoginOptions } from "@dt/rpc";
+import { linkOptionsOf } from "@dt/rpc/internal";
+import { RaftClient, type RaftClientOptions } from "./raft-client.ts";
+
+type ConnectOptions = LoginOptions & Pick<RaftClientOptions, "timeoutMs" | "zone">;
+
+/** The options that every `connect` accepts, for an `OptionChecker`. */
+export const CONNECT_DEFAULTS: Record<keyof ConnectOptions, undefined> = {
+  tls: undefined,
+  user: undefined,
+  password: undefined,
+  token: undefined,
+  auth: undefined,
+  timeoutMs: undefined,
+  zone: undefined,
+};
+
+/** Creates a client for `open`, whose result owns it. Closes the client if `open` fails. `checker` reports conflicting options. */
+export async function openWithClient<T>(
+  endpoints: RaftClientOptions["endpoints"],
+  options: ConnectOptions,
+  checker: OptionChecker,
+  open: (raft: RaftClient) => Promise<T>,
+): Promise<T> {
+  const { timeoutMs, zone } = options;
+  const raft = new RaftClient({ endpoints, timeoutMs, zone, rpc: linkOptionsOf(options, checker) });
+  try {
+    return await open(raft);
+  } catch (error) {
+    await raft.close();
+    throw error;
+  }
+}
+
+/** Resolves with `owner` when one node has accepted the connection and the login of its client. */
+export async function whenConnected<T extends { readonly raft: RaftClient }>(owner: T): Promise<T> {
+  const { raft } = owner;
+  try {
+    await Promise.any(raft.endpoints().map((endpoint) => raft.connectTo(endpoint)));
+    return owner;
+  } catch (error) {
+    // A rejected login or certificate explains more than a node that is down.
+    const { errors } = error as AggregateError;
+    throw errors.find((each) => !isUnreachable(each)) ?? errors[0];
+  }
+}
+
+function isUnreachable(error: unknown): boolean {
+  return error instanceof RpcError && error.code.startsWith("DT_RPC_CONNECT");
+}
