@@ -2,6 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeScramSecret } from "@dt/rpc";
 import { prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
+import { until } from "@dt/test-kit";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
@@ -39,23 +40,26 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 /** Polls `dt cluster status` until it succeeds and its output contains all `texts`. Returns the output. */
-async function statusWith(...texts: readonly string[]): Promise<string> {
-  for (;;) {
-    const { code, stdout } = await run(["cluster", "status"], {
-      cwd: directory,
-      env: { DT_ENDPOINTS: cluster.endpoints },
-    });
-    if (code === CliExit.ok && texts.every((text) => stdout.includes(text))) {
-      return stdout;
-    }
-  }
+function statusWith(...texts: readonly string[]): Promise<string> {
+  let output = "";
+  return until(
+    () => `the status; the last one was:\n${output}`,
+    async () => {
+      const { code, stdout } = await run(["cluster", "status"], {
+        cwd: directory,
+        env: { DT_ENDPOINTS: cluster.endpoints },
+      });
+      output = stdout;
+      return code === CliExit.ok && texts.every((text) => stdout.includes(text)) && stdout;
+    },
+  );
 }
 
 it("dt cluster status shows a node whose login is rejected", async () => {
   replaceInConfig(rejected, RIGHT, WRONG);
   await cluster.start();
-  const status = await statusWith("DT_RPC_UNAUTHENTICATED");
-  expect(status).toMatch(/^node 3 has no connection to node 1, node 2: DT_RPC_UNAUTHENTICATED/mu);
+  const line = "node 3 has no connection to node 1, node 2: DT_RPC_UNAUTHENTICATED";
+  expect(await statusWith(line)).toContain(`\n${line}`);
   await rejected.kill("SIGTERM");
   replaceInConfig(rejected, WRONG, RIGHT);
   await rejected.start();

@@ -40,6 +40,7 @@ test("exports these names and no others", () => {
     "LocalTopics",
     "TopicAdmin",
     "addBroker",
+    "offlineQueue",
     "startBroker",
   ]);
 });
