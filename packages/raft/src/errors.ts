@@ -78,6 +78,13 @@ export type RaftFault =
       readonly level: number;
       readonly version: string;
     }
+  /** The nodes `nodeIds` lack a capability of the application, or did not respond. Nothing was executed. */
+  | {
+      readonly code: "DT_RAFT_UNSUPPORTED";
+      readonly groupId: number;
+      readonly capability: string;
+      readonly nodeIds: readonly NodeId[];
+    }
   /** An internal invariant was violated, and the group has stopped. This is a bug. */
   | { readonly code: "DT_RAFT_INTERNAL"; readonly groupId: number }
   /** The group does not support sessions, because its state machine does not keep results. */
@@ -266,6 +273,8 @@ function describe(fault: RaftFault): string {
         ? `${what}; the entry was rejected`
         : `${what}; the group stopped before entry ${fault.index}; install ${known} on this node`;
     }
+    case "DT_RAFT_UNSUPPORTED":
+      return `${fault.capability} needs every member of group ${fault.groupId} to support it; upgrade or start node ${fault.nodeIds.join(", node ")}`;
     case "DT_RAFT_INTERNAL":
       return `group ${fault.groupId} stopped because of an internal error; see the cause`;
     case "DT_RAFT_NO_SESSIONS":

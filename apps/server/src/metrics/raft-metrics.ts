@@ -133,6 +133,20 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
       ofTrees((tree) => tree.history.bytes),
     ),
     gauge(
+      "dt_raft_replica_diverged",
+      "1 if the digest of this replica differs from the majority's. Only for state machines with a digest.",
+      groups.flatMap((group, i) =>
+        group.stateMachine.replicaDigest === undefined
+          ? []
+          : [
+              {
+                labels: { group: group.groupId },
+                value: Math.sign(statuses[i]?.divergedIndex ?? 0),
+              },
+            ],
+      ),
+    ),
+    gauge(
       "dt_kv_replica_differs",
       "On the leader: 1 for a member whose keys differed from the leader's in the last consistency check.",
       groups.flatMap((group) =>

@@ -247,6 +247,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const index = applies.appliedIndex;
     if (index > before) {
       core.step({ kind: InputKind.applied, index }, nowMs, wallMs);
+      this.#parts.inspector.afterApply();
     }
     reads.queue.serve(applies.readableIndex);
     if (hasMore) {

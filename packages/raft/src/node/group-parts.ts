@@ -18,6 +18,7 @@ import { OutputExecutor } from "./pipeline/output-executor.ts";
 import { ProposalQueue } from "./pipeline/proposal-queue.ts";
 import { ProposalStage } from "./pipeline/proposal-stage.ts";
 import { ReadStage } from "./pipeline/read-stage.ts";
+import { ReplicaInspector } from "./replica-inspector.ts";
 import { SessionStage } from "./sessions/session-stage.ts";
 import type { OpenedState } from "./recovery/open-state.ts";
 import { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
@@ -69,6 +70,7 @@ export interface GroupParts<R> {
   readonly snapshots: SnapshotStage | null;
   readonly executor: OutputExecutor;
   readonly witnesses: WitnessClient;
+  readonly inspector: ReplicaInspector;
   readonly admin: GroupAdmin;
   /** The pending requests of `admin`. */
   readonly adminRequests: PendingAdminRequests;
@@ -238,6 +240,7 @@ export function makeGroupParts<R>(
     snapshots,
     executor,
     witnesses,
+    inspector: new ReplicaInspector({ config, deps, core, applies, tasks }),
     admin,
     adminRequests,
     hooks: hasHooks

@@ -58,6 +58,11 @@ export interface GroupStatus {
   readonly level: number;
   /** The number of `onLeading` and `onApplied` calls that threw or rejected. */
   readonly hookFailures: number;
+  /**
+   * The index at which this replica's `StateMachine.replicaDigest` was first seen to differ from the majority's; 0 if it matches or was not
+   * compared. If no majority has the same digest, every replica reports it.
+   */
+  readonly divergedIndex?: number;
   /** Code of the error that stopped the group; empty while it runs. */
   readonly stoppedCode: string;
 }
@@ -88,6 +93,7 @@ export function describeStatus(
   pendingReads = 0,
   snapshot: GroupStatus["snapshot"] = null,
   leaderless: Pick<GroupStatus, "leaderlessMs" | "witnessFault"> = LED,
+  divergedIndex = 0,
 ): GroupStatus {
   return {
     groupId,
@@ -113,6 +119,7 @@ export function describeStatus(
     isRemoved: core.isRemoved,
     level,
     hookFailures,
+    divergedIndex,
     stoppedCode: stopped?.code ?? "",
   };
 }

@@ -5,6 +5,7 @@ import type { Message, NodeId } from "../core/message.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { SessionCallId } from "../entry/session-prefix.ts";
 import { type LeaderHint, RaftError } from "../errors.ts";
+import type { InspectReply, InspectRequest } from "../gen/raft.ts";
 import type { SnapshotMeta } from "../log/snapshot-store.ts";
 import { DONE } from "./admin/pending-admin-requests.ts";
 import {
@@ -281,6 +282,34 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
+   * Asks every member, including observers, for its `StateMachine.replicaCapabilities`. The value is null for a member that does not
+   * respond within two seconds. Never rejects.
+   */
+  async memberCapabilities(): Promise<Map<NodeId, readonly string[] | null>> {
+    const replies = await this.#parts.inspector.askAll({});
+    return new Map(Array.from(replies, ([id, reply]) => [id, reply?.capabilities ?? null]));
+  }
+
+  /**
+   * Rejects with DT_RAFT_UNSUPPORTED unless every member confirms that it has this capability. Each call asks all members, so skip
+   * it once the state machine has applied an entry that needs the capability. Such writes then continue while a member is down.
+   */
+  async requireCapability(capability: string): Promise<void> {
+    const members = [...(await this.memberCapabilities())];
+    const nodeIds = members.flatMap(([id, names]) =>
+      names?.includes(capability) === true ? [] : id,
+    );
+    if (nodeIds.length > 0) {
+      throw new RaftError({
+        code: "DT_RAFT_UNSUPPORTED",
+        groupId: this.groupId,
+        capability,
+        nodeIds,
+      });
+    }
+  }
+
+  /**
    * Transfers leadership to a voter, or to the most up-to-date one if `to` is 0, and resolves with the new leader's
    * id. Writes are held during the transfer and then rejected with a leader hint. Rejects with DT_RAFT_NOT_LEADER,
    * DT_RAFT_TRANSFER_TARGET or DT_RAFT_TRANSFER_FAILED; a leader stays the leader in that case.
@@ -406,6 +435,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       reads.queue.count,
       newest === null ? null : { index: newest.index, timestampMs: newest.timestampMs },
       { leaderlessMs, witnessFault: leaderlessMs === 0 ? "" : witnesses.faultFor(core) },
+      this.#parts.inspector.divergedIndex,
     );
   }
 
@@ -416,6 +446,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   onFetch(request: EntryRequest): Promise<EntryResponse> {
     return serveFetch(this.#config.log, this.#parts.core.lastIndex, request);
+  }
+
+  /** @internal */
+  onInspect(request: InspectRequest): Promise<InspectReply> {
+    return this.#parts.inspector.respond(request);
   }
 
   onUnreachable(peer: NodeId): void {
@@ -485,6 +520,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     reads.queue.failAll(error);
     adminRequests.stop(error);
     snapshots?.close();
+    this.#parts.inspector.close();
     this.#ticks.close();
     this.#fibers.requestShutdown();
   }

@@ -29,6 +29,23 @@ export interface StateMachine<R = unknown> {
   accepts?(bizType: number, level: number): boolean;
 
   /**
+   * Names for what this version of the application can apply, such as a new kind of entry. During a rolling upgrade, a handler
+   * calls `RaftGroup.requireCapability` before it proposes such an entry. Default: none.
+   */
+  readonly replicaCapabilities?: readonly string[];
+
+  /**
+   * Returns a short hash of the state, which must be equal on replicas that have applied the same entries. The leader compares
+   * the digests of all members at one index. A replica that differs from the majority logs an error and sets
+   * `GroupStatus.divergedIndex`, but keeps running. Nothing is applied during the call, so keep a running checksum of a large
+   * state. Only an `AsyncStateMachine` may return a promise. Default: replicas are not compared.
+   */
+  replicaDigest?(): string | Promise<string>;
+
+  /** The minimum time between two comparisons of digests, in milliseconds. A group without writes needs none. Default 10,000. */
+  readonly replicaDigestEveryMs?: number;
+
+  /**
    * Returns a point-in-time view of the state, which is read while later entries are applied. Must return
    * immediately. Only one snapshot is open at a time. `level` is the group's feature level, which every
    * recipient supports. Without this method, the group takes no snapshots and never compacts its log.

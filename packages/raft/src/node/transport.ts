@@ -1,5 +1,6 @@
 import type { Message, NodeId } from "../core/message.ts";
 import type { Member } from "../entry/config-payload.ts";
+import type { InspectReply, InspectRequest } from "../gen/raft.ts";
 import type { EntryResponse, EntryRequest } from "./recovery/entry-fetch.ts";
 
 /** A group's interface for receiving from a transport. */
@@ -16,6 +17,8 @@ export interface TransportReceiver {
   onUnreachable(peer: NodeId): void;
   /** Serves a member that has lost entries. Never rejects. */
   onFetch?(request: EntryRequest): Promise<EntryResponse>;
+  /** Describes this replica to another member. Never rejects. */
+  onInspect?(request: InspectRequest): Promise<InspectReply>;
 }
 
 /**
@@ -34,6 +37,11 @@ export interface RaftTransport {
    * Fetches lost entries from a member. Rejects if it does not respond. Without this method, logs cannot be repaired.
    */
   fetch?(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryResponse>;
+  /**
+   * Asks a member for its capabilities or its digest, in order with the entries sent to it. Resolves with null if it does not
+   * respond. Without this method, replicas are not compared.
+   */
+  inspect?(groupId: number, peer: NodeId, request: InspectRequest): Promise<InspectReply | null>;
   register(groupId: number, receiver: TransportReceiver): void;
   /** Sets a group's members. Connects to new nodes and releases those that no group uses. */
   setMembers(groupId: number, members: readonly Member[]): void;

@@ -78,6 +78,8 @@ export class ApplyStage<R> {
   #suspended: { readonly batch: EntryBatch; readonly results: R[] } | null = null;
   /** Called once, before the next entry is applied. */
   beforeNextEntry: (() => void) | null = null;
+  /** A batch ends at this entry, unless later ones have already been read from the log. */
+  holdIndex = Infinity;
 
   constructor(
     core: RaftCore,
@@ -183,14 +185,15 @@ export class ApplyStage<R> {
       }
       fetched.forEach(releaseBatch);
     }
-    const count = core.commitIndex - this.#appliedIndex;
+    const lastIndex = Math.min(core.commitIndex, this.holdIndex);
+    const count = lastIndex - this.#appliedIndex;
     if (count <= 0) {
-      return false;
+      return this.#appliedIndex < core.commitIndex;
     }
     const partBytes = Math.max(MIN_TURN_BYTES, (count * this.#entryBytes) / this.#turnsLeft);
     const isLast = isHurried || this.#turnsLeft === 1;
     const maxBytes = isLast ? MAX_TURN_BYTES : Math.min(partBytes, MAX_TURN_BYTES);
-    const batches = core.tailBatches(this.#appliedIndex + 1, core.commitIndex, maxBytes);
+    const batches = core.tailBatches(this.#appliedIndex + 1, lastIndex, maxBytes);
     if (batches === null) {
       this.#fetch(READ_BYTES);
       return false;
@@ -206,6 +209,7 @@ export class ApplyStage<R> {
     // A store that got ahead of the durable log would force a reset of the log after a crash.
     const lastIndex = Math.min(
       core.commitIndex,
+      this.holdIndex,
       tasks.durable === null ? Infinity : core.durableIndex,
     );
     if (lastIndex <= this.#appliedIndex) {
@@ -281,7 +285,7 @@ export class ApplyStage<R> {
    */
   #fetch(maxBytes: number): void {
     const firstIndex = this.#appliedIndex + 1;
-    const lastIndex = Math.min(this.#core.commitIndex, this.#core.durableIndex);
+    const lastIndex = Math.min(this.#core.commitIndex, this.#core.durableIndex, this.holdIndex);
     this.#isFetching = true;
     this.#log.read(firstIndex, lastIndex, maxBytes).then(
       (batches) => {

@@ -122,6 +122,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   /** Runs between turns, when the state machine is at the applied index. */
   onLook(): void {
     this.#parts.snapshots?.onTick();
+    this.#parts.inspector.onTick();
     this.#keepCommit();
     this.#shareMemory();
   }

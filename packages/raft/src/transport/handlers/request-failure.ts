@@ -45,6 +45,7 @@ function statusOf(error: RaftError): Status {
     case "DT_RAFT_NO_SPACE":
     case "DT_RAFT_NO_SNAPSHOTS":
     case "DT_RAFT_COMPACTED":
+    case "DT_RAFT_UNSUPPORTED":
     case "DT_RAFT_NO_SESSIONS":
     case "DT_RAFT_SESSION_EXPIRED":
     case "DT_RAFT_SESSION_SEQUENCE":

@@ -1,4 +1,4 @@
-import type { ByteWriter } from "@dt/codec";
+import { type ByteWriter, decodeMessage, encodeMessage } from "@dt/codec";
 import {
   asyncHandler,
   CommandTable,
@@ -14,6 +14,7 @@ import {
 import { RepeatLog } from "@dt/rpc/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
+import { InspectReply, InspectRequest } from "../../gen/raft.ts";
 import type { Logger } from "../../node/logger.ts";
 import type { Member } from "../../node/group-config.ts";
 import {
@@ -33,6 +34,7 @@ import {
 import {
   NODE_HEARTBEAT_COMMAND,
   FETCH_COMMAND,
+  INSPECT_COMMAND,
   kindOfCommand,
   MEMBER_ADDRESS_COMMAND,
   MESSAGE_KINDS,
@@ -72,6 +74,7 @@ class StandInTable extends CommandTable {
 }
 
 const FETCH_TIMEOUT_MS = 10_000;
+const INSPECT_TIMEOUT_MS = 2000;
 
 /** Cumulative transport counters. */
 export interface TransportCounters {
@@ -159,22 +162,38 @@ export class RpcTransport implements RaftTransport {
     for (const kind of MESSAGE_KINDS) {
       table.on(messageCommand(kind), onMessage);
     }
-    table.on(
-      FETCH_COMMAND,
-      asyncHandler(async (request, body) => {
-        if (!this.#isMember(request)) {
-          this.counters.foreign++;
-          request.fail(Status.denied, "DT_RAFT_UNKNOWN_MEMBER", "only members may fetch entries");
-          return Buffer.alloc(0);
-        }
-        const asked = decodeFetchRequest(body);
-        const { incarnation = FIRST_INCARNATION } = receiver;
-        const response = asked.incarnation === incarnation ? receiver.onFetch?.(asked) : undefined;
-        return encodeFetchResponse(
-          (await response) ?? { result: FetchResult.unknown, batches: [] },
-        );
-      }),
-    );
+    const { incarnation = FIRST_INCARNATION } = receiver;
+    this.#addRequest(table, FETCH_COMMAND, "fetch entries", async (body) => {
+      const asked = decodeFetchRequest(body);
+      const response = asked.incarnation === incarnation ? receiver.onFetch?.(asked) : undefined;
+      return encodeFetchResponse((await response) ?? { result: FetchResult.unknown, batches: [] });
+    });
+    this.#addRequest(table, INSPECT_COMMAND, "inspect replicas", async (body, request) => {
+      const asked = decodeMessage(InspectRequest, body, 0, body.length);
+      if (asked.incarnation !== incarnation || receiver.onInspect === undefined) {
+        request.fail(Status.groupStopped, "DT_RPC_GROUP_STOPPED", "the replica is not running");
+        return Buffer.alloc(0);
+      }
+      return Buffer.from(InspectReply.encode(await receiver.onInspect(asked)).finish());
+    });
+  }
+
+  /** Adds a two-way command that only members may send. */
+  #addRequest(
+    table: CommandTable,
+    command: number,
+    action: string,
+    respond: (body: Buffer, request: IncomingRequest) => Promise<Buffer>,
+  ): void {
+    const handler = asyncHandler(async (request, body) => {
+      if (this.#isMember(request)) {
+        return respond(body, request);
+      }
+      this.counters.foreign++;
+      request.fail(Status.denied, "DT_RAFT_UNKNOWN_MEMBER", `only members may ${action}`);
+      return Buffer.alloc(0);
+    });
+    table.on(command, handler);
   }
 
   unregister(groupId: number): void {
@@ -296,6 +315,27 @@ export class RpcTransport implements RaftTransport {
           request,
           decodeFetchResponse,
         );
+  }
+
+  async inspect(
+    groupId: number,
+    peer: NodeId,
+    request: InspectRequest,
+  ): Promise<InspectReply | null> {
+    try {
+      const reply = this.#links.to(peer)?.client.call(
+        INSPECT_COMMAND,
+        groupId,
+        INSPECT_TIMEOUT_MS,
+        (writer, message) => encodeMessage(writer, InspectRequest, message),
+        request,
+        (body, start, end) => decodeMessage(InspectReply, body, start, end),
+      );
+      return (await reply) ?? null;
+    } catch (err) {
+      this.#logger.debug({ peer, groupId, err }, "failed to inspect a replica");
+      return null;
+    }
   }
 
   /** Uses these keys and certificates for new connections to other members. Throws DT_RPC_OPTIONS. */

@@ -5,6 +5,8 @@ const FIRST_MESSAGE_COMMAND = 16;
 
 /** Announces a member's address. One-way, node-level. */
 export const MEMBER_ADDRESS_COMMAND = 16;
+/** Asks a member for the capabilities and the digest of its replica. Group-level, so it can share the number. */
+export const INSPECT_COMMAND = 16;
 /** The node heartbeat for quiescent groups. One-way, node-level; see node-heartbeat-codec.ts. */
 export const NODE_HEARTBEAT_COMMAND = 23;
 export const STATUS_COMMAND = 30;

@@ -1,0 +1,171 @@
+import { FIRST_INCARNATION } from "../core/log/log-state.ts";
+import type { NodeId } from "../core/message.ts";
+import { Role } from "../core/output.ts";
+import type { RaftCore } from "../core/raft-core.ts";
+import type { InspectReply, InspectRequest } from "../gen/raft.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
+import type { ApplyStage } from "./pipeline/apply-stage.ts";
+import type { StateMachine } from "./state-machine.ts";
+import type { MachineTasks } from "./store/machine-tasks.ts";
+
+const DIGEST_EVERY_MS = 10_000;
+
+type Question = Partial<Omit<InspectRequest, "incarnation">>;
+
+export interface InspectorParts {
+  readonly config: Pick<BaseGroupConfig<never>, "groupId" | "nodeId" | "incarnation"> & {
+    readonly stateMachine: Pick<
+      StateMachine,
+      "replicaCapabilities" | "replicaDigest" | "replicaDigestEveryMs"
+    >;
+  };
+  readonly deps: GroupDeps;
+  readonly core: RaftCore;
+  readonly applies: Pick<ApplyStage<never>, "appliedIndex" | "readableIndex" | "holdIndex">;
+  readonly tasks: MachineTasks | null;
+}
+
+/**
+ * Asks the members of a group about their state machines, and responds to them. Nothing is written to the log. For a comparison,
+ * the leader names its last entry, and each replica ends a batch there to take its digest.
+ */
+export class ReplicaInspector {
+  readonly #parts: InspectorParts;
+  /** See `GroupStatus.divergedIndex`. */
+  divergedIndex = 0;
+  /** Receives the digest at `applies.holdIndex`. */
+  #onDigest: ((digest: Promise<string | undefined> | undefined) => void) | null = null;
+  /** The last index at which all members were compared. */
+  #comparedIndex = 0;
+  #nextMs = 0;
+
+  constructor(parts: InspectorParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves with the response of each member, or null for one that is unavailable or runs an earlier version of dt. */
+  async askAll(question: Question): Promise<Map<NodeId, InspectReply | null>> {
+    const { members } = this.#parts.core.configuration;
+    const ask = async (id: NodeId) => [id, await this.#ask(id, question)] as const;
+    return new Map(await Promise.all(members.map(({ nodeId }) => ask(nodeId))));
+  }
+
+  /** Never rejects. */
+  async respond({ digestIndex = 0, divergedIndex }: Question): Promise<InspectReply> {
+    if (divergedIndex !== undefined) {
+      this.#report(divergedIndex);
+    }
+    return {
+      capabilities: [...(this.#parts.config.stateMachine.replicaCapabilities ?? [])],
+      digest: digestIndex === 0 ? undefined : await this.#digestAt(digestIndex),
+      isDiverged: this.divergedIndex > 0,
+    };
+  }
+
+  /** Starts a comparison if one is due. */
+  onTick(): void {
+    const { config, core, deps } = this.#parts;
+    const { stateMachine } = config;
+    if (stateMachine.replicaDigest === undefined || core.role !== Role.leader) {
+      return;
+    }
+    const nowMs = deps.clock.nowMs();
+    if (nowMs >= this.#nextMs && core.lastIndex > this.#comparedIndex) {
+      this.#nextMs = nowMs + (stateMachine.replicaDigestEveryMs ?? DIGEST_EVERY_MS);
+      void this.#compare(core.lastIndex);
+    }
+  }
+
+  /** Takes the requested digest if the state machine has reached its entry. */
+  afterApply(): void {
+    const { applies } = this.#parts;
+    if (applies.appliedIndex >= applies.holdIndex) {
+      this.#release(applies.readableIndex === applies.holdIndex ? this.#digest() : undefined);
+    }
+  }
+
+  close(): void {
+    this.#release(undefined);
+  }
+
+  #ask(id: NodeId, question: Question): Promise<InspectReply | null> | null {
+    const { config, deps } = this.#parts;
+    const { groupId, nodeId, incarnation = FIRST_INCARNATION } = config;
+    return id === nodeId
+      ? this.respond(question)
+      : (deps.transport.inspect?.(groupId, id, { incarnation, digestIndex: 0, ...question }) ??
+          null);
+  }
+
+  /** A replica has diverged if so many voters differ from it that no majority can have its digest. */
+  async #compare(index: number): Promise<void> {
+    const { voters, witnesses = [] } = this.#parts.core.configuration;
+    const replicas = voters.filter((id) => !witnesses.includes(id));
+    const majority = Math.floor(replicas.length / 2) + 1;
+    const replies = await this.askAll({ digestIndex: index });
+    const digests = replicas.flatMap((id) => replies.get(id)?.digest ?? []);
+    let isComplete = true;
+    for (const [id, reply] of replies) {
+      if (reply?.digest === undefined) {
+        isComplete = false;
+        continue;
+      }
+      const equal = digests.filter((digest) => digest === reply.digest).length;
+      const differs = digests.length - equal > replicas.length - majority;
+      if (reply.isDiverged ? equal >= majority : differs) {
+        const confirmed = await this.#ask(id, { divergedIndex: differs ? index : 0 });
+        isComplete &&= confirmed !== null;
+      }
+    }
+    if (isComplete) {
+      this.#comparedIndex = index;
+    }
+  }
+
+  #report(index: number): void {
+    const { config, deps } = this.#parts;
+    const { groupId, nodeId } = config;
+    if (index > 0 && this.divergedIndex === 0) {
+      this.divergedIndex = index;
+      deps.logger.error({ groupId, nodeId, index }, "replica differs from the majority");
+    } else if (index === 0 && this.divergedIndex > 0) {
+      this.divergedIndex = 0;
+      deps.logger.info({ groupId, nodeId }, "replica matches the majority again");
+    }
+  }
+
+  #digestAt(index: number): Promise<string | undefined> {
+    this.#release(undefined);
+    return new Promise((resolve) => {
+      this.#onDigest = resolve;
+      this.#parts.applies.holdIndex = index;
+      this.afterApply();
+    });
+  }
+
+  #release(digest: Promise<string | undefined> | undefined): void {
+    this.#parts.applies.holdIndex = Infinity;
+    this.#onDigest?.(digest);
+    this.#onDigest = null;
+  }
+
+  /** Starts before the next batch: a synchronous state machine is called at once, and any other in the next task. */
+  async #digest(): Promise<string | undefined> {
+    const { applies, config, deps, tasks } = this.#parts;
+    const index = applies.appliedIndex;
+    // An earlier task may be a restore.
+    if (tasks?.isBusy === true) {
+      return undefined;
+    }
+    const take = async (): Promise<string | undefined> => {
+      try {
+        return await config.stateMachine.replicaDigest?.();
+      } catch (err) {
+        deps.logger.warn({ groupId: config.groupId, index, err }, "failed to take a digest");
+        return undefined;
+      }
+    };
+    // A task rejects only if the group has stopped.
+    return tasks === null ? take() : tasks.run("digest", take).catch(() => undefined);
+  }
+}
