@@ -49,6 +49,7 @@ export const TIERS = {
     "packages/mq/test/worker",
     "packages/cluster/test/backup-and-recovery",
     "packages/cluster/test/readme",
+    "packages/cluster/test/replica-directory",
     "packages/rpc/test/examples",
     "packages/mq/test/broker",
     "packages/mq/test/compaction",

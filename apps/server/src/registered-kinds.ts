@@ -2,14 +2,14 @@ import {
   ServerError,
   type GroupEntry,
   type GroupParts,
-  type GroupNode as ClusterGroupNode,
   type KindSource,
+  type ReplicaContext,
 } from "@dt/cluster";
 import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "@dt/cluster/internal";
 import type { Broker } from "@dt/mq/broker";
 
-/** The services that the groups of one server share. */
-type GroupNode = ClusterGroupNode & Broker;
+/** What a kind receives for one replica, including the queue of this server. */
+type GroupNode = ReplicaContext & Broker;
 
 /**
  * Creates the parts of a replica of a custom group kind. Called whenever a replica starts. If it
@@ -38,12 +38,12 @@ export function registerGroupKind<R>(name: string, make: GroupKind<R>): void {
 
 /** The registered kinds for one server, including those that are registered later. */
 export function registeredKinds(broker: Broker): KindSource {
-  let shared: GroupNode | undefined;
   return {
     keys: () => kinds.keys(),
     get(name) {
       const make = kinds.get(name);
-      return make && ((id, entry, node) => make(id, entry, (shared ??= { ...node, ...broker })));
+      // Each replica has its own `node`. A copy would lose `directory`.
+      return make && ((id, entry, node) => make(id, entry, Object.assign(node, broker)));
     },
   };
 }

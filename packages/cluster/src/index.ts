@@ -21,7 +21,14 @@ export { verifyBackup, type VerifiedBackup } from "./backup/verify.ts";
 export { ServerError, type ServerFault, type ConfigProblem, type NodeExit } from "./errors.ts";
 export { ExitCode } from "./exit-code.ts";
 export type { CanIReply, RightsBook as AclRules } from "./gen/rights.ts";
-export type { GroupKind, GroupParts, GroupNode, KindSource } from "./groups/group-kinds.ts";
+export type {
+  GroupKind,
+  GroupParts,
+  GroupNode,
+  KindSource,
+  ReplicaContext,
+  StopReason,
+} from "./groups/group-kinds.ts";
 export {
   GroupAdmin,
   type AdminOptions,

@@ -9,7 +9,14 @@ import {
   saveBackup,
   verifyBackup,
 } from "../src/index.ts";
-import { newMembers, readStore, startApplication, stored, storeFile } from "./own-kinds.kit.ts";
+import {
+  newMembers,
+  readStore,
+  sqlite,
+  startApplication,
+  stored,
+  storeFile,
+} from "./own-kinds.kit.ts";
 import { scratch } from "./scratch.ts";
 
 const MEMORY = 2;
@@ -17,9 +24,11 @@ const MEMORY = 2;
 const COMPACTED = 3;
 /** Its store has never been synced. */
 const UNSYNCED = 4;
-const GROUPS = [MEMORY, COMPACTED, UNSYNCED];
+/** Its store is in the replica's directory, and its log is compacted. */
+const SQLITE = 5;
+const GROUPS = [MEMORY, COMPACTED, UNSYNCED, SQLITE];
 const WRITES = 30;
-const kinds = { stored };
+const kinds = { stored, sqlite };
 
 /** Three nodes whose counters are all at `WRITES`. */
 async function usedCluster() {
@@ -33,6 +42,7 @@ async function usedCluster() {
   const options = { snapshotEveryEntries: 20, snapshotTailEntries: 3 };
   await groups.add({ ...all, groupId: COMPACTED, kind: "stored", options });
   await groups.add({ ...all, groupId: UNSYNCED, kind: "stored" });
+  await groups.add({ ...all, groupId: SQLITE, kind: "sqlite", options });
   const isReplicated = (id: number): boolean =>
     new Set(app.nodes.map(({ raft }) => raft.group(id)?.status().appliedIndex)).size === 1;
   for (let done = 0; done < WRITES; done++) {
@@ -95,17 +105,35 @@ test("a backup of stopped nodes has every write of groups in memory and in store
   }
 });
 
+test("a backup of a restored node that has not started creates no directory in it", async () => {
+  const { app, directory, dataDirs, file } = await usedCluster();
+  await app.stop();
+  await saveBackup(file, { dataDirs, kinds });
+  const dataDir = join(directory, "unused");
+  await restoreBackup(file, {
+    clusterId: "shop",
+    nodeId: 1,
+    members: await newMembers(1),
+    dataDir,
+  });
+  const second = join(directory, "second.backup");
+  await saveBackup(second, { dataDirs: [dataDir], kinds });
+  expect(existsSync(join(dataDir, `${SQLITE}/state`))).toBe(false);
+  const next = await restored(second, join(directory, "new"), 1);
+  expect(await next.increment(SQLITE)).toBe(WRITES + 1);
+});
+
 test("a backup fails if it cannot read a store, unless the group is excluded", async () => {
   const { app, dataDirs, file } = await usedCluster();
   await app.stop();
-  const incomplete = (reason: string) => ({
+  const incomplete = (reason: string, ids: readonly number[]) => ({
     fault: {
       code: "DT_SERVER_BACKUP_INCOMPLETE",
-      groups: [{ groupId: COMPACTED, reason: expect.stringContaining(reason) }],
+      groups: ids.map((groupId) => ({ groupId, reason: expect.stringContaining(reason) })),
     },
   });
   await expect(saveBackup(file, { dataDirs })).rejects.toMatchObject(
-    incomplete("pass the group's kind"),
+    incomplete("pass the group's kind", [COMPACTED, SQLITE]),
   );
   const [first = ""] = dataDirs;
   copyFileSync(storeFile(first, COMPACTED), storeFile(first, UNSYNCED));
@@ -114,7 +142,7 @@ test("a backup fails if it cannot read a store, unless the group is excluded", a
   );
   expect([file, `${file}.part`].filter((path) => existsSync(path))).toEqual([]);
 
-  const { leftOut } = await saveBackup(file, { dataDirs, without: [COMPACTED] });
+  const { leftOut } = await saveBackup(file, { dataDirs, kinds: { sqlite }, without: [COMPACTED] });
   expect(leftOut).toMatchObject([{ groupId: COMPACTED, kind: "stored" }]);
   expect(await verifyBackup(file)).toMatchObject({ state: "incomplete" });
 });
@@ -130,6 +158,7 @@ test("a backup of running nodes has the groups that take snapshots", async () =>
   const next = await restored(file, join(directory, "new"), 1);
   expect(await Promise.all(GROUPS.map((id) => next.increment(id)))).toEqual([
     1,
+    WRITES + 1,
     WRITES + 1,
     WRITES + 1,
   ]);
@@ -158,6 +187,7 @@ test("one survivor continues groups in memory and in stores after a lost majorit
   const plan = await planRecovery(dataDir, options);
   expect(plan.gone).toEqual([2, 3]);
   expect(plan.groups.map(({ action }) => action.kind)).toEqual([
+    "force",
     "force",
     "force",
     "force",

@@ -1,5 +1,7 @@
-// An application with its own state machines: a counter in memory, and one in a store.
+// An application with its own state machines: a counter in memory, one in a file, and one in SQLite.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import {
   failRequest,
   RaftClient,
@@ -15,6 +17,7 @@ import { onTestFinished } from "vitest";
 import {
   ClusterAdmin,
   startNode,
+  type GroupKind,
   type GroupParts,
   type OfflineKind,
   type RunningNode,
@@ -67,6 +70,58 @@ class StoredCounter extends Counter {
   }
 }
 
+/** An open transaction holds the write lock, so a second instance fails until the first is closed. */
+export class SqliteCounter extends Counter {
+  readonly appliesAsync = true;
+  readonly db: DatabaseSync;
+  /** The next commit throws it. */
+  failure: Error | null = null;
+
+  constructor(directory: string) {
+    super();
+    this.db = new DatabaseSync(join(directory, "counter.db"));
+    this.db.exec(`PRAGMA journal_mode = WAL;
+      CREATE TABLE IF NOT EXISTS raft (key TEXT PRIMARY KEY, value BLOB)`);
+    this.value = Number(this.db.prepare("PRAGMA user_version").get()?.["user_version"]);
+  }
+
+  readonly store: StateStore = {
+    load: () =>
+      this.db
+        .prepare("SELECT * FROM raft")
+        .all()
+        .map(({ key, value }) => [key as string, value as Uint8Array] as const),
+    begin: () => this.db.exec("BEGIN IMMEDIATE"),
+    commit: (changes) => {
+      if (this.failure !== null) {
+        throw this.failure;
+      }
+      changes.forEach((value, key) =>
+        this.db.prepare("REPLACE INTO raft VALUES (?, ?)").run(key, value),
+      );
+      this.db.exec(
+        `DELETE FROM raft WHERE value IS NULL; PRAGMA user_version = ${this.value}; COMMIT`,
+      );
+    },
+    sync: () => {},
+  };
+
+  *streamSnapshot(): Generator<Buffer> {
+    yield this.encodeResult(this.value);
+  }
+
+  async restoreSnapshot(chunks: AsyncIterable<Buffer>): Promise<void> {
+    for await (const chunk of chunks) {
+      this.value = this.decodeResult(chunk);
+    }
+  }
+}
+
+export const sqlite: GroupKind<number> = (_groupId, _entry, { directory }) => {
+  const counter = new SqliteCounter(directory);
+  return { ...partsOf(counter), onStopped: () => counter.db.close() };
+};
+
 export function storeFile(dataDir: string, groupId: number): string {
   return `${dataDir}-${groupId}.json`;
 }
@@ -75,7 +130,7 @@ export function readStore(file: string): [value: number, records: [string, strin
   return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : [0, []];
 }
 
-function partsOf(stateMachine: Counter): GroupParts<number> {
+export function partsOf(stateMachine: Counter): GroupParts<number> {
   return {
     stateMachine,
     commands: (table, group) =>
@@ -109,6 +164,7 @@ export async function startApplication(
   prefix: string,
   members: readonly Member[],
   running: readonly Member[] = members,
+  kinds: Readonly<Record<string, GroupKind>> = {},
 ): Promise<Application> {
   const start = ({ nodeId }: Member): Promise<RunningNode> => {
     const dataDir = `${prefix}-${nodeId}`;
@@ -122,6 +178,8 @@ export async function startApplication(
       kinds: {
         memory: () => partsOf(new Counter()),
         stored: (groupId) => partsOf(new StoredCounter(storeFile(dataDir, groupId))),
+        sqlite,
+        ...kinds,
       },
     });
   };

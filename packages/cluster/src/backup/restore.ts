@@ -43,8 +43,8 @@ export interface RestoredNode extends Omissions {
 }
 
 /**
- * Creates the data directory for one node of a new cluster. Restore every node before you start any, and start each with empty
- * state stores. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT. No node can start on a partial result.
+ * Creates the data directory for one node of a new cluster. Restore every node before you start any, and empty any state
+ * store outside the data directory. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT. No node can start on a partial result.
  */
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<RestoredNode> {
   const { clusterId, nodeId } = options;

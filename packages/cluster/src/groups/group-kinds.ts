@@ -16,6 +16,21 @@ export interface GroupNode {
   readonly witnesses: WitnessStore;
 }
 
+/** What a kind receives for one replica. */
+export interface ReplicaContext extends GroupNode {
+  /**
+   * A directory for the files of this replica, inside the data directory. Reading the property creates it; spreading the object
+   * omits it. Like the log, it is kept after a restart, a failure and a move to another node, and is deleted with the group.
+   */
+  readonly directory: string;
+}
+
+/**
+ * Why a replica stopped. `failed`: it failed or could not start, and the kind will be called again. `closing`: the node is
+ * closing. `moved`: the node is no longer a member. `removed`: the group was removed, and its data is being deleted.
+ */
+export type StopReason = "failed" | "closing" | "moved" | "removed";
+
 /** The parts of one replica of a group. */
 export interface GroupParts<R = unknown> {
   /** A new state machine that no other group uses. */
@@ -26,8 +41,14 @@ export interface GroupParts<R = unknown> {
   onLeading?(term: number | null): void;
   /** Receives the log before the replica starts. @internal */
   onLog?(log: { roll(): void }): void;
-  /** Called after a running node has stopped this replica, because the group has moved or was removed. */
-  onStopped?(): void;
+  /**
+   * Called once, after the last call of the state machine. Close its files here. dt awaits the result before it calls the kind
+   * again for this group, deletes `directory`, or finishes closing the node. An error is logged.
+   *
+   * If the state machine has a `store` and the kind has not read `directory`, the function must declare `reason` to be called
+   * for `failed` and `closing`. Earlier versions made no such calls, so a function without the parameter may delete the store.
+   */
+  onStopped?(reason?: StopReason): unknown;
   /** These override the group options of the node. The options of the group's entry override these. */
   readonly options?: GroupOptions;
 }
@@ -36,7 +57,7 @@ export interface GroupParts<R = unknown> {
 export type GroupKind<R = unknown> = (
   groupId: number,
   entry: GroupEntry,
-  node: GroupNode,
+  node: ReplicaContext,
 ) => GroupParts<R>;
 
 /** Group kinds by name, such as a `Map`. It is read whenever a replica starts. */

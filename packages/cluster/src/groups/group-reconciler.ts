@@ -78,7 +78,7 @@ export interface ReconcilerParts {
   readonly nodeId: number;
   readonly source: MetadataSource;
   readonly records: Pick<GroupRecords, "read" | "write" | "remove">;
-  readonly hosted: Pick<HostedGroups, "open" | "update" | "stop" | "remove">;
+  readonly hosted: Pick<HostedGroups, "open" | "update" | "stop" | "remove" | "removeFiles">;
   readonly logger: Logger;
   /** Milliseconds before a failed or postponed step is retried. Default: 1000. */
   readonly retryMs?: number;
@@ -362,6 +362,7 @@ export class GroupReconciler {
     const isBootstrapping = areSameNodes(founders, members);
     const began = isBootstrapping ? founders.map((nodeId) => this.#memberOf(groupId, nodeId)) : [];
     const record = { entry, revision, phase: "here", began } as const;
+    await this.#parts.hosted.removeFiles(groupId);
     await this.#parts.records.write(groupId, record);
     replica.record = record;
     // All members compute the same first leader, and the partitions of a topic get evenly spread leaders.

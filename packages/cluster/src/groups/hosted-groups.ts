@@ -13,7 +13,13 @@ import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { groupOptionsOn, type GroupLimits } from "../node/group-limits.ts";
 import { logRecovery } from "../node/recovery-log.ts";
 import { requireFreeFiles } from "./free-files.ts";
-import type { GroupKinds, GroupParts, GroupNode } from "./group-kinds.ts";
+import type { GroupKinds, GroupParts, GroupNode, StopReason } from "./group-kinds.ts";
+import {
+  makeReplicaDirectory,
+  removeReplicaDirectories,
+  replicaDirectory,
+  withDirectory,
+} from "./replica-directory.ts";
 
 interface HostOptions extends GroupLimits {
   readonly storage: FileLogOptions;
@@ -32,6 +38,12 @@ export interface GroupEvents {
   readonly onFailed: (error: RaftError) => void;
 }
 
+/** The result of one call of a kind. */
+interface Opened {
+  readonly parts: GroupParts<never>;
+  readonly usesDirectory: () => boolean;
+}
+
 /** Starts, updates and stops groups on this node. Merges the options of the node, the kind and the entry. */
 export class HostedGroups {
   readonly #raft: RaftServer;
@@ -40,8 +52,8 @@ export class HostedGroups {
   readonly #logger: Logger;
   readonly #node: GroupNode;
   readonly #kinds: GroupKinds;
-  /** The parts of each opened group. */
-  readonly #opened = new Map<number, Pick<GroupParts, "options" | "onStopped">>();
+  /** The replicas whose `onStopped` has not been called. */
+  readonly #opened = new Map<number, Opened>();
   /** The number of groups that are starting. */
   #starting = 0;
 
@@ -65,15 +77,47 @@ export class HostedGroups {
   async open(
     groupId: number,
     entry: GroupEntry,
+    start: GroupStart,
+    events: GroupEvents,
+  ): Promise<RaftGroup<never>> {
+    // A replica that has failed may still hold the log and its own files open.
+    await this.#stop(groupId, "failed");
+    requireFreeFiles(this.#data.path, this.#starting);
+    const made = this.#callKind(groupId, entry);
+    try {
+      return await this.#addGroup(groupId, entry, made, start, events);
+    } catch (error) {
+      await this.#release(groupId, "failed");
+      throw error;
+    }
+  }
+
+  #callKind(groupId: number, entry: GroupEntry): GroupParts<never> {
+    const path = replicaDirectory(this.#data.path, groupId, entry.incarnation);
+    let isMade = false;
+    let opened: Opened | undefined = undefined;
+    const context = withDirectory(this.#node, () => {
+      // A replica that has stopped must not bring back the directory of a removed group.
+      if (!isMade && (opened === undefined || opened === this.#opened.get(groupId))) {
+        makeReplicaDirectory(path);
+        isMade = true;
+      }
+      return path;
+    });
+    const parts = this.#kinds.get(entry.kind)(groupId, entry, context) as GroupParts<never>;
+    opened = { parts, usesDirectory: () => isMade };
+    this.#opened.set(groupId, opened);
+    return parts;
+  }
+
+  async #addGroup(
+    groupId: number,
+    entry: GroupEntry,
+    made: GroupParts<never>,
     { members, firstLeader }: GroupStart,
     events: GroupEvents,
   ): Promise<RaftGroup<never>> {
-    const made = this.#kinds.get(entry.kind)(groupId, entry, this.#node) as GroupParts<never>;
-    this.#opened.set(groupId, made);
     const { storage } = this.#config;
-    // A replica that failed to start may still hold the log open.
-    await this.#raft.removeGroup(groupId, { keepData: true });
-    requireFreeFiles(this.#data.path, this.#starting);
     const onRecovery = logRecovery(this.#logger, groupId);
     const log = this.#data.log(groupId, { ...storage, onRecovery });
     made.onLog?.(log);
@@ -124,15 +168,19 @@ export class HostedGroups {
   }
 
   /** Stops a group and keeps its data. */
-  async stop(groupId: number): Promise<void> {
-    await this.#raft.removeGroup(groupId, { keepData: true });
-    this.#forget(groupId);
+  stop(groupId: number): Promise<void> {
+    return this.#stop(groupId, "moved");
+  }
+
+  /** Deletes the files that a kind has left for an earlier replica of the group. */
+  removeFiles(groupId: number): Promise<void> {
+    return removeReplicaDirectories(this.#data.path, groupId);
   }
 
   /** Stops a group if it is running, and deletes its data. Idempotent. */
   async remove(groupId: number): Promise<void> {
-    await this.#raft.removeGroup(groupId);
-    this.#forget(groupId);
+    await this.#stop(groupId, "removed");
+    await this.removeFiles(groupId);
     const log = this.#data.log(groupId, this.#config.storage);
     await log.close();
     await this.#data.snapshots(groupId).removeAll();
@@ -140,13 +188,41 @@ export class HostedGroups {
     await log.remove();
   }
 
-  #forget(groupId: number): void {
-    const made = this.#opened.get(groupId);
+  /** Call it after the raft server has closed. Never rejects. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#opened.keys()].map((id) => this.#release(id, "closing")));
+  }
+
+  async #stop(groupId: number, reason: StopReason): Promise<void> {
+    try {
+      await this.#raft.removeGroup(groupId, { keepData: reason !== "removed" });
+    } finally {
+      await this.#release(groupId, reason);
+    }
+  }
+
+  /** Never rejects. */
+  async #release(groupId: number, reason: StopReason): Promise<void> {
+    const opened = this.#opened.get(groupId);
+    const continues = reason === "failed" || reason === "closing";
+    if (opened === undefined || (continues && mayDeleteStore(opened))) {
+      return;
+    }
     this.#opened.delete(groupId);
-    made?.onStopped?.();
+    try {
+      await opened.parts.onStopped?.(reason);
+    } catch (error) {
+      this.#logger.error({ groupId, reason, error }, "onStopped of a group kind failed");
+    }
   }
 
   #optionsOf(groupId: number, entry: GroupEntry): GroupOptions {
-    return groupOptionsOn(this.#config, this.#opened.get(groupId)?.options, entry.options);
+    return groupOptionsOn(this.#config, this.#opened.get(groupId)?.parts.options, entry.options);
   }
+}
+
+/** Whether `onStopped` may have been written for versions that called it only after a move or a removal. */
+function mayDeleteStore({ parts, usesDirectory }: Opened): boolean {
+  const hasStore = "store" in parts.stateMachine && parts.stateMachine.store !== undefined;
+  return hasStore && !usesDirectory() && parts.onStopped?.length === 0;
 }

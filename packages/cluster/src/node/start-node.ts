@@ -150,6 +150,7 @@ class NodeHost {
   readonly #deps: NodeDeps;
   readonly #space: DiskGuard;
   #reconciler: GroupReconciler | null = null;
+  #hosted: HostedGroups | null = null;
   #metadata: LocalMetadata | null = null;
   #announcer: Announcer | null = null;
   #storedAcl: StoredAcl | null = null;
@@ -255,11 +256,12 @@ class NodeHost {
       hasSpace,
       witnesses: new ClusterWitnessStore(() => client.witnessRaft),
     };
+    this.#hosted = new HostedGroups(raft, directory, this.#settings, groupsLogger, shared, kinds);
     const reconciler = new GroupReconciler({
       nodeId,
       source,
       records: new GroupRecords(directory, this.#deps.fileSystem ?? nodeFileSystem),
-      hosted: new HostedGroups(raft, directory, this.#settings, groupsLogger, shared, kinds),
+      hosted: this.#hosted,
       logger: groupsLogger,
     });
     this.#reconciler = reconciler;
@@ -344,6 +346,7 @@ class NodeHost {
       await raft.close();
     } finally {
       await this.#reconciler?.settled();
+      await this.#hosted?.close();
       await client.close();
       await directory.close();
     }

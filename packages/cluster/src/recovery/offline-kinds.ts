@@ -1,20 +1,27 @@
+import { existsSync, mkdtempSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { KvStateMachine } from "@dt/kv";
-import type { RaftClient } from "@dt/raft";
+import { MemoryWitnessStore, type RaftClient, type StateMachine } from "@dt/raft";
+import type { DataDirectory } from "@dt/raft-log-file";
 import type { LeftOutMessages } from "../backup/omissions.ts";
 import { argumentError } from "../errors.ts";
-import type { GroupParts } from "../groups/group-kinds.ts";
+import type { GroupParts, ReplicaContext } from "../groups/group-kinds.ts";
+import { replicaDirectory, withDirectory } from "../groups/replica-directory.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND, TREE_KIND } from "../metadata/names.ts";
 import type { GroupPlan, OffsetPlan, Replay } from "./group-plan.ts";
 
 /**
- * Creates the state machine of a replica on a stopped node. A state machine with a `store` must open the store of that node. dt
- * reads the store, commits nothing to it, and then calls and awaits `onStopped`.
+ * Creates the state machine of a replica on a stopped node. dt reads its `store`, commits nothing to it, and then calls and awaits
+ * `onStopped("closing")`. A `GroupKind` that keeps its store in `directory` can be passed as it is. If the replica has no such
+ * directory yet, the kind gets an empty temporary one.
  */
 export type OfflineKind = (
   groupId: number,
   entry: GroupEntry,
-  node: { readonly nodeId: number; readonly dataDir: string },
+  node: ReplicaContext & { readonly nodeId: number; readonly dataDir: string },
 ) => Pick<GroupParts, "stateMachine" | "onStopped">;
 
 /** The state machines with which a backup or a recovery reads groups. `tree` and `flat` are built in. */
@@ -52,6 +59,35 @@ const BUILT_IN: Readonly<Record<string, OfflineKind>> = {
 
 export function findKind({ kinds, queue }: OfflineOptions, name: string): OfflineKind | undefined {
   return new Map(Object.entries({ ...kinds, ...queue?.kinds, ...BUILT_IN })).get(name);
+}
+
+/** Creates the state machine of a replica in `data` for the duration of `work`. */
+export async function useKind<T>(
+  kind: OfflineKind | undefined,
+  { path: dataDir, identity: { nodeId } }: DataDirectory,
+  groupId: number,
+  entry: GroupEntry,
+  work: (stateMachine: StateMachine | undefined) => Promise<T>,
+): Promise<T> {
+  const path = replicaDirectory(dataDir, groupId, entry.incarnation);
+  let temporary: string | undefined;
+  const witnesses = new MemoryWitnessStore();
+  const node = withDirectory(
+    { nodeId, dataDir, guard: null, hasSpace: () => true, witnesses },
+    () => (existsSync(path) ? path : (temporary ??= mkdtempSync(join(tmpdir(), "dt-replica-")))),
+  );
+  try {
+    const parts = kind?.(groupId, entry, node);
+    try {
+      return await work(parts?.stateMachine);
+    } finally {
+      await parts?.onStopped?.("closing");
+    }
+  } finally {
+    if (temporary !== undefined) {
+      await rm(temporary, { recursive: true, force: true });
+    }
+  }
 }
 
 export function requireQueue({ queue }: OfflineOptions): OfflineQueue {

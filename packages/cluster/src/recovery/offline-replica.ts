@@ -1,4 +1,4 @@
-import { basename, dirname } from "node:path";
+import { basename, dirname, sep } from "node:path";
 import { settled } from "@dt/codec/internal";
 import {
   isSnapshotDamaged,
@@ -14,11 +14,12 @@ import type { ReadOnlyView } from "@dt/raft-log-file/internal";
 import { canReplay, loadStore, replayLog } from "@dt/raft/internal";
 import { backupParts, entriesOf } from "../backup/backup-service.ts";
 import type { BackupPart } from "../gen/backup.ts";
+import { STATE_FOLDER } from "../groups/replica-directory.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { PARTITION_KIND } from "../metadata/names.ts";
 import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";
 import type { GroupPlan } from "./group-plan.ts";
-import type { OfflineKind } from "./offline-kinds.ts";
+import { useKind, type OfflineKind } from "./offline-kinds.ts";
 
 const READ_BYTES = 4 << 20;
 
@@ -155,12 +156,9 @@ export class OfflineReplica {
   /** Covers all intact entries. Null for an empty replica. The data directory must be a read-only view. */
   async backup(entry: GroupEntry, kind: OfflineKind | undefined): Promise<ReplicaBackup | null> {
     if (this.#backup === undefined) {
-      const parts = kind?.(this.#groupId, entry, { nodeId: this.nodeId, dataDir: this.#data.path });
-      try {
-        this.#backup = await this.#makeBackup(entry, parts?.stateMachine);
-      } finally {
-        await Promise.resolve(parts?.onStopped?.());
-      }
+      this.#backup = await useKind(kind, this.#data, this.#groupId, entry, (stateMachine) =>
+        this.#makeBackup(entry, stateMachine),
+      );
     }
     return this.#backup;
   }
@@ -345,6 +343,9 @@ export class OfflineReplica {
   }
 
   #saveMethod(file: string, dropsSnapshots: boolean): SaveMethod {
+    if (file.startsWith(`${STATE_FOLDER}${sep}`)) {
+      return "skip";
+    }
     if (dirname(file) !== "log") {
       return dirname(file) === "." ? "copy" : dropsSnapshots ? "link" : "skip";
     }

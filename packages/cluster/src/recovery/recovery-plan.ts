@@ -17,7 +17,7 @@ import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
 import { readMetadata, type ClusterMetadata } from "./cluster-metadata.ts";
 import type { GroupAction, GroupPlan, OffsetPlan, Replay } from "./group-plan.ts";
-import { findKind, requireQueue, type OfflineOptions } from "./offline-kinds.ts";
+import { findKind, requireQueue, useKind, type OfflineOptions } from "./offline-kinds.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 import { recoveredEntry, restartedEntry } from "./recovered-groups.ts";
 
@@ -309,15 +309,12 @@ class Planner {
     });
   }
 
-  async #storedPosition(groupId: number, entry: GroupEntry): Promise<SnapshotMeta | null> {
-    const node = { nodeId: this.#nodeId, dataDir: this.#view.data.path };
-    const parts = findKind(this.#request, entry.kind)?.(groupId, entry, node);
-    try {
-      const store = parts && (await loadStore(parts.stateMachine, groupId, entry.incarnation));
+  #storedPosition(groupId: number, entry: GroupEntry): Promise<SnapshotMeta | null> {
+    const kind = findKind(this.#request, entry.kind);
+    return useKind(kind, this.#view.data, groupId, entry, async (stateMachine) => {
+      const store = stateMachine && (await loadStore(stateMachine, groupId, entry.incarnation));
       return store?.position ?? null;
-    } finally {
-      await Promise.resolve(parts?.onStopped?.());
-    }
+    });
   }
 
   /** The initial members matter only for a log without a configuration entry, and only their ids are used. */

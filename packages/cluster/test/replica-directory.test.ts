@@ -1,0 +1,150 @@
+import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { until } from "@dt/test-kit";
+import { expect, test } from "vitest";
+import type { GroupKind } from "../src/index.ts";
+import { newMembers, partsOf, SqliteCounter, startApplication } from "./own-kinds.kit.ts";
+import { scratch } from "./scratch.ts";
+
+const GROUP = { groupId: 2, kind: "watched", members: [1] };
+
+/** Runs a SQLite kind that records its starts and stops, and closes its database asynchronously. */
+async function watchedCluster(count: number = 1) {
+  const prefix = join(scratch(), "node");
+  const members = await newMembers(count);
+  const events: string[] = [];
+  const counters: SqliteCounter[] = [];
+  const watched: GroupKind<number> = (_groupId, _entry, { directory }) => {
+    const counter = new SqliteCounter(directory);
+    counters.push(counter);
+    events.push("started");
+    return {
+      ...partsOf(counter),
+      onStopped: async (reason) => {
+        await setImmediate();
+        counter.db.close();
+        events.push(existsSync(directory) ? String(reason) : "the directory was deleted early");
+      },
+    };
+  };
+  const start = (kinds: Record<string, GroupKind> = { watched }) =>
+    startApplication(prefix, members, members, kinds);
+  return { events, counters, watched, start, state: `${prefix}-1/2/state`, prefix };
+}
+
+test("a directory survives a restart, and a group that reuses the id starts empty", async () => {
+  const { events, counters, start, state, prefix } = await watchedCluster();
+  const first = await start();
+  await first.admin.groups.add(GROUP);
+  await first.admin.groups.add({ groupId: 3, kind: "memory", members: [1] });
+  await Promise.all([first.increment(2), first.increment(3)]);
+  await first.stop();
+  expect(events).toEqual(["started", "closing"]);
+  expect(existsSync(`${prefix}-1/3/state`)).toBe(false);
+
+  const app = await start();
+  await until("the start", () => counters.length === 2);
+  expect(counters[1]?.value).toBe(1);
+  await app.admin.groups.remove(2);
+  await until("the deletion", () => !existsSync(state));
+  await app.admin.groups.add(GROUP);
+  expect(await app.increment(2)).toBe(1);
+  expect(events.slice(2)).toEqual(["started", "removed", "started"]);
+});
+
+test("a removal that a crash interrupted deletes the directory after the restart", async () => {
+  const { start, state, events } = await watchedCluster();
+  const app = await start();
+  await app.admin.groups.add(GROUP);
+  await app.increment(2);
+  await app.stop();
+  const file = join(state, "../group.json");
+  writeFileSync(file, readFileSync(file, "utf8").replace('"here"', '"removing"'));
+  const marker = join(state, "marker");
+  writeFileSync(marker, "");
+  await start({});
+  await until("the deletion", () => !existsSync(marker));
+  expect(events).toEqual(["started", "closing"]);
+});
+
+test("a new group deletes the directory that an earlier version left behind", async () => {
+  const { start, state, prefix } = await watchedCluster();
+  const app = await start();
+  await app.admin.groups.add(GROUP);
+  await app.increment(2);
+  cpSync(state, `${prefix}-copy`, { recursive: true });
+  await app.admin.groups.remove(2);
+  await until("the removal", () => !existsSync(join(state, "../group.json")));
+  cpSync(`${prefix}-copy`, state, { recursive: true });
+  await app.admin.groups.add({ ...GROUP, kind: "memory" });
+  expect(await app.increment(2)).toBe(1);
+  expect(existsSync(state)).toBe(false);
+});
+
+test("a replica that failed, or could not start, is stopped before the next one starts", async () => {
+  const { events, counters, watched, start } = await watchedCluster();
+  const rejectedOnce: GroupKind = (...args) => ({
+    ...watched(...args),
+    options: counters.length === 1 ? { electionTimeoutMinMs: -1 } : {},
+  });
+  const app = await start({ watched: rejectedOnce });
+  await app.admin.groups.add(GROUP);
+  expect(await app.increment(2)).toBe(1);
+  (counters[1] as SqliteCounter).failure = new Error("an I/O error");
+  await app.increment(2).catch(() => {});
+  await until("the recovery", () => counters[2]?.value === 2);
+  expect(events).toEqual(["started", "failed", "started", "failed", "started"]);
+});
+
+test("a replica that moves away keeps its directory until the group is removed", async () => {
+  const { events, start, state } = await watchedCluster(2);
+  const app = await start();
+  await app.admin.groups.add(GROUP);
+  await app.increment(2);
+  await app.admin.groups.change(2, { members: [2] });
+  await expect.poll(() => events).toContain("moved");
+  expect(await app.increment(2)).toBe(2);
+  expect(existsSync(state)).toBe(true);
+  await app.admin.groups.remove(2);
+  await until("the deletion", () => !existsSync(state));
+});
+
+test("an onStopped that may delete a store of its own is not called when the node closes", async () => {
+  const { start } = await watchedCluster();
+  const stopped: number[] = [];
+  const directories = [scratch(), scratch()];
+  const own: GroupKind<number> = (groupId, _entry, node) => {
+    expect({ ...node }).not.toHaveProperty("directory");
+    const parts = partsOf(new SqliteCounter(directories[groupId - 2] as string));
+    const record = (): number => stopped.push(groupId);
+    return { ...parts, onStopped: groupId === 2 ? record : (_reason) => record() };
+  };
+  const first = await start({ own });
+  for (const groupId of [2, 3]) {
+    await first.admin.groups.add({ groupId, kind: "own", members: [1] });
+    await first.increment(groupId);
+  }
+  await first.stop();
+  expect(stopped).toEqual([3]);
+  const app = await start({ own });
+  await app.admin.groups.remove(2);
+  await expect.poll(() => stopped).toEqual([3, 2]);
+});
+
+test("an onStopped that throws does not prevent a removal or the closing of the node", async () => {
+  const { start, state, watched } = await watchedCluster();
+  const app = await start({
+    watched: (...args) => ({
+      ...watched(...args),
+      onStopped: () => Promise.reject(new Error("no")),
+    }),
+  });
+  await app.admin.groups.add(GROUP);
+  await app.increment(2);
+  await app.admin.groups.remove(2);
+  await until("the deletion", () => !existsSync(state));
+  await app.admin.groups.add(GROUP);
+  expect(await app.increment(2)).toBe(1);
+  await app.stop();
+});
