@@ -15,6 +15,7 @@ export const TIERS = {
     "apps/bench/test/open-loop",
     "apps/bench/test/report",
     "apps/cli/test/property/",
+    "apps/server/test/dt-error",
     "apps/server/test/property/",
     "packages/cluster/test/",
     "packages/codec/test/",

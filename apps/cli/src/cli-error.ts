@@ -1,4 +1,4 @@
-import { messageOf } from "@dt/codec/internal";
+import { CodedError, messageOf } from "@dt/codec/internal";
 import type { TreeProblem } from "./tree/tree.ts";
 
 export { messageOf };
@@ -74,15 +74,11 @@ export type CliFault =
   | { readonly code: "DT_CLI_CLUSTER_ENDED" };
 
 /** An error raised by the CLI itself. Match on `code`. */
-export class CliError extends Error {
+export class CliError extends CodedError<CliFault> {
   override readonly name = "CliError" as const;
-  readonly code: CliFault["code"];
-  readonly fault: CliFault;
 
   constructor(fault: CliFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
+    super(fault, describe(fault), true, options);
   }
 }
 

@@ -1,4 +1,4 @@
-import { messageOf } from "@dt/codec/internal";
+import { CodedError, messageOf } from "@dt/codec/internal";
 import { LogError } from "@dt/raft-log-file";
 import { describeExitCode, ExitCode } from "./exit-code.ts";
 
@@ -121,16 +121,15 @@ export type ServerFault =
       readonly reason: string;
     };
 
+/** The codes of rejections that change nothing. Other failures can interrupt an operation of several steps. */
+const REJECTION = /_(CONFIG|OPTION|NOT_READY|INVALID|DENIED|GROUP_EXISTS|GROUP_UNKNOWN)$/u;
+
 /** The error type of this package. Match on `code`. */
-export class ServerError extends Error {
+export class ServerError extends CodedError<ServerFault> {
   override readonly name = "ServerError" as const;
-  readonly code: ServerFault["code"];
-  readonly fault: ServerFault;
 
   constructor(fault: ServerFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault, options?.cause)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
+    super(fault, describe(fault, options?.cause), !REJECTION.test(fault.code), options);
   }
 }
 

@@ -1,3 +1,4 @@
+import { CodedError } from "./util/coded-error.ts";
 import { OptionChecker } from "./options/option-checker.ts";
 
 /** The code and details of a `CodecError`. */
@@ -38,15 +39,11 @@ export type CodecFault =
 /**
  * Thrown for bytes that cannot be decoded and for values that cannot be encoded. Match on `code`.
  */
-export class CodecError extends Error {
+export class CodecError extends CodedError<CodecFault> {
   override readonly name = "CodecError" as const;
-  readonly code: CodecFault["code"];
-  readonly fault: CodecFault;
 
   constructor(fault: CodecFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
+    super(fault, describe(fault), false, options);
   }
 }
 

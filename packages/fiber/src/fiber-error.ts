@@ -31,6 +31,8 @@ export class FiberError extends Error {
   override readonly name = "FiberError";
   readonly code: FiberErrorCode;
   readonly fault: FiberFault;
+  /** Always true: a wait that fails does not stop the work that it waited for. */
+  readonly mayHaveExecuted: boolean = true;
 
   constructor(fault: FiberFault, options?: ErrorOptions) {
     super(describe(fault), options);

@@ -1,4 +1,4 @@
-import { OptionChecker } from "@dt/codec/internal";
+import { CodedError, OptionChecker } from "@dt/codec/internal";
 import { quote } from "./client/describe-argument.ts";
 import type { RejectionCode } from "./rejection.ts";
 
@@ -46,19 +46,11 @@ export type KvFault =
     };
 
 /** The error class of this package. Match on `code`. */
-export class KvError extends Error {
+export class KvError extends CodedError<KvFault> {
   override readonly name = "KvError" as const;
-  readonly code: KvFault["code"];
-  /** The details of the error, which depend on its code. */
-  readonly fault: KvFault;
-  /** False if the request was certainly not executed and never will be. */
-  readonly mayHaveExecuted: boolean;
 
   constructor(fault: KvFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
-    this.mayHaveExecuted = fault.code === "DT_KV_BAD_REPLY";
+    super(fault, describe(fault), fault.code === "DT_KV_BAD_REPLY", options);
   }
 }
 

@@ -78,6 +78,7 @@ export type { SortField } from "./command/read/range.ts";
 export type { CountResponse, KvEntry, KvKey, KvPage } from "./command/read/list.ts";
 /** @internal */
 export { BatchPutWalk } from "./command/write/batch-put.ts";
+export { isDtError, type DtError } from "@dt/rpc";
 export { KvError } from "./errors.ts";
 export type { KvFault } from "./errors.ts";
 export type { RejectionCode } from "./rejection.ts";

@@ -37,6 +37,7 @@ it("exports these names and no others", () => {
     "encodeDelete",
     "encodeGet",
     "encodePut",
+    "isDtError",
     "listNamespaces",
     "moveRevisions",
     "onChange",

@@ -1,4 +1,4 @@
-import { OptionChecker } from "@dt/codec/internal";
+import { CodedError, OptionChecker } from "@dt/codec/internal";
 import type { StoredRun } from "./delivery.ts";
 import type { RejectionCode } from "./rejection.ts";
 
@@ -75,18 +75,11 @@ const MAY_HAVE_EXECUTED: ReadonlySet<MqFault["code"]> = new Set([
 ]);
 
 /** The error class of this package. Match on `code`. */
-export class MqError extends Error {
+export class MqError extends CodedError<MqFault> {
   override readonly name = "MqError" as const;
-  readonly code: MqFault["code"];
-  readonly fault: MqFault;
-  /** False if the message was definitely not stored and never will be. */
-  readonly mayHaveExecuted: boolean;
 
   constructor(fault: MqFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
-    this.mayHaveExecuted = MAY_HAVE_EXECUTED.has(fault.code);
+    super(fault, describe(fault), MAY_HAVE_EXECUTED.has(fault.code), options);
   }
 }
 

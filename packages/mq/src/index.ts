@@ -44,6 +44,7 @@ export type { SeekTarget } from "./command/find.ts";
 export type { ReceivedMessage } from "./client/consumer/received-message.ts";
 export type { UnreadableError } from "./client/consumer/read-messages.ts";
 export type { BatchCodec } from "./batch/compression.ts";
+export { isDtError, type DtError } from "@dt/rpc";
 export { MqError, type BatchPosition, type MqFault } from "./errors.ts";
 export type { RejectionCode } from "./rejection.ts";
 

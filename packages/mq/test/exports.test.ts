@@ -26,6 +26,7 @@ it("exports these names and no others", () => {
     "encodeFind",
     "encodeJson",
     "encodeOffset",
+    "isDtError",
     "partitionName",
     "partitionOf",
     "readFetch",

@@ -1,4 +1,4 @@
-import { OptionChecker, errorCodeOf } from "@dt/codec/internal";
+import { CodedError, OptionChecker, errorCodeOf } from "@dt/codec/internal";
 /** The code and details of a `LogError`. The error reference lists every code and how to handle it. */
 export type LogFault =
   /** Acknowledged data is corrupt or missing. */
@@ -73,15 +73,11 @@ export type LogFault =
   | { readonly code: "DT_LOG_OPTIONS"; readonly problems: readonly string[] };
 
 /** An error of a log or data directory. Match on `code`. */
-export class LogError extends Error {
+export class LogError extends CodedError<LogFault> {
   override readonly name = "LogError" as const;
-  readonly code: LogFault["code"];
-  readonly fault: LogFault;
 
   constructor(fault: LogFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
+    super(fault, describe(fault), fault.code !== "DT_LOG_OPTIONS", options);
   }
 }
 

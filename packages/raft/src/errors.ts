@@ -1,4 +1,4 @@
-import { OptionChecker } from "@dt/codec/internal";
+import { CodedError, OptionChecker } from "@dt/codec/internal";
 import { addressText } from "./core/membership/address-text.ts";
 import type { NodeId } from "./core/message.ts";
 import { nameOfCommand } from "./transport/wire/command-names.ts";
@@ -198,23 +198,21 @@ const MAY_HAVE_EXECUTED: ReadonlySet<RaftFault["code"]> = new Set([
 ]);
 
 /** The error type of this package. Match on `code`; `fault` has the details. */
-export class RaftError extends Error {
+export class RaftError extends CodedError<RaftFault> {
   override readonly name = "RaftError" as const;
-  readonly code: RaftFault["code"];
-  readonly fault: RaftFault;
-  /** False only if the request was definitely not executed and never will be. */
-  readonly mayHaveExecuted: boolean;
 
   constructor(fault: RaftFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
-    this.mayHaveExecuted =
-      MAY_HAVE_EXECUTED.has(fault.code) ||
-      ("taken" in fault && fault.taken) ||
-      (fault.code === "DT_RAFT_LEVEL" && fault.nodeIds.length === 0) ||
-      (fault.code === "DT_RAFT_ENTRY_UNKNOWN" && fault.index > 0);
+    super(fault, describe(fault), mayHaveExecuted(fault), options);
   }
+}
+
+function mayHaveExecuted(fault: RaftFault): boolean {
+  return (
+    MAY_HAVE_EXECUTED.has(fault.code) ||
+    ("taken" in fault && fault.taken) ||
+    (fault.code === "DT_RAFT_LEVEL" && fault.nodeIds.length === 0) ||
+    (fault.code === "DT_RAFT_ENTRY_UNKNOWN" && fault.index > 0)
+  );
 }
 
 /** A witness has an id, but it is not a node. */

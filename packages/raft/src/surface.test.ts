@@ -46,6 +46,7 @@ describe("the public API", () => {
       "failRequest",
       "forceMembers",
       "isCompacted",
+      "isDtError",
       "isSnapshotDamaged",
       "isSnapshotNotFound",
       "laterEnd",

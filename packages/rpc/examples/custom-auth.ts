@@ -1,7 +1,7 @@
 // A custom login mechanism: the server sends a nonce, and the client signs it with a shared key.
 // `authorize` then decides which commands each user may send.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import { RpcClient, RpcError, RpcServer } from "@dt/rpc";
+import { isDtError, RpcClient, RpcServer } from "@dt/rpc";
 import type { ClientCredentials, ServerExchange, ServerMechanism } from "@dt/rpc";
 
 const READ = 256;
@@ -48,7 +48,7 @@ const none = (): null => null;
 for (const [name, key] of [...KEYS, ["writer", "a guess"] as const]) {
   const client = new RpcClient({ address, auth: credentials(name, key) });
   const write = (): Promise<null> => client.call(WRITE, 0, 1000, none, null, none);
-  const codeOf = (error: unknown) => (error instanceof RpcError ? error.remoteCode : String(error));
+  const codeOf = (error: unknown) => (isDtError(error) ? error.remoteCode : String(error));
   const outcome = await client.connect().then(write).catch(codeOf);
   process.stdout.write(`${name}: ${outcome ?? "has written"}\n`);
   await client.close();

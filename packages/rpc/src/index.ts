@@ -46,6 +46,7 @@ export { asyncHandler } from "./incoming/async-handler.ts";
 export type { CallCompletion, Decode, Encode } from "./outgoing/call-completion.ts";
 // Re-exported from @dt/codec, so that users need no direct dependency on it to name these types.
 export type { ByteWriter, MessageCodec } from "@dt/codec";
+export { isDtError, type DtError } from "./dt-error.ts";
 export { RpcError } from "./errors.ts";
 export type { RpcFault } from "./errors.ts";
 export type { ResponseCode } from "./wire/response-code.ts";

@@ -42,6 +42,7 @@ test("exports these names and no others", () => {
     "createClient",
     "errorDetail",
     "forgetAbort",
+    "isDtError",
     "listenForAbort",
     "logging",
     "makeScramSecret",

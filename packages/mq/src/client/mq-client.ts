@@ -139,13 +139,13 @@ export class MqClient {
     return this.#deadLetters.retry(topic, filter);
   }
 
-  /** Returns the job counts of a topic's work queues, summed over all partitions. */
+  /** Like `describeQueues`, with only the counts `left` and `open`. */
   async queues(topic: string): Promise<QueueSummary[]> {
     const queues = await this.#jobs.describe(topic);
     return queues.map(({ queue, left, open }) => ({ queue, left, open }));
   }
 
-  /** Like `queues`, with the jobs by state, the age of the oldest due job, and the totals of retries and dead letters. */
+  /** Returns each work queue's jobs by state, the age of its oldest due job, and its totals of retries and dead letters. */
   describeQueues(topic: string): Promise<QueueDescription[]> {
     return this.#jobs.describe(topic);
   }

@@ -86,7 +86,7 @@ export class MqConnection extends MqClient implements AsyncDisposable {
     );
   }
 
-  /** Returns the topics that are ready for use, with their settings, sorted by name. */
+  /** Returns the topics that are ready for use, with their settings, sorted by name. Unlike `topics`, it requires an administrator. */
   async listTopics(): Promise<TopicDescription[]> {
     const listed = await (await this.#admin()).list();
     return listed.flatMap(({ name, entry }) =>

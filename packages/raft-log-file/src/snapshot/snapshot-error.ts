@@ -1,3 +1,5 @@
+import { CodedError } from "@dt/codec/internal";
+
 /** The code and details of a `SnapshotError`. The error reference lists every code and how to handle it. */
 export type SnapshotFault =
   /** The store has no snapshot with this id. */
@@ -20,15 +22,11 @@ export type SnapshotFault =
   | { readonly code: "DT_SNAPSHOT_CLOSED"; readonly directory: string };
 
 /** An error of the snapshot store. Match on `code`. Foreign files and newer formats cause a `LogError` instead. */
-export class SnapshotError extends Error {
+export class SnapshotError extends CodedError<SnapshotFault> {
   override readonly name = "SnapshotError" as const;
-  readonly code: SnapshotFault["code"];
-  readonly fault: SnapshotFault;
 
   constructor(fault: SnapshotFault, options?: ErrorOptions) {
-    super(`${fault.code}: ${describe(fault)}`, options);
-    this.code = fault.code;
-    this.fault = fault;
+    super(fault, describe(fault), true, options);
   }
 }
 

@@ -1,3 +1,4 @@
+import { CodedError } from "@dt/codec/internal";
 import {
   FIRST_INCARNATION,
   laterEnd,
@@ -20,13 +21,11 @@ export type MemoryLogCode =
   | "DT_LOG_NOT_FOUND"
   | typeof COMPACTED_CODE;
 
-export class MemoryLogError extends Error {
+export class MemoryLogError extends CodedError<{ readonly code: MemoryLogCode }> {
   override readonly name = "MemoryLogError" as const;
-  readonly code: MemoryLogCode;
 
   constructor(code: MemoryLogCode, detail: string) {
-    super(`${code}: ${detail}`);
-    this.code = code;
+    super({ code }, detail, true);
   }
 }
 

@@ -1,3 +1,4 @@
+import { CodedError } from "@dt/codec/internal";
 import { crc32 } from "@dt/codec";
 import {
   SNAPSHOT_DAMAGED_CODE,
@@ -14,13 +15,11 @@ type MemorySnapshotCode =
   | typeof SNAPSHOT_DAMAGED_CODE
   | "DT_SNAPSHOT_CLOSED";
 
-class MemorySnapshotError extends Error {
+class MemorySnapshotError extends CodedError<{ readonly code: MemorySnapshotCode }> {
   override readonly name = "MemorySnapshotError" as const;
-  readonly code: MemorySnapshotCode;
 
   constructor(code: MemorySnapshotCode, id: string) {
-    super(`${code}: snapshot ${id}`);
-    this.code = code;
+    super({ code }, `snapshot ${id}`, true);
   }
 }
 

@@ -1,0 +1,20 @@
+import { errorCodeOf } from "@dt/codec/internal";
+import type { Status } from "./wire/status.ts";
+
+/** What the errors of all dt packages have in common. Each package's reference lists its codes. */
+export interface DtError extends Error {
+  readonly code: `DT_${string}`;
+  /** False only if the operation was certainly not executed and never will be. */
+  readonly mayHaveExecuted: boolean;
+  /** The error code of the peer's response, if a peer rejected the call. */
+  readonly remoteCode?: string | null;
+  /** The status of the peer's response, if a peer rejected the call. */
+  readonly status?: Status | null;
+}
+
+/** Whether `error` is a coded error of any dt package. A `ServiceError` is the application's own, and does not count. */
+export function isDtError(error: unknown): error is DtError {
+  return (
+    errorCodeOf(error).startsWith("DT_") && typeof (error as DtError).mayHaveExecuted === "boolean"
+  );
+}
