@@ -13,6 +13,8 @@ import type { WriteStage } from "../pipeline/write-stage.ts";
 const RETRY_MS = 10_000;
 /** A disk counts as full for this long after it recovers, so that fluctuating free space does not move leadership. */
 const FULL_LASTS_MS = 30_000;
+/** A leader that could not build a snapshot is avoided for this long, because the other members may fail in the same way. */
+const NO_SNAPSHOT_LASTS_MS = 300_000;
 
 const CHECK_MS = 1000;
 /**
@@ -49,17 +51,25 @@ export const DiskDecision = {
 } as const;
 export type DiskDecision = (typeof DiskDecision)[keyof typeof DiskDecision];
 
-type Reason = "full" | "behind" | "slow";
+const WHY = {
+  full: "the disk cannot keep up",
+  behind: "the disk cannot keep up",
+  slow: "the disk cannot keep up",
+  snapshot: "this node cannot build a snapshot for a follower",
+} as const;
+type Reason = keyof typeof WHY;
 
 /**
- * Transfers leadership when this node's disk cannot keep up and another voter's can. Writes are held during the
- * transfer. If no voter can take over, writes are rejected while the disk is full or too far behind.
+ * Transfers leadership when this node's disk cannot keep up and another voter's can, or when it cannot build a snapshot
+ * for a follower. Writes are held during the transfer. If no voter can take over, writes are rejected while the disk is full or too far behind.
  */
 export class DiskHandover {
   readonly #parts: DiskHandoverParts;
   readonly #peers: DiskPeers;
   /** When the disk was last full or too far behind. */
   #fullMs = -Infinity;
+  /** When this node last gave up leadership because it could not build a snapshot. */
+  #noSnapshotMs = -Infinity;
   #isTransferring = false;
   #decision: DiskDecision = DiskDecision.takes;
   #nextTryMs = 0;
@@ -70,6 +80,8 @@ export class DiskHandover {
   unsyncedBytes = 0;
   /** The error of the last write that failed for lack of space. */
   cause: Error | null = null;
+  /** A follower needs a snapshot, and this node keeps failing to build one. */
+  lacksSnapshot = false;
 
   constructor(parts: DiskHandoverParts) {
     this.#parts = parts;
@@ -113,7 +125,9 @@ export class DiskHandover {
     const isLow = writes.isFull || stateMachine.lacksSpace === true;
     const left = isLow ? DiskSpace.low : DiskSpace.free;
     const unfit = isLow ? DiskSpace.fullAndLow : DiskSpace.full;
-    const diskSpace = now - this.#fullMs < FULL_LASTS_MS ? unfit : left;
+    const isAvoided =
+      now - this.#fullMs < FULL_LASTS_MS || now - this.#noSnapshotMs < NO_SNAPSHOT_LASTS_MS;
+    const diskSpace = isAvoided ? unfit : left;
     const spare = writes.isFull ? 0 : stateMachine.spareBytes;
     const spareBytes = spare === undefined ? 0 : Math.max(1, spare);
     return { ...reply, diskSpace, diskWriteMs: writes.writeMs(), spareBytes };
@@ -156,7 +170,11 @@ export class DiskHandover {
     }
     if (nowMs >= this.#nextCheckMs) {
       this.#nextCheckMs = nowMs + CHECK_MS;
-      this.#checkLatency(nowMs, wallMs);
+      if (this.lacksSnapshot && this.#transfer("snapshot", nowMs, wallMs)) {
+        this.#noSnapshotMs = nowMs;
+      } else {
+        this.#checkLatency(nowMs, wallMs);
+      }
     }
     return DiskDecision.takes;
   }
@@ -198,7 +216,7 @@ export class DiskHandover {
       this.#nextTryMs = nowMs + CHECK_MS;
       return false;
     }
-    logger.info({ groupId, reason, to }, "transferring leadership because the disk cannot keep up");
+    logger.info({ groupId, reason, to }, `transferring leadership because ${WHY[reason]}`);
     core.step({ kind: InputKind.transfer, token: NO_TOKEN, to }, nowMs, wallMs);
     this.#isTransferring = core.transferTo !== 0;
     return this.#isTransferring;
@@ -207,12 +225,13 @@ export class DiskHandover {
   #successor(reason: Reason, nowMs: number): NodeId {
     const ownMs = this.#parts.writes.writeMs();
     switch (reason) {
-      case "full":
-        return this.#peers.withSpace(nowMs) || this.#peers.untried(nowMs);
       case "behind":
         return this.#peers.faster(ownMs, nowMs) || this.#peers.untried(nowMs);
       case "slow":
         return this.#peers.faster(ownMs / SLOW_FACTOR, nowMs);
+      case "full":
+      case "snapshot":
+        return this.#peers.withSpace(nowMs) || this.#peers.untried(nowMs);
     }
   }
 }

@@ -1,4 +1,5 @@
 import { MOST_INTERVALS } from "../../core/replication/leader.ts";
+import { ProgressState } from "../../core/replication/progress.ts";
 import { DiskSpace, type HeartbeatReply, type NodeId } from "../../core/message.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
@@ -110,10 +111,11 @@ export class DiskPeers {
     const [best] = this.#core
       .progress()
       .toSorted((a, b) => b.matchIndex - a.matchIndex)
-      .filter(({ id }) => {
+      .filter(({ id, state }) => {
         const disk = this.#disks.get(id);
         const isHeard = disk !== undefined && nowMs - disk.heardMs < freshMs;
-        return isHeard && eligible.includes(id) && isFit(disk, id);
+        const hasLog = state !== ProgressState.snapshot;
+        return isHeard && hasLog && eligible.includes(id) && isFit(disk, id);
       });
     return best?.id ?? 0;
   }

@@ -121,8 +121,10 @@ export class GroupTicks<R> implements Quiescible, Ticking {
 
   /** Runs between turns, when the state machine is at the applied index. */
   onLook(): void {
-    this.#parts.snapshots?.onTick();
-    this.#parts.inspector.onTick();
+    const { disk, inspector, snapshots } = this.#parts;
+    snapshots?.onTick();
+    disk.lacksSnapshot = snapshots?.isFailing === true;
+    inspector.onTick();
     this.#keepCommit();
     this.#shareMemory();
   }

@@ -1,10 +1,15 @@
 import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
+import { Backoff } from "../backoff.ts";
 import { membershipOf } from "../recovery/recover-state.ts";
 import { EnvelopeSource } from "./envelope.ts";
 import { buildSnapshot } from "./snapshot-build.ts";
 import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotPolicy } from "./snapshot-policy.ts";
+
+/** The first and the longest delay after a failed build. */
+const FIRST_RETRY_MS = 2000;
+const MAX_RETRY_MS = 60_000;
 
 interface Waiter {
   /** The request fails if no snapshot can be started by then. */
@@ -22,7 +27,8 @@ export interface SnapshotManagerEvents {
 
 /**
  * Takes snapshots on schedule or on request, retains the newest, and compacts the log up to the oldest. If the state machine has a
- * store, the schedule syncs the store instead, and the log is compacted up to that sync.
+ * store, the schedule syncs the store instead, and the log is compacted up to that sync. A failed build is retried with
+ * exponential backoff, which only `take` skips.
  */
 export class SnapshotManager {
   readonly #parts: SnapshotParts;
@@ -33,6 +39,9 @@ export class SnapshotManager {
   /** The store is durable up to this index. */
   #syncedIndex = 0;
   #isWanted = false;
+  /** The schedule's last snapshot has not succeeded yet. */
+  #isOverdue = false;
+  readonly #backoff = new Backoff();
   #waiters: Waiter[] = [];
   /** The first index last passed to `log.dropHead`. */
   #headIndex = 1;
@@ -54,7 +63,12 @@ export class SnapshotManager {
     return this.#isBuilding || this.#isWanted;
   }
 
-  /** Requests a snapshot at the next tick, or after the current build. */
+  /** The number of consecutive builds that have failed. */
+  get failures(): number {
+    return this.#backoff.failures;
+  }
+
+  /** Requests a snapshot at the next tick, or after the current build or backoff. */
   want(): void {
     this.#isWanted = true;
   }
@@ -96,8 +110,9 @@ export class SnapshotManager {
     this.#dropHead();
     const { appliedIndex, appliedBytes } = this.#parts.applies;
     const { syncState, takeState } = this.#parts;
-    const isDue = this.#policy.isDue(appliedIndex, appliedBytes, nowMs);
-    if (this.#isWanted || (isDue && syncState === undefined)) {
+    const isDue = this.#isOverdue || this.#policy.isDue(appliedIndex, appliedBytes, nowMs);
+    const mayBuild = nowMs >= this.#backoff.retryAtMs || this.#waiters.length > 0;
+    if (mayBuild && (this.#isWanted || (isDue && syncState === undefined))) {
       this.#build(nowMs);
     } else if (isDue && syncState !== undefined && takeState !== null && !this.#isBuilding) {
       this.#sync(syncState, nowMs);
@@ -154,6 +169,7 @@ export class SnapshotManager {
     this.#isWanted = false;
     const meta = this.#describe();
     if (this.#parts.syncState === undefined) {
+      this.#isOverdue ||= this.#policy.isDue(meta.index, applies.appliedBytes, nowMs);
       this.#policy.taken(meta.index, applies.appliedBytes, nowMs);
     }
     const waiters = this.#waiters;
@@ -172,6 +188,8 @@ export class SnapshotManager {
           waiters.forEach((waiter) => waiter.reject(this.#stopped()));
           return;
         }
+        this.#isOverdue &&= this.#parts.syncState !== undefined;
+        this.#backoff.reset();
         const { id, index, byteLength } = finished;
         logger.info({ groupId, id, index, byteLength }, "snapshot taken");
         this.#keep(finished);
@@ -179,7 +197,11 @@ export class SnapshotManager {
       },
       (error: unknown) => {
         this.#isBuilding = false;
-        logger.error({ groupId, err: error }, "failed to take a snapshot");
+        this.#backoff.fail(clock.nowMs(), FIRST_RETRY_MS, MAX_RETRY_MS);
+        if (this.#backoff.shouldLog) {
+          const { failures } = this;
+          logger.error({ groupId, failures, err: error }, "failed to take a snapshot");
+        }
         this.#events.onBuilt();
         const fault = { code: "DT_RAFT_SNAPSHOT_FAILED", groupId } as const;
         waiters.forEach((waiter) => waiter.reject(new RaftError(fault, { cause: error })));

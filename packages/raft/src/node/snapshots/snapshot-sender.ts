@@ -48,6 +48,8 @@ interface Delivery {
    * may be ready to send.
    */
   isWaiting: boolean;
+  /** How often it has requested a build. */
+  builds: number;
   isOpening: boolean;
   retryAtMs: number;
   transfer: SnapshotTransfer | null;
@@ -66,6 +68,11 @@ export class SnapshotSender {
     return this.#deliveries.size === 0;
   }
 
+  /** A follower still waits for a snapshot after a build has ended. */
+  get isStarved(): boolean {
+    return [...this.#deliveries.values()].some(({ isWaiting, builds }) => isWaiting && builds > 1);
+  }
+
   /** Starts sending `to` a snapshot at or after `leastIndex`. */
   start(to: NodeId, leastIndex = 0): void {
     this.#stop(to);
@@ -79,6 +86,7 @@ export class SnapshotSender {
       begin,
       hasSlot: false,
       isWaiting: false,
+      builds: 0,
       isOpening: false,
       retryAtMs: Infinity,
       transfer: null,
@@ -144,6 +152,7 @@ export class SnapshotSender {
     const meta = startFor(delivery.leastIndex);
     if (meta === null) {
       delivery.isWaiting = true;
+      delivery.builds++;
       this.#releaseSlot(delivery);
       build();
       return;

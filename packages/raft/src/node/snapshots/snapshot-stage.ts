@@ -19,6 +19,8 @@ import { SnapshotSender } from "./snapshot-sender.ts";
 
 /** Compaction deletes a store's snapshot, so it waits while an interrupted transfer can resume. */
 const STORE_RETRIES = 5;
+/** After this many failed builds in a row, another member should serve the follower. */
+const MAX_FAILURES = 3;
 
 /** Coordinates taking, retaining, sending, receiving and installing a group's snapshots. */
 export class SnapshotStage {
@@ -79,6 +81,11 @@ export class SnapshotStage {
   /** A snapshot is being transferred or built, or has been requested. */
   get isBusy(): boolean {
     return !this.#sender.isIdle || this.#receiver.isActive || this.#manager.isBusy;
+  }
+
+  /** A follower needs a snapshot, and this node keeps failing to build one. */
+  get isFailing(): boolean {
+    return this.#manager.failures >= MAX_FAILURES && this.#sender.isStarved;
   }
 
   /** Executes the core's snapshot work. `sequence` identifies the write of the same output, or is 0 if it had none. */
