@@ -1,8 +1,8 @@
 // Generates the API reference in docs/api from the built type declarations. Fails if a public name has no doc comment.
-// With --check, it writes nothing.
+// It omits the names in each `legacy.ts`. With --check, it writes nothing.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Application, EntryPointStrategy } from "typedoc";
+import { Application, EntryPointStrategy, TypeScript } from "typedoc";
 import { products, root } from "./workspaces.mjs";
 
 const manifests = products
@@ -17,6 +17,10 @@ const entries = manifests.flatMap(({ workspace, name, exports }) =>
     .map(([path, target]) => ({ name: join(name, path), file: join(workspace, target.types) })),
 );
 const files = entries.map(({ file }) => join(root, file));
+
+// TypeDoc's filters see only the original declaration of an alias, so the legacy exports are hidden from its compiler.
+const { readFile } = TypeScript.sys;
+TypeScript.sys.readFile = (path) => readFile(path)?.replace('export * from "./legacy.ts";', "");
 
 // No option readers: the repository's tsconfig.json only lists projects.
 const app = await Application.bootstrap(
@@ -42,7 +46,7 @@ const undocumented = project.children.flatMap(({ name: module, children }) =>
   // A type and a value may share a name. One comment is enough.
   [...Map.groupBy(children, ({ name }) => name)]
     .filter(([, declarations]) => !declarations.some(isDocumented))
-    .map(([name]) => `${module}: ${name} needs a doc comment or @internal`),
+    .map(([name]) => `${module}: ${name} needs a doc comment`),
 );
 undocumented.forEach((line) => app.logger.error(line));
 if (!process.argv.includes("--check")) {

@@ -53,7 +53,6 @@ export {
   type BackupHead,
   type BackupPart,
 } from "@dt/cluster/internal";
-/** @internal */
 export {
   describeExitCode,
   errorCode,

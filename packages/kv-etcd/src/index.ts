@@ -14,5 +14,4 @@ export type {
   EtcdUser,
 } from "./etcd-host.ts";
 
-// An alias that keeps the previous type name working.
-export type { EtcdPermission as EtcdRight } from "./etcd-host.ts";
+export * from "./legacy.ts";

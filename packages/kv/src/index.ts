@@ -76,8 +76,6 @@ export type { LeaseInfo } from "./command/lease.ts";
 export type { KeyRange } from "./command/selection.ts";
 export type { SortField } from "./command/read/range.ts";
 export type { CountResponse, KvEntry, KvKey, KvPage } from "./command/read/list.ts";
-/** @internal */
-export { BatchPutWalk } from "./command/write/batch-put.ts";
 export { isDtError, type DtError } from "@dt/rpc";
 export { KvError } from "./errors.ts";
 export type { KvFault } from "./errors.ts";
@@ -89,12 +87,6 @@ export type { GroupHandle } from "./server/group-handle.ts";
 export type { KvGuard, KvPermission } from "./server/guard.ts";
 export type { KvQuota } from "./quota/quota.ts";
 export { onChange } from "./watch/watch-hub.ts";
-/** @internal */
-export { watchersOf } from "./watch/watch-hub.ts";
-/** @internal */
-export { valuesIn } from "./store/query/values-in.ts";
-/** @internal */
-export type { LocalValue } from "./store/query/values-in.ts";
 export { treeMemory } from "./server/tree-memory.ts";
 export type { TreeMemory } from "./server/tree-memory.ts";
 export { DEFAULT_KV_SERVER_OPTIONS } from "./server/options.ts";
@@ -103,26 +95,10 @@ export { MAX_KEY_BYTES } from "./store/byte-key.ts";
 export { MAX_VALUE_BYTES } from "./store/record.ts";
 export { MAX_NODES } from "./store/tree.ts";
 export { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./command/write/batch-put.ts";
-
-// For programs that use the wire format directly, such as benchmarks and log dumps.
-export { EntryKind, KvCommand } from "./command/numbers.ts";
-/** @internal */
-export { DIRECTORY_KINDS, directoryCommand } from "./command/numbers.ts";
-export { encodeCas } from "./command/write/cas.ts";
-export { encodeDelete } from "./command/write/delete.ts";
-export { decodeRevision, encodePut } from "./command/write/put.ts";
-export { decodeGetReply, encodeGet } from "./command/read/get.ts";
-export type { GetRequest } from "./command/read/get.ts";
+export { KvCommand } from "./command/numbers.ts";
 
 // For operational tools.
 export { digestNext, digestPart } from "./store/part-digest.ts";
 export type { PartDigest, TreePart } from "./store/part-digest.ts";
-/** @internal */
-export { moveRevisions, surveyTree } from "./snapshot/revisions.ts";
-/** @internal */
-export type { TreeSurvey } from "./snapshot/revisions.ts";
-// Aliases that keep the previous type names working.
-export type { CanaryRule as GrayRule, CanaryTarget as GrayTarget } from "./releases/canary-rule.ts";
-export type { RejectionCode as RefusalCode } from "./rejection.ts";
-export type { KvPermission as KvRight } from "./server/guard.ts";
-export type { CountResponse as CountAnswer } from "./command/read/list.ts";
+
+export * from "./legacy.ts";

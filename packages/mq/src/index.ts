@@ -53,73 +53,10 @@ export { PartitionHost, type PartitionParts } from "./server/partition-host.ts";
 export type { PartitionGroup } from "./server/partition-group.ts";
 export { DEFAULT_PARTITION_OPTIONS, resolvePartitionOptions } from "./server/partition-options.ts";
 export type { PartitionOptions } from "./server/partition-options.ts";
-/** @internal */
-export { coordinatorParts, type CoordinatorParts } from "./group/coordinator-parts.ts";
-/** @internal */
-export type { CoordinatorGroup } from "./group/coordinator.ts";
-/** @internal */
-export { subscribedTopics, topicsOfGroup } from "./group/group-permissions.ts";
 export type { GroupGuard } from "./group/group-permissions.ts";
-/** @internal */
-export { CoordinatorState } from "./group/coordinator-state.ts";
-/** @internal */
-export type { GroupOutcome } from "./group/group-entry.ts";
-/** @internal */
-export { decodeJson, encodeJson } from "./group/group-request.ts";
-/** @internal */
-export type { ClassicResponse, ClassicRequest } from "./group/classic-requests.ts";
-/** @internal */
-export type { ClassicMember, JoinResponse, SyncResponse } from "./group/classic-group.ts";
-/** @internal */
-export type {
-  CommitReply,
-  CommitRequest,
-  DeleteReply,
-  HeartbeatRequest,
-  Shares,
-} from "./group/group-request.ts";
-/** @internal */
-export {
-  decodeFetchReply,
-  encodeFetch,
-  MAX_FETCH_PARTS,
-  PartOutcome,
-  readFetch,
-} from "./command/fetch.ts";
-/** @internal */
-export { recordCount } from "./batch/layout.ts";
-/** @internal */
-export type { Fetched } from "./command/fetch.ts";
-/** @internal */
-export { encodeFind } from "./command/find.ts";
-/** @internal */
-export { timeOfMessage } from "./batch/time-of-message.ts";
 export { partitionOf } from "./client/producer/partitioner.ts";
-/** @internal */
-export { partitionName, readPartitionName } from "./group/assign.ts";
-/** @internal */
-export type { GroupDescription } from "./group/group-request.ts";
-/** @internal */
-export { PartitionState } from "./partition/partition-state.ts";
-/** @internal */
-export { addTopicCommands } from "./server/topic-commands.ts";
 export type { TopicSource } from "./server/topic-commands.ts";
 export type { TopicInfo } from "./command/topics.ts";
-/** @internal */
-export { decodeOffset, encodeOffset } from "./command/offset.ts";
-/** @internal */
-export { decodeSummary } from "./command/describe.ts";
 export type { PartitionSummary } from "./command/describe.ts";
-/** @internal */
-export { MqCommand } from "./command/numbers.ts";
 
-// Aliases under the earlier names.
-export type { SeekTarget as Place } from "./command/find.ts";
-export type { RejectionCode as RefusalCode } from "./rejection.ts";
-export type { RejectedPosition as RefusedPosition } from "./client/consumer/group-consumer.ts";
-/** @internal */
-export type { ClassicResponse as ClassicAnswer } from "./group/classic-requests.ts";
-/** @internal */
-export type { JoinResponse as JoinAnswer } from "./group/classic-group.ts";
-/** @internal */
-export type { SyncResponse as SyncAnswer } from "./group/classic-group.ts";
+export * from "./legacy.ts";

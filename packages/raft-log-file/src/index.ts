@@ -1,8 +1,6 @@
 export { DataDirectory } from "./directory/data-directory.ts";
 export type { DataDirectoryDeps, DataDirectoryOptions } from "./directory/data-directory.ts";
 export { adoptCopy } from "./directory/adopt-copy.ts";
-/** @internal */
-export { isCopy } from "./directory/adopt-copy.ts";
 export type { Identity } from "./directory/identity-file.ts";
 export type { PeerRegistry } from "./directory/peer-registry.ts";
 export { FileLog } from "./file-log.ts";
@@ -49,5 +47,4 @@ export { measureDisk, type DiskMeasurement } from "./fs/measure-disk.ts";
 export type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./fs/file-system.ts";
 export { nodeFileSystem } from "./fs/node-file-system.ts";
 
-// Aliases under the earlier names.
-export type { PeerRegistry as PeerBook } from "./directory/peer-registry.ts";
+export * from "./legacy.ts";

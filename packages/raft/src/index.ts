@@ -32,8 +32,6 @@ export type { GroupOptions, ResolvedGroupOptions } from "./node/group-options.ts
 export type { Logger } from "./node/logger.ts";
 export { isDtError, type DtError } from "@dt/rpc";
 export { RaftError, type LeaderHint, type RaftFault } from "./errors.ts";
-/** @internal */
-export { addLocateCommand } from "./transport/handlers/locate.ts";
 export { asServiceError, failRequest } from "./transport/handlers/request-failure.ts";
 export { RaftAdmin } from "./client/raft-admin.ts";
 export type {
@@ -59,13 +57,7 @@ export type { SnapshotTaken, StatusReply } from "./gen/raft.ts";
 
 // Operator tools.
 export { forceMembers, planForcedMembers } from "./node/recovery/forced-members.ts";
-/** @internal */
-export { FORCED_TERMS } from "./node/recovery/forced-members.ts";
 export type { ForcedMembers, ForcedPlan } from "./node/recovery/forced-members.ts";
-/** @internal */
-export { renewEntries } from "./node/recovery/renew-entries.ts";
-/** @internal */
-export { renewSnapshot, type RenewState } from "./node/recovery/renew-snapshot.ts";
 
 export { MemoryLog } from "./log/memory-log.ts";
 export { MemorySnapshotStore } from "./log/memory-snapshot-store.ts";
@@ -98,18 +90,10 @@ export {
 } from "./log/snapshot-store.ts";
 export { type HeardCommit, laterEnd, type RemovedEnd } from "./core/log/log-state.ts";
 export type { RaftTransport, TransportReceiver } from "./node/transport.ts";
-export { KNOWN_LEVEL, KNOWN_LEVEL as KNOWN_FEATURE_LEVEL } from "./entry/level-payload.ts";
-/** @internal */
-export { readLevel, type LevelPayload } from "./entry/level-payload.ts";
+export { KNOWN_LEVEL as KNOWN_FEATURE_LEVEL } from "./entry/level-payload.ts";
 export { cutBatch, scanRecords, sliceBatch, recordOffset } from "./entry/entry-batch.ts";
 export type { EntryBatch, RecordFault, RecordRun } from "./entry/entry-batch.ts";
-/** @deprecated `@dt/raft-log-file` reads the bundles of a21dfb20 itself. */
-export { continuing, ItemCursor } from "./entry/bundle.ts";
-/** @internal */
-export type { BundleHold, BundleLog } from "./log/raft-log.ts";
 export { BatchBuilder } from "./entry/batch-builder.ts";
-/** @internal */
-export { BatchMemory } from "./entry/batch-memory.ts";
 export {
   chainAfter,
   EntryType,
@@ -129,20 +113,11 @@ export {
   storedBytes,
 } from "./entry/record.ts";
 export type { Write } from "./core/output.ts";
-export type { HardState } from "./core/log/log-state.ts";
-export type { IoId } from "./core/log/log-state.ts";
-
-// Driving the core directly.
-export { RaftCore, type CoreConfig } from "./core/raft-core.ts";
-export { DEFAULT_CORE_OPTIONS, type CoreOptions } from "./core/options.ts";
-export { InputKind, type Input } from "./core/input.ts";
+export type { HardState, IoId } from "./core/log/log-state.ts";
+export type { CoreOptions } from "./core/options.ts";
 export { MessageKind, type Message, type NodeId } from "./core/message.ts";
-export { DropReason, Role, type Output } from "./core/output.ts";
-export type { StoreRegistry } from "./transport/handshake/store-registry.ts";
-export type { StoreStart } from "./transport/handshake/store-registry.ts";
-
-// Earlier names of the types above.
-export type { Responder as Answerer } from "./client/call/call-options.ts";
-export type { StoreRegistry as StoreBook } from "./transport/handshake/store-registry.ts";
-export type { WitnessKey as WitnessPlace } from "./log/witness-store.ts";
+export { Role } from "./core/output.ts";
+export type { StoreRegistry, StoreStart } from "./transport/handshake/store-registry.ts";
 export type { LeaderPriority } from "./node/admin/preferred-leaders.ts";
+
+export * from "./legacy.ts";

@@ -36,12 +36,9 @@ export { RpcServer } from "./server.ts";
 export type { ConnectionListener, ServerDeps } from "./server.ts";
 export type { Callback } from "./util/callback.ts";
 export type { NackListener } from "./api.ts";
-/** @internal */
-export { ASKS_NOTE } from "./outgoing/call-parent.ts";
 export type { CallParent } from "./outgoing/call-parent.ts";
 export type { CloseListener, CloseOptions } from "./api.ts";
 export type { AsyncHandler, Handler } from "./api.ts";
-export { GroupDispatcher } from "./incoming/group-dispatcher.ts";
 export { asyncHandler } from "./incoming/async-handler.ts";
 export type { CallCompletion, Decode, Encode } from "./outgoing/call-completion.ts";
 // Re-exported from @dt/codec, so that users need no direct dependency on it to name these types.
@@ -68,12 +65,6 @@ export type {
   ServerMechanism,
   ServerStep,
 } from "./auth/mechanism.ts";
-/** @internal */
-export { LoginLimit } from "./auth/login-limit.ts";
-/** @internal */
-export type { LoginLimitOptions } from "./auth/login-limit.ts";
-/** @internal */
-export { saslPrep } from "./auth/sasl-prep.ts";
 export { scramCredentials } from "./auth/scram-client.ts";
 export { makeScramSecret, parseScramSecret } from "./auth/scram-secret.ts";
 export type { ScramSecret, ScramSecretOptions } from "./auth/scram-secret.ts";
@@ -86,8 +77,6 @@ export type { LoginOptions } from "./auth/login-options.ts";
 export { RpcPool } from "./pool/rpc-pool.ts";
 export type { PoolOptions } from "./pool/rpc-pool.ts";
 export type { PoolEndpoint } from "./pool/pool-endpoint.ts";
-/** @internal */
-export { readCertificates } from "./tls/pem.ts";
 export type { ClientTls, ServerTls, TlsMaterial, TlsVersion } from "./tls/tls-options.ts";
 export type { Identity, PeerInfo, PeerLimits, Rejection } from "./handshake/peer.ts";
 export type { AsyncOnHandshake, OnHandshake } from "./handshake/handshake.ts";
@@ -153,31 +142,8 @@ export type {
 } from "./service/service-implementation.ts";
 export type { Logger } from "./logging/logger.ts";
 export { Counters } from "./counters.ts";
-// For clients that choose the connection of each call themselves.
-/** @internal */
-export { Backoff } from "./connection/backoff.ts";
-/** @internal */
-export { PING_COMMAND } from "./wire/frame.ts";
-/** @internal */
-export { MessagePump, sourceOf } from "./service/message-pump.ts";
-/** @internal */
-export type { PumpEvents } from "./service/message-pump.ts";
-/** @internal */
-export { MessageQueue } from "./service/message-queue.ts";
 export type { MethodKey, RequestOf, ResponseOf } from "./service/service-definition.ts";
-// For tools and other implementations of the protocol.
-/** @internal */
-export { forgetAbort, listenForAbort } from "./util/abort-listeners.ts";
-/** @internal */
-export type { AbortListener } from "./util/abort-listeners.ts";
-export { FIRST_USER_COMMAND, HEADER_BYTES, Kind } from "./wire/frame.ts";
-/** @internal */
-export { openFilesLimit } from "./socket/open-files.ts";
-/** @internal */
-export { readIntoMemory } from "./socket/read-memory.ts";
-export { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "./handshake/handshake-frame.ts";
-// Aliases for the earlier names of the types above.
-export type { Rejection as Refusal } from "./handshake/peer.ts";
-export type { ResponseCode as AnswerCode } from "./wire/response-code.ts";
-export type { ReplayedResponse as ReplayedAnswer } from "./recording/replay.ts";
+export { FIRST_USER_COMMAND, Kind } from "./wire/frame.ts";
 export { memoryBudget, type MemoryBudget, type MemoryUse } from "./memory-budget.ts";
+
+export * from "./legacy.ts";
