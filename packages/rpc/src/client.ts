@@ -31,7 +31,7 @@ import {
 import { Status } from "./wire/status.ts";
 import { clientContext, type ClientTls } from "./tls/tls-options.ts";
 import { CompletionRunner } from "./outgoing/completion-runner.ts";
-import type { Socket } from "node:net";
+import type { LookupFunction, Socket } from "node:net";
 import type { SecureContext } from "node:tls";
 import { is } from "@dt/codec/internal";
 import type { Callback } from "./util/callback.ts";
@@ -66,6 +66,7 @@ export class RpcClient extends Caller {
   readonly groups: GroupDispatcher = new GroupDispatcher();
   readonly counters: Counters;
   readonly #options: ResolvedClientOptions;
+  readonly #given: readonly [ClientOptions, ClientDeps];
   readonly #logger: Logger;
   readonly #errorLog: ErrorLog;
   readonly #onHandshake: AsyncOnHandshake;
@@ -99,6 +100,7 @@ export class RpcClient extends Caller {
     super();
     this.#options = resolveClientOptions(options);
     checkDeps(deps, { random: CALLBACK, counters: is.nullable(is.object) });
+    this.#given = [options, deps];
     this.counters = deps.counters ?? new Counters();
     const logger = deps.logger ?? null;
     this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
@@ -199,6 +201,20 @@ export class RpcClient extends Caller {
     this.#secureContext = context;
   }
 
+  /** Creates a client for another address of the same name. It shares the handlers, counters and certificates. @internal */
+  sibling(lookup: LookupFunction): RpcClient {
+    const [options, deps] = this.#given;
+    const { commands, groups, counters } = this;
+    const client = new RpcClient({ ...options, lookup }, { ...deps, counters });
+    client.#secureContext = this.#secureContext;
+    return Object.assign(client, { commands, groups });
+  }
+
+  /** Closes the connections gracefully. The client then reconnects, unless it is closed. @internal */
+  async closeConnections(options: CloseOptions): Promise<void> {
+    await Promise.all([...this.#connections].map((connection) => connection.close(options)));
+  }
+
   /** Like `Connection.start`. Fails with DT_RPC_NOT_CONNECTED while there is no connection. */
   start<A>(
     command: number,
@@ -252,7 +268,7 @@ export class RpcClient extends Caller {
         dial.abort();
       });
     }
-    await Promise.all([...this.#connections].map((connection) => connection.close(options)));
+    await this.closeConnections(options);
   }
 
   #attempt(): void {

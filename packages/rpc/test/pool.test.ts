@@ -11,7 +11,8 @@ import {
   type PoolOptions,
 } from "../src/index.ts";
 import { HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
-import { ChatDefinition, plain } from "./support/chat.ts";
+import { ChatDefinition, line, linesOf, plain } from "./support/chat.ts";
+import { collect } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { holdOn, startServer } from "./support/pair.ts";
 
@@ -169,6 +170,87 @@ describe("a pool", () => {
     await until("the ends of the connections", () => losses.length === 2);
   });
 
+  test("moves every kind of typed call away from a server that is closing", async () => {
+    const { addresses, servers } = await startServers(2);
+    servers.forEach((server) => server.addService(ChatDefinition, plain));
+    const pool = await startPool({ addresses, unhealthyMs: 600_000 });
+    const chat = createClient(ChatDefinition, pool);
+    const kinds = [
+      () => chat.rooms({ prefix: "" }),
+      () => pool.request(WHO).then(String),
+      async () => (await collect(chat.history({ room: "r" }))).length,
+      () => chat.import([]),
+      () => chat.import(linesOf("a", "b")),
+      () => collect(chat.join([line("a"), line("b")])),
+    ];
+    // Each server gets one call of each kind.
+    const calls = kinds.flatMap((call) => [call(), call()]);
+    const closed = servers[0]?.close({ drainMs: 60_000 });
+    const results = [
+      { rooms: ["1", "2"] },
+      "1",
+      1000,
+      { lines: 0 },
+      { lines: 2 },
+      [line("A"), line("B")],
+    ];
+    expect(await Promise.all(calls)).toEqual(results.flatMap((result) => [result, result]));
+    expect(pool.endpoints.map(({ isHealthy }) => isHealthy)).toEqual([false, true]);
+    await closed;
+  });
+
+  test("does not move a stream that has carried a message, or a call on one of its clients", async () => {
+    const { addresses, servers } = await startServers(2);
+    let calls = 0;
+    const stop = (): never => {
+      calls++;
+      throw new ServiceError(Status.stopping, "STOPPING", "stopping");
+    };
+    for (const server of servers) {
+      server.addService(ChatDefinition, {
+        ...plain,
+        rooms: stop,
+        async *history() {
+          yield line("a");
+          stop();
+        },
+        import: (lines) => lines[Symbol.asyncIterator]().next().then(stop),
+      });
+    }
+    const pool = await startPool({ addresses });
+    const chat = createClient(ChatDefinition, pool);
+    const direct = createClient(ChatDefinition, pool.endpoints[0]!.client);
+    for (const [call, tries] of [
+      [() => collect(chat.history({ room: "r" })), 1],
+      [() => chat.import(linesOf("a", "b")), 1],
+      [() => direct.rooms({ prefix: "" }), 1],
+      [() => chat.rooms({ prefix: "" }), 2],
+    ] as const) {
+      calls = 0;
+      expect([(await failureOf(call())).remoteCode, calls]).toEqual(["STOPPING", tries]);
+    }
+  });
+
+  test("lets a moved call wait for a connection, and be cancelled meanwhile", async () => {
+    const { addresses, servers } = await startServers(2);
+    await servers[1]?.close();
+    const pool = new RpcPool({ ...QUICK, addresses });
+    onTestFinished(() => pool.close());
+    await pool.connect();
+    const chat = createClient(ChatDefinition, pool, { waitForConnection: true });
+    const abort = new AbortController();
+    const calls = Promise.all([chat.rooms({ prefix: "" }), chat.import(linesOf("a"))]);
+    const cancelled = failureOf(chat.import(linesOf("a"), { signal: abort.signal }));
+    await servers[0]?.close({ drainMs: 60_000 });
+    abort.abort();
+    expect(await cancelled).toMatchObject({ code: "DT_RPC_CANCELLED", mayHaveExecuted: false });
+    const back = new RpcServer();
+    onTestFinished(() => back.close());
+    back.addService(ChatDefinition, plain);
+    await back.listen(addresses[1]!);
+    expect(await calls).toEqual([{ rooms: ["1", "2"] }, { lines: 1 }]);
+  });
+
   test("reroutes unsent calls, and retries no call that was sent", async () => {
     const { addresses, servers } = await startServers(2);
     const held = servers.map((server) => holdOn(server.commands));
@@ -263,6 +345,7 @@ describe("a pool", () => {
     [{ addresses: [] }, /addresses: must be a list/u],
     [{ addresses: [{ path: "/a" }, { path: "/a" }] }, /contains a duplicate/u],
     [{ addresses: [{ path: "/a" }], unhealthyAfter: 0, unhealthyMs: 0 }, /After: 0.*Ms: 0/u],
+    [{ addresses: "a:1", resolveEveryMs: -1 }, /resolveEveryMs/u],
     [{ addresses: [{ path: "/a" }], maxFrameBytes: 1 }, /maxFrameBytes/u],
   ])("rejects invalid options (%#)", (options, message) => {
     expect(() => new RpcPool(options)).toThrow(message);

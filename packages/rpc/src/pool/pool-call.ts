@@ -1,5 +1,5 @@
 // Hot path: per call of a pool.
-import { Status } from "../wire/status.ts";
+import { deadlineOf, mayMove } from "../service/failover.ts";
 import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
 import type { CallParent } from "../outgoing/call-parent.ts";
 import type { RpcError } from "../errors.ts";
@@ -42,7 +42,7 @@ export class PoolCall implements CallCompletion {
     this.command = command;
     this.groupId = groupId;
     this.timeoutMs = timeoutMs;
-    this.deadlineMs = timeoutMs === 0 ? 0 : performance.now() + timeoutMs;
+    this.deadlineMs = deadlineOf(timeoutMs);
     this.encode = encode;
     this.argument = argument;
     this.completion = completion;
@@ -61,29 +61,10 @@ export class PoolCall implements CallCompletion {
 
   onFail(error: RpcError): unknown {
     this.endpoint?.onFail(error);
-    if (this.triesLeft === 0 || !wasNotTaken(error) || this.#isLate()) {
+    if (this.triesLeft === 0 || !mayMove(error, this.deadlineMs)) {
       return this.completion.onFail(error);
     }
     this.#router.route(this);
     return undefined;
   }
-
-  #isLate(): boolean {
-    return this.deadlineMs !== 0 && performance.now() >= this.deadlineMs;
-  }
-}
-
-/** Whether the request was never sent, or a stopping server rejected it without handling it. */
-function wasNotTaken(error: RpcError): boolean {
-  if (error.mayHaveExecuted) {
-    return false;
-  }
-  const { code, status } = error;
-  return (
-    code === "DT_RPC_NOT_CONNECTED" ||
-    code === "DT_RPC_STOPPING" ||
-    code === "DT_RPC_CONNECTION_LOST" ||
-    code === "DT_RPC_FLOW_CONTROL" ||
-    (code === "DT_RPC_REMOTE" && status === Status.stopping)
-  );
 }

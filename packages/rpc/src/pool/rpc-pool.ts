@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { is, parseAddresses } from "@dt/codec/internal";
 import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
 import { RpcClient, type ClientDeps } from "../client.ts";
@@ -7,6 +8,9 @@ import { checker, MAX_COUNT, MAX_MS } from "../util/option-check.ts";
 import { describeAddress, isAddress, type ClientOptions } from "../options.ts";
 import { PoolCall, type PoolRouter } from "./pool-call.ts";
 import { PoolEndpoint } from "./pool-endpoint.ts";
+import { ResolvedHost } from "./resolved-host.ts";
+import { GuardedLogger } from "../logging/guarded-logger.ts";
+import { timeUntil } from "../service/failover.ts";
 import type { CallParent } from "../outgoing/call-parent.ts";
 import type { Connection, CloseOptions } from "../api.ts";
 import type { Address } from "../handshake/peer.ts";
@@ -25,10 +29,19 @@ export interface PoolOptions extends Omit<ClientOptions, "address"> {
   unhealthyAfter?: number;
   /** How long an endpoint is excluded, in milliseconds. At least 1. Default: 1000. */
   unhealthyMs?: number;
+  /**
+   * How often host names are resolved again, in milliseconds. The pool connects to every address of a name. With 0, it
+   * keeps one connection for each name. Default: 5000.
+   */
+  resolveEveryMs?: number;
 }
 
 const MAX_ENDPOINTS = 1024;
-const HEALTH = { unhealthyAfter: is.integer(1, MAX_COUNT), unhealthyMs: is.integer(1, MAX_MS) };
+const RULES = {
+  unhealthyAfter: is.integer(1, MAX_COUNT),
+  unhealthyMs: is.integer(1, MAX_MS),
+  resolveEveryMs: is.integer(0, MAX_MS),
+};
 
 /**
  * Balances calls round-robin over equivalent servers, with one connection to each. Only connected and
@@ -36,7 +49,14 @@ const HEALTH = { unhealthyAfter: is.integer(1, MAX_COUNT), unhealthyMs: is.integ
  * may have executed is never retried. A pool can be the channel of `createClient`.
  */
 export class RpcPool extends Caller implements PoolRouter {
+  /** One endpoint for each of `addresses`. Handlers on its client also serve the other addresses of its host name. */
   readonly endpoints: readonly PoolEndpoint[];
+  #all: readonly PoolEndpoint[];
+  readonly #hosts: ResolvedHost[] = [];
+  /** Each of these is called for every endpoint, including those that are added later. */
+  readonly #subscribers = new Set<(endpoint: PoolEndpoint) => void>();
+  /** The pending calls of `connect`, which an endpoint that is added later can resolve. */
+  readonly #connecting = new Set<() => void>();
   readonly #name: string;
   /** The round-robin position. */
   #next = 0;
@@ -46,15 +66,60 @@ export class RpcPool extends Caller implements PoolRouter {
   constructor(options: PoolOptions, deps: ClientDeps = {}) {
     super();
     checker.check({ options }, { options: is.object });
-    const { addresses: given, unhealthyAfter = 5, unhealthyMs = 1000, ...clientOptions } = options;
+    const {
+      addresses: given,
+      unhealthyAfter = 5,
+      unhealthyMs = 1000,
+      resolveEveryMs = 5000,
+      ...clientOptions
+    } = options;
     const addresses = typeof given === "string" ? (parseAddresses(given) ?? []) : given;
     const health = { unhealthyAfter, unhealthyMs };
-    checker.check(health, HEALTH, addressProblems(addresses));
-    this.endpoints = addresses.map(
-      (address) =>
-        new PoolEndpoint(address, new RpcClient({ ...clientOptions, address }, deps), health),
-    );
+    checker.check({ ...health, resolveEveryMs }, RULES, addressProblems(addresses));
+    const { lookup } = clientOptions;
+    // The client rejects any other `lookup`.
+    const resolves = resolveEveryMs > 0 && (lookup === undefined || typeof lookup === "function");
+    this.endpoints = addresses.map((address) => {
+      const newEndpoint = (client: RpcClient): PoolEndpoint => {
+        const endpoint = new PoolEndpoint(address, client, health);
+        this.#subscribers.forEach((subscribe) => subscribe(endpoint));
+        return endpoint;
+      };
+      if (!resolves || !("host" in address) || isIP(address.host) !== 0) {
+        return newEndpoint(new RpcClient({ ...clientOptions, address }, deps));
+      }
+      const host: ResolvedHost = new ResolvedHost({
+        host: address.host,
+        lookup,
+        resolveEveryMs,
+        newClient: (own) => new RpcClient({ ...clientOptions, address, lookup: own }, deps),
+        newEndpoint,
+        onChanged: () => {
+          this.#all = this.endpoints.concat(
+            ...this.#hosts.map(({ others }) => [...others.values()]),
+          );
+        },
+        onLookupFailed: (err) => {
+          const logger = deps.logger && new GuardedLogger(deps.logger, host.first.client.counters);
+          logger?.debug({ err, host: address.host }, "cannot resolve the host name");
+        },
+      });
+      this.#hosts.push(host);
+      return host.first;
+    });
+    this.#all = this.endpoints;
     this.#name = addresses.map(describeAddress).join(", ");
+    this.onConnect(() => this.#connecting.forEach((resolve) => resolve()));
+  }
+
+  /** `endpoints`, followed by one endpoint for each further address of a host name. Changes with DNS. */
+  get allEndpoints(): readonly PoolEndpoint[] {
+    return this.#all;
+  }
+
+  /** The number of endpoints that a call may try. @internal */
+  get maxTries(): number {
+    return this.#all.length;
   }
 
   /** Whether `close` was called. */
@@ -63,7 +128,7 @@ export class RpcPool extends Caller implements PoolRouter {
   }
 
   get isConnected(): boolean {
-    return this.endpoints.some((endpoint) => endpoint.isConnected);
+    return this.#all.some((endpoint) => endpoint.isConnected);
   }
 
   /** The connection of the next endpoint, for one call or stream. Null if none is connected. */
@@ -77,36 +142,53 @@ export class RpcPool extends Caller implements PoolRouter {
    */
   async connect(options: ConnectOptions = {}): Promise<void> {
     let last: unknown = null;
-    const attempts = this.endpoints.map(({ client }) =>
-      client.connect(options).catch((error: unknown) => {
-        last = error;
+    const tried = new Set<PoolEndpoint>();
+    const attempt = (endpoint: PoolEndpoint): Promise<void> => {
+      tried.add(endpoint);
+      return endpoint.client.connect(options).catch((error: unknown) => {
+        // The error of an endpoint that has left DNS says nothing about the pool.
+        last = endpoint.client.isClosed && !this.#isClosed ? last : error;
         throw error;
-      }),
-    );
+      });
+    };
+    const added = Promise.withResolvers<void>();
+    this.#connecting.add(added.resolve);
+    const attempts = Promise.any(this.#all.map(attempt)).catch(() => {
+      // The other addresses of a name get their endpoints after the first attempt.
+      const untried = options?.timeoutMs ? [] : this.#all.filter((each) => !tried.has(each));
+      return Promise.any(untried.map(attempt));
+    });
     try {
-      await Promise.any(attempts);
+      await Promise.race([attempts, added.promise]);
     } catch {
       throw last;
+    } finally {
+      this.#connecting.delete(added.resolve);
     }
   }
 
   /** Adds a listener for each new connection. It runs before any frame from the peer is handled. */
   onConnect(listener: (connection: Connection, address: Address) => void): void {
-    for (const { client, address } of this.endpoints) {
-      client.onConnect((connection) => listener(connection, address));
-    }
+    this.#subscribe(({ client, address }) =>
+      client.onConnect((connection) => listener(connection, address)),
+    );
   }
 
   /** Adds a listener that is called when a connection stops accepting calls. `error` is null after a graceful close. */
   onDisconnect(listener: (error: RpcError | null, address: Address) => void): void {
-    for (const { client, address } of this.endpoints) {
-      client.onDisconnect((error) => listener(error, address));
-    }
+    this.#subscribe(({ client, address }) =>
+      client.onDisconnect((error) => listener(error, address)),
+    );
+  }
+
+  #subscribe(subscribe: (endpoint: PoolEndpoint) => void): void {
+    this.#subscribers.add(subscribe);
+    this.#all.forEach((endpoint) => subscribe(endpoint));
   }
 
   /** Like `RpcClient.reloadTls`, for every endpoint. */
   reloadTls(tls: ClientTls): void {
-    for (const { client } of this.endpoints) {
+    for (const { client } of this.#all) {
       client.reloadTls(tls);
     }
   }
@@ -121,7 +203,7 @@ export class RpcPool extends Caller implements PoolRouter {
     completion: CallCompletion,
     parent: CallParent | null = null,
   ): void {
-    const tries = this.endpoints.length;
+    const tries = this.maxTries;
     const write = encode as Encode<unknown>;
     this.route(
       new PoolCall(this, command, groupId, timeoutMs, write, argument, completion, parent, tries),
@@ -143,12 +225,11 @@ export class RpcPool extends Caller implements PoolRouter {
       call.onFail(withoutStack(noConnection(this.#isClosed, this.#name)));
       return;
     }
+    const isFirst = call.endpoint === null;
     call.endpoint = endpoint;
-    const isFirst = call.triesLeft === this.endpoints.length;
     call.triesLeft--;
     const { command, groupId, timeoutMs, deadlineMs, encode, argument, parent } = call;
-    // 0 would mean no deadline.
-    const leftMs = isFirst || deadlineMs === 0 ? timeoutMs : deadlineMs - performance.now() || -1;
+    const leftMs = isFirst ? timeoutMs : timeUntil(deadlineMs);
     endpoint.client.start(command, groupId, leftMs, encode, argument, call, parent);
   }
 
@@ -156,7 +237,11 @@ export class RpcPool extends Caller implements PoolRouter {
   async close(options: CloseOptions = {}): Promise<void> {
     const drainMs = drainTimeOf(options);
     this.#isClosed = true;
-    await Promise.all(this.endpoints.map(({ client }) => client.close({ drainMs })));
+    await Promise.all(
+      [...this.#hosts, ...this.#all.map(({ client }) => client)].map((each) =>
+        each.close({ drainMs }),
+      ),
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -165,7 +250,7 @@ export class RpcPool extends Caller implements PoolRouter {
 
   /** Falls back to an excluded endpoint if no healthy one is connected. */
   #pick(): PoolEndpoint | null {
-    const { endpoints } = this;
+    const endpoints = this.#all;
     let lastResort: PoolEndpoint | null = null;
     for (let step = 0; step < endpoints.length; step++) {
       const endpoint = endpoints[(this.#next + step) % endpoints.length];

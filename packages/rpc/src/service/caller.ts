@@ -49,7 +49,7 @@ export abstract class Caller {
 
   /**
    * Like `call`, without codecs: sends bytes or a string and resolves with a copy of the response.
-   * A pool tries only one endpoint. Rejects with an RpcError.
+   * Rejects with an RpcError.
    */
   async request(
     command: number,

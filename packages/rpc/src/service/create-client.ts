@@ -105,7 +105,7 @@ function callerOf(channel: Channel, method: CalledMethod): Caller {
         : options;
       const call = new StreamCall(method, channel, left);
       const response = call.response();
-      call.start(input, left);
+      call.start(input);
       return response;
     };
   }
@@ -128,7 +128,7 @@ function openResponses(
   checkCallOptions(options);
   const begin = (left: MethodCallOptions): Responses<unknown> => {
     const call = new StreamCall(method, channel, left);
-    call.start(input, left);
+    call.start(input);
     return call.responses;
   };
   if (!hasToWait(channel, options.waitForConnection ?? method.waitForConnection)) {

@@ -17,12 +17,14 @@ export interface PumpEvents {
  */
 export class MessagePump {
   readonly #iterator: AsyncIterator<unknown>;
-  readonly #stream: Stream;
+  #stream: Stream;
   readonly #codec: MessageCodec<unknown>;
   readonly #events: PumpEvents;
   /** The message that is waiting for credit. */
   #held: TypedMessage | null = null;
   #hasStopped = false;
+  /** Whether a message has been sent. */
+  hasSent = false;
 
   constructor(
     source: AsyncIterator<unknown>,
@@ -47,6 +49,12 @@ export class MessagePump {
       this.#held = null;
       this.#send(held);
     }
+  }
+
+  /** Continues on another stream after the first one has ended. */
+  moveTo(stream: Stream): void {
+    this.#stream = stream;
+    this.resume();
   }
 
   /** Stops sending and closes the source. Later errors of the source are ignored. */
@@ -109,6 +117,7 @@ export class MessagePump {
       return;
     }
     if (wasSent) {
+      this.hasSent = true;
       this.#ask();
     } else {
       this.#held = typed;

@@ -1,9 +1,12 @@
-import { encodeNothing, ignore, messageOf } from "@dt/codec/internal";
+import { ignore, messageOf } from "@dt/codec/internal";
 import { withMethod, withoutStack, type RpcError } from "../errors.ts";
 import { CallSignals, connectionOf, POOLED, type CallHealth, type Channel } from "./channel.ts";
+import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
+import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
+import type { ByteWriter } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "../stream/stream.ts";
@@ -19,11 +22,23 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   /** The streamed responses. Empty for a method with a single response. */
   readonly responses: MessageQueue<unknown>;
   readonly #method: CalledMethod;
-  readonly #connection: Connection;
-  readonly #health: CallHealth | undefined;
+  readonly #channel: Channel;
+  readonly #options: MethodCallOptions;
   readonly #signals: CallSignals;
+  readonly #deadlineMs: number;
+  #connection: Connection;
+  #health: CallHealth | undefined;
+  /** The number of other servers that may still be tried. 0 once a response has arrived. */
+  #triesLeft: number;
+  /** The request, unless requests are streamed from `#source`. */
+  #request: TypedMessage | null = null;
+  #source: AsyncIterator<unknown> | null = null;
+  #isDrained = false;
+  /** Null while the call is between two servers. */
   #stream: Stream | null = null;
   #pump: MessagePump | null = null;
+  /** Ends the wait for a connection to another server. */
+  #waiting: AbortController | null = null;
   #isOver = false;
   #resolve: (response: unknown) => void = ignore;
   #reject: (error: unknown) => void = ignore;
@@ -31,8 +46,11 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   /** Throws DT_RPC_NOT_CONNECTED, or DT_RPC_CANCELLED if a signal is already aborted. */
   constructor(method: CalledMethod, channel: Channel, options: MethodCallOptions) {
     this.#method = method;
+    this.#channel = channel;
+    this.#options = options;
     this.#connection = connectionOf(channel);
-    this.#health = POOLED.get(this.#connection);
+    this.#triesLeft = triesOf(channel) - 1;
+    this.#deadlineMs = deadlineOf(options.timeoutMs ?? method.timeoutMs);
     this.responses = new MessageQueue(
       (byteCount) => this.#stream?.consumed(1, byteCount),
       () => this.#leave(null),
@@ -42,48 +60,68 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   }
 
   /** `input` is the request, or an iterable of requests. */
-  start(input: unknown, options: MethodCallOptions): void {
-    const { command, groupId, timeoutMs, requestType, requestStream, responseStream } =
-      this.#method;
-    const window = responseStream ? this.#connection.streamWindow : NO_MESSAGES;
-    const limitMs = options.timeoutMs ?? timeoutMs;
-    const parent = options.parent ?? null;
-    const { streams } = this.#connection;
-    const source = requestStream ? sourceOf(input as AsyncIterable<unknown>) : null;
-    this.#signals.listen();
-    if (source === null) {
-      const typed = new TypedMessage(requestType, input);
-      this.#stream = streams.open(
-        command,
-        groupId,
-        limitMs,
-        encodeTyped,
-        typed,
-        window,
-        this,
-        this,
-        parent,
-      );
-      return;
+  start(input: unknown): void {
+    const { timeoutMs, requestType, requestStream } = this.#method;
+    if (requestStream) {
+      this.#source = sourceOf(input as AsyncIterable<unknown>);
+    } else {
+      this.#request = new TypedMessage(requestType, input);
     }
-    const stream = streams.open(
+    this.#signals.listen();
+    this.#open(this.#options.timeoutMs ?? timeoutMs);
+  }
+
+  #open(timeoutMs: number): void {
+    const { command, groupId, requestType, responseStream } = this.#method;
+    const connection = this.#connection;
+    this.#health = POOLED.get(connection);
+    const stream = connection.streams.open(
       command,
       groupId,
-      limitMs,
-      encodeNothing,
-      null,
-      window,
+      timeoutMs,
+      encodeRequest,
+      this.#request,
+      responseStream ? connection.streamWindow : NO_MESSAGES,
       this,
       this,
-      parent,
+      this.#options.parent ?? null,
     );
+    // `onFail` has been called, and may have opened another stream.
+    if (stream === null) {
+      return;
+    }
     this.#stream = stream;
-    if (stream !== null) {
-      this.#pump = new MessagePump(source, stream, requestType, {
-        onDrained: () => stream.end(),
-        onFailed: (error) => this.#onSourceFailed(stream, error),
+    if (this.#isDrained) {
+      stream.end();
+    } else if (this.#pump !== null) {
+      this.#pump.moveTo(stream);
+    } else if (this.#source !== null) {
+      this.#pump = new MessagePump(this.#source, stream, requestType, {
+        onDrained: () => {
+          this.#isDrained = true;
+          this.#stream?.end();
+        },
+        onFailed: (cause) => this.#cancel(cause, messageOf(cause)),
       });
       this.#pump.start();
+    }
+  }
+
+  /** Opens the stream on the next server. Never rejects. */
+  async #move(): Promise<void> {
+    const channel = this.#channel;
+    try {
+      if (hasToWait(channel, this.#options.waitForConnection ?? this.#method.waitForConnection)) {
+        this.#waiting = new AbortController();
+        const options = { ...this.#options, signal: this.#waiting.signal };
+        await waitForConnection(channel, timeUntil(this.#deadlineMs), options);
+      }
+      if (!this.#isOver) {
+        this.#connection = connectionOf(channel);
+        this.#open(timeUntil(this.#deadlineMs));
+      }
+    } catch (error) {
+      this.#fail(error);
     }
   }
 
@@ -100,6 +138,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   }
 
   onMessage(body: Buffer, start: number, end: number): void {
+    this.#triesLeft = 0;
     this.responses.push(decodeTyped(this.#method.responseType, body, start, end), end - start);
   }
 
@@ -130,6 +169,21 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     if (error.code !== "DT_RPC_TIMEOUT") {
       this.#health?.onFail(error);
     }
+    // A message that was exchanged cannot be repeated on another server.
+    const isUnused = this.#triesLeft > 0 && this.#pump?.hasSent !== true;
+    if (isUnused && mayMove(error, this.#deadlineMs)) {
+      this.#triesLeft--;
+      this.#stream = null;
+      void this.#move();
+    } else {
+      this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (this.#isOver) {
+      return;
+    }
     this.#end();
     if (this.#hasLeft) {
       this.responses.cut();
@@ -138,23 +192,30 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     this.#reject(error);
   }
 
-  #onSourceFailed({ id }: Stream, cause: unknown): void {
-    const source = messageOf(cause);
-    this.#connection.streams.cancel(id, cause, source);
-  }
-
   #leave(reason: unknown): void {
     this.#hasLeft = true;
-    if (this.#stream !== null) {
-      this.#connection.cancel(this.#stream.id, reason);
-    } else if (!this.#isOver) {
-      this.onFail(withoutStack({ code: "DT_RPC_CANCELLED", wasSent: false }, { cause: reason }));
+    this.#cancel(reason, null);
+  }
+
+  /** `source` is the error of the request iterable, if that is the reason. */
+  #cancel(cause: unknown, source: string | null): void {
+    if (this.#stream === null) {
+      this.#fail(withoutStack({ code: "DT_RPC_CANCELLED", wasSent: false, source }, { cause }));
+    } else {
+      this.#connection.streams.cancel(this.#stream.id, cause, source);
     }
   }
 
   #end(): void {
     this.#isOver = true;
     this.#signals.forget();
+    this.#waiting?.abort();
     this.#pump?.stop();
+  }
+}
+
+function encodeRequest(writer: ByteWriter, request: TypedMessage | null): void {
+  if (request !== null) {
+    encodeTyped(writer, request);
   }
 }

@@ -1,4 +1,5 @@
 import { CallSignals, connectionOf, POOLED, type Channel } from "./channel.ts";
+import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
 import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
@@ -20,22 +21,25 @@ export interface CalledMethod {
   readonly responseStream: boolean;
 }
 
-/** Calls a unary method. Rejects with an RpcError. */
+/** Calls a unary method on at most `tries` servers of the channel. Rejects with an RpcError. */
 export function callUnary(
   method: CalledMethod,
   channel: Channel,
   request: unknown,
   options: MethodCallOptions,
+  tries?: number,
 ): Promise<unknown> {
   const timeoutMs = options.timeoutMs ?? method.timeoutMs;
   if (hasToWait(channel, options.waitForConnection ?? method.waitForConnection)) {
     return waitForConnection(channel, timeoutMs, options).then((left) =>
-      callUnary(method, channel, request, left),
+      callUnary(method, channel, request, left, tries),
     );
   }
   return new Promise((resolve, reject) => {
     const connection = connectionOf(channel);
     const health = POOLED.get(connection);
+    const triesLeft = (tries ?? triesOf(channel)) - 1;
+    const deadlineMs = triesLeft > 0 ? deadlineOf(timeoutMs) : 0;
     let call = 0;
     const hasSignals = options.signal !== undefined || options.parent !== undefined;
     const signals = hasSignals
@@ -53,7 +57,12 @@ export function callUnary(
       onFail(error: RpcError) {
         signals?.forget();
         health?.onFail(error);
-        reject(withMethod(error, method.name));
+        if (triesLeft > 0 && mayMove(error, deadlineMs)) {
+          const left = { ...options, timeoutMs: timeUntil(deadlineMs) };
+          resolve(callUnary(method, channel, request, left, triesLeft));
+        } else {
+          reject(withMethod(error, method.name));
+        }
       },
     };
     signals?.listen();

@@ -43,7 +43,7 @@ export async function waitForConnection<O extends MethodCallOptions>(
       throw new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false });
     }
     if (isConnected(channel)) {
-      return { ...options, timeoutMs: limitMs === 0 ? 0 : leftMs, waitForConnection: false };
+      return { ...options, timeoutMs: limitMs === 0 ? 0 : leftMs };
     }
     try {
       await channel.connect({ timeoutMs: leftMs, signal: AbortSignal.any(given) });
