@@ -1,5 +1,6 @@
 // The public types that refer to each other: a connection has handlers, a handler receives a request, and a
 // request has a connection. The implementing classes depend on this file and not on each other.
+import type { AsyncResource } from "node:async_hooks";
 import type { Encode, CallCompletion, Decode } from "./outgoing/call-completion.ts";
 import type { MethodCallOptions } from "./outgoing/call-options.ts";
 import type { CallParent } from "./outgoing/call-parent.ts";
@@ -217,6 +218,8 @@ export interface IncomingRequest {
   readonly note: Encode<IncomingRequest> | null;
   /** The interceptor context that the response is reported to. Null without interceptors. */
   context: RequestContext | null;
+  /** The async context in which `wrapHandler` started the handler. @internal */
+  scope?: AsyncResource | null;
   /** Counts the response, with the latency since `startedMs`. Null if responses are not counted. */
   tally: ResponseCounter | null;
   startedMs: number;

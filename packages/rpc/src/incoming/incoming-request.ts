@@ -1,4 +1,5 @@
 // Hot path: per request. Bench: bench/echo.bench.ts. No closures, no promises.
+import type { AsyncResource } from "node:async_hooks";
 import { encodeNothing, isError } from "@dt/codec/internal";
 import { failRequest } from "./async-handler.ts";
 import { RpcError } from "../errors.ts";
@@ -36,6 +37,7 @@ export class IncomingRequest implements api.IncomingRequest {
   readonly note: Encode<api.IncomingRequest> | null;
   context: RequestContext | null = null;
   tally: ResponseCounter | null = null;
+  scope: AsyncResource | null = null;
   startedMs = 0;
   readonly #replies: Replies;
   readonly #group: Group | null;
@@ -132,7 +134,11 @@ export class IncomingRequest implements api.IncomingRequest {
 
   handleBy(handler: Handler, body: Buffer, start: number, end: number): void {
     try {
-      const result: unknown = handler(this, body, start, end);
+      const { scope } = this;
+      const result: unknown =
+        scope === null
+          ? handler(this, body, start, end)
+          : scope.runInAsyncScope(handler, undefined, this, body, start, end);
       if (isPromise(result)) {
         keepReadBytes();
         result.then(undefined, (error: unknown) => failRequest(this, error));

@@ -181,10 +181,11 @@ export class RequestDispatcher {
     }
     const request = this.#accept(head);
     const chain = this.#chain;
-    if (chain !== null && !this.#enter(chain, handler, request, body, start, end, nowMs)) {
-      return;
+    if (chain === null) {
+      request.handleBy(handler, body, start, end);
+    } else if (this.#enter(chain, handler, request, body, start, end, nowMs)) {
+      chain.handle(request, handler, body, start, end);
     }
-    request.handleBy(handler, body, start, end);
   }
 
   /** Returns whether the interceptors passed the request synchronously. */
@@ -319,7 +320,11 @@ export class RequestDispatcher {
     return () => {
       this.#forget(request.seq, caller);
       if (isThrough && !caller.isCancelled) {
-        request.handleBy(handler, body, start, end);
+        if (this.#chain === null) {
+          request.handleBy(handler, body, start, end);
+        } else {
+          this.#chain.handle(request, handler, body, start, end);
+        }
       } else if (!request.isAnswered && caller.isCancelled) {
         this.#deps.counters.cancelledBeforeHandling++;
         request.drop();

@@ -14,6 +14,14 @@ export interface RequestInterceptor {
    */
   readonly onRequest?: Callback<[context: RequestContext]>;
   /**
+   * Runs around the handler, after every `onRequest`, for example to call `storage.run(value, next)` on an `AsyncLocalStorage`.
+   * The context then covers all of an async handler, a typed method or a typed stream. The first interceptor is the outermost.
+   *
+   * It must call `next`, respond or throw before it returns. Otherwise the request fails with INTERNAL. `next` returns when the
+   * handler has started, and never throws; `onReply` reports the outcome.
+   */
+  wrapHandler?(request: IncomingRequest, next: () => void): void;
+  /**
    * Called once for each response, with the same context, even if the response could not be sent.
    * Not called for one-way messages. Errors are logged and counted.
    */

@@ -3,9 +3,10 @@ import { isPromise } from "../util/is-promise.ts";
 import { afterCallback } from "../socket/send-buffer.ts";
 import { RequestContext } from "./request-context.ts";
 import { isCounting, RequestCounters } from "./request-counters.ts";
+import { handleWrapped } from "./wrap-handler.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
-import type { IncomingRequest } from "../api.ts";
+import type { Handler, IncomingRequest } from "../api.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type * as api from "../api.ts";
 
@@ -15,6 +16,7 @@ const RESPONSES_PER_CLOCK_READ = 64;
 /** The request interceptors of one server or client. */
 export class RequestChain {
   readonly #interceptors: readonly Interceptor[];
+  readonly #wrappers: readonly Interceptor[];
   /** Null without counting interceptors. */
   readonly #tally: RequestCounters | null;
   readonly #counters: Counters;
@@ -31,7 +33,8 @@ export class RequestChain {
 
   constructor(interceptors: readonly Interceptor[], counters: Counters, errorLog: ErrorLog) {
     const counting = interceptors.filter(isCounting);
-    this.#interceptors = interceptors.filter((each) => !isCounting(each));
+    this.#interceptors = interceptors.filter((each) => usesContext(each) && !isCounting(each));
+    this.#wrappers = interceptors.filter(isWrapping);
     this.#tally = counting.length === 0 ? null : new RequestCounters(counting, counters, errorLog);
     this.#counters = counters;
     this.#errorLog = errorLog;
@@ -70,6 +73,21 @@ export class RequestChain {
     }
     context.forget();
     return true;
+  }
+
+  /** Runs the handler of a request that `enter` has passed. */
+  handle(
+    request: IncomingRequest,
+    handler: Handler,
+    body: Buffer,
+    start: number,
+    end: number,
+  ): void {
+    if (this.#wrappers.length === 0) {
+      request.handleBy(handler, body, start, end);
+    } else {
+      handleWrapped(this.#wrappers, 0, request, handler, body, start, end);
+    }
   }
 
   /** Continues with interceptor `next` once the previous one has settled. */
@@ -122,6 +140,14 @@ export class RequestChain {
   }
 }
 
+function usesContext(interceptor: Interceptor): boolean {
+  return interceptor.onRequest !== undefined || interceptor.onReply !== undefined;
+}
+
+function isWrapping(interceptor: Interceptor): boolean {
+  return typeof interceptor.wrapHandler === "function";
+}
+
 /** Returns null if no interceptor observes requests. */
 export function requestChain(
   interceptors: readonly Interceptor[],
@@ -129,10 +155,7 @@ export function requestChain(
   errorLog: ErrorLog,
 ): RequestChain | null {
   const wanted = interceptors.filter(
-    (interceptor) =>
-      interceptor.onRequest !== undefined ||
-      interceptor.onReply !== undefined ||
-      isCounting(interceptor),
+    (each) => usesContext(each) || isCounting(each) || isWrapping(each),
   );
   return wanted.length === 0 ? null : new RequestChain(wanted, counters, errorLog);
 }

@@ -45,6 +45,12 @@ class ServedStream implements StreamConsumer {
 
   constructor(method: StreamMethod, request: IncomingRequest) {
     this.#method = method;
+    // A generator continues in the async context of its caller, which would be that of the socket.
+    const { scope } = request;
+    if (scope) {
+      this.onWritable = scope.bind(this.onWritable.bind(this));
+      this.onAbort = scope.bind(this.onAbort.bind(this));
+    }
     this.#context = new ServiceContext(request);
     this.#requests = new MessageQueue(
       (byteCount) => this.#accepted?.stream.consumed(1, byteCount),

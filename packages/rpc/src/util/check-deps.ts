@@ -1,7 +1,15 @@
 import { is, type Rule, type Rules } from "@dt/codec/internal";
 import { CALLBACK, checker, openOptions } from "./option-check.ts";
 
-const HOOKS = callbacks("onRequest", "onReply", "onArrival", "onAnswer", "onCall", "onOutcome");
+const HOOKS = callbacks(
+  "onRequest",
+  "wrapHandler",
+  "onReply",
+  "onArrival",
+  "onAnswer",
+  "onCall",
+  "onOutcome",
+);
 const LEVELS = callbacks("debug", "info", "warn", "error");
 
 /** A logger may omit levels, but not all of them. */
