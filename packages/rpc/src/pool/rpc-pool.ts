@@ -85,7 +85,7 @@ export class RpcPool extends Caller implements PoolRouter {
         this.#subscribers.forEach((subscribe) => subscribe(endpoint));
         return endpoint;
       };
-      if (!resolves || !("host" in address) || isIP(address.host) !== 0) {
+      if (!resolves || !("host" in address) || address.host === "" || isIP(address.host) !== 0) {
         return newEndpoint(new RpcClient({ ...clientOptions, address }, deps));
       }
       const host: ResolvedHost = new ResolvedHost({
