@@ -1,19 +1,6 @@
-import { tmpdir } from "node:os";
 import { Command } from "commander";
 import { allCommand } from "./suites/all-bench.ts";
-import {
-  common,
-  duration,
-  fail,
-  natural,
-  positive,
-  print,
-  valueBytes,
-  choiceOption,
-  failMissing,
-  optionsOf,
-  type Flags,
-} from "./harness/command-options.ts";
+import { common, fail, MissingError, Workload } from "./harness/workload.ts";
 import { compareWithEtcd, type CompareOptions } from "./peers/compare-etcd.ts";
 import { runCrashBench, type CrashOptions } from "./kv/crash-bench.ts";
 import { ETCD_MISSING } from "./peers/etcd-target.ts";
@@ -27,7 +14,7 @@ import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq/mq-comma
 import { metricsCommand } from "./kv/metrics-bench.ts";
 import { overloadCommand } from "./overload/overload-bench.ts";
 import { powerLossCommand } from "./log/power-loss-command.ts";
-import { runRaftBench, type RaftBenchOptions } from "./raft/raft-bench.ts";
+import { runRaftBench } from "./raft/raft-bench.ts";
 import { formatResults, recordResults, type RecordOptions } from "./suites/record.ts";
 import { compareBullMqCommand } from "./peers/compare-bullmq.ts";
 import { delayedCommand } from "./mq/delayed-bench.ts";
@@ -39,7 +26,7 @@ import { watchCommand } from "./kv/watch-bench.ts";
 import { storeCommand } from "./raft/store-bench.ts";
 import { workersCommand } from "./raft/workers-bench.ts";
 import { isInstalled } from "./peers/peer-servers.ts";
-import { printComparison } from "./peers/comparison.ts";
+import { formatComparison } from "./peers/comparison.ts";
 
 /** Adds the `bench` command and its workloads to a program. */
 export function registerBenchCommands(program: Command): void {
@@ -74,29 +61,24 @@ export function registerBenchCommands(program: Command): void {
   }
 }
 
-function raftCommand(): Command {
+function raftCommand(): Workload {
   return common("raft", "benchmark the raft core in one process, without network or disk", 4096)
-    .option("--size <bytes>", "payload size in bytes", positive, 256)
-    .option("--nodes <n>", "number of group members", positive, 3)
-    .action((flags: Flags<RaftBenchOptions>) => print(runRaftBench(flags), flags.output));
+    .count("--size <bytes>", "payload size in bytes", 256)
+    .count("--nodes <n>", "number of group members", 3)
+    .runs(runRaftBench);
 }
 
-function kvCommand(): Command {
+function kvCommand(): Workload {
   return common("kv", "benchmark writes and reads of the config center through its client", 2000)
-    .addOption(choiceOption("--op <op>", "operation", ["put", "get", "mixed"]))
-    .option("--warm-up <s>", "warm-up duration; default: half the measurement, up to 2 s", duration)
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--keys <n>", "number of distinct keys", positive, 100_000)
-    .option("--nodes <n>", "number of server processes to start", positive, 1)
+    .choice("--op <op>", "operation", ["put", "get", "mixed"])
+    .duration("--warm-up <s>", "warm-up duration; default: half the measurement, up to 2 s")
+    .valueSize()
+    .count("--keys <n>", "number of distinct keys", 100_000)
+    .count("--nodes <n>", "number of server processes to start", 1)
     .option("--endpoints <list>", "benchmark an existing cluster: host:port,...", "")
     .option("--verify", "read back and verify every key at the end", false)
-    .option(
-      "--kill-leader-after <s>",
-      "kill -9 the leader's process after this many seconds",
-      duration,
-      0,
-    )
-    .option("--transfers <n>", "number of leadership transfers under load", natural, 0)
+    .duration("--kill-leader-after <s>", "kill -9 the leader's process after this many seconds", 0)
+    .natural("--transfers <n>", "number of leadership transfers under load")
     .option("--replace-members", "replace every member with a new node under load", false)
     .option(
       "--lease-reads",
@@ -104,35 +86,28 @@ function kvCommand(): Command {
       false,
     )
     .option("--no-join-puts", "send each put as a separate request")
-    .action(async (options: Flags<KvBenchOptions> & { readonly leaseReads: boolean }) => {
-      const { report, problems } = await runKvBench({
-        ...optionsOf(options),
-        settings: { raft: { leaseReads: options.leaseReads } },
-      });
-      print(report, options.output);
-      fail(problems);
-    });
+    .runs((options: KvBenchOptions & { readonly leaseReads: boolean }) =>
+      runKvBench({ ...options, settings: { raft: { leaseReads: options.leaseReads } } }),
+    );
 }
 
 function compareCommand(): Command {
   const etcd = common("etcd", "compare writes with etcd, in alternating rounds", 1000)
-    .addOption(
-      choiceOption(
-        "--op <op>",
-        "put, or watch: time each write until another connection receives its event",
-        ["put", "watch"],
-      ),
+    .choice(
+      "--op <op>",
+      "put, or watch: time each write until another connection receives its event",
+      ["put", "watch"],
     )
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--keys <n>", "number of distinct keys", positive, 10_000)
-    .option("--nodes <n>", "number of server processes per side", positive, 1)
-    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
-    .action(async (flags: Flags<CompareOptions>) => {
+    .valueSize()
+    .count("--keys <n>", "number of distinct keys", 10_000)
+    .count("--nodes <n>", "number of server processes per side", 1)
+    .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
+    .runs((flags: CompareOptions) => {
       if (!isInstalled("etcd")) {
-        return failMissing(ETCD_MISSING);
+        throw new MissingError(ETCD_MISSING);
       }
-      printComparison(await compareWithEtcd(optionsOf(flags)), flags.output);
-    });
+      return compareWithEtcd(flags);
+    }, formatComparison);
   return new Command("compare")
     .description("compare dt with another system in the same run")
     .addCommand(etcd)
@@ -143,16 +118,18 @@ function compareCommand(): Command {
     .addCommand(compareDiskCommand());
 }
 
-function crashCommand(): Command {
-  return new Command("crash")
-    .description("repeatedly kill -9 all processes under load and verify the acknowledged writes")
-    .option("--rounds <n>", "number of kills", positive, 20)
-    .option("--nodes <n>", "number of server processes", positive, 3)
-    .option("--keys <n>", "number of distinct keys", positive, 20_000)
-    .option("--in-flight <n>", "number of writes in flight", positive, 500)
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--dir <path>", "data directory; use a real disk", tmpdir())
-    .action(async (options: Flags<CrashOptions>) => {
+function crashCommand(): Workload {
+  return new Workload(
+    "crash",
+    "repeatedly kill -9 all processes under load and verify the acknowledged writes",
+  )
+    .count("--rounds <n>", "number of kills", 20)
+    .count("--nodes <n>", "number of server processes", 3)
+    .count("--keys <n>", "number of distinct keys", 20_000)
+    .count("--in-flight <n>", "number of writes in flight", 500)
+    .valueSize()
+    .dir()
+    .action(async (options: CrashOptions & { readonly dir: string }) => {
       const problems = await runCrashBench({
         ...options,
         directory: options.dir,
@@ -173,14 +150,14 @@ function crashCommand(): Command {
     });
 }
 
-function recordCommand(): Command {
-  return new Command("record")
-    .description(
-      "run the standard workloads, save the median run of each as JSON and print a table",
-    )
+function recordCommand(): Workload {
+  return new Workload(
+    "record",
+    "run the standard workloads, save the median run of each as JSON and print a table",
+  )
     .requiredOption("--out <path>", "directory for the JSON files")
-    .option("--rounds <n>", "number of runs per workload", positive, 3)
-    .option("--seconds <s>", "duration of each measurement", duration, 10)
+    .count("--rounds <n>", "number of runs per workload", 3)
+    .duration("--seconds <s>", "duration of each measurement", 10)
     .option("--only <text>", "run only workloads whose name contains this text", "")
     .action(async (options: RecordOptions) => {
       await recordResults(options);

@@ -14,14 +14,14 @@ import { poll } from "./harness/wait.ts";
 export interface KvTargetOptions {
   /** The number of nodes to start if `endpoints` is empty. */
   readonly nodes: number;
-  /** Addresses of a running cluster, separated by commas; empty to start one. */
-  readonly endpoints: string;
+  /** Addresses of a running cluster, separated by commas; empty or absent to start one. */
+  readonly endpoints?: string;
   /** The data directory of a started cluster. Use a real disk. */
   readonly directory: string;
   /** Configuration sections for the started nodes. */
   readonly settings?: NodeSettings;
   /** Node.js flags for the server processes, such as profiler flags. */
-  readonly nodeFlags: readonly string[];
+  readonly nodeFlags?: readonly string[];
   /** Enables the HTTP port and metrics on the started nodes. Default false. */
   readonly http?: boolean;
   /** Further options of a started cluster. */
@@ -40,7 +40,7 @@ export class KvTarget {
   readonly #watching: RaftClient[] = [];
 
   static async open(options: KvTargetOptions): Promise<KvTarget> {
-    if (options.endpoints !== "") {
+    if (options.endpoints !== undefined && options.endpoints !== "") {
       return new KvTarget(options, options.endpoints, null, null);
     }
     const scratch = createScratch(options.directory);
@@ -49,7 +49,7 @@ export class KvTarget {
         directory: scratch.path,
         nodeCount: options.nodes,
         settings: { log: { level: "warn" }, ...options.settings },
-        nodeFlags: options.nodeFlags,
+        nodeFlags: options.nodeFlags ?? [],
         http: options.http ?? false,
         ...options.cluster,
       });

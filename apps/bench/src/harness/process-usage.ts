@@ -119,3 +119,9 @@ export function largestMemory(pids: readonly number[]): number | null {
     return null;
   }
 }
+
+/** Like `largestMemory`, in MiB. */
+export function largestMiB(pids: readonly number[]): number | null {
+  const bytes = largestMemory(pids);
+  return bytes === null ? null : Math.round(bytes / 2 ** 20);
+}

@@ -31,6 +31,25 @@ export function throughputOnly(opsPerSec: number): Figures {
 
 export type OutputFormat = "table" | "json";
 
+/** A report and the failed checks of its run, such as lost writes and log differences. */
+export interface CheckedReport {
+  readonly report: Report;
+  readonly problems: readonly string[];
+}
+
+/** Formats a `Report`, the report of a `CheckedReport`, or the fields of any other object. */
+export function formatResult(result: object, format: OutputFormat): string {
+  const shown = "report" in result ? (result.report as object) : result;
+  if ("extra" in shown) {
+    return formatReport(shown as Report, format);
+  }
+  const text = (value: unknown): string =>
+    typeof value === "string" ? value : JSON.stringify(value);
+  return format === "json"
+    ? JSON.stringify(shown, null, 2)
+    : alignRows(Object.entries(shown).map(([name, value]) => [name, text(value)]));
+}
+
 export function formatReport(report: Report, format: OutputFormat): string {
   if (format === "json") {
     const { workload, config, environment, extra } = report;

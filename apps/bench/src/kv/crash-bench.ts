@@ -39,13 +39,7 @@ interface CrashRound {
 /** Kills all processes of a cluster during writes, restarts them and verifies the acknowledged writes. */
 export async function runCrashBench(options: CrashOptions): Promise<readonly string[]> {
   const { directory, nodes, keys, inFlight, valueSize, rounds } = options;
-  await using target = await KvTarget.open({
-    nodes,
-    endpoints: "",
-    directory,
-    settings: SETTINGS,
-    nodeFlags: [],
-  });
+  await using target = await KvTarget.open({ nodes, directory, settings: SETTINGS });
   const { cluster } = target;
   const problems: string[] = [];
   if (cluster === null) {

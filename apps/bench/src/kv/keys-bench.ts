@@ -4,27 +4,15 @@ import { CONFIG_GROUP_ID } from "@dt/server";
 import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvTarget } from "../kv-target.ts";
-import { largestMemory, processorSeconds } from "../harness/process-usage.ts";
-import type { Command } from "commander";
-import {
-  common,
-  positive,
-  print,
-  valueBytes,
-  optionsOf,
-  type Flags,
-} from "../harness/command-options.ts";
+import { largestMemory, processorSeconds, largestMiB } from "../harness/process-usage.ts";
+import { common, type Workload } from "../harness/workload.ts";
 import { timing } from "../harness/rounds.ts";
 import { figuresOf, type Report } from "../harness/report.ts";
 import { rounded } from "../harness/statistics.ts";
+import type { LoadOptions } from "../loads/load.ts";
 
-interface KeysBenchOptions {
-  readonly nodes: number;
-  readonly directory: string;
-  readonly nodeFlags: readonly string[];
+interface KeysBenchOptions extends LoadOptions {
   readonly keys: number;
-  readonly valueSize: number;
-  readonly inFlight: number;
   /** Seconds of writing before the snapshot. */
   readonly seconds: number;
 }
@@ -37,7 +25,7 @@ const TIMEOUT_MS = 600_000;
 /** Fills a tree, measures writes without and during a snapshot, and restarts all nodes. */
 async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
   const { nodes, keys, valueSize, inFlight, seconds } = options;
-  await using target = await KvTarget.open({ ...options, endpoints: "" });
+  await using target = await KvTarget.open(options);
   const emptyBytes = largestMemory(target.pids);
   const startMs = performance.now();
   await fill(target.kv, options);
@@ -55,7 +43,7 @@ async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
     );
     snapshotMs = performance.now() - beganMs;
   });
-  const fullBytes = largestMemory(target.pids);
+  const serverMiB = largestMiB(target.pids);
   const restartMs = await restart(target);
   // The restarted processes have done nothing else.
   const restartCpuSeconds = processorSeconds(target.pids);
@@ -77,7 +65,7 @@ async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
         emptyBytes === null || loadedBytes === null
           ? null
           : Math.round((loadedBytes - emptyBytes) / keys - valueSize - keyName(0).length),
-      serverMiB: fullBytes === null ? null : Math.round(fullBytes / 2 ** 20),
+      serverMiB,
     },
   };
 }
@@ -122,13 +110,9 @@ async function restart({ cluster, raft }: KvTarget): Promise<number> {
   const startMs = performance.now();
   await Promise.all(started.map((node) => node.start()));
   // Use a new client, because the existing one is backing off.
-  const client = new RaftClient({ endpoints: raft.endpoints(), timeoutMs: TIMEOUT_MS });
-  try {
-    await new KvClient(client, { groupId: CONFIG_GROUP_ID }).get(keyName(0));
-    return performance.now() - startMs;
-  } finally {
-    await client.close();
-  }
+  await using client = new RaftClient({ endpoints: raft.endpoints(), timeoutMs: TIMEOUT_MS });
+  await new KvClient(client, { groupId: CONFIG_GROUP_ID }).get(keyName(0));
+  return performance.now() - startMs;
 }
 
 /** A prime, so that adjacent keys are not written consecutively. */
@@ -138,16 +122,14 @@ function keyName(i: number): string {
   return `services/dir-${i % 1000}/key-${String(i).padStart(8, "0")}`;
 }
 
-export function keysCommand(): Command {
+export function keysCommand(): Workload {
   return common(
     "keys",
     "benchmark a large tree: loading, writes during a snapshot, and a restart",
     100,
   )
-    .option("--keys <n>", "number of keys in the tree", positive, 1_000_000)
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--nodes <n>", "number of server processes to start", positive, 1)
-    .action(async (options: Flags<KeysBenchOptions>) => {
-      print(await runKeysBench(optionsOf(options)), options.output);
-    });
+    .count("--keys <n>", "number of keys in the tree", 1_000_000)
+    .valueSize()
+    .count("--nodes <n>", "number of server processes to start", 1)
+    .runs(runKeysBench);
 }

@@ -1,5 +1,4 @@
-import { KvError } from "@dt/kv";
-import { RaftError } from "@dt/raft";
+import { isDtError } from "@dt/kv";
 import { measureDisk } from "@dt/raft-log-file";
 import type { ClusterNode } from "@dt/server";
 import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
@@ -12,7 +11,7 @@ import { MachineShare } from "../harness/process-usage.ts";
 import { WriteLedger } from "./write-ledger.ts";
 import { warmUpMs } from "../harness/rounds.ts";
 import { pause, poll } from "../harness/wait.ts";
-import { figuresOf, type Report, type Scalar } from "../harness/report.ts";
+import { figuresOf, type Report, type Scalar, type CheckedReport } from "../harness/report.ts";
 import { rounded } from "../harness/statistics.ts";
 
 export interface KvBenchOptions extends KvTargetOptions, MemberChangeOptions {
@@ -34,16 +33,10 @@ const DOWNTIME_MS = 2000;
 const CATCH_UP_MS = 60_000;
 const MAX_SHOWN_PROBLEMS = 20;
 
-export interface KvBenchResult {
-  readonly report: Report;
-  /** Lost writes and log differences. Empty on success. */
-  readonly problems: readonly string[];
-}
-
 /** Benchmarks a key-value group through the public client. */
-export async function runKvBench(options: KvBenchOptions): Promise<KvBenchResult> {
+export async function runKvBench(options: KvBenchOptions): Promise<CheckedReport> {
   const disk =
-    options.op === "put" && options.inFlight === 1 && options.endpoints === ""
+    options.op === "put" && options.inFlight === 1 && (options.endpoints ?? "") === ""
       ? await measureDisk(options.directory, 4096, 1000)
       : null;
   await using target = await KvTarget.open(options);
@@ -54,7 +47,7 @@ async function measure(
   target: KvTarget,
   options: KvBenchOptions,
   diskP50Us: number | null,
-): Promise<KvBenchResult> {
+): Promise<CheckedReport> {
   const isChecked = options.verify || options.killLeaderAfter > 0;
   const ledger = isChecked ? new WriteLedger(options.keys) : null;
   const load = new KvLoad(target.kv, options.keys, options.inFlight, options.valueSize, ledger);
@@ -74,7 +67,7 @@ async function measure(
     measureMs: options.seconds * 1000,
     onError: (error) => {
       firstError ||= error instanceof Error ? error.message : "not an error object";
-      if (mayHaveExecuted(error)) {
+      if (isDtError(error) && error.mayHaveExecuted) {
         unknown++;
       }
     },
@@ -132,7 +125,7 @@ function toReport(
   result: LoopResult,
   extra: Readonly<Record<string, Scalar>>,
 ): Report {
-  const { op, valueSize, inFlight, seconds, keys, nodes, endpoints } = options;
+  const { op, valueSize, inFlight, seconds, keys, nodes, endpoints = "" } = options;
   return {
     workload: `kv ${op}`,
     config: {
@@ -169,10 +162,6 @@ async function killLeaderLater(
   await pause(DOWNTIME_MS);
   await leader.start();
   return leader;
-}
-
-function mayHaveExecuted(error: unknown): boolean {
-  return (error instanceof RaftError || error instanceof KvError) && error.mayHaveExecuted;
 }
 
 function warmUpOf({ warmUp, seconds }: KvBenchOptions): number {

@@ -1,15 +1,7 @@
-import type { Command } from "commander";
 import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
-import {
-  common,
-  duration,
-  positive,
-  print,
-  valueBytes,
-  optionsOf,
-  type Common,
-} from "../harness/command-options.ts";
+import { common, type Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
+import type { LoadOptions } from "../loads/load.ts";
 import { KvLoad } from "./kv-load.ts";
 import { KvTarget } from "../kv-target.ts";
 import { median, medianRun, sum, rounded } from "../harness/statistics.ts";
@@ -17,10 +9,8 @@ import { ProcessorShare } from "../harness/process-usage.ts";
 import { runRounds } from "../harness/rounds.ts";
 import { figuresOf } from "../harness/report.ts";
 
-interface MetricsFlags extends Common {
-  readonly nodes: number;
+interface MetricsOptions extends LoadOptions {
   readonly keys: number;
-  readonly valueSize: number;
   readonly rounds: number;
   readonly scrapeEvery: number;
 }
@@ -33,21 +23,20 @@ interface Run extends LoopResult {
 const WARM_UP_MS = 500;
 
 /** Measures the cost of `http.listen` by running the same writes with and without metrics collection and scraping. */
-export function metricsCommand(): Command {
+export function metricsCommand(): Workload {
   return common(
     "metrics",
     "compare writes with and without probes and metrics, in alternating rounds",
     2000,
   )
-    .option("--nodes <n>", "number of server processes per side", positive, 1)
-    .option("--keys <n>", "number of distinct keys", positive, 10_000)
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--rounds <n>", "number of alternating rounds; medians are reported", positive, 5)
-    .option("--scrape-every <s>", "interval between metrics scrapes; 0 disables them", duration, 1)
-    .action(async (options: MetricsFlags) => {
+    .count("--nodes <n>", "number of server processes per side", 1)
+    .count("--keys <n>", "number of distinct keys", 10_000)
+    .valueSize()
+    .count("--rounds <n>", "number of alternating rounds; medians are reported", 5)
+    .duration("--scrape-every <s>", "interval between metrics scrapes; 0 disables them", 1)
+    .runs(async (options: MetricsOptions) => {
       const { inFlight, seconds, nodes, keys, valueSize, rounds, scrapeEvery } = options;
-      const open = (http: boolean): Promise<KvTarget> =>
-        KvTarget.open({ ...optionsOf(options), endpoints: "", http });
+      const open = (http: boolean): Promise<KvTarget> => KvTarget.open({ ...options, http });
       await using measured = await open(true);
       await using plain = await open(false);
       const scraping =
@@ -77,7 +66,7 @@ export function metricsCommand(): Command {
         );
         const ratioOf = (ratio: (a: Run, b: Run) => number): number =>
           rounded(median(ours.map((each, i) => ratio(each, theirs[i] as Run))), 3);
-        const report = {
+        return {
           workload: "kv put with metrics",
           config: { nodes, inFlight, seconds, keys, valueSize, rounds, scrapeEvery },
           ...figuresOf(medianRun(ours)),
@@ -88,7 +77,6 @@ export function metricsCommand(): Command {
             cpuRatio: ratioOf((a, b) => (a.cpuUsPerOp ?? 0) / (b.cpuUsPerOp ?? 1)),
           },
         };
-        print(report, options.output);
       } finally {
         clearInterval(scraping);
       }

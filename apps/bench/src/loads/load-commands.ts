@@ -1,19 +1,9 @@
 import { Command, Option } from "commander";
-import {
-  choiceOption,
-  common,
-  failMissing,
-  optionsOf,
-  positive,
-  print,
-  valueBytes,
-  type Flags,
-} from "../harness/command-options.ts";
+import { common, MissingError, type Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { ETCD_MISSING } from "../peers/etcd-target.ts";
 import { isInstalled } from "../peers/peer-servers.ts";
 import { REDIS_PROGRAM } from "../peers/redis-target.ts";
-import { reportingBuildErrors } from "../suites/other-build.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
 import { footprintLoad, kafkaLoad, tailLoad } from "./queue-loads.ts";
 import { connectionsLoad, etcdLoad, groupsLoad } from "./store-loads.ts";
@@ -31,7 +21,7 @@ const REDIS: Peer = {
 };
 
 export function loadCommand(): Command {
-  const partitions = ["--partitions <n>", "number of partitions", positive] as const;
+  const partitions = ["--partitions <n>", "number of partitions"] as const;
   const command = new Command("load").description(
     "benchmark many connections, many groups and other systems' clients",
   );
@@ -45,20 +35,19 @@ export function loadCommand(): Command {
         .default(false)
         .implies({ nodes: 1 }),
     ),
-    withLoad(common("groups", "many trees, with 10 % reads", 1000), groupsLoad).option(
+    withLoad(common("groups", "many trees, with 10 % reads", 1000), groupsLoad).count(
       "--groups <n>",
       "number of trees",
-      positive,
       100,
     ),
     withLoad(
       common("tail", "many partitions, from the send to a tailing consumer", 2000),
       tailLoad,
-    ).option(...partitions, 100),
+    ).count(...partitions, 100),
     withLoad(
       common("footprint", "disk space of slowly written partitions", "one per partition, always"),
       footprintLoad,
-    ).option(...partitions, 200),
+    ).count(...partitions, 200),
     withLoad(
       common(
         "kafka",
@@ -66,20 +55,18 @@ export function loadCommand(): Command {
         20_000,
       ),
       kafkaLoad,
-    ).option(...partitions, 100),
+    ).count(...partitions, 100),
     withLoad(
       common("etcd", "etcd's Go client; needs Debian's golang-go and golang-etcd-server-dev", 200),
       etcdLoad,
       ETCD,
     )
-      .addOption(
-        choiceOption("--op <op>", "update compares and puts; list reads 100 keys", [
-          "put",
-          "get",
-          "update",
-          "list",
-        ]),
-      )
+      .choice("--op <op>", "update compares and puts; list reads 100 keys", [
+        "put",
+        "get",
+        "update",
+        "list",
+      ])
       .option("--peer", "start etcd instead of dt", false),
   ]) {
     command.addCommand(load);
@@ -89,23 +76,25 @@ export function loadCommand(): Command {
 
 /** Adds the options that all loads have. The caller adds the others that `run` takes. */
 function withLoad(
-  command: Command,
+  command: Workload,
   run: (options: never) => Promise<LoadResult>,
   peer?: Peer,
-): Command {
+): Workload {
   return command
-    .option("--nodes <n>", "number of server processes to start", positive, 3)
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .count("--nodes <n>", "number of server processes to start", 3)
+    .valueSize()
     .option("--servers <commit>", "run the servers of another commit")
-    .action(
-      reportingBuildErrors(async (flags: Flags<LoadOptions> & { readonly peer?: boolean }) => {
-        if (flags.peer === true && peer !== undefined && !isInstalled(peer.program)) {
-          return failMissing(peer.missing);
-        }
-        const { output, dir: _dir, nodeFlags: _nodeFlags, ...config } = flags;
-        const result = await run(optionsOf(flags) as never);
-        const environment = describeEnvironment("fsync");
-        print({ workload: `load ${command.name()}`, config, ...result, environment }, output);
-      }),
-    );
+    .runs(async (options: LoadOptions & { readonly peer?: boolean; readonly output: string }) => {
+      if (options.peer === true && peer !== undefined && !isInstalled(peer.program)) {
+        throw new MissingError(peer.missing);
+      }
+      const { output: _output, directory: _directory, nodeFlags: _nodeFlags, ...config } = options;
+      const result = await run(options as never);
+      return {
+        workload: `load ${command.name()}`,
+        config,
+        ...result,
+        environment: describeEnvironment("fsync"),
+      };
+    });
 }

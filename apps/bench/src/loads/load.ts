@@ -31,7 +31,6 @@ export async function startServers(
   const [port] = await freePorts(options.nodes);
   return KvTarget.open({
     ...options,
-    endpoints: "",
     cluster: {
       ...(protocol === undefined ? {} : { [protocol]: port }),
       ...(other === null

@@ -2,17 +2,8 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, CONFIG_GROUP_ID, TopicAdmin, type Cluster } from "@dt/server";
 import { simulateLinks } from "@dt/server/internal";
-import type { Command } from "commander";
 import { runClosedLoop, type LoopResult, type Operation } from "../harness/closed-loop.ts";
-import {
-  common,
-  duration,
-  fail,
-  optionsOf,
-  positive,
-  printObject,
-  type Flags,
-} from "../harness/command-options.ts";
+import { common, type Workload } from "../harness/workload.ts";
 import { timing } from "../harness/rounds.ts";
 import { rounded, sum } from "../harness/statistics.ts";
 import { pause, poll } from "../harness/wait.ts";
@@ -29,29 +20,25 @@ const BATCH_MESSAGES = 1000;
 const TIMEOUT_MS = 120_000;
 const KEY = "bench/key";
 
-export function zonesCommand(): Command {
+export function zonesCommand(): Workload {
   return common(
     "zones",
     "measure three zones with delayed links, and the loss of the leaders' zone",
     128,
   )
-    .option("--nodes <n>", "number of server processes to start", positive, 6)
-    .option("--round-trip <ms>", "round-trip time between zones", positive, 40)
-    .option("--stable-seconds <s>", "time to count elections under a light load", duration, 600)
-    .action(async (flags: Flags<ZonesOptions>) => {
-      const report = await runZonesBench(optionsOf(flags));
-      printObject(report, flags.output);
-      fail(
-        ["errors", "elections"]
-          .filter((name) => report[name] !== 0)
-          .map((name) => `${report[name]} ${name}`),
-      );
+    .count("--nodes <n>", "number of server processes to start", 6)
+    .count("--round-trip <ms>", "round-trip time between zones", 40)
+    .duration("--stable-seconds <s>", "time to count elections under a light load", 600)
+    .runs(async (options: ZonesOptions) => {
+      const report = await runZonesBench(options);
+      const failed = ["errors", "elections"].filter((name) => report[name] !== 0);
+      return { report, problems: failed.map((name) => `${report[name]} ${name}`) };
     });
 }
 
 /** The leaders and the writing client are in zone a. The reading client is in zone b. */
 async function runZonesBench(options: ZonesOptions): Promise<Record<string, number>> {
-  await using target = await KvTarget.open({ ...options, endpoints: "", cluster: { zones: 3 } });
+  await using target = await KvTarget.open({ ...options, cluster: { zones: 3 } });
   const cluster = target.cluster as Cluster;
   await using raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });

@@ -1,57 +1,38 @@
-import { tmpdir } from "node:os";
-import { Command, InvalidArgumentError } from "commander";
-import {
-  choiceOption,
-  common,
-  positive,
-  print,
-  outputOption,
-  printProgress,
-  optionsOf,
-  type Flags,
-} from "../harness/command-options.ts";
+import { InvalidArgumentError } from "commander";
+import { common, printProgress, Workload } from "../harness/workload.ts";
 import { runLogBench } from "./log-bench.ts";
 import { runLogGroupsBench, type LogGroupsOptions } from "./log-groups-bench.ts";
 import { formatRestart, runRestartBench, type RestartBenchOptions } from "./restart-bench.ts";
 
 /** The benchmarks of the on-disk log. */
-export function logCommands(): Command[] {
+export function logCommands(): Workload[] {
   return [logCommand(), restartCommand()];
 }
 
-function logCommand(): Command {
+function logCommand(): Workload {
   return common("log", "benchmark appends to one file log against plain disk writes", 2000)
-    .option("--size <bytes>", "payload size in bytes", positive, 256)
+    .count("--size <bytes>", "payload size in bytes", 256)
     .option("--recycle", "compact the log, so that segment files are reused", false)
-    .option(
+    .count(
       "--groups <n>",
       "spread the appends over this many logs and compare with a single log",
-      positive,
       1,
     )
-    .option(
-      "--rounds <n>",
-      "with --groups: number of alternating rounds; medians are reported",
-      positive,
-      3,
-    )
-    .addOption(
-      choiceOption("--sync <way>", "with --groups: sync the logs together, or each one directly", [
-        "shared",
-        "direct",
-      ]),
-    )
-    .action(async (flags: Flags<LogGroupsOptions>) => {
-      const run = flags.groups > 1 ? runLogGroupsBench : runLogBench;
-      print(await run(optionsOf(flags)), flags.output);
-    });
+    .count("--rounds <n>", "with --groups: number of alternating rounds; medians are reported", 3)
+    .choice("--sync <way>", "with --groups: sync the logs together, or each one directly", [
+      "shared",
+      "direct",
+    ])
+    .runs((options: LogGroupsOptions) =>
+      (options.groups > 1 ? runLogGroupsBench : runLogBench)(options),
+    );
 }
 
-function restartCommand(): Command {
-  return new Command("restart")
-    .description(
-      "build a log, then time opening it after a clean shutdown and a crash, and starting a group",
-    )
+function restartCommand(): Workload {
+  return new Workload(
+    "restart",
+    "build a log, then time opening it after a clean shutdown and a crash, and starting a group",
+  )
     .option("--gib <n>", "log size in GiB", gibibytes, 1)
     .option(
       "--tail-gib <n>",
@@ -59,13 +40,13 @@ function restartCommand(): Command {
       gibibytes,
       0.25,
     )
-    .option("--size <bytes>", "payload size in bytes", positive, 256)
-    .option("--dir <path>", "data directory; use a real disk", tmpdir())
-    .addOption(outputOption())
-    .action(async ({ dir: directory, output, ...flags }: Flags<RestartBenchOptions>) => {
-      const report = await runRestartBench({ ...flags, directory, onProgress: printProgress });
-      process.stdout.write(`${formatRestart(report, output)}\n`);
-    });
+    .count("--size <bytes>", "payload size in bytes", 256)
+    .dir()
+    .output()
+    .runs(
+      (options: RestartBenchOptions) => runRestartBench({ ...options, onProgress: printProgress }),
+      formatRestart,
+    );
 }
 
 function gibibytes(text: string): number {

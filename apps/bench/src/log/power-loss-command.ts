@@ -1,8 +1,7 @@
 import { randomInt } from "node:crypto";
 import { PowerLossFailure, runPowerLoss } from "@dt/raft-log-file/testing";
 import { Presets, SingleBar } from "cli-progress";
-import { Command } from "commander";
-import { fail, natural, positive } from "../harness/command-options.ts";
+import { fail, Workload } from "../harness/workload.ts";
 
 interface PowerLossFlags {
   readonly rounds: number;
@@ -10,13 +9,13 @@ interface PowerLossFlags {
 }
 
 /** Simulates power losses on a disk below the real logs and snapshots, in this process. */
-export function powerLossCommand(): Command {
-  return new Command("power-loss")
-    .description(
-      "simulate repeated power losses below the real logs and verify the acknowledged writes",
-    )
-    .option("--rounds <n>", "number of power cuts", positive, 10_000)
-    .option("--seed <n>", "seed for reproducing a run; 0 picks a new one", natural, 0)
+export function powerLossCommand(): Workload {
+  return new Workload(
+    "power-loss",
+    "simulate repeated power losses below the real logs and verify the acknowledged writes",
+  )
+    .count("--rounds <n>", "number of power cuts", 10_000)
+    .natural("--seed <n>", "seed for reproducing a run; 0 picks a new one")
     .action(async ({ rounds, seed: wanted }: PowerLossFlags) => {
       const seed = wanted === 0 ? randomInt(1, 1_000_000) : wanted;
       const bar = new SingleBar(

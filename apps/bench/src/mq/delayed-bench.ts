@@ -1,16 +1,8 @@
 import { asJob, connect } from "@dt/mq";
-import type { Command } from "commander";
-import {
-  common,
-  optionsOf,
-  positive,
-  print,
-  valueBytes,
-  type Flags,
-} from "../harness/command-options.ts";
+import { common, type Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { runOpenLoop } from "../harness/open-loop.ts";
-import { largestMemory, MachineShare } from "../harness/process-usage.ts";
+import { MachineShare, largestMiB } from "../harness/process-usage.ts";
 import type { Report } from "../harness/report.ts";
 import { timing } from "../harness/rounds.ts";
 import { KvTarget } from "../kv-target.ts";
@@ -36,7 +28,7 @@ export interface DelayedBenchOptions {
 /** Times jobs from their send to the start of their handler, in a partition full of jobs that are due tomorrow. */
 export async function runDelayedBench(options: DelayedBenchOptions): Promise<Report> {
   const { jobs, rate, inFlight, messageSize, seconds, nodes } = options;
-  await using target = await KvTarget.open({ ...options, endpoints: "" });
+  await using target = await KvTarget.open(options);
   await using mq = await connect(target.raft.endpoints(), { timeoutMs: 60_000 });
   await mq.createTopic(TOPIC);
   await using producer = mq.producer();
@@ -53,13 +45,9 @@ export async function runDelayedBench(options: DelayedBenchOptions): Promise<Rep
     await Promise.all([started, producer.send(TOPIC, { key: String(id), value })]);
     waiting.delete(id);
   };
-  const residentMiB = (): number | null => {
-    const bytes = largestMemory(target.pids);
-    return bytes === null ? null : Math.round(bytes / 2 ** 20);
-  };
   const measure = async (): Promise<Report> => {
     await runJob();
-    const emptyServerMiB = residentMiB();
+    const emptyServerMiB = largestMiB(target.pids);
     const startMs = performance.now();
     for (let first = 0; first < jobs; first += BATCH) {
       // The due times are spread over a day, and are not in the order of the log.
@@ -84,7 +72,7 @@ export async function runDelayedBench(options: DelayedBenchOptions): Promise<Rep
         fillMs: Math.round(filledMs - startMs),
         firstJobMs,
         emptyServerMiB,
-        fullServerMiB: residentMiB(),
+        fullServerMiB: largestMiB(target.pids),
         ...share.toExtra(),
       },
     };
@@ -93,17 +81,15 @@ export async function runDelayedBench(options: DelayedBenchOptions): Promise<Rep
   return await Promise.race([measuring, running.then(() => measuring)]);
 }
 
-export function delayedCommand(): Command {
+export function delayedCommand(): Workload {
   return common(
     "delayed",
     "measure how soon a job starts while many delayed jobs wait, and the node's memory",
     100,
   )
-    .option("--jobs <n>", "number of delayed jobs", positive, 1_000_000)
-    .option("--rate <n>", "number of jobs without a delay per second", positive, 200)
-    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
-    .option("--nodes <n>", "number of server processes to start", positive, 1)
-    .action(async (options: Flags<DelayedBenchOptions>) => {
-      print(await runDelayedBench(optionsOf(options)), options.output);
-    });
+    .count("--jobs <n>", "number of delayed jobs", 1_000_000)
+    .count("--rate <n>", "number of jobs without a delay per second", 200)
+    .valueSize("message")
+    .count("--nodes <n>", "number of server processes to start", 1)
+    .runs(runDelayedBench);
 }

@@ -50,7 +50,7 @@ export async function runMqBench(options: MqBenchOptions): Promise<Report> {
   const onEnd = (): void => void (shares = share?.toExtra() ?? {});
   const rates = await measure(load, options, onMeasure, onEnd);
   await load.close();
-  const { op, messageSize, batch, inFlight, partitions, seconds, nodes, endpoints } = options;
+  const { op, messageSize, batch, inFlight, partitions, seconds, nodes, endpoints = "" } = options;
   return {
     workload: `mq ${op}`,
     config: {

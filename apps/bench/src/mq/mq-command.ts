@@ -1,43 +1,24 @@
-import type { Command } from "commander";
-import {
-  common,
-  fail,
-  positive,
-  print,
-  printObject,
-  valueBytes,
-  choiceOption,
-  failMissing,
-  optionsOf,
-  type Common,
-  type Flags,
-} from "../harness/command-options.ts";
-import { compareWithDisk, type CompareDiskOptions } from "../peers/compare-disk.ts";
+import { common, MissingError, type Workload } from "../harness/workload.ts";
+import { compareWithDisk } from "../peers/compare-disk.ts";
 import {
   compareWithNats,
   NATS_OPERATIONS,
   type CompareNatsOptions,
 } from "../peers/compare-nats.ts";
-import { MQ_OPERATIONS, runMqBench, type MqOperation } from "./mq-bench.ts";
+import { MQ_OPERATIONS, runMqBench, type MqOperation, type MqBenchOptions } from "./mq-bench.ts";
 import { runMqFailover } from "./mq-failover.ts";
 import { NATS_MISSING } from "../peers/nats-target.ts";
 import { isInstalled } from "../peers/peer-servers.ts";
-import { printComparison } from "../peers/comparison.ts";
+import { formatComparison } from "../peers/comparison.ts";
 
-interface MqFlags extends Omit<Common, "inFlight"> {
-  readonly op: MqOperation;
-  readonly messageSize: number;
-  readonly batch: number;
+interface MqFlags extends Omit<MqBenchOptions, "inFlight" | "rate" | "replicas" | "nodes"> {
   readonly inFlight?: number;
   readonly rate?: number;
-  readonly partitions: number;
   readonly replicas?: number;
-  readonly messages: number;
   readonly nodes?: number;
   readonly killLeader: boolean;
   readonly handOver: boolean;
   readonly rounds: number;
-  readonly endpoints: string;
 }
 
 /** Default operations in flight: enough batches to fill the connection, or enough messages to saturate a server. */
@@ -48,104 +29,75 @@ const IN_FLIGHT: Readonly<Record<MqOperation, number>> = {
   work: 1000,
 };
 
-export function mqCommand(): Command {
+export function mqCommand(): Workload {
   const defaults = Object.entries(IN_FLIGHT).map(([op, count]) => `${count} for ${op}`);
   return common(
     "mq",
     "benchmark producing to and consuming from a topic through its client",
     defaults.join(", "),
   )
-    .addOption(
-      choiceOption(
-        "--op <op>",
-        "produce batches, send single messages, consume, or process work queue jobs",
-        MQ_OPERATIONS,
-      ),
+    .choice(
+      "--op <op>",
+      "produce batches, send single messages, consume, or process work queue jobs",
+      MQ_OPERATIONS,
     )
-    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
-    .option("--batch <n>", "number of messages per batch", positive, 1000)
-    .option(
+    .valueSize("message")
+    .count("--batch <n>", "number of messages per batch", 1000)
+    .count(
       "--rate <n>",
       "send this many messages per second, and time each from its scheduled start",
-      positive,
     )
-    .option("--partitions <n>", "number of partitions", positive, 1)
-    .option("--replicas <n>", "replicas per partition; with 2, a witness also votes", positive)
-    .option("--messages <n>", "number of messages to consume", positive, 1_000_000)
-    .option(
-      "--nodes <n>",
-      "number of server processes to start; default: 1, or 3 with --replicas",
-      positive,
-    )
+    .count("--partitions <n>", "number of partitions", 1)
+    .count("--replicas <n>", "replicas per partition; with 2, a witness also votes")
+    .count("--messages <n>", "number of messages to consume", 1_000_000)
+    .count("--nodes <n>", "number of server processes to start; default: 1, or 3 with --replicas")
     .option("--endpoints <list>", "benchmark an existing cluster: host:port,...", "")
     .option("--kill-leader", "measure how long sends are blocked when the leader is killed", false)
     .option("--hand-over", "measure how long sends are blocked by a leadership transfer", false)
-    .option("--rounds <n>", "number of kills or transfers", positive, 5)
-    .action(async (flags: MqFlags) => {
-      const options = { ...flags, inFlight: flags.inFlight ?? IN_FLIGHT[flags.op] };
-      const { replicas = 0 } = options;
-      if (options.killLeader || options.handOver) {
+    .count("--rounds <n>", "number of kills or transfers", 5)
+    .runs<object>((flags: MqFlags) => {
+      const { inFlight = IN_FLIGHT[flags.op], replicas = 0, rate = 0 } = flags;
+      if (flags.killLeader || flags.handOver) {
         const copies = replicas === 0 ? 3 : replicas;
-        const nodes = options.nodes ?? Math.max(3, copies);
-        const report = await runMqFailover({
-          ...optionsOf(options),
-          nodes,
-          replicas: copies,
-          isPlanned: options.handOver,
-        });
-        printObject(report, options.output);
-        fail(report.problems);
-        return;
+        const nodes = flags.nodes ?? Math.max(3, copies);
+        return runMqFailover({ ...flags, nodes, replicas: copies, isPlanned: flags.handOver });
       }
-      const report = await runMqBench({
-        ...optionsOf(options),
-        replicas,
-        // The config group, which holds the witness, needs three members regardless of the topic's replicas.
-        nodes: options.nodes ?? (replicas === 0 ? 1 : Math.max(3, replicas)),
-        rate: options.rate ?? 0,
-      });
-      print(report, options.output);
+      // The config group, which holds the witness, needs three members regardless of the topic's replicas.
+      const nodes = flags.nodes ?? (replicas === 0 ? 1 : Math.max(3, replicas));
+      return runMqBench({ ...flags, inFlight, replicas, nodes, rate });
     });
 }
 
-export function compareDiskCommand(): Command {
+export function compareDiskCommand(): Workload {
   return common(
     "disk",
     "compare producing with plain synced writes of 1 MiB, in alternating rounds",
     16,
   )
-    .option("--replicas <n>", "number of replicas, and of plain writers", positive, 1)
-    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
-    .option("--batch <n>", "number of messages per batch", positive, 1000)
-    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
-    .action(async (options: Flags<CompareDiskOptions>) => {
-      printComparison(await compareWithDisk(optionsOf(options)), options.output);
-    });
+    .count("--replicas <n>", "number of replicas, and of plain writers", 1)
+    .valueSize("message")
+    .count("--batch <n>", "number of messages per batch", 1000)
+    .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
+    .runs(compareWithDisk, formatComparison);
 }
 
-export function compareNatsCommand(): Command {
+export function compareNatsCommand(): Workload {
   return common(
     "nats",
     "compare with NATS JetStream, which does not sync, in alternating rounds",
     8,
   )
-    .addOption(
-      choiceOption(
-        "--op <op>",
-        "produce, consume, or process each message as a job",
-        NATS_OPERATIONS,
-      ),
-    )
-    .option("--replicas <n>", "number of replicas", positive, 1)
-    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
-    .option("--batch <n>", "number of messages per batch", positive, 1000)
-    .option("--messages <n>", "number of messages to consume", positive, 1_000_000)
+    .choice("--op <op>", "produce, consume, or process each message as a job", NATS_OPERATIONS)
+    .count("--replicas <n>", "number of replicas", 1)
+    .valueSize("message")
+    .count("--batch <n>", "number of messages per batch", 1000)
+    .count("--messages <n>", "number of messages to consume", 1_000_000)
     .option("--cold", "read from disk instead of the page cache", false)
-    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
-    .action(async (options: Flags<CompareNatsOptions>) => {
+    .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
+    .runs((options: CompareNatsOptions) => {
       if (!isInstalled("nats-server")) {
-        return failMissing(NATS_MISSING);
+        throw new MissingError(NATS_MISSING);
       }
-      printComparison(await compareWithNats(optionsOf(options)), options.output);
-    });
+      return compareWithNats(options);
+    }, formatComparison);
 }

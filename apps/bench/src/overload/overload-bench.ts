@@ -1,18 +1,9 @@
-import { tmpdir } from "node:os";
 import { CONFIG_GROUP_ID } from "@dt/server";
-import { Command, Option } from "commander";
+import { Option } from "commander";
 import { BenchChild } from "../harness/bench-child.ts";
-import {
-  duration,
-  fail,
-  optionsOf,
-  outputOption,
-  positive,
-  print,
-  type Flags,
-} from "../harness/command-options.ts";
+import { Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
-import type { Report } from "../harness/report.ts";
+import type { CheckedReport } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { CappedCluster, type CappedClusterOptions } from "./capped-cluster.ts";
 import { GOOD_TOPIC, runGoodClient } from "./good-client.ts";
@@ -28,27 +19,23 @@ export interface OverloadOptions extends CappedClusterOptions {
   readonly scale?: number;
 }
 
-export function overloadCommand(): Command {
+export function overloadCommand(): Workload {
   const only = new Option("--only <kind>", "send only one kind of heavy request");
-  return new Command("overload")
-    .description("check that heavy requests cause no election, exit or error for another client")
-    .option("--seconds <s>", "duration of the load", duration, 300)
-    .option("--memory-mib <n>", "memory cap of each server in MiB", positive, 1024)
+  return new Workload(
+    "overload",
+    "check that heavy requests cause no election, exit or error for another client",
+  )
+    .duration("--seconds <s>", "duration of the load", 300)
+    .count("--memory-mib <n>", "memory cap of each server in MiB", 1024)
     .addOption(only.choices(Object.keys(HEAVY_KINDS)))
-    .option("--dir <path>", "data directory; use a real disk", tmpdir())
-    .option("--node-flags <flags>", "Node.js flags for the server processes", "")
-    .addOption(outputOption())
-    .action(async (flags: Flags<OverloadOptions>) => {
-      const { report, problems } = await runOverloadBench(optionsOf(flags));
-      print(report, flags.output);
-      fail(problems);
-    });
+    .dir()
+    .nodeFlags()
+    .output()
+    .runs(runOverloadBench);
 }
 
 /** Sends heavy requests to three nodes from another process. The report's figures are those of the good client. */
-export async function runOverloadBench(
-  options: OverloadOptions,
-): Promise<{ readonly report: Report; readonly problems: readonly string[] }> {
+export async function runOverloadBench(options: OverloadOptions): Promise<CheckedReport> {
   const { seconds, memoryMib, only, scale = 1 } = options;
   using scratch = createScratch(options.directory);
   await using cluster = await CappedCluster.prepare({ ...options, directory: scratch.path });

@@ -1,20 +1,12 @@
 import { createRequire } from "node:module";
 import { connect } from "@dt/mq";
 import type * as BullMq from "bullmq";
-import type { Command } from "commander";
-import {
-  common,
-  failMissing,
-  optionsOf,
-  positive,
-  valueBytes,
-  type Flags,
-} from "../harness/command-options.ts";
+import { common, MissingError, type Workload } from "../harness/workload.ts";
 import { KvTarget } from "../kv-target.ts";
 import {
   compareRounds,
   measureLoop,
-  printComparison,
+  formatComparison,
   type Comparison,
   type Run,
 } from "./comparison.ts";
@@ -59,7 +51,7 @@ export function compareWithBullMq(options: CompareBullMqOptions): Promise<Compar
 
 async function measureOurs(options: CompareBullMqOptions): Promise<Run> {
   const { directory, nodeFlags, concurrency } = options;
-  await using target = await KvTarget.open({ nodes: 1, endpoints: "", directory, nodeFlags });
+  await using target = await KvTarget.open({ nodes: 1, directory, nodeFlags });
   await using mq = await connect(target.raft.endpoints(), { timeoutMs: 60_000 });
   await mq.createTopic("jobs");
   const topic = mq.topic<Payload>("jobs");
@@ -133,27 +125,27 @@ class JobLoad {
   }
 }
 
-export function compareBullMqCommand(): Command {
+export function compareBullMqCommand(): Workload {
   return common(
     "bullmq",
     "compare sending and running jobs with BullMQ; both sync every write",
     2000,
   )
-    .option("--message-size <bytes>", "size of a job's text in bytes", valueBytes, 256)
-    .option("--batch <n>", "number of jobs per send", positive, 100)
-    .option("--concurrency <n>", "number of jobs that the worker runs at a time", positive, 200)
-    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
+    .valueSize("message", "size of a job's text in bytes")
+    .count("--batch <n>", "number of jobs per send", 100)
+    .count("--concurrency <n>", "number of jobs that the worker runs at a time", 200)
+    .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
     .option("--redis-server <path>", "path of the Redis executable", REDIS_PROGRAM)
-    .action(async (options: Flags<CompareBullMqOptions>) => {
+    .runs((options: CompareBullMqOptions) => {
       if (redisVersion(options.redisServer) === null) {
-        return failMissing(redisMissing(options.redisServer));
+        throw new MissingError(redisMissing(options.redisServer));
       }
       try {
         require.resolve("bullmq");
         require.resolve("ioredis");
       } catch {
-        return failMissing("BullMQ is not installed. Run: npm install bullmq ioredis");
+        throw new MissingError("BullMQ is not installed. Run: npm install bullmq ioredis");
       }
-      printComparison(await compareWithBullMq(optionsOf(options)), options.output);
-    });
+      return compareWithBullMq(options);
+    }, formatComparison);
 }

@@ -72,7 +72,7 @@ export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
     fsync: "fsync",
     rounds,
     ours: async () => {
-      await using target = await KvTarget.open({ nodes, endpoints: "", directory, nodeFlags: [] });
+      await using target = await KvTarget.open({ nodes, directory });
       return await measure(target, (key) => target.kv.put(key, value));
     },
     peer: async () => {

@@ -59,7 +59,7 @@ export async function compareWithNats(options: CompareNatsOptions): Promise<Comp
 
 export async function measureOurs(options: CompareNatsOptions): Promise<Run> {
   const { replicas: nodes, directory, messageSize, batch, messages } = options;
-  await using target = await KvTarget.open({ nodes, endpoints: "", directory, nodeFlags: [] });
+  await using target = await KvTarget.open({ nodes, directory });
   await new TopicAdmin(target.raft, { timeoutMs: 60_000 }).create({ name: TOPIC });
   const load = new MqLoad(target.raft, messageSize, batch);
   if (options.op === "produce") {

@@ -1,23 +1,14 @@
 import {
   compareRounds,
   measureLoop,
-  printComparison,
+  formatComparison,
   type Comparison,
   type Run,
 } from "./comparison.ts";
 import { KvTarget } from "../kv-target.ts";
 import { RedisTarget, REDIS_PROGRAM, redisMissing, redisVersion } from "./redis-target.ts";
 import { prepareLoad, STORE_OPERATIONS, type Store, type StoreOperation } from "./store-load.ts";
-import type { Command } from "commander";
-import {
-  common,
-  positive,
-  valueBytes,
-  choiceOption,
-  failMissing,
-  optionsOf,
-  type Flags,
-} from "../harness/command-options.ts";
+import { common, MissingError, type Workload } from "../harness/workload.ts";
 
 /** Roughly how much Redis reads from one connection between two syncs. */
 const READ_BYTES = 16 * 1024;
@@ -80,13 +71,7 @@ function defaultConnections({ op, inFlight, valueSize }: CompareRedisOptions): n
 
 async function measureOurs(options: CompareRedisOptions): Promise<Run> {
   const { directory, nodeFlags, joinPuts } = options;
-  await using target = await KvTarget.open({
-    nodes: 1,
-    endpoints: "",
-    directory,
-    nodeFlags,
-    joinPuts,
-  });
+  await using target = await KvTarget.open({ nodes: 1, directory, nodeFlags, joinPuts });
   return await measure(options, target.pids, {
     put: (_slot, key, value) => target.kv.put(key, value),
     get: (_slot, key) => target.kv.get(key),
@@ -112,29 +97,27 @@ async function measure<Found>(
   return measureLoop(await prepareLoad(store, op, keys, valueSize), options, pids);
 }
 
-export function compareRedisCommand(): Command {
+export function compareRedisCommand(): Workload {
   return common(
     "redis",
     "compare writes or reads with Redis in alternating rounds; both sync every write",
     2000,
   )
-    .addOption(choiceOption("--op <op>", "operation", STORE_OPERATIONS))
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--keys <n>", "number of distinct keys", positive, 100_000)
-    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
+    .choice("--op <op>", "operation", STORE_OPERATIONS)
+    .valueSize()
+    .count("--keys <n>", "number of distinct keys", 100_000)
+    .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
     .option("--no-join-puts", "make dt's client send each put as a separate request")
-    .option(
+    .count(
       "--connections <n>",
       "connections to Redis; default: one per 16 KiB of in-flight requests, up to 16",
-      positive,
     )
     .option("--redis-server <path>", "path of the Redis executable", REDIS_PROGRAM)
-    .action(async (options: Flags<Omit<CompareRedisOptions, "peerVersion">>) => {
+    .runs((options: Omit<CompareRedisOptions, "peerVersion">) => {
       const peerVersion = redisVersion(options.redisServer);
       if (peerVersion === null) {
-        return failMissing(redisMissing(options.redisServer));
+        throw new MissingError(redisMissing(options.redisServer));
       }
-      const comparison = await compareWithRedis({ ...optionsOf(options), peerVersion });
-      printComparison(comparison, options.output);
-    });
+      return compareWithRedis({ ...options, peerVersion });
+    }, formatComparison);
 }

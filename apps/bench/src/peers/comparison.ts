@@ -1,9 +1,9 @@
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { alignRows, grouped, type OutputFormat, type Figures } from "../harness/report.ts";
-import { runRounds, timing } from "../harness/rounds.ts";
-import { runClosedLoop, type Operation } from "../harness/closed-loop.ts";
-import { MachineShare } from "../harness/process-usage.ts";
+import { runRounds } from "../harness/rounds.ts";
+import type { Operation } from "../harness/closed-loop.ts";
 import { median, sum, rounded } from "../harness/statistics.ts";
+import { measureLoad } from "../loads/load.ts";
 
 /** One round of one side. */
 export interface Run extends Figures {
@@ -59,25 +59,14 @@ export async function compareRounds(options: Rounds): Promise<Comparison> {
 /** Runs a closed loop and records how many cores other programs use meanwhile. */
 export async function measureLoop(
   operation: Operation,
-  { inFlight, seconds }: { readonly inFlight: number; readonly seconds: number },
+  options: { readonly inFlight: number; readonly seconds: number },
   pids: readonly number[],
 ): Promise<Run> {
-  let share = new MachineShare(pids);
-  let othersCores = 0;
-  const result = await runClosedLoop(operation, {
-    inFlight,
-    ...timing(seconds),
-    onMeasure: () => void (share = new MachineShare(pids)),
-    onEnd: () => void (othersCores = share.othersCores()),
-  });
-  return { ...result, othersCores };
+  const { extra, ...figures } = await measureLoad(pids, options, operation);
+  return { ...figures, othersCores: Number(extra["othersCores"] ?? 0) };
 }
 
-export function printComparison(comparison: Comparison, format: OutputFormat): void {
-  process.stdout.write(`${formatComparison(comparison, format)}\n`);
-}
-
-function formatComparison(comparison: Comparison, format: OutputFormat): string {
+export function formatComparison(comparison: Comparison, format: OutputFormat): string {
   if (format === "json") {
     return JSON.stringify(comparison, null, 2);
   }

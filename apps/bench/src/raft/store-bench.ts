@@ -1,9 +1,7 @@
-import { tmpdir } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import { freePorts } from "@dt/raft/testing";
-import { Command } from "commander";
 import { BenchChild } from "../harness/bench-child.ts";
-import { type Flags, outputOption, positive, printObject } from "../harness/command-options.ts";
+import { Workload } from "../harness/workload.ts";
 import { peakMiB } from "../harness/process-usage.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { median, rounded } from "../harness/statistics.ts";
@@ -32,18 +30,16 @@ interface StoreReport {
 const MIB = 2 ** 20;
 const CATCH_UP_MS = 3_600_000;
 
-export function storeCommand(): Command {
-  return new Command("store")
-    .description(
-      "fill a group whose state is in SQLite, then measure a restart and a new member's catch-up",
-    )
-    .option("--mib <n>", "state size in MiB; needs five times as much disk space", positive, 1024)
-    .option("--rounds <n>", "number of restarts; the median is reported", positive, 5)
-    .option("--dir <path>", "data directory; use a real disk", tmpdir())
-    .addOption(outputOption())
-    .action(async ({ dir: directory, output, ...flags }: Flags<StoreBenchOptions>) => {
-      printObject(await runStoreBench({ ...flags, directory }), output);
-    });
+export function storeCommand(): Workload {
+  return new Workload(
+    "store",
+    "fill a group whose state is in SQLite, then measure a restart and a new member's catch-up",
+  )
+    .count("--mib <n>", "state size in MiB; needs five times as much disk space", 1024)
+    .count("--rounds <n>", "number of restarts; the median is reported", 5)
+    .dir()
+    .output()
+    .runs(runStoreBench);
 }
 
 /** Rejects if the two members end with different rows. */

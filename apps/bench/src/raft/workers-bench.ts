@@ -1,18 +1,11 @@
-import type { Command } from "commander";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { BenchChild } from "../harness/bench-child.ts";
 import type { LoopResult } from "../harness/closed-loop.ts";
-import {
-  common,
-  positive,
-  print,
-  valueBytes,
-  optionsOf,
-  type Common,
-} from "../harness/command-options.ts";
+import { common, type Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
+import type { LoadOptions } from "../loads/load.ts";
 import type { ShardServerOptions } from "./shard-server.ts";
 import { runRounds } from "../harness/rounds.ts";
 import { createScratch } from "../harness/scratch.ts";
@@ -38,20 +31,19 @@ const LAYOUTS: readonly Layout[] = [
 /** The total number of groups, divided evenly among the threads. */
 const GROUPS = 8;
 
-interface WorkersFlags extends Common {
-  readonly valueSize: number;
+interface WorkersFlags extends Omit<LoadOptions, "nodes"> {
   readonly rounds: number;
 }
 
-export function workersCommand(): Command {
+export function workersCommand(): Workload {
   return common(
     "workers",
     "compare running a node's groups on one thread, several threads and several processes",
     2000,
   )
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--rounds <n>", "number of alternating rounds; medians are reported", positive, 3)
-    .action(async (options: WorkersFlags) => {
+    .valueSize()
+    .count("--rounds <n>", "number of alternating rounds; medians are reported", 3)
+    .runs(async (options: WorkersFlags) => {
       const { inFlight, seconds, valueSize, rounds } = options;
       const runs = await runRounds(rounds, LAYOUTS, (layout) => measure(layout, options));
       const one = medianRun(runs[0] ?? []);
@@ -62,7 +54,7 @@ export function workersCommand(): Command {
           [`${name}Ratio`, Math.round((100 * opsPerSec) / one.opsPerSec) / 100],
         ];
       });
-      const report = {
+      return {
         workload: "groups on several threads",
         config: { groups: GROUPS, inFlight, seconds, valueSize, rounds },
         ...figuresOf(one),
@@ -70,28 +62,26 @@ export function workersCommand(): Command {
         environment: describeEnvironment("fsync"),
         extra: Object.fromEntries(others) as Record<string, number>,
       };
-      print(report, options.output);
     });
 }
 
 async function measure({ processes, threads }: Layout, options: WorkersFlags): Promise<LoopResult> {
-  using scratch = createScratch(options.dir);
+  using scratch = createScratch(options.directory);
   const ports = await freePorts(processes * threads);
   const groupsPerPort = GROUPS / ports.length;
+  await using stack = new AsyncDisposableStack();
   const servers = Array.from({ length: processes }, (_, i) => {
     const own = ports.slice(i * threads, (i + 1) * threads);
     const given: ShardServerOptions = { path: scratch.path, ports: own, groupsPerPort };
-    return new BenchChild("raft/shard-server", given, optionsOf(options).nodeFlags);
+    return stack.use(new BenchChild("raft/shard-server", given, options.nodeFlags));
   });
-  const clients = ports.map((port) => new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] }));
-  try {
-    await Promise.all(servers.map((server) => server.next()));
-    const trees = clients.flatMap((client) =>
-      Array.from({ length: groupsPerPort }, (_, i) => new KvClient(client, { groupId: i + 1 })),
+  await Promise.all(servers.map((server) => server.next()));
+  const trees = ports.flatMap((port) => {
+    const client = stack.use(new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] }));
+    return Array.from(
+      { length: groupsPerPort },
+      (_, i) => new KvClient(client, { groupId: i + 1 }),
     );
-    return await measurePuts(trees, options);
-  } finally {
-    await Promise.all(clients.map((client) => client.close()));
-    await Promise.all(servers.map((server) => server.stop()));
-  }
+  });
+  return await measurePuts(trees, options);
 }

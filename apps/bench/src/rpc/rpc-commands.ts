@@ -1,45 +1,25 @@
 import { openFilesLimit } from "@dt/rpc";
-import { Command } from "commander";
-import {
-  common,
-  duration,
-  fail,
-  natural,
-  outputOption,
-  positive,
-  print,
-  printObject,
-  failMissing,
-  optionsOf,
-  type Flags,
-} from "../harness/command-options.ts";
-import { compareWithGrpc, type CompareGrpcOptions } from "../peers/compare-grpc.ts";
+import { common, MissingError, Workload } from "../harness/workload.ts";
+import { compareWithGrpc } from "../peers/compare-grpc.ts";
 import { openFilesProblem } from "./idle/open-files.ts";
 import { grouped, type OutputFormat } from "../harness/report.ts";
-import { runRpcBench, type RpcBenchOptions } from "./rpc-bench.ts";
+import { runRpcBench } from "./rpc-bench.ts";
 import { runIdleBench } from "./idle/rpc-idle-bench.ts";
 import { runSoakBench, type SoakPoint } from "./soak/rpc-soak-bench.ts";
-import { printComparison } from "../peers/comparison.ts";
+import { formatComparison } from "../peers/comparison.ts";
 
 /** The benchmarks of the RPC layer. */
-export function rpcCommands(): Command[] {
+export function rpcCommands(): Workload[] {
   return [rpcCommand(), idleCommand(), soakCommand()];
 }
 
-function rpcCommand(): Command {
+function rpcCommand(): Workload {
   return common("rpc", "benchmark echo calls over one connection against raw sockets", 1000)
-    .option("--size <bytes>", "body size in bytes", positive, 128)
-    .option(
-      "--groups <n>",
-      "spread the calls over this many groups and compare with one group",
-      natural,
-      0,
-    )
+    .count("--size <bytes>", "body size in bytes", 128)
+    .natural("--groups <n>", "spread the calls over this many groups and compare with one group")
     .option("--tls", "use TLS and compare with plain TCP", false)
-    .option("--rounds <n>", "number of rounds per variant; the median is reported", positive, 1)
-    .action(async (options: Flags<RpcBenchOptions>) => {
-      print(await runRpcBench(optionsOf(options)), options.output);
-    });
+    .count("--rounds <n>", "number of rounds per variant; the median is reported", 1)
+    .runs(runRpcBench);
 }
 
 interface IdleFlags {
@@ -48,20 +28,17 @@ interface IdleFlags {
   readonly output: OutputFormat;
 }
 
-function idleCommand(): Command {
-  return new Command("rpc-idle")
-    .description("measure the memory and traffic of many idle connections")
-    .option("--connections <n>", "number of connections", positive, 10_000)
-    .option("--seconds <s>", "how long the connections stay idle", duration, 30)
-    .addOption(outputOption())
-    .action(async (options: IdleFlags) => {
+function idleCommand(): Workload {
+  return new Workload("rpc-idle", "measure the memory and traffic of many idle connections")
+    .count("--connections <n>", "number of connections", 10_000)
+    .duration("--seconds <s>", "how long the connections stay idle", 30)
+    .output()
+    .runs((options: IdleFlags) => {
       const problem = openFilesProblem(options.connections, openFilesLimit());
       if (problem !== null) {
-        return failMissing(problem);
+        throw new MissingError(problem);
       }
-      const report = await runIdleBench(options);
-      printObject(report, options.output);
-      fail(report.problems);
+      return runIdleBench(options);
     });
 }
 
@@ -71,28 +48,25 @@ interface SoakFlags extends IdleFlags {
   readonly cutEvery: number;
 }
 
-function soakCommand(): Command {
-  return new Command("rpc-soak")
-    .description(
-      "send calls at a steady rate while connections are cut at random, and verify each outcome",
-    )
-    .option("--seconds <s>", "duration of the run", duration, 600)
-    .option("--connections <n>", "number of connections", positive, 8)
-    .option("--size <bytes>", "body size in bytes", positive, 128)
-    .option("--load <percent>", "load as a percentage of the measured capacity", positive, 50)
-    .option("--cut-every <s>", "interval between cuts", duration, 1)
-    .addOption(outputOption())
-    .action(async (options: SoakFlags) => {
-      const report = await runSoakBench({
+function soakCommand(): Workload {
+  return new Workload(
+    "rpc-soak",
+    "send calls at a steady rate while connections are cut at random, and verify each outcome",
+  )
+    .duration("--seconds <s>", "duration of the run", 600)
+    .count("--connections <n>", "number of connections", 8)
+    .count("--size <bytes>", "body size in bytes", 128)
+    .count("--load <percent>", "load as a percentage of the measured capacity", 50)
+    .duration("--cut-every <s>", "interval between cuts", 1)
+    .output()
+    .runs(async (options: SoakFlags) => {
+      const { tally, curve, ...rest } = await runSoakBench({
         ...options,
         load: options.load / 100,
         cutEveryMs: options.cutEvery * 1000,
         onSample: (point) => process.stderr.write(`${formatPoint(point)}\n`),
       });
-      const { tally, curve, ...rest } = report;
-      const more = options.output === "json" ? { tally, curve } : { ...tally };
-      printObject({ ...rest, ...more }, options.output);
-      fail(report.problems);
+      return { ...rest, ...(options.output === "json" ? { tally, curve } : tally) };
     });
 }
 
@@ -105,11 +79,9 @@ function formatPoint(point: SoakPoint): string {
   );
 }
 
-export function compareGrpcCommand(): Command {
+export function compareGrpcCommand(): Workload {
   return common("grpc", "compare echo calls with @grpc/grpc-js, in alternating rounds", 1000)
-    .option("--size <bytes>", "body size in bytes", positive, 128)
-    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
-    .action(async (options: Flags<CompareGrpcOptions>) => {
-      printComparison(await compareWithGrpc(optionsOf(options)), options.output);
-    });
+    .count("--size <bytes>", "body size in bytes", 128)
+    .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
+    .runs(compareWithGrpc, formatComparison);
 }

@@ -1,8 +1,7 @@
-import { Command } from "commander";
-import { duration, outputOption, positive, printProgress } from "../harness/command-options.ts";
+import { printProgress, Workload } from "../harness/workload.ts";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { median } from "../harness/statistics.ts";
-import { buildOther, reportingBuildErrors, type OtherBuild } from "./other-build.ts";
+import { buildOther, type OtherBuild } from "./other-build.ts";
 import { alignRows, grouped, type OutputFormat, type Figures } from "../harness/report.ts";
 import {
   NO_JOIN_PUTS,
@@ -44,27 +43,19 @@ interface AllFlags {
   readonly rounds: number;
   readonly seconds: number;
   readonly only: string;
-  readonly output: OutputFormat;
 }
 
-export function allCommand(): Command {
-  return new Command("all")
-    .description("run the standard workloads, optionally alternating with another commit")
+export function allCommand(): Workload {
+  return new Workload(
+    "all",
+    "run the standard workloads, optionally alternating with another commit",
+  )
     .option("--against <commit>", "build this commit and compare with it")
-    .option(
-      "--rounds <n>",
-      "number of runs per workload and build; medians are reported",
-      positive,
-      3,
-    )
-    .option("--seconds <s>", "duration of each run", duration, 4)
+    .count("--rounds <n>", "number of runs per workload and build; medians are reported", 3)
+    .duration("--seconds <s>", "duration of each run", 4)
     .option("--only <text>", "run only workloads whose name contains this text", "")
-    .addOption(outputOption())
-    .action(
-      reportingBuildErrors(async (flags: AllFlags) => {
-        process.stdout.write(`${format(await runAll(flags), flags.output)}\n`);
-      }),
-    );
+    .output()
+    .runs(runAll, format);
 }
 
 async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<AllReport> {

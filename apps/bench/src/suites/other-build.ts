@@ -5,33 +5,15 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { printProgress, failMissing } from "../harness/command-options.ts";
+import { MissingError, printProgress } from "../harness/workload.ts";
 
 const runFile = promisify(execFile);
-
-/** A commit does not exist, or a program cannot be built. */
-class BuildError extends Error {
-  override readonly name = "BuildError";
-}
 
 export interface OtherBuild {
   /** The full hash. */
   readonly commit: string;
   /** The path of the build's dt.mjs. */
   readonly program: string;
-}
-
-/** Wraps the action of a command, so that a failed build is reported without a stack trace. */
-export function reportingBuildErrors<Options>(
-  action: (options: Options) => Promise<void>,
-): (options: Options) => Promise<void> {
-  return (options) =>
-    action(options).catch((error: unknown) => {
-      if (!(error instanceof BuildError)) {
-        throw error;
-      }
-      failMissing(error.message);
-    });
 }
 
 /** Builds another commit of this repository in a cache directory, and reuses that build later. */
@@ -69,7 +51,7 @@ async function git(cwd: string, args: readonly string[]): Promise<string> {
   return (await runBuildStep("git", args, cwd)).trim();
 }
 
-/** Resolves with the output of a command. `reportingBuildErrors` handles its failure. */
+/** Resolves with the output of a command. Rejects with a `MissingError`. */
 export async function runBuildStep(
   command: string,
   args: readonly string[],
@@ -81,6 +63,6 @@ export async function runBuildStep(
   } catch (cause) {
     const { stderr = "", stdout = "" } = cause as { stderr?: string; stdout?: string };
     const said = (stderr.trim() || stdout.trim()).split("\n").slice(-10).join("\n");
-    throw new BuildError(`${command} ${args.join(" ")} in ${cwd}: ${said}`, { cause });
+    throw new MissingError(`${command} ${args.join(" ")} in ${cwd}: ${said}`, { cause });
   }
 }

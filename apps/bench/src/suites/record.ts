@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { grouped } from "../harness/report.ts";
 import { forEachWorkload, measure, type Measured } from "./standard-workloads.ts";
 import { runRounds } from "../harness/rounds.ts";
-import { printProgress } from "../harness/command-options.ts";
+import { printProgress } from "../harness/workload.ts";
 import { medianRun } from "../harness/statistics.ts";
 
 export interface RecordOptions {

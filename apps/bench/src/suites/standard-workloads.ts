@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { LARGE_NEW_SPACE, serverNodeFlags } from "@dt/server/prepare";
-import { EXIT_MISSING, printProgress } from "../harness/command-options.ts";
+import { EXIT_MISSING, printProgress } from "../harness/workload.ts";
 import type { Figures } from "../harness/report.ts";
 
 const runFile = promisify(execFile);

@@ -1,11 +1,9 @@
-import { tmpdir } from "node:os";
-import { Command } from "commander";
 import { BenchChild } from "../harness/bench-child.ts";
-import { outputOption, positive, printObject, choiceOption } from "../harness/command-options.ts";
+import { Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import type { KvOperation } from "../kv/kv-load.ts";
 import { median, rounded } from "../harness/statistics.ts";
-import { buildOther, reportingBuildErrors } from "./other-build.ts";
+import { buildOther } from "./other-build.ts";
 import type { OutputFormat } from "../harness/report.ts";
 import { runRounds } from "../harness/rounds.ts";
 
@@ -13,7 +11,7 @@ import { runRounds } from "../harness/rounds.ts";
 const WARM_UP_TURNS = 8;
 const KEYS = 100_000;
 
-interface Workload {
+interface TurnsLoad {
   readonly op: KvOperation;
   readonly nodes: number;
   readonly inFlight: number;
@@ -22,7 +20,7 @@ interface Workload {
 }
 
 /** The configuration of a worker. */
-export interface TurnsSide extends Workload {
+export interface TurnsSide extends TurnsLoad {
   /** The dt.mjs of its build. */
   readonly program: string;
   readonly directory: string;
@@ -35,36 +33,35 @@ export interface Turn {
   readonly clientUs: number;
 }
 
-interface TurnsFlags extends Workload {
+interface TurnsFlags extends TurnsLoad {
   readonly against: string;
   readonly turns: number;
   readonly turnMs: number;
-  readonly dir: string;
+  readonly directory: string;
+  readonly nodeFlags: readonly string[];
   readonly output: OutputFormat;
 }
 
-export function turnsCommand(): Command {
-  return new Command("turns")
-    .description("compare reads or writes with another build, in short alternating turns")
+export function turnsCommand(): Workload {
+  return new Workload(
+    "turns",
+    "compare reads or writes with another build, in short alternating turns",
+  )
     .requiredOption("--against <commit>", "commit of the other build")
-    .addOption(choiceOption("--op <op>", "operation", ["put", "get", "mixed"]))
-    .option("--nodes <n>", "number of server processes per build", positive, 1)
-    .option("--in-flight <n>", "number of operations in flight", positive, 2000)
-    .option("--value-size <bytes>", "value size in bytes", positive, 256)
+    .choice("--op <op>", "operation", ["put", "get", "mixed"])
+    .count("--nodes <n>", "number of server processes per build", 1)
+    .count("--in-flight <n>", "number of operations in flight", 2000)
+    .count("--value-size <bytes>", "value size in bytes", 256)
     .option("--lease-reads", "use lease reads, which the first release always does", false)
-    .option("--turns <n>", "number of turns per build", positive, 100)
-    .option("--turn-ms <ms>", "duration of a turn", positive, 250)
-    .option("--dir <path>", "data directory; use a real disk", tmpdir())
-    .addOption(outputOption())
-    .action(
-      reportingBuildErrors(async (flags: TurnsFlags) =>
-        printObject(await compareInTurns(flags), flags.output),
-      ),
-    );
+    .count("--turns <n>", "number of turns per build", 100)
+    .count("--turn-ms <ms>", "duration of a turn", 250)
+    .dir()
+    .output()
+    .runs(compareInTurns);
 }
 
 async function compareInTurns(flags: TurnsFlags): Promise<Readonly<Record<string, unknown>>> {
-  const { against, dir: directory, output: _output, turns, turnMs, ...workload } = flags;
+  const { against, directory, nodeFlags: _, output: __, turns, turnMs, ...workload } = flags;
   const other = await buildOther(against);
   const programs = [process.argv[1] ?? "", other.program];
   const { ours, theirs } = await takeTurns(
@@ -91,19 +88,16 @@ export async function takeTurns(
   turns: number,
   turnMs: number,
 ): Promise<{ readonly ours: readonly Turn[]; readonly theirs: readonly Turn[] }> {
+  await using stack = new AsyncDisposableStack();
   const workers: BenchChild[] = [];
-  try {
-    for (const side of sides) {
-      const flags = ["--min-semi-space-size=16"];
-      const worker = new BenchChild("suites/turns-worker", side, flags);
-      workers.push(worker);
-      await worker.next();
-    }
-    const turn = (worker: BenchChild): Promise<Turn> => worker.ask<Turn>(String(turnMs));
-    await runRounds(WARM_UP_TURNS, workers, turn);
-    const [ours = [], theirs = []] = await runRounds(turns, workers, turn, "alternating");
-    return { ours, theirs };
-  } finally {
-    await Promise.all(workers.map((worker) => worker.stop()));
+  for (const side of sides) {
+    const flags = ["--min-semi-space-size=16"];
+    const worker = stack.use(new BenchChild("suites/turns-worker", side, flags));
+    workers.push(worker);
+    await worker.next();
   }
+  const turn = (worker: BenchChild): Promise<Turn> => worker.ask<Turn>(String(turnMs));
+  await runRounds(WARM_UP_TURNS, workers, turn);
+  const [ours = [], theirs = []] = await runRounds(turns, workers, turn, "alternating");
+  return { ours, theirs };
 }

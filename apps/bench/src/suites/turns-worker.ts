@@ -11,9 +11,7 @@ const modules = new URL("../../bench/dist/src/kv-target.js", pathToFileURL(side.
 const build = (await import(modules.href)) as { readonly KvTarget: typeof KvTarget };
 const target = await build.KvTarget.open({
   nodes: side.nodes,
-  endpoints: "",
   directory: side.directory,
-  nodeFlags: [],
   settings: { raft: { leaseReads: side.leaseReads } },
 });
 const load = new KvLoad(target.kv, side.keys, side.inFlight, side.valueSize);

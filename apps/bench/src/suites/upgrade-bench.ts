@@ -3,7 +3,6 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { tmpdir } from "node:os";
 import { KvClient } from "@dt/kv";
 import { GroupAdmin, prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { type Operation, runClosedLoop } from "../harness/closed-loop.ts";
@@ -12,20 +11,11 @@ import { KvLoad } from "../kv/kv-load.ts";
 import { KvTarget } from "../kv-target.ts";
 import { compareLogs } from "../kv/log-comparison.ts";
 import { WriteLedger } from "../kv/write-ledger.ts";
-import { Command } from "commander";
-import {
-  fail,
-  outputOption,
-  positive,
-  print,
-  valueBytes,
-  printProgress,
-  type Flags,
-} from "../harness/command-options.ts";
-import { buildOther, reportingBuildErrors } from "./other-build.ts";
+import { printProgress, Workload } from "../harness/workload.ts";
+import { buildOther } from "./other-build.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { pause, poll } from "../harness/wait.ts";
-import { figuresOf, type Report } from "../harness/report.ts";
+import { figuresOf, type CheckedReport } from "../harness/report.ts";
 
 export interface UpgradeOptions {
   readonly nodes: number;
@@ -38,12 +28,6 @@ export interface UpgradeOptions {
   /** The `dt.mjs` of the build to upgrade from. */
   readonly from: string;
   readonly onProgress: (line: string) => void;
-}
-
-export interface UpgradeResult {
-  readonly report: Report;
-  /** Failed calls, lost writes and log differences. Empty on success. */
-  readonly problems: readonly string[];
 }
 
 /** The file next to a node's configuration that names the server program for its next start. */
@@ -59,7 +43,7 @@ const WARM_UP_MS = 1000;
 const run = promisify(execFile);
 
 /** Performs a rolling upgrade to this build while clients of both builds call the cluster. */
-export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeResult> {
+export async function runUpgrade(options: UpgradeOptions): Promise<CheckedReport> {
   using scratch = createScratch(options.directory, "upgrade");
   const cluster = await prepareCluster({
     directory: scratch.path,
@@ -78,11 +62,11 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeResult
   }
 }
 
-async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<UpgradeResult> {
+async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<CheckedReport> {
   const { nodes, inFlight, valueSize, keys, groups = 1, from, onProgress } = options;
   const { endpoints } = cluster;
   const after = fileURLToPath(new URL("main.js", import.meta.resolve("@dt/server")));
-  await using target = await KvTarget.open({ nodes, endpoints, directory: "", nodeFlags: [] });
+  await using target = await KvTarget.open({ nodes, endpoints, directory: "" });
   const problems: string[] = [];
   const callAsBefore = async (value: string): Promise<void> => {
     for (const args of [
@@ -171,29 +155,21 @@ async function waitForTransactions(kv: KvClient): Promise<void> {
   );
 }
 
-export function upgradeCommand(): Command {
-  return new Command("upgrade")
-    .description("run a rolling upgrade from another commit to this build under load")
+export function upgradeCommand(): Workload {
+  return new Workload(
+    "upgrade",
+    "run a rolling upgrade from another commit to this build under load",
+  )
     .requiredOption("--from <commit>", "commit to upgrade from; it is built first")
-    .option("--nodes <n>", "number of server processes", positive, 3)
-    .option("--keys <n>", "number of distinct keys", positive, 20_000)
-    .option(
-      "--groups <n>",
-      "number of groups that share the load; bdf1e77 supports only one",
-      positive,
-      1,
-    )
-    .option("--in-flight <n>", "number of writes in flight", positive, 200)
-    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
-    .option("--dir <path>", "data directory; use a real disk", tmpdir())
-    .addOption(outputOption())
-    .action(
-      reportingBuildErrors(async (flags: Flags<UpgradeOptions>) => {
-        const { program: from } = await buildOther(flags.from);
-        const options = { ...flags, directory: flags.dir, from, onProgress: printProgress };
-        const { report, problems } = await runUpgrade(options);
-        print(report, flags.output);
-        fail(problems);
-      }),
-    );
+    .count("--nodes <n>", "number of server processes", 3)
+    .count("--keys <n>", "number of distinct keys", 20_000)
+    .count("--groups <n>", "number of groups that share the load; bdf1e77 supports only one", 1)
+    .count("--in-flight <n>", "number of writes in flight", 200)
+    .valueSize()
+    .dir()
+    .output()
+    .runs(async (options: UpgradeOptions) => {
+      const { program: from } = await buildOther(options.from);
+      return runUpgrade({ ...options, from, onProgress: printProgress });
+    });
 }
