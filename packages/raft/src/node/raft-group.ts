@@ -221,7 +221,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /**
    * Waits until a linearizable read may be served, using the lease or a heartbeat round. A non-leader rejects the read,
-   * unless `mayAskLeader` is set. It then gets a read index from the leader, which also works on observers.
+   * unless `mayAskLeader` is set. It then gets a read index from the leader, which also works on observers. If it
+   * cannot apply that index within `electionTimeoutMinMs`, it rejects reads with DT_RAFT_NOT_LEADER until it has.
    */
   read(waiter: ReadWaiter, mayAskLeader = false): void {
     this.#parts.reads.read(waiter, mayAskLeader);

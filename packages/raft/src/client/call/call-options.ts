@@ -30,7 +30,7 @@ export interface CallOptions {
   readonly session?: boolean | undefined;
   /**
    * Allows any member to respond, not only the leader. Such calls go to a member in the client's `zone`, or else
-   * round-robin to the connected members.
+   * round-robin to the connected members. A member that could not serve such a call is avoided for five seconds.
    */
   readonly anyMember?: boolean | undefined;
   /**

@@ -119,7 +119,9 @@ export class CallRouter implements CallOwner {
 
   /** A healthy replica in the client's zone, or null. */
   localReplica(groupId: number): Link | null {
-    return this.#isClosed ? null : (this.#nodes.local?.pick(groupId) ?? null);
+    return this.#isClosed
+      ? null
+      : (this.#nodes.local?.pick(groupId, this.#routes.get(groupId)?.avoided) ?? null);
   }
 
   /** Sends the call to a local replica or the next connected member, or to the leader if none is connected. */
@@ -128,7 +130,8 @@ export class CallRouter implements CallOwner {
     const isOver = this.#isClosed || !(call.timeoutMs > 0);
     const link = isOver
       ? null
-      : (this.localReplica(call.route.groupId) ?? this.#links.nextConnected(members));
+      : (this.localReplica(call.route.groupId) ??
+        this.#links.nextConnected(members, null, call.route.avoided));
     if (link === null) {
       this.dispatch(call);
     } else {
@@ -181,6 +184,7 @@ export class CallRouter implements CallOwner {
 
   #avoid({ route, options }: ClientCall, link: Link | null): void {
     if (link !== null && options?.anyMember === true) {
+      route.avoid(link);
       this.#nodes.local?.avoid(route.groupId, link);
     }
   }
@@ -218,7 +222,7 @@ export class CallRouter implements CallOwner {
   /** After the first attempt, returns only a known member. Otherwise the search finds the nodes that host the group. */
   #anyMember({ route, lastLink }: NodeSeeker): Link | null {
     const members = this.#nodes.membersOf(route.groupId);
-    const link = this.#links.nextConnected(members, lastLink);
+    const link = this.#links.nextConnected(members, lastLink, route.avoided);
     const isLikely = lastLink === null || (link !== null && members?.has(link.name) === true);
     return isLikely ? link : null;
   }

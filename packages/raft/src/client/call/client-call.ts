@@ -24,6 +24,9 @@ const ATTEMPT_PART = 4;
 const MIN_ATTEMPT_MS = 200;
 const MAX_ATTEMPT_MS = 2500;
 
+/** How long other members are preferred to one that has failed an `anyMember` call. */
+const AVOID_MS = 5000;
+
 /** The cancellation reason for an attempt on an unresponsive node. */
 export const HANGING: Error = new Error("the node is not responding");
 
@@ -210,8 +213,30 @@ export class GroupRoute {
   /** Flushes the calls that the caller is still batching, or null if there are none. */
   gathered: (() => void) | null = null;
 
+  /** The end of each avoidance, in performance.now() time. Null if there is none. */
+  #avoided: Map<Link, number> | null = null;
+
   constructor(groupId: number) {
     this.groupId = groupId;
+  }
+
+  /** Makes `anyMember` calls prefer other members for a while. */
+  avoid(link: Link): void {
+    (this.#avoided ??= new Map()).set(link, performance.now() + AVOID_MS);
+  }
+
+  /** The links to avoid now, or null. */
+  get avoided(): ReadonlyMap<Link, number> | null {
+    if (this.#avoided !== null) {
+      const nowMs = performance.now();
+      for (const [link, untilMs] of this.#avoided) {
+        if (untilMs <= nowMs) {
+          this.#avoided.delete(link);
+        }
+      }
+      this.#avoided = this.#avoided.size > 0 ? this.#avoided : null;
+    }
+    return this.#avoided;
   }
 
   /** The fault for a call or stream whose time ran out before it found a leader. */

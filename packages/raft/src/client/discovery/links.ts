@@ -96,12 +96,17 @@ export class Links {
   }
 
   /**
-   * Returns the next connected node in round-robin order, or null. Prefers `members`, and then nodes other than `last`.
-   * A node in the client's zone counts like `last`, because a healthy one would have been chosen before.
+   * Returns the next connected node in round-robin order, or null. Prefers `members`, then nodes that are not
+   * `avoided`, and then nodes other than `last`. A node in the client's zone counts like `last`, because a healthy one would
+   * have been chosen before.
    */
-  nextConnected(members: ReadonlySet<string> | null = null, last: Link | null = null): Link | null {
+  nextConnected(
+    members: ReadonlySet<string> | null = null,
+    last: Link | null = null,
+    avoided: ReadonlyMap<Link, unknown> | null = null,
+  ): Link | null {
     const links = this.all();
-    const highestRank = members === null ? 1 : 3;
+    const highestRank = members === null ? 3 : 7;
     let best: Link | null = null;
     let bestRank = -1;
     let bestAt = 0;
@@ -111,7 +116,9 @@ export class Links {
       const link = links[at];
       if (link?.client.isConnected === true) {
         const rank =
-          (members?.has(link.name) === true ? 2 : 0) + (link === last || link.isLocal ? 0 : 1);
+          (members?.has(link.name) === true ? 4 : 0) +
+          (avoided?.has(link) === true ? 0 : 2) +
+          (link === last || link.isLocal ? 0 : 1);
         if (rank > bestRank) {
           [best, bestRank, bestAt] = [link, rank, at];
         }

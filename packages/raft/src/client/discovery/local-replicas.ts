@@ -40,7 +40,7 @@ export class LocalReplicas {
   }
 
   /** Returns the same replica for as long as the zone's healthy replicas stay the same, or null if none is known. */
-  pick(groupId: number): Link | null {
+  pick(groupId: number, avoided?: ReadonlyMap<Link, unknown> | null): Link | null {
     this.#groupIds.add(groupId);
     const nowMs = performance.now();
     let best: Link | null = null;
@@ -50,7 +50,8 @@ export class LocalReplicas {
       if (!node.isAsking && (nowMs >= node.dueMs || node.askedCount < this.#groupIds.size)) {
         void this.#ask(link, node);
       }
-      if (node.order < bestOrder && node.groups.has(groupId) && link.client.isConnected) {
+      const isUsable = node.groups.has(groupId) && link.client.isConnected;
+      if (node.order < bestOrder && isUsable && avoided?.has(link) !== true) {
         best = link;
         bestOrder = node.order;
       }

@@ -19,6 +19,8 @@ interface Round {
   readonly waiters: ReadWaiter[];
   /** The read index; Infinity until the round is granted. */
   index: number;
+  /** When `overdueIndex` first saw the round granted. */
+  grantedMs: number;
   /** The number of waiters that have been served or failed. */
   done: number;
 }
@@ -65,7 +67,13 @@ export class ReadQueue {
   /** Opens a round for the pending reads and returns its token. */
   openRound(): number {
     const token = this.#nextToken++;
-    this.#rounds.push({ token, waiters: this.#pending, index: Infinity, done: 0 });
+    this.#rounds.push({
+      token,
+      waiters: this.#pending,
+      index: Infinity,
+      grantedMs: Infinity,
+      done: 0,
+    });
     this.#pending = [];
     return token;
   }
@@ -113,6 +121,18 @@ export class ReadQueue {
         }
       }
     }
+  }
+
+  /** The highest index for which a granted round has waited `limitMs`, or 0 if none has. Must be called regularly. */
+  overdueIndex(appliedIndex: number, nowMs: number, limitMs: number): number {
+    let overdue = 0;
+    for (const round of this.#rounds) {
+      if (round.index > appliedIndex && round.index < Infinity) {
+        round.grantedMs = Math.min(round.grantedMs, nowMs);
+        overdue = nowMs - round.grantedMs >= limitMs ? Math.max(overdue, round.index) : overdue;
+      }
+    }
+    return overdue;
   }
 
   drop(token: number, error: RaftError): void {

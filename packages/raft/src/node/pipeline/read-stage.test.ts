@@ -20,7 +20,7 @@ test("Q13 a read that begins late in a turn is not served by a lease that ended 
     applies: { readableIndex: -1, isIncomplete: false, appliedIndex: core.commitIndex },
     availability: { rejection: null } as GroupAvailability,
     signal: new TurnSignal(new Dispatcher({ clock }).group("reads")),
-    options: { maxPendingReads: 10 },
+    options: { maxPendingReads: 10, electionTimeoutMinMs: 1500 },
   });
   let ready = 0;
   const waiter = {

@@ -18,7 +18,7 @@ export interface ReadParts {
   readonly applies: Pick<ApplyStage<unknown>, "appliedIndex" | "readableIndex" | "isIncomplete">;
   readonly availability: GroupAvailability;
   readonly signal: TurnSignal;
-  readonly options: Pick<ResolvedGroupOptions, "maxPendingReads">;
+  readonly options: Pick<ResolvedGroupOptions, "maxPendingReads" | "electionTimeoutMinMs">;
   readonly waiters?: WaiterGuard;
   readonly lane?: ReadLane | undefined;
 }
@@ -32,6 +32,8 @@ export class ReadStage {
   /** Provides node heartbeat information on demand while the group is quiescent. */
   quiescence: GroupQuiescence | null = null;
   readonly #parts: ReadParts;
+  /** A read has waited in vain for this index. Until it is applied, a non-leader rejects reads immediately. */
+  #overdueIndex = 0;
   /** The clocks have been compared in this event loop iteration. */
   #isClockSeen = false;
   readonly #onLoopTurn = (): void => {
@@ -60,7 +62,10 @@ export class ReadStage {
     const { core, availability, signal, options } = this.#parts;
     if (availability.rejection !== null) {
       waiter.fail(availability.rejection);
-    } else if (core.role !== Role.leader && (!mayAskLeader || core.leaderId === 0)) {
+    } else if (
+      core.role !== Role.leader &&
+      (!mayAskLeader || core.leaderId === 0 || this.#completeIndex < this.#overdueIndex)
+    ) {
       waiter.fail(availability.notLeader);
     } else if (this.queue.count >= options.maxPendingReads) {
       waiter.fail(new RaftError({ code: "DT_RAFT_READS_FULL", pending: this.queue.count }));
@@ -91,16 +96,35 @@ export class ReadStage {
 
   /** Confirms all reads queued since the last turn in one round. */
   step(nowMs: number, wallMs: number): void {
+    const { core } = this.#parts;
+    if (this.queue.count > 0 && core.role !== Role.leader) {
+      this.#rejectOverdue(nowMs);
+    }
     if (!this.queue.hasPending) {
       return;
     }
-    const { core } = this.#parts;
     const token = this.queue.openRound();
     // Check the lease against a fresh clock. A read may have started after the turn began, following a process pause.
     if (core.isReadable && this.#hasLease()) {
       this.queue.grant(token, core.commitIndex);
     } else {
       core.step({ kind: InputKind.read, token, mayAskLeader: true }, nowMs, wallMs);
+    }
+  }
+
+  /** The applied index, or 0 during a restore. */
+  get #completeIndex(): number {
+    const { applies } = this.#parts;
+    return applies.isIncomplete ? 0 : applies.appliedIndex;
+  }
+
+  /** Sends the reads of a lagging or restoring replica to the leader. Clients of every version follow NOT_LEADER. */
+  #rejectOverdue(nowMs: number): void {
+    const { availability, options } = this.#parts;
+    const index = this.queue.overdueIndex(this.#completeIndex, nowMs, options.electionTimeoutMinMs);
+    if (index > 0) {
+      this.#overdueIndex = index;
+      this.queue.failAll(availability.notLeader);
     }
   }
 
