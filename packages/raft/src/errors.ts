@@ -157,9 +157,9 @@ export type RaftFault =
   | { readonly code: "DT_RAFT_TRANSFER_TARGET"; readonly to: NodeId }
   /**
    * The target did not become leader within an election timeout, and the current leader continues.
-   * 0 = no target was given.
+   * 0 = no target was given. With `isStalled`, the transfer did not start, because the target's state machine has stalled.
    */
-  | { readonly code: "DT_RAFT_TRANSFER_FAILED"; readonly to: NodeId }
+  | { readonly code: "DT_RAFT_TRANSFER_FAILED"; readonly to: NodeId; readonly isStalled?: boolean }
   /** The current members differ from those that the request expects. */
   | {
       readonly code: "DT_RAFT_OLD_MEMBERS";
@@ -318,7 +318,9 @@ function describe(fault: RaftFault): string {
     case "DT_RAFT_TRANSFER_TARGET":
       return `cannot transfer leadership to node ${fault.to}: the target must be another voter`;
     case "DT_RAFT_TRANSFER_FAILED":
-      return `the leadership transfer${fault.to === 0 ? "" : ` to node ${fault.to}`} timed out; the current leader continues`;
+      return fault.isStalled === true
+        ? `cannot transfer leadership to node ${fault.to}: its state machine has stalled`
+        : `the leadership transfer${fault.to === 0 ? "" : ` to node ${fault.to}`} timed out; the current leader continues`;
     case "DT_RAFT_OLD_MEMBERS":
       return `the members differ from the expected ones: the voters are ${nameVoters(fault.voters, fault.witnesses, "")} (observers: ${fault.observers.join(", ") || "none"})`;
     case "DT_RAFT_MEMBERS_INVALID":

@@ -19,6 +19,13 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     releases: ["2cc2ba62"],
+    file: "packages/raft/test/store/stored-groups.test.ts",
+    tests: ["delays reads and rejects excess writes"],
+    kind: "corrected",
+    reason: "a leader whose store hung kept its leadership, and the group served nothing",
+  },
+  {
+    releases: ["2cc2ba62"],
     file: "apps/cli/test/backup-stopped.test.ts",
     tests: ["a kind that it cannot replay"],
     kind: "corrected",

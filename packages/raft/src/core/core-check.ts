@@ -68,7 +68,7 @@ export function digestCore(s: CoreState): string {
   const parts: (number | string | boolean)[] = [];
   parts.push(s.id, s.nowMs, s.wallMs, s.lastTickMs, s.randomState, s.electionTimeoutMs);
   parts.push(s.electionDeadlineMs, s.heardLeaderMs, s.isStallExcused);
-  parts.push(s.term, s.vote, s.role, s.leaderId, s.commitIndex, s.appliedIndex);
+  parts.push(s.term, s.vote, s.role, s.leaderId, s.commitIndex, s.appliedIndex, s.applyMs);
   parts.push(s.askedVotesMs, s.grantTo, s.hasOwnVote, s.termStartIndex, s.heartbeatDueMs);
   parts.push(
     s.heartbeatSentMs,
@@ -147,6 +147,7 @@ function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
     peer.sinceMs,
   );
   parts.push(
+    peer.applyMs,
     peer.maxLevel,
     peer.voteLevel,
     peer.askedReadToken,

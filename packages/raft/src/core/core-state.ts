@@ -126,6 +126,8 @@ export class CoreState {
   readonly writes: WriteTracker;
   commitIndex: number;
   appliedIndex: number;
+  /** How long a committed entry waits for the state machine; 0 = it is not slow. It affects only which member leads. */
+  applyMs = 0;
 
   /** Acks and the vote grant of this term that wait for a durable write. */
   readonly acks: GatedAcks;
@@ -359,6 +361,7 @@ export class CoreState {
     this.leaderId = from.leaderId;
     this.commitIndex = from.commitIndex;
     this.appliedIndex = from.appliedIndex;
+    this.applyMs = from.applyMs;
     this.grantTo = from.grantTo;
     this.hasOwnVote = from.hasOwnVote;
     this.askedVotesMs = from.askedVotesMs;

@@ -24,6 +24,7 @@ export const InputKind = {
   campaign: 11,
   witness: 23,
   heard: 12,
+  applyLatency: 24,
   /** @deprecated The core commits every entry itself. */
   cruised: 13,
 } as const;
@@ -74,6 +75,8 @@ export type Input =
   | { readonly kind: typeof InputKind.persisted; readonly io: IoId }
   /** Reports that the state machine has applied all entries up to `index`. */
   | { readonly kind: typeof InputKind.applied; readonly index: number }
+  /** Reports how long a committed entry waits for the state machine; 0 = it is not slow. */
+  | { readonly kind: typeof InputKind.applyLatency; readonly ms: number }
   /** The result of an `Output.logReads` request. `batches` may be empty if the read failed. */
   | {
       readonly kind: typeof InputKind.logRead;

@@ -140,10 +140,12 @@ export interface HeartbeatReply {
   readonly wallMs?: number;
   /** Trailing field, set by the host. The state of the sender's disk space. */
   readonly diskSpace?: DiskSpace;
-  /** Trailing field, set by the host. The sender's latency of a durable write in milliseconds; 0 = unknown. */
+  /** Trailing field, set by the host. The sender's latency of a durable write, or of its state machine if that is higher; 0 = unknown. */
   readonly diskWriteMs?: number;
   /** Trailing field, set by the host. The `spareBytes` of the sender's state machine, at least 1; 0 = unknown. */
   readonly spareBytes?: number;
+  /** Trailing field, set by the host. How long a committed entry waits for the sender's state machine; 0 = it is not slow. */
+  readonly applyMs?: number;
   /** Trailing fields. The sender's monotonic clock and the id of its run; 0 = unknown. */
   readonly clockMs?: number;
   readonly clockRun?: number;

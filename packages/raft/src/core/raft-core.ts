@@ -13,6 +13,7 @@ import { isReadable } from "./read/readable.ts";
 import { isRoundDue, roundDueMs, startRound } from "./read/rounds.ts";
 import { companions, hasAllOf, isAnswered, isQuiet } from "./quiescence.ts";
 import { nextTimestamp } from "./log/timestamp.ts";
+import { STALLED_MS } from "./election/succession.ts";
 import { successors } from "./election/transfer.ts";
 import { step } from "./step.ts";
 import { hasOutput, takeOutput } from "./take.ts";
@@ -70,6 +71,11 @@ export class RaftCore {
 
   get appliedIndex(): number {
     return this.#s.appliedIndex;
+  }
+
+  /** The last value of `InputKind.applyLatency`. */
+  get applyMs(): number {
+    return this.#s.applyMs;
   }
 
   /** The highest commit index received from a leader. Pass it as `LogState.heardCommit` at the next start. */
@@ -221,6 +227,11 @@ export class RaftCore {
   /** Like `progress`, for the responsive replicas that could take over leadership. */
   successors(): ProgressView[] {
     return this.#s.role === Role.leader ? successors(this.#s).map((peer) => peer.view()) : [];
+  }
+
+  /** Leader: whether this member has reported that its state machine has stalled. */
+  isStalled(id: NodeId): boolean {
+    return this.#s.role === Role.leader && (this.#s.peer(id)?.applyMs ?? 0) >= STALLED_MS;
   }
 
   /**

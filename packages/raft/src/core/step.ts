@@ -69,6 +69,9 @@ export function step(s: CoreState, input: Input): void {
     case InputKind.applied:
       applied(s, input.index);
       break;
+    case InputKind.applyLatency:
+      s.applyMs = input.ms;
+      break;
     case InputKind.logRead:
       logRead(s, input.to, input.firstIndex, input.batches);
       break;

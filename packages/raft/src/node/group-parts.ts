@@ -136,20 +136,21 @@ export function makeGroupParts<R>(
     },
     clock,
   );
+  const tasks =
+    asAsync(stateMachine) === null
+      ? null
+      : new MachineTasks(fibers, clock, opened.durable, () => signal.give());
   const disk = new DiskHandover({
     groupId,
     core,
     options,
     writes,
+    tasks,
     stateMachine,
     logger,
     nowMs,
     loopDelayMs: () => deps.ticker?.delayMs ?? 0,
   });
-  const tasks =
-    asAsync(stateMachine) === null
-      ? null
-      : new MachineTasks(fibers, opened.durable, () => signal.give());
   const applies = new ApplyStage<R>(
     core,
     log,

@@ -313,13 +313,14 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   /**
    * Transfers leadership to a voter, or to the most up-to-date one if `to` is 0, and resolves with the new leader's
    * id. Writes are held during the transfer and then rejected with a leader hint. Rejects with DT_RAFT_NOT_LEADER,
-   * DT_RAFT_TRANSFER_TARGET or DT_RAFT_TRANSFER_FAILED; a leader stays the leader in that case.
+   * DT_RAFT_TRANSFER_TARGET or DT_RAFT_TRANSFER_FAILED; a leader stays the leader in that case. A voter whose state
+   * machine has stalled is never chosen, and a transfer to it fails immediately.
    */
   transferLeadership(to: NodeId = 0): Promise<NodeId> {
     return this.#parts.admin.transfer(to);
   }
 
-  /** On the leader: the voters that respond and have a healthy disk. Empty during an administrative operation. @internal */
+  /** On the leader: the voters that respond and have a healthy disk and state machine. Empty during an administrative operation. @internal */
   successors(): GroupStatus["progress"] {
     const { core, disk, adminRequests } = this.#parts;
     if (this.#ticks.quiescence.isQuiescent) {

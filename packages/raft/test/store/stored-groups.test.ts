@@ -35,7 +35,7 @@ describe("a slow store", () => {
       await cluster.run(100);
     }
     const read = cluster.read(group);
-    await cluster.run(10_000);
+    await cluster.run(4000);
     expect([read, ...writes].map(({ text }) => text)).toEqual([
       "waits",
       "waits",

@@ -13,6 +13,8 @@ export class ListDatabase {
   committed: Contents = { items: [], records: new Map() };
   synced: Contents = this.committed;
   calls: string[] = [];
+  /** How long `applyBatch` takes. */
+  applyMs = 1;
   /** Runs before each call, and may delay or fail it. */
   before: (call: string) => unknown = () => {};
 
@@ -56,7 +58,7 @@ class StoredList extends ListMachine {
   }
 
   override *applyBatch(entries: EntryCursor, results: number[]): FiberGen<void> {
-    yield* sleep(1);
+    yield* sleep(this.#db.applyMs);
     super.applyBatch(entries, results);
   }
 
@@ -110,6 +112,29 @@ export class StoredCluster extends GroupCluster {
 
   override async stop(id: number): Promise<void> {
     await Promise.all([super.stop(id), this.run(500)]);
+  }
+
+  /** The leader's id, whether or not it can serve requests; 0 if there is none. */
+  get leaderId(): number {
+    return this.nodes.find(({ group }) => group?.status().role === "leader")?.id ?? 0;
+  }
+
+  get term(): number {
+    return Math.max(...this.nodes.map(({ group }) => group?.status().term ?? 0));
+  }
+
+  /** Writes to the current leader every 100 ms. Returns the distinct outcomes. */
+  async writeFor(ms: number): Promise<string[]> {
+    const outcomes = [];
+    for (let passed = 0; passed < ms; passed += 100) {
+      const group = this.nodes[this.leaderId - 1]?.group;
+      if (group) {
+        outcomes.push(this.propose(group, "x"));
+      }
+      await this.run(100);
+    }
+    await this.run(100);
+    return [...new Set(outcomes.map(({ text }) => text.replace(/ \d+/u, "")))].toSorted();
   }
 
   /** Writes the items, and leaves time for a sync and a compaction. */

@@ -65,6 +65,8 @@ export function describeInput(input: Input): string {
       return `reads r${input.token}`;
     case InputKind.persisted:
       return `persisted ${input.io.term}/${input.io.sequence}`;
+    case InputKind.applyLatency:
+      return `apply latency ${input.ms}`;
     case InputKind.applied:
       return `applied ${input.index}`;
     case InputKind.logRead:

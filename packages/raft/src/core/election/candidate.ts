@@ -8,7 +8,13 @@ import { reachedByQuorum } from "../membership/quorum.ts";
 import { dropAskedReads, tickAskedReads } from "../read/remote-reads.ts";
 import { becomeFollower, enterTerm } from "./role.ts";
 import { noteWallClock } from "../log/timestamp.ts";
-import { excuseStall, isLeaderAlive, restartElectionTimer, startElectionTimer } from "./timing.ts";
+import {
+  campaignDelayMs,
+  excuseStall,
+  isLeaderAlive,
+  restartElectionTimer,
+  startElectionTimer,
+} from "./timing.ts";
 import { replyToVote } from "./voter.ts";
 import { askWitnesses, finishReleases } from "../witness/witnessing.ts";
 
@@ -19,7 +25,7 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
   } else if (s.hasWitness) {
     finishReleases(s);
   }
-  if (s.nowMs < s.electionDeadlineMs) {
+  if (s.nowMs < s.electionDeadlineMs + campaignDelayMs(s)) {
     return;
   }
   if (!mayCampaign(s)) {

@@ -2,16 +2,25 @@ import type { CoreState } from "../core-state.ts";
 import type { Peer } from "../replication/progress.ts";
 import { WitnessAim } from "../witness/witness.ts";
 
+/** A state machine has stalled if a committed entry waits for it this long. */
+export const STALLED_MS = 5000;
+
 /** Leader: whether it is no longer a voter and leads only until a successor takes over. */
 export function isLeaving(s: CoreState): boolean {
   return !s.isVoter && s.isConfigurationSettled;
 }
 
-/** Leader: whether its whole log is committed, applied and durable on the transfer target. */
+/**
+ * Leader: whether its whole log is committed, applied and durable on the transfer target. A slow state machine gets half of the
+ * transfer's time. The outcome of the writes that it has not applied by then is unknown to their callers.
+ */
 export function isSuccessorReady(s: CoreState): boolean {
   const peer = s.peer(s.transferTo);
   const { lastIndex } = s.log;
-  return peer !== null && Math.min(peer.matchIndex, s.commitIndex, s.appliedIndex) >= lastIndex;
+  const isOverdue =
+    s.applyMs > 0 && s.transferDeadlineMs - s.nowMs <= s.options.electionTimeoutMinMs / 2;
+  const isApplied = s.appliedIndex >= lastIndex || isOverdue;
+  return peer !== null && isApplied && Math.min(peer.matchIndex, s.commitIndex) >= lastIndex;
 }
 
 /**

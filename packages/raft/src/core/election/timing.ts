@@ -7,6 +7,8 @@ import { nextRandom, randomBetween } from "../random.ts";
  * members may not have started yet.
  */
 const FIRST_ROUND_PART = 1 / 16;
+/** A campaign is delayed by this multiple of the state machine's latency. */
+const DELAY_FACTOR = 4;
 
 /** Starts an election round with a new random timeout, which breaks ties between candidates. */
 export function startElectionTimer(s: CoreState): void {
@@ -34,6 +36,14 @@ export function restartElectionTimer(s: CoreState): void {
  */
 export function yieldElection(s: CoreState): void {
   s.electionDeadlineMs = s.nowMs + s.electionTimeoutMs + s.options.electionTimeoutMaxMs;
+}
+
+/**
+ * A node with a slow state machine campaigns late, so that a healthy one wins. The delay is bounded, because this node may be the
+ * only one whose log can win, and because all state machines may be slow.
+ */
+export function campaignDelayMs(s: CoreState): number {
+  return Math.min(DELAY_FACTOR * s.applyMs, s.options.electionTimeoutMaxMs);
 }
 
 export function leaderHeard(s: CoreState): void {

@@ -3,7 +3,7 @@ import type { CoreState } from "../core-state.ts";
 import { MessageKind, type NodeId } from "../message.ts";
 import { Role } from "../output.ts";
 import type { Peer } from "../replication/progress.ts";
-import { isHeldByWitness, isLeaving, isSuccessorReady } from "./succession.ts";
+import { isHeldByWitness, isLeaving, isSuccessorReady, STALLED_MS } from "./succession.ts";
 
 /**
  * Leadership transfer (Raft thesis, section 3.10). The leader stops accepting proposals, waits until its
@@ -49,6 +49,9 @@ export function advanceTransfer(s: CoreState): void {
 /** Leader: aborts the transfer if it timed out or the target was removed. */
 export function tickTransfer(s: CoreState): void {
   if (s.nowMs < s.transferDeadlineMs && s.peer(s.transferTo) !== null) {
+    if (s.applyMs > 0) {
+      advanceTransfer(s);
+    }
     return;
   }
   s.transferTo = 0;
@@ -75,22 +78,18 @@ function sendTimeoutNow(s: CoreState, { id }: Peer): void {
 /** Leader: the responsive replicas that could take over. */
 export function successors(s: CoreState): Peer[] {
   return s.peers.filter(
-    (peer) => canLead(s, peer) && s.nowMs - peer.heardMs < s.options.electionTimeoutMinMs,
+    (peer) =>
+      canLead(s, peer) &&
+      peer.applyMs < STALLED_MS &&
+      s.nowMs - peer.heardMs < s.options.electionTimeoutMinMs,
   );
 }
 
-/** Returns the responsive voter with the highest match index. The most recent response breaks ties. */
+/** Returns the successor with the fastest state machine, and then the highest match index. The most recent response breaks ties. */
 function bestSuccessor(s: CoreState): Peer | null {
-  let best: Peer | null = null;
-  for (const peer of successors(s)) {
-    if (
-      best === null ||
-      peer.matchIndex > best.matchIndex ||
-      (peer.matchIndex === best.matchIndex && peer.heardMs > best.heardMs)
-    ) {
-      best = peer;
-    }
-  }
+  const [best = null] = successors(s).toSorted(
+    (a, b) => a.applyMs - b.applyMs || b.matchIndex - a.matchIndex || b.heardMs - a.heardMs,
+  );
   return best;
 }
 

@@ -168,6 +168,7 @@ export function onFollowerReply(
   if (reply.kind === MessageKind.heartbeatReply) {
     noteWallClock(s, peer, reply.wallMs);
     peer.maxLevel = reply.level ?? 0;
+    peer.applyMs = reply.applyMs ?? 0;
   }
   if (reply.kind === MessageKind.appendReply) {
     onAppendReply(s, peer, reply);

@@ -83,6 +83,8 @@ export class Peer {
   heardMs = 0;
   /** When it joined or rejoined during this term; -1 = it was a member when the term started. */
   sinceMs = -1;
+  /** Its `HeartbeatReply.applyMs`. */
+  applyMs = 0;
   /** The highest feature level that it reported in this term. */
   maxLevel = 0;
   /** The highest level that it reported in a vote response while this node's log was empty; -1 = none. See `initialLevel`. */
@@ -116,6 +118,7 @@ export class Peer {
     this.clocks.clear();
     this.heardMs = nowMs;
     this.sinceMs = -1;
+    this.applyMs = 0;
     this.maxLevel = 0;
     this.inflight.clear();
   }
@@ -209,6 +212,7 @@ export class Peer {
     copy.clocks = this.clocks.clone();
     copy.heardMs = this.heardMs;
     copy.sinceMs = this.sinceMs;
+    copy.applyMs = this.applyMs;
     copy.maxLevel = this.maxLevel;
     copy.voteLevel = this.voteLevel;
     copy.wallOffsetMs = this.wallOffsetMs;

@@ -60,6 +60,9 @@ export class GroupAdmin {
       await this.#adminRequests.until(() => DONE);
       return to;
     }
+    if (core.isStalled(to)) {
+      throw new RaftError({ code: "DT_RAFT_TRANSFER_FAILED", to, isStalled: true });
+    }
     await this.#adminRequests.ask((token) => ({ kind: InputKind.transfer, token, to }));
     const { term } = core;
     const deadlineMs = nowMs() + 2 * options.electionTimeoutMaxMs;

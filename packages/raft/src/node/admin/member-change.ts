@@ -96,7 +96,14 @@ export class MemberChange {
 
   /** Tries the successors round-robin until one takes over, so that one slow node does not fail the change. */
   async #transferTo(successors: readonly NodeId[]): Promise<void> {
+    const { adminRequests, core } = this.#parts;
     for (let attempt = 0; ; attempt++) {
+      // A transfer to a stalled member fails immediately, so retrying it would spin.
+      if (successors.every((id) => core.isStalled(id))) {
+        await adminRequests.until(() =>
+          this.#isOver || !successors.every((id) => core.isStalled(id)) ? DONE : null,
+        );
+      }
       try {
         await this.#parts.transfer(successors[attempt % successors.length] as NodeId);
         return;

@@ -1,12 +1,15 @@
 // Hot path: `decide`, per turn.
+import { STALLED_MS } from "../../core/election/succession.ts";
 import { InputKind } from "../../core/input.ts";
 import { DiskSpace, type HeartbeatReply, type NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { Logger } from "../logger.ts";
+import { ApplyLatency } from "./apply-latency.ts";
 import { DiskPeers } from "./disk-peers.ts";
 import type { StateMachine } from "../state-machine.ts";
+import type { MachineTasks } from "../store/machine-tasks.ts";
 import type { WriteStage } from "../pipeline/write-stage.ts";
 
 /** Delay after a failed transfer. */
@@ -18,7 +21,7 @@ const NO_SNAPSHOT_LASTS_MS = 300_000;
 
 const CHECK_MS = 1000;
 /**
- * A disk is slow if its writes take SLOW_FACTOR times as long as another member's, and at least
+ * A disk or a state machine is slow if its writes take SLOW_FACTOR times as long as another member's, and at least
  * SLOW_WRITE_MS each, for SLOW_LASTS_MS.
  */
 const SLOW_FACTOR = 5;
@@ -32,6 +35,8 @@ export interface DiskHandoverParts {
   readonly core: RaftCore;
   readonly options: ResolvedGroupOptions;
   readonly writes: WriteStage;
+  /** Null for a synchronous state machine. */
+  readonly tasks: MachineTasks | null;
   readonly stateMachine: Pick<StateMachine, "lacksSpace" | "spareBytes">;
   readonly logger: Logger;
   readonly nowMs: () => number;
@@ -55,21 +60,26 @@ const WHY = {
   full: "the disk cannot keep up",
   behind: "the disk cannot keep up",
   slow: "the disk cannot keep up",
+  slowState: "the state machine is much slower than another member's",
+  stalled: "the state machine has stalled",
   snapshot: "this node cannot build a snapshot for a follower",
 } as const;
 type Reason = keyof typeof WHY;
 
 /**
- * Transfers leadership when this node's disk cannot keep up and another voter's can, or when it cannot build a snapshot
- * for a follower. Writes are held during the transfer. If no voter can take over, writes are rejected while the disk is full or too far behind.
+ * Transfers leadership when this node's disk or state machine cannot keep up and another voter's can, or when it cannot build a
+ * snapshot for a follower. Writes are held during the transfer. If no voter can take over, writes are rejected while the disk is
+ * full or too far behind.
  */
 export class DiskHandover {
   readonly #parts: DiskHandoverParts;
   readonly #peers: DiskPeers;
+  readonly #applyLatency: ApplyLatency;
   /** When the disk was last full or too far behind. */
   #fullMs = -Infinity;
   /** When this node last gave up leadership because it could not build a snapshot. */
   #noSnapshotMs = -Infinity;
+  #lacksSnapshot = false;
   #isTransferring = false;
   #decision: DiskDecision = DiskDecision.takes;
   #nextTryMs = 0;
@@ -80,12 +90,11 @@ export class DiskHandover {
   unsyncedBytes = 0;
   /** The error of the last write that failed for lack of space. */
   cause: Error | null = null;
-  /** A follower needs a snapshot, and this node keeps failing to build one. */
-  lacksSnapshot = false;
 
   constructor(parts: DiskHandoverParts) {
     this.#parts = parts;
     this.#peers = new DiskPeers(parts.core, parts.options);
+    this.#applyLatency = new ApplyLatency(parts);
   }
 
   /** Whether the last decision was to accept writes. */
@@ -98,6 +107,12 @@ export class DiskHandover {
     return this.#peers.isLow(this.#parts.nowMs());
   }
 
+  /** The group must not quiesce, because the leader would not notice that a member has stalled or recovered. */
+  get needsHeartbeats(): boolean {
+    const { core, tasks } = this.#parts;
+    return this.isFollowerLow || core.applyMs > 0 || tasks?.isBusy === true;
+  }
+
   /** See `RaftGroup.spareBytes`. */
   get spareBytes(): number {
     const { stateMachine, nowMs } = this.#parts;
@@ -105,19 +120,32 @@ export class DiskHandover {
     return Math.min(own, this.#peers.spareBytes(nowMs()));
   }
 
-  /** Whether a follower would give leadership back because of its disk. */
+  /** Whether a follower would give leadership back because of its disk or state machine. */
   isUnfit(id: NodeId): boolean {
-    const { writes, nowMs } = this.#parts;
-    return this.#peers.isUnfit(
-      id,
-      Math.max(SLOW_WRITE_MS, SLOW_FACTOR * writes.writeMs()),
-      nowMs(),
-    );
+    const slowMs = Math.max(SLOW_WRITE_MS, SLOW_FACTOR * this.#ownMs());
+    return this.#peers.isUnfit(id, slowMs, this.#parts.nowMs());
+  }
+
+  /** Measures the state machine. `lacksSnapshot` means that this node keeps failing to build a snapshot for a follower. */
+  onTick(lacksSnapshot: boolean, nowMs: number, wallMs: number): void {
+    const { core, tasks } = this.#parts;
+    this.#lacksSnapshot = lacksSnapshot;
+    this.#applyLatency.sample(nowMs);
+    const measuredMs = this.#applyLatency.ms;
+    const isHigh = measuredMs >= SLOW_WRITE_MS;
+    if (tasks !== null) {
+      tasks.watchesLoop = isHigh;
+    }
+    const isSlow = isHigh && (tasks?.isBlocking === true || measuredMs >= this.#leastSlowMs());
+    const ms = isSlow ? measuredMs : 0;
+    if (ms !== core.applyMs) {
+      core.step({ kind: InputKind.applyLatency, ms }, nowMs, wallMs);
+    }
   }
 
   /** Adds this node's disk status to a heartbeat response. */
   withDiskStatus(reply: HeartbeatReply): HeartbeatReply {
-    const { stateMachine, writes, nowMs } = this.#parts;
+    const { core, stateMachine, writes, nowMs } = this.#parts;
     const now = nowMs();
     if (writes.isFull) {
       this.#fullMs = now;
@@ -130,7 +158,7 @@ export class DiskHandover {
     const diskSpace = isAvoided ? unfit : left;
     const spare = writes.isFull ? 0 : stateMachine.spareBytes;
     const spareBytes = spare === undefined ? 0 : Math.max(1, spare);
-    return { ...reply, diskSpace, diskWriteMs: writes.writeMs(), spareBytes };
+    return { ...reply, diskSpace, diskWriteMs: this.#ownMs(), spareBytes, applyMs: core.applyMs };
   }
 
   /** Records the disk status in a follower's heartbeat response. */
@@ -170,7 +198,9 @@ export class DiskHandover {
     }
     if (nowMs >= this.#nextCheckMs) {
       this.#nextCheckMs = nowMs + CHECK_MS;
-      if (this.lacksSnapshot && this.#transfer("snapshot", nowMs, wallMs)) {
+      if (core.applyMs >= STALLED_MS) {
+        this.#transfer("stalled", nowMs, wallMs);
+      } else if (this.#lacksSnapshot && this.#transfer("snapshot", nowMs, wallMs)) {
         this.#noSnapshotMs = nowMs;
       } else {
         this.#checkLatency(nowMs, wallMs);
@@ -187,10 +217,10 @@ export class DiskHandover {
       this.#leadsSinceMs = nowMs;
       this.#slowSinceMs = -1;
     }
-    const ownMs = this.#parts.writes.writeMs();
-    // A write takes several turns of the event loop, so a busy loop makes a fast disk look slow.
-    const leastMs = Math.max(SLOW_WRITE_MS, SLOW_FACTOR * this.#parts.loopDelayMs());
-    const isSlow = ownMs >= leastMs && this.#peers.faster(ownMs / SLOW_FACTOR, nowMs) !== 0;
+    const { core, writes } = this.#parts;
+    const logMs = writes.writeMs();
+    const ownMs = Math.max(logMs >= this.#leastSlowMs() ? logMs : 0, core.applyMs);
+    const isSlow = ownMs > 0 && this.#peers.faster(ownMs / SLOW_FACTOR, nowMs) !== 0;
     if (!isSlow) {
       this.#slowSinceMs = -1;
     } else if (this.#slowSinceMs < 0) {
@@ -198,14 +228,24 @@ export class DiskHandover {
     }
     const isLasting = isSlow && nowMs - this.#slowSinceMs >= SLOW_LASTS_MS;
     if (isLasting && nowMs - this.#leadsSinceMs >= SETTLED_MS && nowMs >= this.#nextTryMs) {
-      this.#transfer("slow", nowMs, wallMs);
+      this.#transfer(ownMs === core.applyMs ? "slowState" : "slow", nowMs, wallMs);
     }
+  }
+
+  /** The latency of the log or of the state machine, whichever is higher. */
+  #ownMs(): number {
+    return Math.max(this.#parts.writes.writeMs(), this.#applyLatency.ms);
+  }
+
+  /** A write takes several turns of the event loop, so a busy loop makes a fast disk look slow. */
+  #leastSlowMs(): number {
+    return Math.max(SLOW_WRITE_MS, SLOW_FACTOR * this.#parts.loopDelayMs());
   }
 
   /** Starts a transfer. Returns false if no voter is better or the last attempt was too recent. */
   #transfer(reason: Reason, nowMs: number, wallMs: number): boolean {
     const { core, groupId, logger } = this.#parts;
-    if (reason !== "slow") {
+    if (reason !== "slow" && reason !== "slowState") {
       this.#fullMs = nowMs;
     }
     if (nowMs < this.#nextTryMs) {
@@ -216,19 +256,27 @@ export class DiskHandover {
       this.#nextTryMs = nowMs + CHECK_MS;
       return false;
     }
-    logger.info({ groupId, reason, to }, `transferring leadership because ${WHY[reason]}`);
+    const level = reason === "slowState" ? "warn" : "info"; // Nothing else has reported it.
+    logger[level]({ groupId, reason, to }, `transferring leadership because ${WHY[reason]}`);
     core.step({ kind: InputKind.transfer, token: NO_TOKEN, to }, nowMs, wallMs);
     this.#isTransferring = core.transferTo !== 0;
     return this.#isTransferring;
   }
 
   #successor(reason: Reason, nowMs: number): NodeId {
-    const ownMs = this.#parts.writes.writeMs();
+    const ownMs = this.#ownMs();
     switch (reason) {
       case "behind":
         return this.#peers.faster(ownMs, nowMs) || this.#peers.untried(nowMs);
       case "slow":
+      case "slowState":
         return this.#peers.faster(ownMs / SLOW_FACTOR, nowMs);
+      case "stalled":
+        return (
+          this.#peers.faster(Math.min(ownMs / SLOW_FACTOR, STALLED_MS), nowMs) ||
+          this.#peers.idle(nowMs) ||
+          this.#peers.untried(nowMs)
+        );
       case "full":
       case "snapshot":
         return this.#peers.withSpace(nowMs) || this.#peers.untried(nowMs);

@@ -73,6 +73,11 @@ export class DiskPeers {
     });
   }
 
+  /** Like `withSpace`, among the voters that have had nothing to write recently. */
+  idle(nowMs: number): NodeId {
+    return this.#first(nowMs, ({ space, writeMs }) => space === DiskSpace.free && writeMs === 0);
+  }
+
   /** Returns a voter that does not report disk status, each at most once, or 0. */
   untried(nowMs: number): NodeId {
     const id = this.#first(nowMs, ({ space }, peer) => {

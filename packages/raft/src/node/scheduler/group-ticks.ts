@@ -109,8 +109,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   isIdle(): boolean {
     const { adminRequests, disk, proposals, reads, snapshots, writes } = this.#parts;
     const isWaitedFor = adminRequests.isBusy || proposals.count > 0 || reads.queue.count > 0;
-    // A quiescent leader would not notice when a follower has space again.
-    const isWorking = writes.isFull || disk.isFollowerLow || snapshots?.isBusy === true;
+    const isWorking = writes.isFull || disk.needsHeartbeats || snapshots?.isBusy === true;
     return !isWaitedFor && !isWorking && this.#live.isSettled && !this.core.hasOutput;
   }
 
@@ -122,8 +121,9 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   /** Runs between turns, when the state machine is at the applied index. */
   onLook(): void {
     const { disk, inspector, snapshots } = this.#parts;
+    const { clock } = this.#deps;
     snapshots?.onTick();
-    disk.lacksSnapshot = snapshots?.isFailing === true;
+    disk.onTick(snapshots?.isFailing === true, clock.nowMs(), clock.wallMs());
     inspector.onTick();
     this.#keepCommit();
     this.#shareMemory();

@@ -1,9 +1,12 @@
 import { isGeneratorObject } from "node:util/types";
-import { type FiberGen, type FiberGroup, fromPromise } from "@dt/fiber";
+import { type Clock, type FiberGen, type FiberGroup, fromPromise } from "@dt/fiber";
+import { DiskLatency } from "../disk/disk-latency.ts";
 import type { RestoreTarget } from "../snapshots/restore-snapshot.ts";
 import type { SnapshotChunks } from "../state-machine.ts";
 import type { DurableState } from "./durable-state.ts";
 import { SnapshotStream } from "./snapshot-stream.ts";
+
+type TaskName = "batch" | "sync" | "restore" | "snapshot start" | "digest";
 
 /**
  * Runs the work of an asynchronous state machine one task at a time: batches, syncs, restores and the start of a snapshot. A
@@ -17,8 +20,23 @@ export class MachineTasks {
   #last: Promise<void> = Promise.resolve();
   #count = 0;
   #stream: SnapshotStream | null = null;
+  readonly #clock: Clock;
+  /** Of batches and syncs, the tasks that every member runs. */
+  readonly #latency = new DiskLatency();
+  #startedMs = 0;
+  #hasYielded = false;
+  readonly #onYield = (): void => {
+    this.#hasYielded = true;
+  };
+  /** The task in flight; empty if there is none. */
+  running: TaskName | "" = "";
+  /** Enables `isBlocking`, which costs a deferred call per task. */
+  watchesLoop = false;
+  /** The last task did not yield to the event loop, as with a synchronous database. Other work cannot explain its latency. */
+  isBlocking = false;
 
-  constructor(fibers: FiberGroup, durable: DurableState | null, onIdle: () => void) {
+  constructor(fibers: FiberGroup, clock: Clock, durable: DurableState | null, onIdle: () => void) {
+    this.#clock = clock;
     this.#fibers = fibers;
     this.durable = durable;
     this.#onIdle = onIdle;
@@ -28,14 +46,22 @@ export class MachineTasks {
     return this.#count > 0;
   }
 
+  /** How long recent tasks took, and at least the age of the one in flight. A restore does not count, because it may be large. */
+  latencyMs(nowMs: number): number {
+    const isWaiting = this.running !== "" && this.running !== "restore";
+    return Math.max(this.#latency.writeMs(nowMs), isWaiting ? nowMs - this.#startedMs : 0);
+  }
+
   /** Runs `task` after all earlier ones. If the group has stopped by then, rejects without running it. */
-  run<T>(name: string, task: () => Promise<T>): Promise<T> {
+  run<T>(name: TaskName, task: () => Promise<T>): Promise<T> {
     this.#count++;
     const result = this.#last.then(() => {
       this.#throwIfStopped();
+      this.#onStart(name);
       return task();
     });
     const end = (): void => {
+      this.#onEnd();
       if (--this.#count === 0) {
         this.#onIdle();
       }
@@ -75,6 +101,24 @@ export class MachineTasks {
           return target.around?.(meta, restore) ?? restore();
         }),
     };
+  }
+
+  #onStart(name: TaskName): void {
+    this.running = name;
+    this.#startedMs = this.#clock.nowMs();
+    this.#hasYielded = !this.watchesLoop;
+    if (this.watchesLoop) {
+      this.#clock.defer(this.#onYield);
+    }
+  }
+
+  #onEnd(): void {
+    if (this.running === "batch" || this.running === "sync") {
+      this.#latency.started(this.#startedMs);
+      this.#latency.ended(this.#clock.nowMs());
+      this.isBlocking = !this.#hasYielded;
+    }
+    this.running = "";
   }
 
   async *#untilStopped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

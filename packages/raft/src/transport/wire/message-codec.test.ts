@@ -82,6 +82,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     diskSpace: fc.constantFrom(...Object.values(DiskSpace)),
     diskWriteMs: time,
     spareBytes: u64,
+    applyMs: time,
     level: u64,
     promiseMs: time,
   }),
@@ -139,6 +140,7 @@ function withoutTail(value: Message): Message {
         diskSpace: DiskSpace.unknown,
         diskWriteMs: 0,
         spareBytes: 0,
+        applyMs: 0,
         level: 0,
         promiseMs: 0,
       };

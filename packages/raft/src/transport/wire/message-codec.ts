@@ -97,6 +97,7 @@ export function encodeWithTail(
     writeDouble(writer, message.level ?? 0);
   } else if (message.kind === MessageKind.heartbeatReply) {
     writeDouble(writer, message.spareBytes ?? 0);
+    writeDouble(writer, message.applyMs ?? 0);
   }
 }
 
@@ -402,6 +403,7 @@ function decodeFixed(
         level: tailNumber(buf, tailAt, end, 40),
         promiseMs: tailNumber(buf, tailAt, end, 48),
         spareBytes: tailNumber(buf, tailAt, end, 64),
+        applyMs: tailNumber(buf, tailAt, end, 72),
       };
   }
 }

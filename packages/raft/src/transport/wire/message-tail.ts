@@ -21,7 +21,7 @@ import { HEADER_BYTES } from "./message-header.ts";
  * vote replies:          16  8  highest feature level that the sender supports
  * append:                24  8  term of the entry at the commit index
  * heartbeat:             32  8  term of the entry at the commit index
- * heartbeat reply:       64  8  spare disk space
+ * heartbeat reply:       64  8  spare disk space    72  8  latency of a slow state machine
  * ```
  *
  * To add a field, make it optional in core/message.ts, write it last in `encodeWithTail`, add its size
@@ -36,7 +36,7 @@ export const TAIL_BYTES: Record<MessageKind, number> = {
   [MessageKind.append]: 32,
   [MessageKind.appendReply]: 40,
   [MessageKind.heartbeat]: 40,
-  [MessageKind.heartbeatReply]: 72,
+  [MessageKind.heartbeatReply]: 80,
   [MessageKind.snapshotChunk]: 16,
   [MessageKind.snapshotReply]: 8,
   [MessageKind.timeoutNow]: 8,
