@@ -40,3 +40,15 @@ function parsePositive(text: string, problem: string): number {
   }
   return value;
 }
+
+/** Collects a repeatable `name=value` option. */
+export function appendPair(
+  text: string,
+  before: Readonly<Record<string, string>> = {},
+): Readonly<Record<string, string>> {
+  const at = text.indexOf("=");
+  if (at < 1) {
+    throw new InvalidArgumentError("Expected name=value.");
+  }
+  return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
+}

@@ -63,6 +63,7 @@ export {
   problemOfReplicas,
   describeUnderReplication,
 } from "./metadata/wanted-replicas.ts";
+export { parseEntry } from "./metadata/parse-entry.ts";
 export { whenSupported } from "./metadata/when-supported.ts";
 export { addAbandoned } from "./node/abandoned-nodes.ts";
 export { RESERVE_FILE, DiskGuard } from "./node/disk-guard.ts";

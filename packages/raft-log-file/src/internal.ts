@@ -1,3 +1,4 @@
 // For the other packages of this repository. These names can change in any release.
 export { openReadOnly, requireIdentity, type ReadOnlyView } from "./inspect/read-only-view.ts";
 export { restoreStatus } from "./inspect/restore-status.ts";
+export { isOutOfFiles } from "./log-error.ts";

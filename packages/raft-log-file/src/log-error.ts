@@ -140,3 +140,10 @@ export function isOutOfFiles(error: unknown): boolean {
 export const checker: OptionChecker = new OptionChecker(
   (problems) => new LogError({ code: "DT_LOG_OPTIONS", problems }),
 );
+
+/** Returns a rejection handler that throws DT_LOG_IO. */
+export function failIo(file: string, operation: string): (cause: unknown) => never {
+  return (cause) => {
+    throw new LogError({ code: "DT_LOG_IO", file, operation }, { cause });
+  };
+}

@@ -358,7 +358,7 @@ export class RpcClient extends Caller {
 }
 
 /** Rejected credentials and certificates are rejected again until an operator fixes them. */
-function isPermanentFailure(error: RpcError): boolean {
+export function isPermanentFailure(error: RpcError): boolean {
   return (
     error.status === Status.unauthenticated ||
     error.status === Status.denied ||

@@ -1,5 +1,6 @@
 // For the other packages of this repository. These names can change in any release.
 export { linkOptionsOf } from "./auth/login-options.ts";
+export { isPermanentFailure } from "./client.ts";
 export { withMethod } from "./errors.ts";
 export { RepeatLog } from "./logging/repeat-log.ts";
 export { Reservation } from "./reservation.ts";

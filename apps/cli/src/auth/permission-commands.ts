@@ -8,7 +8,7 @@ import {
 import { Argument, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
-import { withClient } from "../client/connect.ts";
+import { withCluster } from "../client/connect.ts";
 import { CliExit } from "../exit-code.ts";
 import { trimKey } from "../kv/trim-key.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
@@ -189,12 +189,8 @@ async function canI(
   options: SpaceOptions & { readonly as?: string },
 ): Promise<void> {
   const { as: user, output } = options;
-  const response = await withClient(
-    context,
-    options,
-    (client) =>
-      new ClusterAcl(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
-    { isRead: true, failsOnRejection: true },
+  const response = await withCluster(context, options, true, (client) =>
+    new ClusterAcl(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
   );
   const { isAllowed, reason } = response;
   await print(
@@ -213,9 +209,9 @@ async function change(
   options: AdminCommandOptions,
   run: (acl: ClusterAcl) => Promise<number>,
 ): Promise<void> {
-  const revision = await withClient(context, options, (client) => run(new ClusterAcl(client)), {
-    failsOnRejection: true,
-  });
+  const revision = await withCluster(context, options, false, (client) =>
+    run(new ClusterAcl(client)),
+  );
   const isChanged = revision > 0;
   await print(
     context.terminal.stdout,
@@ -224,10 +220,7 @@ async function change(
 }
 
 function readRules(context: CliContext, options: AdminCommandOptions): Promise<AclRules> {
-  return withClient(context, options, (client) => new ClusterAcl(client).show(), {
-    isRead: true,
-    failsOnRejection: true,
-  });
+  return withCluster(context, options, true, (client) => new ClusterAcl(client).show());
 }
 
 async function show(

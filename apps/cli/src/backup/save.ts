@@ -12,7 +12,7 @@ import {
 } from "@dt/cluster/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CallFailure } from "../client/call-failure.ts";
-import { withClient, type ConnectOptions } from "../client/connect.ts";
+import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { resolveSecurity } from "../client/security-options.ts";
 import { CliExit } from "../exit-code.ts";
 import { adviceOn, nameCall } from "../failure.ts";
@@ -72,11 +72,8 @@ function writeGroups(
     return saveStopped(writer, paths, options);
   }
   const rpc = resolveSecurity(options, terminal);
-  return withClient(
-    context,
-    options,
-    (client, { addresses }, time) => saveRunning(writer, { client, addresses, rpc, time }, options),
-    { isRead: true, failsOnRejection: true },
+  return withCluster(context, options, true, (client, { addresses }, time) =>
+    saveRunning(writer, { client, addresses, rpc, time }, options),
   );
 }
 

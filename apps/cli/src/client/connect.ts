@@ -130,6 +130,16 @@ export async function withClient<T>(
   }
 }
 
+/** Like `withClient` for administrative calls, which fail immediately if every node rejects the client. */
+export function withCluster<T>(
+  context: CliContext,
+  options: ConnectOptions,
+  isRead: boolean,
+  use: (client: RaftClient, endpoints: Endpoints, time: TimeLimit) => Promise<T>,
+): Promise<T> {
+  return withClient(context, options, use, { isRead, failsOnRejection: true });
+}
+
 /** Some nodes are up, but they are too few or cannot reach each other. */
 const ADVICE_WITHOUT_LEADER =
   "start nodes until a majority of the voters is running, and check them with dt cluster status";

@@ -2,7 +2,8 @@ import { connect } from "node:tls";
 import type { HostPort } from "@dt/cluster";
 import { formatAddress, within } from "@dt/cluster/internal";
 import type { RaftClient } from "@dt/raft";
-import { RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
+import { RpcClient, RpcError, type ClientOptions } from "@dt/rpc";
+import { isPermanentFailure } from "@dt/rpc/internal";
 import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts";
 
 /** Errors that a TLS client gets from a node without TLS. */
@@ -164,13 +165,6 @@ function termOf({ nodes, leader }: ClusterView): number {
   return leader !== null && node?.isReachable === true ? node.term : 0;
 }
 
-/** Matches @dt/rpc, which treats rejected credentials and certificates as permanent failures. */
 function isRejection(error: unknown): boolean {
-  return (
-    error instanceof RpcError &&
-    (error.status === Status.unauthenticated ||
-      error.status === Status.denied ||
-      error.code === "DT_RPC_UNAUTHENTICATED" ||
-      error.code === "DT_RPC_TLS")
-  );
+  return error instanceof RpcError && isPermanentFailure(error);
 }

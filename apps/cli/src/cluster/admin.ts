@@ -11,7 +11,7 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { ask, canAsk } from "../prompt.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { withConnectOptions, type ConnectOptions, withCluster } from "../client/connect.ts";
 import { outputOption } from "../output.ts";
 
 export interface AdminCommandOptions extends ConnectOptions {
@@ -22,9 +22,9 @@ export interface ConfirmOptions extends AdminCommandOptions {
   readonly yes: boolean;
 }
 
-/** A command of `dt cluster` that prints a table or JSON. */
-export function adminCommand(cluster: Command, name: string): Command {
-  return withConnectOptions(cluster.command(name)).addOption(outputOption());
+/** A command that calls the cluster and prints a table or JSON. */
+export function adminCommand(parent: Command, name: string): Command {
+  return withConnectOptions(parent.command(name)).addOption(outputOption());
 }
 
 export interface GroupChoice {
@@ -50,11 +50,8 @@ export function withAdmin<T>(
   isRead: boolean,
   use: (admin: ClusterAdmin) => Promise<T>,
 ): Promise<T> {
-  return withClient(
-    context,
-    options,
-    (raft) => use(new ClusterAdmin(raft, adminOptions(context, options))),
-    { isRead, failsOnRejection: true },
+  return withCluster(context, options, isRead, (raft) =>
+    use(new ClusterAdmin(raft, adminOptions(context, options))),
   );
 }
 

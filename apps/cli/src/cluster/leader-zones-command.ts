@@ -3,7 +3,7 @@ import { TopicAdmin } from "@dt/mq/broker";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
-import { withClient } from "../client/connect.ts";
+import { withCluster } from "../client/connect.ts";
 import {
   adminCommand,
   adminOptions,
@@ -38,20 +38,13 @@ async function setLeaderZones(
     throw usageError("pass either zones or --clear");
   }
   const zones = text?.split(",").map((zone) => zone.trim()) ?? [];
-  const rows = await withClient(
-    context,
-    options,
-    async (raft) => {
-      const settings = adminOptions(context, options);
-      const ids =
-        topic === undefined
-          ? group
-          : (await new TopicAdmin(raft, settings).get(topic)).entry.groups;
-      const clusterStatus = await new ClusterAdmin(raft, settings).setLeaderZones(zones, ids);
-      warnOfPlacement(context, clusterStatus, ids);
-      return clusterStatus.groups.filter(({ groupId }) => ids?.includes(groupId) ?? true);
-    },
-    { failsOnRejection: true },
-  );
+  const rows = await withCluster(context, options, false, async (raft) => {
+    const settings = adminOptions(context, options);
+    const ids =
+      topic === undefined ? group : (await new TopicAdmin(raft, settings).get(topic)).entry.groups;
+    const clusterStatus = await new ClusterAdmin(raft, settings).setLeaderZones(zones, ids);
+    warnOfPlacement(context, clusterStatus, ids);
+    return clusterStatus.groups.filter(({ groupId }) => ids?.includes(groupId) ?? true);
+  });
   await printRows(context, options, rows);
 }

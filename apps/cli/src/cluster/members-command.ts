@@ -14,7 +14,7 @@ import {
   type AdminCommandOptions,
   type ConfirmOptions,
 } from "./admin.ts";
-import { withClient } from "../client/connect.ts";
+import { withCluster } from "../client/connect.ts";
 import { collectMembers, parseMember, parseNodeId, positiveInteger } from "../arguments.ts";
 import { describeMembers, type MemberView } from "./member-list.ts";
 
@@ -178,11 +178,8 @@ async function show(
   options: AdminCommandOptions,
   work: (client: RaftClient, time: TimeLimit) => Promise<MemberView | null>,
 ): Promise<void> {
-  const view = await withClient(
-    context,
-    options,
-    (client, _endpoints, time) => work(client, time),
-    { failsOnRejection: true },
+  const view = await withCluster(context, options, false, (client, _endpoints, time) =>
+    work(client, time),
   );
   if (view === null) {
     return;

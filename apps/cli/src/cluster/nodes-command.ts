@@ -23,7 +23,7 @@ import {
   type AdminCommandOptions,
   type ConfirmOptions,
 } from "./admin.ts";
-import { withClient } from "../client/connect.ts";
+import { withCluster } from "../client/connect.ts";
 import { parseMember, parseNodeId, positiveInteger } from "../arguments.ts";
 import { adviceOnLate } from "./members-command.ts";
 import { describeDomains, warnOfPlacement } from "./zone-report.ts";
@@ -106,9 +106,10 @@ async function drainNode(
   if (zone !== undefined && given !== null) {
     throw usageError("pass either a node id or --zone");
   }
-  const clusterStatus = await withClient(
+  const clusterStatus = await withCluster(
     context,
     options,
+    false,
     async (raft, { addresses }, time) => {
       const admin = new ClusterAdmin(raft, { timeoutMs: options.timeout });
       const confirm = async (
@@ -130,7 +131,6 @@ async function drainNode(
       await confirm(`node ${nodeId}`, (node) => node.nodeId === nodeId);
       return admin.drain(nodeId, end);
     },
-    { failsOnRejection: true },
   );
   await printNodes(context, options, clusterStatus);
 }

@@ -10,7 +10,7 @@ import {
   type ConfirmOptions,
   type GroupChoice,
 } from "./admin.ts";
-import { withClient } from "../client/connect.ts";
+import { withCluster } from "../client/connect.ts";
 import { printRows } from "./groups-command.ts";
 import { usageError } from "../cli-error.ts";
 import { positiveInteger } from "../arguments.ts";
@@ -35,26 +35,21 @@ async function setReplicas(
   if (group === undefined && topic === undefined) {
     throw usageError("pass --group or --topic");
   }
-  const rows = await withClient(
-    context,
-    options,
-    async (raft) => {
-      const admin = new ClusterAdmin(raft, adminOptions(context, options));
-      const topics = new TopicAdmin(raft, adminOptions(context, options));
-      const ids = topic === undefined ? (group ?? []) : (await topics.get(topic)).entry.groups;
-      const readRows = async () =>
-        (await admin.look()).groups.filter(({ groupId }) => ids.includes(groupId));
-      const fragile = (await readRows())
-        .filter(({ kind, replicas }) => count === 1 && replicas > 1 && kind !== "config")
-        .map(({ groupId }) => groupId);
-      await warn(context, "after this change", { stopped: [], fragile }, options.yes);
-      await (topic === undefined
-        ? admin.setReplicas(ids, count)
-        : topics.alter(topic, { replicas: count }));
-      warnOfPlacement(context, await admin.look(), ids);
-      return readRows();
-    },
-    { failsOnRejection: true },
-  );
+  const rows = await withCluster(context, options, false, async (raft) => {
+    const admin = new ClusterAdmin(raft, adminOptions(context, options));
+    const topics = new TopicAdmin(raft, adminOptions(context, options));
+    const ids = topic === undefined ? (group ?? []) : (await topics.get(topic)).entry.groups;
+    const readRows = async () =>
+      (await admin.look()).groups.filter(({ groupId }) => ids.includes(groupId));
+    const fragile = (await readRows())
+      .filter(({ kind, replicas }) => count === 1 && replicas > 1 && kind !== "config")
+      .map(({ groupId }) => groupId);
+    await warn(context, "after this change", { stopped: [], fragile }, options.yes);
+    await (topic === undefined
+      ? admin.setReplicas(ids, count)
+      : topics.alter(topic, { replicas: count }));
+    warnOfPlacement(context, await admin.look(), ids);
+    return readRows();
+  });
   await printRows(context, options, rows);
 }

@@ -2,7 +2,7 @@ import { userInfo } from "node:os";
 import { ClusterAcl } from "@dt/cluster";
 import type { ReleaseNote } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withClient, type ConnectOptions } from "../client/connect.ts";
+import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { resolveSecurity } from "../client/security-options.ts";
 
 export interface AuthorOptions extends ConnectOptions {
@@ -27,11 +27,8 @@ async function loginName(context: CliContext, options: ConnectOptions): Promise<
   if (resolveSecurity(options, context.terminal).auth === undefined) {
     return "";
   }
-  const { user } = await withClient(
-    context,
-    options,
-    (client) => new ClusterAcl(client).canI({ right: "read", key: "" }),
-    { isRead: true, failsOnRejection: true },
+  const { user } = await withCluster(context, options, true, (client) =>
+    new ClusterAcl(client).canI({ right: "read", key: "" }),
   );
   return user.slice(user.indexOf(":") + 1);
 }

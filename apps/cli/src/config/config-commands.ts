@@ -15,7 +15,7 @@ import { deleteNamespace, showNamespaces, showValues } from "./namespace-command
 import { changeSchema, changeSecrets } from "./policy-commands.ts";
 import { promoteRelease } from "./promote-command.ts";
 import { parsePause } from "../amount.ts";
-import { positiveInteger } from "../arguments.ts";
+import { positiveInteger, appendPair } from "../arguments.ts";
 import { GRACE_MS } from "../running-command.ts";
 import { SOURCE_FORMATS } from "../tree/source-format.ts";
 
@@ -266,20 +266,6 @@ function withTarget(command: Command): Command {
 
 function append(text: string, texts: readonly string[]): string[] {
   return [...texts, text];
-}
-
-function appendPair(
-  text: string,
-  pairs: Readonly<Record<string, string>>,
-): Readonly<Record<string, string>> {
-  const at = text.indexOf("=");
-  if (at < 1) {
-    throw new InvalidArgumentError("Expected name=value.");
-  }
-  return Object.fromEntries([
-    ...Object.entries(pairs),
-    [text.slice(0, at), text.slice(at + 1)],
-  ]) as Readonly<Record<string, string>>;
 }
 
 function nonEmpty(text: string): string {

@@ -1,12 +1,13 @@
 import { MqClient, type Consumer, type SeekTarget } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withClient, type ConnectOptions } from "../client/connect.ts";
+import type { ConnectOptions } from "../client/connect.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { formatMessage } from "./format-message.ts";
 import { failOnOutage, reportRetries } from "./report-retries.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { usageError } from "../cli-error.ts";
+import { withMq } from "./with-mq.ts";
 
 type From = SeekTarget | { readonly offset: number };
 
@@ -54,45 +55,33 @@ export function consume(
   options: ConsumeOptions,
 ): Promise<void> {
   const { from, partition, count = Infinity, follow, output } = options;
-  return withClient(
-    context,
-    options,
-    async (raft) => {
-      const mq = new MqClient(raft);
-      if (options.group !== undefined) {
-        await consumeAsMember(context.terminal, mq, topic, options.group, options);
-        return;
-      }
-      const partitions = partition === undefined ? {} : { partitions: [partition] };
-      const onError = follow ? reportRetries(context.terminal.stderr) : failOnOutage;
-      using consumer = mq.consumer(topic, { from, onError, ...partitions });
-      await consumer.open();
-      // Stop at the current end, and ignore messages that arrive later.
-      const ends = follow ? [] : (await mq.describe(topic)).map(({ nextOffset }) => nextOffset);
-      await printMessages(context, consumer, ends, count, output);
-    },
-    { isRead: true, isLong: true },
-  );
+  return withMq(context, options, true, async (mq) => {
+    if (options.group !== undefined) {
+      await consumeAsMember(context.terminal, mq, topic, options.group, options);
+      return;
+    }
+    const partitions = partition === undefined ? {} : { partitions: [partition] };
+    const onError = follow ? reportRetries(context.terminal.stderr) : failOnOutage;
+    using consumer = mq.consumer(topic, { from, onError, ...partitions });
+    await consumer.open();
+    // Stop at the current end, and ignore messages that arrive later.
+    const ends = follow ? [] : (await mq.describe(topic)).map(({ nextOffset }) => nextOffset);
+    await printMessages(context, consumer, ends, count, output);
+  });
 }
 
 export function tail(context: CliContext, topic: string, options: TailOptions): Promise<void> {
-  return withClient(
-    context,
-    options,
-    async (raft) => {
-      const mq = new MqClient(raft);
-      using consumer = mq.consumer(topic, { onError: reportRetries(context.terminal.stderr) });
-      const partitions = await mq.describe(topic);
-      await Promise.all(
-        partitions.map(({ startOffset, nextOffset }, partition) => {
-          const offset = Math.max(startOffset, nextOffset - options.lines);
-          return consumer.seek({ offset }, { partition });
-        }),
-      );
-      await printMessages(context, consumer, [], Infinity, options.output);
-    },
-    { isRead: true, isLong: true },
-  );
+  return withMq(context, options, true, async (mq) => {
+    using consumer = mq.consumer(topic, { onError: reportRetries(context.terminal.stderr) });
+    const partitions = await mq.describe(topic);
+    await Promise.all(
+      partitions.map(({ startOffset, nextOffset }, partition) => {
+        const offset = Math.max(startOffset, nextOffset - options.lines);
+        return consumer.seek({ offset }, { partition });
+      }),
+    );
+    await printMessages(context, consumer, [], Infinity, options.output);
+  });
 }
 
 /** Prints up to each partition's offset in `ends`, or indefinitely if `ends` is empty. */

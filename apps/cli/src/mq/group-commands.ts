@@ -1,17 +1,14 @@
 import { ConsumerGroups, type GroupOverview } from "@dt/mq";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
+import { type ConnectOptions, withCluster } from "../client/connect.ts";
+import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
+import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parseFrom } from "./consume.ts";
 import { wholeNumber } from "../arguments.ts";
 
-interface GroupCommandOptions extends ConnectOptions {
-  readonly output: "table" | "json";
-}
-
-interface SeekOptions extends GroupCommandOptions {
+interface SeekOptions extends AdminCommandOptions {
   readonly to: ReturnType<typeof parseFrom>;
   readonly partition?: number;
 }
@@ -19,20 +16,18 @@ interface SeekOptions extends GroupCommandOptions {
 /** Adds `group` and `seek`. */
 export function registerConsumerGroupCommands(mq: Command, context: CliContext): void {
   const group = mq.command("group").description("inspect and delete consumer groups");
-  const command = (parent: Command, name: string): Command =>
-    withConnectOptions(parent.command(name)).addOption(outputOption());
-  command(group, "list")
+  adminCommand(group, "list")
     .description("list consumer groups")
-    .action((options: GroupCommandOptions) => listGroups(context, options));
-  command(group, "describe")
+    .action((options: AdminCommandOptions) => listGroups(context, options));
+  adminCommand(group, "describe")
     .argument("<group>", "consumer group name")
     .description("show a consumer group's offset, lag and member for each partition")
-    .action((name: string, options: GroupCommandOptions) => describeGroup(context, name, options));
-  command(group, "delete")
+    .action((name: string, options: AdminCommandOptions) => describeGroup(context, name, options));
+  adminCommand(group, "delete")
     .argument("<group>", "consumer group name; the group must have no members")
     .description("delete a consumer group and its committed offsets")
-    .action((name: string, options: GroupCommandOptions) => deleteGroup(context, name, options));
-  command(mq, "seek")
+    .action((name: string, options: AdminCommandOptions) => deleteGroup(context, name, options));
+  adminCommand(mq, "seek")
     .argument("<group>", "consumer group name; the group must have no members")
     .argument("<topic>", "topic name")
     .requiredOption(
@@ -53,13 +48,10 @@ function withGroups<T>(
   isRead: boolean,
   use: (groups: ConsumerGroups) => Promise<T>,
 ): Promise<T> {
-  return withClient(context, options, (raft) => use(new ConsumerGroups(raft)), {
-    isRead,
-    failsOnRejection: true,
-  });
+  return withCluster(context, options, isRead, (raft) => use(new ConsumerGroups(raft)));
 }
 
-async function listGroups(context: CliContext, options: GroupCommandOptions): Promise<void> {
+async function listGroups(context: CliContext, options: AdminCommandOptions): Promise<void> {
   const groups = await withGroups(context, options, true, (all) => all.list());
   const rows = groups.map(({ group, members, partitions }) => [
     group,
@@ -78,7 +70,7 @@ async function listGroups(context: CliContext, options: GroupCommandOptions): Pr
 async function describeGroup(
   context: CliContext,
   name: string,
-  options: GroupCommandOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
   const overview = await withGroups(context, options, true, (all) => all.describe(name));
   const rows = overview.partitions.map((each) => [
@@ -99,7 +91,7 @@ async function describeGroup(
 async function deleteGroup(
   context: CliContext,
   group: string,
-  { output, ...options }: GroupCommandOptions,
+  { output, ...options }: AdminCommandOptions,
 ): Promise<void> {
   await withGroups(context, options, false, (all) => all.delete(group));
   await print(

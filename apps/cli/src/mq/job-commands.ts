@@ -3,20 +3,18 @@ import type { Command } from "commander";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { withConnectOptions } from "../client/connect.ts";
+import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print, printable, warn } from "../terminal.ts";
 import { messageJson } from "./format-message.ts";
+import { withMq } from "./with-mq.ts";
 
-interface OutputOptions extends ConnectOptions {
-  readonly output: "table" | "json";
-}
-
-interface JobOptions extends OutputOptions {
+interface JobOptions extends AdminCommandOptions {
   readonly queue: string;
 }
 
-interface LetterOptions extends OutputOptions, DeadLetterFilter {
+interface LetterOptions extends AdminCommandOptions, DeadLetterFilter {
   readonly offset?: number;
 }
 
@@ -63,16 +61,10 @@ async function getJob(
   id: string,
   options: JobOptions,
 ): Promise<void> {
-  const job = await withClient(
-    context,
-    options,
-    async (raft) => {
-      const mq = new MqClient(raft);
-      await checkQueue(mq, topic, options.queue);
-      return mq.findJob(topic, options.queue, id);
-    },
-    { isRead: true },
-  );
+  const job = await withMq(context, options, true, async (mq) => {
+    await checkQueue(mq, topic, options.queue);
+    return mq.findJob(topic, options.queue, id);
+  });
   if (job === null) {
     throw noJob(`the queue has no unfinished job with the id ${JSON.stringify(id)}`);
   }
@@ -97,8 +89,7 @@ async function cancelJob(
   options: JobOptions,
 ): Promise<void> {
   const { queue } = options;
-  const isCanceled = await withClient(context, options, async (raft) => {
-    const mq = new MqClient(raft);
+  const isCanceled = await withMq(context, options, false, async (mq) => {
     await checkQueue(mq, topic, queue);
     return mq.cancelJob(topic, queue, id);
   });
@@ -134,20 +125,15 @@ async function listLetters(
 ): Promise<void> {
   const { stdout, stderr } = context.terminal;
   const letters: DeadLetter[] = [];
-  await withClient(
-    context,
-    options,
-    async (raft) => {
-      for await (const letter of new MqClient(raft).deadLetters(topic, filterOf(options))) {
-        if (letters.length === options.count) {
-          warn(stderr, `there are more than ${options.count} dead letters; raise --count\n`);
-          return;
-        }
-        letters.push(letter);
+  await withMq(context, options, true, async (mq) => {
+    for await (const letter of mq.deadLetters(topic, filterOf(options))) {
+      if (letters.length === options.count) {
+        warn(stderr, `there are more than ${options.count} dead letters; raise --count\n`);
+        return;
       }
-    },
-    { isRead: true, isLong: true },
-  );
+      letters.push(letter);
+    }
+  });
   await print(
     stdout,
     options.output === "json"
@@ -172,11 +158,8 @@ async function retryLetters(
   topic: string,
   options: LetterOptions,
 ): Promise<void> {
-  const count = await withClient(
-    context,
-    options,
-    (raft) => new MqClient(raft).retryDeadLetters(topic, filterOf(options)),
-    { isLong: true },
+  const count = await withMq(context, options, false, (mq) =>
+    mq.retryDeadLetters(topic, filterOf(options)),
   );
   await print(
     context.terminal.stdout,

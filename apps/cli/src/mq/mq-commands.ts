@@ -3,13 +3,13 @@ import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import { consume, parseFrom, tail, type ConsumeOptions, type TailOptions } from "./consume.ts";
 import { parsePause } from "../amount.ts";
-import { collectHeader, INPUT_FORMATS, produce, type ProduceOptions } from "./produce.ts";
+import { INPUT_FORMATS, produce, type ProduceOptions } from "./produce.ts";
 import { registerJobCommands } from "./job-commands.ts";
 import { registerQueueCommands } from "./queue-commands.ts";
 import { registerConsumerGroupCommands } from "./group-commands.ts";
 import { registerTopicCommands } from "./topic-commands.ts";
 import { outputOption } from "../output.ts";
-import { positiveInteger, wholeNumber } from "../arguments.ts";
+import { positiveInteger, wholeNumber, appendPair } from "../arguments.ts";
 
 export function registerMqCommands(program: Command, context: CliContext): void {
   const mq = program
@@ -34,7 +34,7 @@ export function registerMqCommands(program: Command, context: CliContext): void 
     )
     .option("--skip-empty-lines", "send no message for an empty line, as with --format json", false)
     .option("--key <text>", "key for every message")
-    .option("--header <name=value>", "header for every message; repeatable", collectHeader)
+    .option("--header <name=value>", "header for every message; repeatable", appendPair)
     .option("--partition <n>", "send to this partition", wholeNumber)
     .option("--delay <time>", "delay delivery to work queues by this long, such as 10m", parsePause)
     .option("--tag <text>", "tag that work queues can filter on")

@@ -2,17 +2,17 @@ import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { asJob, MqClient, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
-import { InvalidArgumentError } from "commander";
+import { asJob, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError, fileError, messageOf } from "../cli-error.ts";
-import { withClient, type ConnectOptions } from "../client/connect.ts";
+import type { ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
 import { formatJson } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
 import { print, warn, type Terminal } from "../terminal.ts";
 import { parseMessage } from "./parse-message.ts";
 import { readLines } from "./read-lines.ts";
+import { withMq } from "./with-mq.ts";
 
 export const INPUT_FORMATS = ["lines", "json", "whole"] as const;
 
@@ -45,17 +45,6 @@ export interface InputMessage extends Message {
   readonly line?: number;
 }
 
-export function collectHeader(
-  text: string,
-  before: Readonly<Record<string, string>> = {},
-): Readonly<Record<string, string>> {
-  const at = text.indexOf("=");
-  if (at < 1) {
-    throw new InvalidArgumentError("Expected name=value.");
-  }
-  return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
-}
-
 export async function produce(
   context: CliContext,
   topic: string,
@@ -84,20 +73,15 @@ export async function produce(
     values.length > 0
       ? values.map((value) => ({ value }))
       : readMessages(context.terminal, options);
-  const runs = await withClient(
-    context,
-    options,
-    async (raft) => {
-      await using producer = new MqClient(raft).producer({ compression, timeoutMs });
-      const progress = startCount(context.terminal.stderr, "messages");
-      try {
-        return await sendAll(producer, topic, source, finish, progress);
-      } finally {
-        progress.stop();
-      }
-    },
-    { isLong: true },
-  );
+  const runs = await withMq(context, options, false, async (mq) => {
+    await using producer = mq.producer({ compression, timeoutMs });
+    const progress = startCount(context.terminal.stderr, "messages");
+    try {
+      return await sendAll(producer, topic, source, finish, progress);
+    } finally {
+      progress.stop();
+    }
+  });
   const count = runs.reduce((sum, run) => sum + run.count, 0);
   await print(
     context.terminal.stdout,

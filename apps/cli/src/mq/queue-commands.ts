@@ -1,16 +1,13 @@
-import { MqClient } from "@dt/mq";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { withConnectOptions } from "../client/connect.ts";
+import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parsePause } from "../amount.ts";
+import { withMq } from "./with-mq.ts";
 import { work, type WorkOptions } from "./work.ts";
 import { positiveInteger } from "../arguments.ts";
-
-interface QueueOptions extends ConnectOptions {
-  readonly output: "table" | "json";
-}
 
 export function registerQueueCommands(mq: Command, context: CliContext): void {
   withConnectOptions(mq.command("work"))
@@ -42,11 +39,11 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
       .addOption(outputOption());
   command("list")
     .description("list the work queues and their pending messages")
-    .action((topic: string, options: QueueOptions) => listQueues(context, topic, options));
+    .action((topic: string, options: AdminCommandOptions) => listQueues(context, topic, options));
   command("delete")
     .argument("<queue>", "queue name")
     .description("delete a queue's progress; its workers then start from the oldest message")
-    .action((topic: string, name: string, options: QueueOptions) =>
+    .action((topic: string, name: string, options: AdminCommandOptions) =>
       deleteQueue(context, topic, name, options),
     );
 }
@@ -58,11 +55,9 @@ function collect(text: string, before: readonly string[] = []): readonly string[
 async function listQueues(
   context: CliContext,
   topic: string,
-  options: QueueOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
-  const queues = await withClient(context, options, (raft) => new MqClient(raft).queues(topic), {
-    isRead: true,
-  });
+  const queues = await withMq(context, options, true, (mq) => mq.queues(topic));
   const rows = queues.map(({ queue, left, open }) => [queue, left, open]);
   await print(
     context.terminal.stdout,
@@ -76,11 +71,9 @@ async function deleteQueue(
   context: CliContext,
   topic: string,
   queue: string,
-  options: QueueOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
-  const isDeleted = await withClient(context, options, (raft) =>
-    new MqClient(raft).deleteQueue(topic, queue),
-  );
+  const isDeleted = await withMq(context, options, false, (mq) => mq.deleteQueue(topic, queue));
   await print(
     context.terminal.stdout,
     options.output === "json"

@@ -9,23 +9,19 @@ import {
 import { TopicAdmin, type ListedTopic } from "@dt/mq/broker";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { adminOptions } from "../cluster/admin.ts";
+import { adminOptions, adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { checkPlacement } from "../cluster/zone-report.ts";
 import { CallFailure } from "../client/call-failure.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { nameCall } from "../failure.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
+import { formatJson, formatTable } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
 import { formatBytes, formatTime, parseBytes, parsePause, parseTime } from "../amount.ts";
 import { usageError } from "../cli-error.ts";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 
-interface TopicCommandOptions extends ConnectOptions {
-  readonly output: "table" | "json";
-}
-
-interface SettingFlags extends TopicCommandOptions {
+interface SettingFlags extends AdminCommandOptions {
   readonly partitions?: number;
   readonly replicas?: number;
   readonly retention?: number | null;
@@ -38,8 +34,7 @@ interface SettingFlags extends TopicCommandOptions {
 
 export function registerTopicCommands(mq: Command, context: CliContext): void {
   const topic = mq.command("topic").description("create, show, change and delete topics");
-  const command = (name: string): Command =>
-    withConnectOptions(topic.command(name)).addOption(outputOption());
+  const command = (name: string): Command => adminCommand(topic, name);
   withSettings(command("create"))
     .argument("<topic>", "topic name")
     .option(
@@ -51,11 +46,11 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     .action((name: string, options: SettingFlags) => createTopic(context, name, options));
   command("list")
     .description("list topics")
-    .action((options: TopicCommandOptions) => listTopics(context, options));
+    .action((options: AdminCommandOptions) => listTopics(context, options));
   command("describe")
     .argument("<topic>", "topic name")
     .description("show the offsets and size of each partition")
-    .action((name: string, options: TopicCommandOptions) => describeTopic(context, name, options));
+    .action((name: string, options: AdminCommandOptions) => describeTopic(context, name, options));
   withSettings(command("alter"))
     .argument("<topic>", "topic name")
     .option("--replicas <n>", "new replication factor, higher or lower", positiveInteger)
@@ -66,18 +61,18 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     .requiredOption("--partition <n>", "partition number", wholeNumber)
     .requiredOption("--before <offset>", "offset of the first message to keep", wholeNumber)
     .description("delete the oldest messages of a partition")
-    .action((name: string, options: TopicCommandOptions & { partition: number; before: number }) =>
+    .action((name: string, options: AdminCommandOptions & { partition: number; before: number }) =>
       trimTopic(context, name, options),
     );
   command("compact")
     .argument("<topic>", "topic name")
     .description("compact a topic now, and wait until it is done")
-    .action((name: string, options: TopicCommandOptions) => compactTopic(context, name, options));
+    .action((name: string, options: AdminCommandOptions) => compactTopic(context, name, options));
   command("delete")
     .argument("<topic>", "topic name")
     .option("--yes", "skip the confirmation", false)
     .description("delete a topic and all its messages")
-    .action((name: string, options: TopicCommandOptions & { yes: boolean }) =>
+    .action((name: string, options: AdminCommandOptions & { yes: boolean }) =>
       deleteTopic(context, name, options),
     );
 }
@@ -128,11 +123,8 @@ function withTopics<T>(
   isRead: boolean,
   use: (topics: TopicAdmin) => Promise<T>,
 ): Promise<T> {
-  return withClient(
-    context,
-    options,
-    (raft) => use(new TopicAdmin(raft, adminOptions(context, options))),
-    { isRead, failsOnRejection: true },
+  return withCluster(context, options, isRead, (raft) =>
+    use(new TopicAdmin(raft, adminOptions(context, options))),
   );
 }
 
@@ -170,14 +162,14 @@ async function alterTopic(context: CliContext, name: string, flags: SettingFlags
 async function showTopic(
   context: CliContext,
   name: string,
-  options: TopicCommandOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
   const listed = await withTopics(context, options, true, (topics) => topics.get(name));
   await printTopics(context, options, [listed]);
   await checkPlacement(context, options, listed.entry.groups);
 }
 
-async function listTopics(context: CliContext, options: TopicCommandOptions): Promise<void> {
+async function listTopics(context: CliContext, options: AdminCommandOptions): Promise<void> {
   const listed = await withTopics(context, options, true, (topics) => topics.list());
   await printTopics(context, options, listed);
 }
@@ -186,7 +178,7 @@ const HEAD = ["topic", "partitions", "replicas", "retention", "retention bytes",
 
 async function printTopics(
   { terminal }: CliContext,
-  { output }: TopicCommandOptions,
+  { output }: AdminCommandOptions,
   listed: readonly ListedTopic[],
 ): Promise<void> {
   if (output === "json") {
@@ -221,7 +213,7 @@ async function printTopics(
 async function describeTopic(
   context: CliContext,
   name: string,
-  options: TopicCommandOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
   const [{ entry, wantedReplicas }, summaries] = await withTopics(
     context,
@@ -255,7 +247,7 @@ async function describeTopic(
 async function trimTopic(
   context: CliContext,
   name: string,
-  options: TopicCommandOptions & { partition: number; before: number },
+  options: AdminCommandOptions & { partition: number; before: number },
 ): Promise<void> {
   const { partition, before, output } = options;
   const startOffset = await withTopics(context, options, false, (topics) =>
@@ -272,7 +264,7 @@ async function trimTopic(
 async function compactTopic(
   context: CliContext,
   name: string,
-  options: TopicCommandOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
   await withTopics(context, options, false, (topics) => topics.compact(name));
   try {
@@ -292,7 +284,7 @@ async function compactTopic(
 async function deleteTopic(
   context: CliContext,
   name: string,
-  options: TopicCommandOptions & { yes: boolean },
+  options: AdminCommandOptions & { yes: boolean },
 ): Promise<void> {
   await withTopics(context, options, true, (topics) => topics.get(name));
   if (!options.yes) {

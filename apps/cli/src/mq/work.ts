@@ -3,13 +3,14 @@ import { once } from "node:events";
 import { constants, fstatSync } from "node:fs";
 import { access } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { MqClient, type Job, type ReceivedMessage } from "@dt/mq";
+import type { Job, ReceivedMessage } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { withClient, type ConnectOptions } from "../client/connect.ts";
+import type { ConnectOptions } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { isCallError } from "../failure.ts";
 import { print, warn } from "../terminal.ts";
+import { withMq } from "./with-mq.ts";
 
 /** Linux limits a variable, with its name, to 128 KiB. */
 const MAX_VARIABLE_BYTES = 131_000;
@@ -36,44 +37,38 @@ export async function work(
   if (file !== undefined) {
     await checkCommand(file);
   }
-  await withClient(
-    context,
-    options,
-    async (raft) => {
-      const mq = new MqClient(raft);
-      const worker = mq.worker(queue, topic, {
-        maxTries: tries,
-        retryMs: retry,
-        timeoutMs: options.jobTimeout,
-        tags: tag,
-        ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters }),
-        onError: (error) => {
-          // Without a command, only the output can fail.
-          if (error instanceof CliError || (file === undefined && !isCallError(error))) {
-            // The message itself has not failed. It stays in the queue for other workers.
-            throw error;
-          }
-          warn(stderr, `${String(error)}\n`);
-        },
-      });
-      // The worker would retry forever, and at the start a wrong address is more likely than an outage.
-      await mq.topics();
-      const stop = new StopSignal();
-      stop.signal.addEventListener("abort", () => void worker.close());
-      try {
-        await worker.run(
-          (message, job) =>
-            file === undefined
-              ? print(stdout, `${message.text()}\n`)
-              : runCommand(command, message, job),
-          { concurrency },
-        );
-      } finally {
-        stop.release();
-      }
-    },
-    { isLong: true },
-  );
+  await withMq(context, options, false, async (mq) => {
+    const worker = mq.worker(queue, topic, {
+      maxTries: tries,
+      retryMs: retry,
+      timeoutMs: options.jobTimeout,
+      tags: tag,
+      ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters }),
+      onError: (error) => {
+        // Without a command, only the output can fail.
+        if (error instanceof CliError || (file === undefined && !isCallError(error))) {
+          // The message itself has not failed. It stays in the queue for other workers.
+          throw error;
+        }
+        warn(stderr, `${String(error)}\n`);
+      },
+    });
+    // The worker would retry forever, and at the start a wrong address is more likely than an outage.
+    await mq.topics();
+    const stop = new StopSignal();
+    stop.signal.addEventListener("abort", () => void worker.close());
+    try {
+      await worker.run(
+        (message, job) =>
+          file === undefined
+            ? print(stdout, `${message.text()}\n`)
+            : runCommand(command, message, job),
+        { concurrency },
+      );
+    } finally {
+      stop.release();
+    }
+  });
 }
 
 /**

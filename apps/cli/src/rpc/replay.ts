@@ -2,13 +2,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseAddress } from "@dt/cluster/internal";
-import { MqClient } from "@dt/mq";
 import { RecordingReader, RpcClient, RpcError, replayRecording, type ReplayResult } from "@dt/rpc";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
-import { withClient } from "../client/connect.ts";
 import { resolveSecurity, type SecurityFlags } from "../client/security-options.ts";
 import { CliExit } from "../exit-code.ts";
+import { withMq } from "../mq/with-mq.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { startProgress, type Progress } from "../progress.ts";
 import { print } from "../terminal.ts";
@@ -44,12 +43,7 @@ export async function replay(
   const directory = await mkdtemp(join(tmpdir(), "dt-replay-"));
   try {
     const copy = join(directory, "recording");
-    await withClient(
-      context,
-      options,
-      (raft) => copyRecording(new MqClient(raft), topic, recording, copy),
-      { isRead: true, isLong: true },
-    );
+    await withMq(context, options, true, (mq) => copyRecording(mq, topic, recording, copy));
     await replayFile(context, copy, `topic ${topic}`, options);
   } finally {
     await rm(directory, { recursive: true, force: true });

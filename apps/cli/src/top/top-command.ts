@@ -7,7 +7,7 @@ import { createClient } from "@dt/rpc";
 import { MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { withConnectOptions, type ConnectOptions, withCluster } from "../client/connect.ts";
 import { formatJson } from "../output.ts";
 import { print, printableLines } from "../terminal.ts";
 import { parseMetrics } from "./parse-metrics.ts";
@@ -44,30 +44,25 @@ export function registerTopCommand(program: Command, context: CliContext): void 
 async function showLoad(context: CliContext, options: TopOptions): Promise<void> {
   const { stdout } = context.terminal;
   const { interval, output } = options;
-  await withClient(
-    context,
-    options,
-    async (raft, _endpoints, time) => {
-      let nodes = await findNodes(raft, time.leftMs());
-      let before = await scrapeAll(raft, nodes);
-      for (;;) {
-        await sleep(interval);
-        const after = await scrapeAll(raft, nodes);
-        const sample = compare(before, after);
-        if (output === "json" || stdout.isTTY !== true) {
-          await print(stdout, output === "json" ? formatJson(sample) : formatSample(sample));
-          return;
-        }
-        const lines = printableLines(formatSample(sample)).replaceAll("\n", `${CLEAR_LINE}\n`);
-        // `print` would escape the cursor movements.
-        await settled((done) => stdout.write(`${HOME}${lines}${CLEAR}`, done));
-        before = after;
-        // Without a leader, continue with the known nodes.
-        nodes = await findNodes(raft, RESPONSE_TIMEOUT_MS).catch(() => nodes);
+  await withCluster(context, options, true, async (raft, _endpoints, time) => {
+    let nodes = await findNodes(raft, time.leftMs());
+    let before = await scrapeAll(raft, nodes);
+    for (;;) {
+      await sleep(interval);
+      const after = await scrapeAll(raft, nodes);
+      const sample = compare(before, after);
+      if (output === "json" || stdout.isTTY !== true) {
+        await print(stdout, output === "json" ? formatJson(sample) : formatSample(sample));
+        return;
       }
-    },
-    { isRead: true, failsOnRejection: true },
-  );
+      const lines = printableLines(formatSample(sample)).replaceAll("\n", `${CLEAR_LINE}\n`);
+      // `print` would escape the cursor movements.
+      await settled((done) => stdout.write(`${HOME}${lines}${CLEAR}`, done));
+      before = after;
+      // Without a leader, continue with the known nodes.
+      nodes = await findNodes(raft, RESPONSE_TIMEOUT_MS).catch(() => nodes);
+    }
+  });
 }
 
 async function findNodes(raft: RaftClient, timeoutMs: number): Promise<readonly Member[]> {

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { DiskSpace, nameOf, describeDifference, ENDPOINTS_ROLE } from "@dt/cluster/internal";
 import { KvStateMachine, watchersOf } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
 import { describeQueues, reservedBytes } from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
+import { pace } from "@dt/rpc/internal";
 import type {
   LookRequest,
   NodeView,
@@ -87,10 +87,8 @@ export function partitionsOf(
       if (worked.has(groupId) && group.leader()?.nodeId === nodeId) {
         const queues = describeQueues(stateMachine, Date.now());
         workQueues.push(...queues.map((queue) => ({ ...queue, groupId })));
-        if (queues.some(({ open }) => open > 0)) {
-          // A description visits every open job.
-          await nextTurn();
-        }
+        // A description visits every open job.
+        await pace(queues.reduce((jobs, { open }) => jobs + open, 0));
       }
     }
     return { replicas, workQueues };

@@ -1,5 +1,6 @@
 import { closeSync, openSync } from "node:fs";
 import { LogError } from "@dt/raft-log-file";
+import { isOutOfFiles } from "@dt/raft-log-file/internal";
 import { openFilesLimit } from "@dt/rpc";
 
 /**
@@ -35,9 +36,4 @@ function openFiles(directory: string): number {
   } catch (error) {
     return isOutOfFiles(error) ? Infinity : 0;
   }
-}
-
-function isOutOfFiles(error: unknown): boolean {
-  const { code } = error as NodeJS.ErrnoException;
-  return code === "EMFILE" || code === "ENFILE";
 }

@@ -1,8 +1,9 @@
-import { RaftError, resolveGroupOptions, type GroupOptions } from "@dt/raft";
+import { resolveGroupOptions } from "@dt/raft";
 import * as z from "zod";
 import { ServerError } from "../errors.ts";
 import { LEADER_ZONES } from "../zones/labels.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
+import { parseEntry } from "./parse-entry.ts";
 
 /** The parent key of the groups in the cluster metadata: `groups/<id>`. */
 export const GROUPS = "groups";
@@ -81,18 +82,11 @@ export function checkGroupEntry(groupId: number, value: unknown): GroupEntry {
   if (groupIdOf(groupKey(groupId)) === null) {
     problems.push(`the id must be within ${CONFIG_GROUP_ID + 1}..${MAX_ID}`);
   }
-  const result = ENTRY.safeParse(value);
-  if (result.success) {
-    problems.push(...problemsOfOptions(result.data.options));
-  } else {
-    problems.push(
-      ...result.error.issues.map(({ path, message }) => `${path.join(".") || "entry"}: ${message}`),
-    );
-  }
-  if (!result.success || problems.length > 0) {
+  const entry = parseEntry(ENTRY, value, resolveGroupOptions, problems);
+  if (entry === null) {
     throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems });
   }
-  return result.data;
+  return entry;
 }
 
 /** The stored form of an entry. */
@@ -110,17 +104,5 @@ export function decodeGroupEntry(groupId: number, bytes: Buffer): GroupEntry | S
     }
     const problems = ["the entry is not valid JSON"];
     return new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems }, { cause });
-  }
-}
-
-function problemsOfOptions(options: GroupOptions): readonly string[] {
-  try {
-    resolveGroupOptions(options);
-    return [];
-  } catch (error) {
-    if (error instanceof RaftError && error.fault.code === "DT_RAFT_OPTIONS") {
-      return error.fault.problems.map((problem) => `options.${problem}`);
-    }
-    throw error;
   }
 }

@@ -1,4 +1,5 @@
 // The messages of parsers quote their input, which may hold secrets. These functions describe an error without the input.
+import { bisect } from "./bisect.ts";
 import { messageOf } from "./thrown.ts";
 
 /** The only message of `JSON.parse` that quotes the text. It has no position. */
@@ -47,16 +48,7 @@ export function parseJson(text: string, reviver?: Parameters<typeof JSON.parse>[
 
 /** A prefix that ends before the unexpected character is only incomplete, so a binary search finds that character. */
 function findUnexpected(text: string): number {
-  let [low, high] = [0, text.length - 1];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (hasUnexpected(text.slice(0, middle + 1))) {
-      high = middle;
-    } else {
-      low = middle + 1;
-    }
-  }
-  return low;
+  return bisect(0, text.length - 1, (at) => !hasUnexpected(text.slice(0, at + 1)));
 }
 
 function hasUnexpected(text: string): boolean {

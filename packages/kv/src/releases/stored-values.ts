@@ -1,9 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { pace } from "@dt/rpc/internal";
 import { canonicalOf, spelledNumber } from "./spelled-number.ts";
 
-const KEYS_PER_TURN = 8192;
+const KEYS_PER_STEP = 8192;
 
 /** Values by key, relative to the namespace. Null represents a directory. */
 export type StoredValues = ReadonlyMap<string, Buffer | null>;
@@ -64,9 +64,9 @@ export type PackedValues = readonly string[];
 export async function packValues(values: StoredValues): Promise<PackedValues> {
   const entries = [...values];
   const packed: string[] = [];
-  for (let at = 0; at < entries.length; at += KEYS_PER_TURN) {
-    await nextTurn();
-    const slice = entries.slice(at, at + KEYS_PER_TURN);
+  for (let at = 0; at < entries.length; at += KEYS_PER_STEP) {
+    await pace(KEYS_PER_STEP);
+    const slice = entries.slice(at, at + KEYS_PER_STEP);
     packed.push(JSON.stringify(slice.map(toJsonEntry)));
   }
   return packed;

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { pace } from "@dt/rpc/internal";
 import { addNode, itemsOf, type Branch } from "../document/branch.ts";
 import { indexOf, nameOf } from "../document/key-segment.ts";
 import { decodeLeaf, unquote } from "../document/leaf-text.ts";
@@ -15,7 +15,7 @@ interface Leaf {
 
 type Part = Branch<Leaf> | Leaf;
 
-const KEYS_PER_TURN = 4096;
+const KEYS_PER_STEP = 4096;
 /** A number in JSON or YAML, such as `-1e3`, `+1`, `.5` and `0x1F`. */
 const NUMBER = /^(?:[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?|0x[\da-fA-F]+|0o[0-7]+)$/u;
 /** Numbers that remain strings: the writers would lose the sign of -0, and parsing a very long integer is slow. */
@@ -42,9 +42,9 @@ export class SettingsDocument {
   static async exact(values: StoredValues): Promise<SettingsDocument> {
     const root: Branch<Leaf> = new Map();
     const entries = [...values];
-    for (let at = 0; at < entries.length; at += KEYS_PER_TURN) {
-      addValues(root, entries.slice(at, at + KEYS_PER_TURN), typed(readExactLeaf));
-      await nextTurn();
+    for (let at = 0; at < entries.length; at += KEYS_PER_STEP) {
+      addValues(root, entries.slice(at, at + KEYS_PER_STEP), typed(readExactLeaf));
+      await pace(2 * KEYS_PER_STEP);
     }
     const document = new SettingsDocument([]);
     document.#root = root;

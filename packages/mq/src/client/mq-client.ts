@@ -1,4 +1,5 @@
 import type { ByteWriter } from "@dt/codec";
+import { encodeNothing } from "@dt/codec/internal";
 import { nameCommands } from "@dt/raft/internal";
 import type { BytesInput } from "../batch/batch-writer.ts";
 import { BatchCodecs } from "../batch/compression.ts";
@@ -197,8 +198,6 @@ export class MqClient {
     return (await this.#topics.all()).map(({ name }) => name);
   }
 }
-
-function encodeNothing(): void {}
 
 function encodeText(writer: ByteWriter, text: string): void {
   writer.utf8(text);

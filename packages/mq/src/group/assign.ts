@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { bisect } from "@dt/codec/internal";
 import { matcherOf } from "./topic-names.ts";
 
 /** `<topic>/<number>`. Topic names cannot contain a slash. */
@@ -189,16 +190,8 @@ export class Assignment {
 
   /** Returns the index or insertion point of a share in `#byLoad`. */
   #indexOf(share: Share): number {
-    let low = 0;
-    for (let high = this.#byLoad.length; low < high;) {
-      const middle = (low + high) >>> 1;
-      if (compareLoads(this.#byLoad[middle] as Share, share) < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+    const shares = this.#byLoad;
+    return bisect(0, shares.length, (at) => compareLoads(shares[at] as Share, share) < 0);
   }
 }
 

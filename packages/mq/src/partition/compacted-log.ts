@@ -1,4 +1,5 @@
 import { readUint64, writeUint64, type ByteReader, type ByteWriter } from "@dt/codec";
+import { bisect } from "@dt/codec/internal";
 import type { EntryCursor } from "@dt/raft";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 
@@ -179,17 +180,7 @@ export class CompactedLog {
 
   /** The number of chunks that end at or before `offset`. */
   #positionOf(offset: number): number {
-    let low = 0;
-    let high = this.#chunks.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#chunks[middle] as Chunk).endOffset <= offset) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+    return bisect(0, this.#chunks.length, (at) => (this.#chunks[at] as Chunk).endOffset <= offset);
   }
 }
 

@@ -1,3 +1,5 @@
+import { bisect } from "@dt/codec/internal";
+
 /** A log entry, with the partition's counters before it. */
 export interface OffsetIndexEntry {
   /** The offset of the entry's first message. */
@@ -70,17 +72,10 @@ export class OffsetIndex {
 
   /** Binary search for the last entry that satisfies `isBefore`, which must hold for all earlier entries too. */
   #last(isBefore: (entry: OffsetIndexEntry) => boolean): OffsetIndexEntry | null {
-    let low = 0;
-    let high = this.#entries.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isBefore(this.#entries[middle] as OffsetIndexEntry)) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return this.#entries[low - 1] ?? null;
+    const count = bisect(0, this.#entries.length, (at) =>
+      isBefore(this.#entries[at] as OffsetIndexEntry),
+    );
+    return this.#entries[count - 1] ?? null;
   }
 
   /** Drops the entries that are not needed to find `offset` or later offsets. */

@@ -1,4 +1,4 @@
-import { TOPICS } from "@dt/cluster/internal";
+import { TOPICS, parseEntry } from "@dt/cluster/internal";
 import * as z from "zod";
 import { MqError } from "../errors.ts";
 import {
@@ -38,24 +38,17 @@ export function checkTopicEntry(name: string, value: unknown): TopicEntry {
   if (!isTopicName(name)) {
     problems.push("name: must be 1 to 249 letters, digits, dots, dashes or underscores");
   }
-  const result = ENTRY.safeParse(value);
-  if (result.success) {
-    problems.push(...problemsOfOptions(result.data.options));
-  } else {
-    problems.push(
-      ...result.error.issues.map(({ path, message }) => `${path.join(".") || "entry"}: ${message}`),
-    );
-  }
-  if (!result.success || problems.length > 0) {
+  const entry = parseEntry(ENTRY, value, resolvePartitionOptions, problems);
+  if (entry === null) {
     throw new MqError({ code: "DT_MQ_TOPIC_INVALID", topic: name, problems });
   }
   // Earlier versions reject an entry with settings that they do not know.
   for (const [setting, byDefault] of Object.entries(COMPACTION_DEFAULTS)) {
-    if (result.data.options[setting] === byDefault) {
-      delete result.data.options[setting];
+    if (entry.options[setting] === byDefault) {
+      delete entry.options[setting];
     }
   }
-  return result.data;
+  return entry;
 }
 
 /** Returns DT_MQ_TOPIC_INVALID instead of throwing it, so that an invalid entry does not hide the others. */
@@ -74,16 +67,4 @@ export function decodeTopicEntry(name: string, bytes: Buffer): TopicEntry | MqEr
 /** Returns the topic's settings with defaults applied. */
 export function optionsOfTopic({ options }: TopicEntry): PartitionOptions {
   return resolvePartitionOptions(options as Partial<PartitionOptions>);
-}
-
-function problemsOfOptions(options: TopicEntry["options"]): readonly string[] {
-  try {
-    resolvePartitionOptions(options as Partial<PartitionOptions>);
-    return [];
-  } catch (error) {
-    if (error instanceof MqError && error.fault.code === "DT_MQ_OPTIONS") {
-      return error.fault.problems.map((problem) => `options.${problem}`);
-    }
-    throw error;
-  }
 }

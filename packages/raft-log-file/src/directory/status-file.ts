@@ -1,4 +1,4 @@
-import { settled, errorCodeOf } from "@dt/codec/internal";
+import { settled, errorCodeOf, asError } from "@dt/codec/internal";
 import { createWhole, readInto, syncFile, writeFrom, withFile } from "../fs/file-io.ts";
 import type { Done, FileSystem, StoredFile } from "../fs/file-system.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
@@ -163,10 +163,6 @@ export class StatusFile {
 /** Reads a status file. Throws the system error if it is missing. */
 export function readStatus(fileSystem: FileSystem, path: string): Promise<StatusSlot> {
   return withFile(fileSystem, path, (file) => readNewest(file, path));
-}
-
-function asError(error: unknown): Error {
-  return error as Error;
 }
 
 async function readNewest(file: StoredFile, path: string): Promise<StatusSlot> {

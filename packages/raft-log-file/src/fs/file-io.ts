@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile } from "./file-system.ts";
-import { LogError } from "../log-error.ts";
+import { failIo } from "../log-error.ts";
 
 /** Writes all of `[start, end)` of `from`, continuing after short writes. */
 export function writeAll(
@@ -144,9 +144,7 @@ export async function readSmallFile(fileSystem: FileSystem, path: string): Promi
     const file = await fileSystem.open(path, "read");
     try {
       const content = Buffer.alloc(await file.size());
-      await readInto(file, content, 0, content.length, 0).catch((cause: unknown) => {
-        throw new LogError({ code: "DT_LOG_IO", file: path, operation: "read" }, { cause });
-      });
+      await readInto(file, content, 0, content.length, 0).catch(failIo(path, "read"));
       return content;
     } finally {
       await file.close();
@@ -205,7 +203,5 @@ export function isZero(bytes: Buffer): boolean {
 
 /** Opens a file for reading; null if it is missing. Throws DT_LOG_IO. */
 export function openToRead(fileSystem: FileSystem, path: string): Promise<StoredFile | null> {
-  return unlessMissing(() => fileSystem.open(path, "read")).catch((cause: unknown) => {
-    throw new LogError({ code: "DT_LOG_IO", file: path, operation: "open" }, { cause });
-  });
+  return unlessMissing(() => fileSystem.open(path, "read")).catch(failIo(path, "open"));
 }

@@ -1,8 +1,6 @@
 import { join } from "node:path";
 import type { SnapshotMeta } from "@dt/raft";
-import { readIdentity } from "../directory/identity-file.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import { LogError } from "../log-error.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import {
   dataPath,
@@ -12,6 +10,7 @@ import {
 } from "../snapshot/snapshot-directory.ts";
 import { SnapshotError, type SnapshotFault } from "../snapshot/snapshot-error.ts";
 import { FileSnapshotReader } from "../snapshot/snapshot-reader.ts";
+import { requireIdentity } from "./read-only-view.ts";
 
 /** A stored snapshot and its location. */
 export interface InspectedSnapshot {
@@ -104,10 +103,7 @@ async function* contentOf(
 }
 
 async function listings(dataDirectory: string, fileSystem: FileSystem) {
-  const identity = await readIdentity(fileSystem, dataDirectory);
-  if (identity === null) {
-    throw new LogError({ code: "DT_LOG_IO", file: dataDirectory, operation: "identify" });
-  }
+  const identity = await requireIdentity(dataDirectory, fileSystem);
   const found = new Map<number, Awaited<ReturnType<typeof listSnapshots>>>();
   const names = await fileSystem.list(dataDirectory);
   const groupIds = names.filter((name) => /^\d+$/.test(name)).map(Number);

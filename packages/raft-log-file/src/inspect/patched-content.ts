@@ -1,3 +1,4 @@
+import { bisect } from "@dt/codec/internal";
 import { isZero } from "../fs/file-io.ts";
 
 /** Bytes that were written to `[start, end)` of a file. */
@@ -68,16 +69,7 @@ export class PatchedContent {
   }
 
   #firstWhere(holds: (patch: Patch) => boolean): number {
-    let low = 0;
-    for (let high = this.#patches.length; low < high;) {
-      const middle = (low + high) >>> 1;
-      if (holds(this.#patches[middle] as Patch)) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    return low;
+    return bisect(0, this.#patches.length, (at) => !holds(this.#patches[at] as Patch));
   }
 }
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
-import { LogError } from "../log-error.ts";
+import { failIo } from "../log-error.ts";
 import { corrupt } from "../recover/recover-segment.ts";
 import { readSegmentHeader, resolve } from "../recover/recovery.ts";
 import { SegmentScanner } from "../recover/segment-scanner.ts";
@@ -29,7 +29,8 @@ export async function* scanLog(
 ): AsyncGenerator<ScannedBatch, void> {
   const path = segmentsPath(directory);
   const segments: Segment[] = [];
-  for (const name of (await listed(fileSystem, path)).segments) {
+  const { segments: names } = await listSegments(fileSystem, path).catch(failIo(path, "list"));
+  for (const name of names) {
     segments.push(await readSegmentHeader(fileSystem, join(path, name)));
   }
   const { live } = resolve(segments, await headIndexOf(fileSystem, directory));
@@ -114,13 +115,5 @@ async function headIndexOf(fileSystem: FileSystem, directory: string): Promise<n
     return (await readStatus(fileSystem, statusPath(directory))).status.headIndex;
   } catch {
     return 1; // The caller reports a missing or corrupt status.
-  }
-}
-
-async function listed(fileSystem: FileSystem, path: string): ReturnType<typeof listSegments> {
-  try {
-    return await listSegments(fileSystem, path);
-  } catch (error) {
-    throw new LogError({ code: "DT_LOG_IO", file: path, operation: "list" }, { cause: error });
   }
 }

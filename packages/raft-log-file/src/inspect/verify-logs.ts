@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { readIdentity } from "../directory/identity-file.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import { LogError, type LogFault } from "../log-error.ts";
+import { LogError, type LogFault, failIo } from "../log-error.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { JOURNAL_NAMES } from "../journal/journal-file.ts";
 import { type DurableFiles, durableFiles } from "./durable-files.ts";
@@ -218,10 +218,6 @@ async function requireOneCluster(
   }
 }
 
-async function namesIn(fileSystem: FileSystem, directory: string): Promise<string[]> {
-  try {
-    return await fileSystem.list(directory);
-  } catch (error) {
-    throw new LogError({ code: "DT_LOG_IO", file: directory, operation: "list" }, { cause: error });
-  }
+function namesIn(fileSystem: FileSystem, directory: string): Promise<string[]> {
+  return fileSystem.list(directory).catch(failIo(directory, "list"));
 }

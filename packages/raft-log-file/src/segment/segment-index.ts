@@ -1,3 +1,4 @@
+import { bisect } from "@dt/codec/internal";
 import {
   type EntryBatch,
   recordHeaderCrc,
@@ -89,16 +90,6 @@ export class SegmentIndex {
   }
 
   #countUpTo(index: number): number {
-    let low = 0;
-    let high = this.#points.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#points[middle] as IndexPoint).index <= index) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+    return bisect(0, this.#points.length, (at) => (this.#points[at] as IndexPoint).index <= index);
   }
 }

@@ -1,4 +1,4 @@
-import { CodedError } from "@dt/codec/internal";
+import { CodedError, bisect } from "@dt/codec/internal";
 import {
   FIRST_INCARNATION,
   laterEnd,
@@ -239,17 +239,8 @@ export class MemoryLog implements RaftLog {
 
   /** Returns the position of the batch that contains `index`, which must be in the log. */
   #positionOf(index: number): number {
-    let low = 0;
-    let high = this.#batches.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#batches[middle] as EntryBatch).firstIndex <= index) {
-        low = middle;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return low;
+    const batches = this.#batches;
+    return bisect(1, batches.length, (at) => (batches[at] as EntryBatch).firstIndex <= index) - 1;
   }
 
   /** Returns the chain checksum at `index`, which may be `firstIndex - 1`; null if it is not in the log. */

@@ -1,9 +1,3 @@
-/** Where an echo server listens. */
-export interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** The client side of an echo workload. */
 export interface EchoCaller {
   /** Makes one call. Resolves with the length of the response in bytes. */

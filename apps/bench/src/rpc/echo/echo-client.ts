@@ -2,8 +2,9 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:net";
+import type { HostPort } from "@dt/codec/internal";
 import { runClosedLoop, type LoopResult } from "../../harness/closed-loop.ts";
-import type { EchoCaller, HostPort } from "./echo-caller.ts";
+import type { EchoCaller } from "./echo-caller.ts";
 import { openGrpcCaller } from "./grpc-echo.ts";
 import { ProcessorShare } from "../../harness/process-usage.ts";
 import { RawBounce } from "./raw-bounce.ts";
@@ -38,53 +39,24 @@ export interface EchoResult extends LoopResult {
 /** One in this many calls is timed. */
 const SAMPLE_EVERY = 8;
 
-class SideUsage {
-  readonly #share: ProcessorShare;
-  seconds: number | null = null;
-  cores: number | null = null;
-
-  constructor(pid: number) {
-    this.#share = new ProcessorShare([pid]);
-  }
-
-  stop(): void {
-    this.seconds = this.#share.seconds();
-    this.cores = this.#share.cores();
-  }
-
-  nsPerCall(calls: number): number | null {
-    return this.seconds === null || calls === 0 ? null : Math.round((this.seconds * 1e9) / calls);
-  }
-}
-
 async function measure(options: EchoClientOptions): Promise<EchoResult> {
-  let client: SideUsage | null = null;
-  let server: SideUsage | null = null;
+  let shares: ProcessorShare[] = [];
+  let usages: { readonly seconds: number | null; readonly cores: number | null }[] = [];
   const onMeasure = (): void => {
-    client = new SideUsage(process.pid);
-    server = new SideUsage(options.serverPid);
+    shares = [process.pid, options.serverPid].map((pid) => new ProcessorShare([pid]));
   };
   const onEnd = (): void => {
-    client?.stop();
-    server?.stop();
+    usages = shares.map((share) => ({ seconds: share.seconds(), cores: share.cores() }));
   };
   const result = await (options.protocol === "raw"
     ? bounce(options, onMeasure, onEnd)
     : callInTurn(options, onMeasure, onEnd));
-  return { ...result, ...usage(client, server, result.operations) };
-}
-
-function usage(
-  client: SideUsage | null,
-  server: SideUsage | null,
-  calls: number,
-): Omit<EchoResult, keyof LoopResult> {
-  return {
-    clientCores: client?.cores ?? null,
-    serverCores: server?.cores ?? null,
-    clientNsPerCall: client?.nsPerCall(calls) ?? null,
-    serverNsPerCall: server?.nsPerCall(calls) ?? null,
-  };
+  const [clientCores = null, serverCores = null] = usages.map(({ cores }) => cores);
+  const calls = result.operations;
+  const [clientNsPerCall = null, serverNsPerCall = null] = usages.map(({ seconds }) =>
+    seconds === null || calls === 0 ? null : Math.round((seconds * 1e9) / calls),
+  );
+  return { ...result, clientCores, serverCores, clientNsPerCall, serverNsPerCall };
 }
 
 async function callInTurn(

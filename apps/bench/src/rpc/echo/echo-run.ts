@@ -1,6 +1,7 @@
+import type { HostPort } from "@dt/codec/internal";
 import { LARGE_NEW_SPACE } from "@dt/server/prepare";
 import { BenchChild } from "../../harness/bench-child.ts";
-import type { HostPort } from "./echo-caller.ts";
+import type {} from "./echo-caller.ts";
 import type { EchoClientOptions, EchoProtocol, EchoResult } from "./echo-client.ts";
 import { generate } from "selfsigned";
 import { peakMiB } from "../../harness/process-usage.ts";

@@ -1,5 +1,6 @@
+import type { HostPort } from "@dt/codec/internal";
 import { Client, credentials } from "@grpc/grpc-js";
-import type { EchoCaller, HostPort } from "./echo-caller.ts";
+import type { EchoCaller } from "./echo-caller.ts";
 
 function sameBytes(bytes: Buffer): Buffer {
   return bytes;

@@ -1,6 +1,7 @@
+import type { HostPort } from "@dt/codec/internal";
 import { RpcClient } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
-import type { EchoCaller, HostPort } from "./echo-caller.ts";
+import type { EchoCaller } from "./echo-caller.ts";
 
 export const ECHO_COMMAND = 256;
 

@@ -1,5 +1,6 @@
+import type { HostPort } from "@dt/codec/internal";
 import { BenchChild } from "../../harness/bench-child.ts";
-import type { HostPort } from "../echo/echo-caller.ts";
+import type {} from "../echo/echo-caller.ts";
 import { describeEnvironment, type Environment } from "../../harness/environment.ts";
 import type { MemorySample } from "../../harness/memory-sample.ts";
 import type { SoakCounts, SoakLoadOptions } from "./soak-load.ts";

@@ -1,6 +1,7 @@
+import type { HostPort } from "@dt/codec/internal";
 import { RpcClient, RpcError } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
-import type { HostPort } from "../echo/echo-caller.ts";
+import type {} from "../echo/echo-caller.ts";
 import {
   NOTED_ECHO_COMMAND,
   SERIAL_BYTES,

@@ -1,8 +1,8 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { unicodeEscape } from "@dt/kv/internal";
+import { pace } from "@dt/rpc/internal";
 import { isScalar, leavesOf, unwritable, type Document, type Leaf, type Path } from "./document.ts";
 
-const LEAVES_PER_TURN = 4096;
+const LEAVES_PER_STEP = 4096;
 
 /** A valid prefix for the names of environment variables. */
 export const VARIABLE_PREFIX: RegExp = /^(?:[A-Za-z_]\w{0,63})?$/u;
@@ -95,8 +95,8 @@ async function flatten(
 ): Promise<[string, Leaf][]> {
   const named = new Map<string, Leaf>();
   for (const [i, leaf] of leavesOf(document).entries()) {
-    if (i % LEAVES_PER_TURN === 0) {
-      await nextTurn();
+    if (i % LEAVES_PER_STEP === 0) {
+      await pace(2 * LEAVES_PER_STEP);
     }
     if (isScalar(leaf.value) || Array.isArray(leaf.value)) {
       const name = nameOf(leaf.path);

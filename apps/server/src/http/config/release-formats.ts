@@ -1,6 +1,6 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { StoredValues } from "@dt/kv";
 import { hasSpelledNumbers, toDocument } from "@dt/kv/internal";
+import { pace } from "@dt/rpc/internal";
 import { unwritable, type Document } from "./document.ts";
 import { propertiesOf, variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
 import { writeJson, writeToml, writeYaml } from "./nested-formats.ts";
@@ -59,15 +59,15 @@ function untypedDocumentOf(values: StoredValues, schema: object | null): Promise
   return documentOf(values, hasSpelledNumbers(values) ? schema : null);
 }
 
-/** Decoding, converting and writing a release each get their own turn of the event loop. */
+/** Decoding, converting and writing a release are separate steps of the scheduler. */
 async function documentOf(values: StoredValues, schema: object | null): Promise<Document> {
-  await nextTurn();
+  await pace(2 * values.size);
   for (const key of values.keys()) {
     if (key.length > 2 * MAX_DEPTH && key.split("/").length > MAX_DEPTH) {
       throw unwritable([key], `the key has more than ${MAX_DEPTH} levels`);
     }
   }
   const document = await toDocument(values, schema);
-  await nextTurn();
+  await pace(2 * values.size);
   return document as Document;
 }

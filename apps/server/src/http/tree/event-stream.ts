@@ -1,3 +1,4 @@
+import { within } from "@dt/cluster/internal";
 import type { KvChange } from "@dt/kv";
 import { failureOf } from "../error-response.ts";
 import { nodeOrNull } from "./node-json.ts";
@@ -28,7 +29,7 @@ export async function* eventStream(
     let next = watch.next();
     let admittedMs = performance.now();
     for (;;) {
-      const result = await orNull(next, SILENCE_MS);
+      const result = await within(next, SILENCE_MS, null);
       if (result === null || performance.now() - admittedMs >= SILENCE_MS) {
         await admit();
         admittedMs = performance.now();
@@ -77,16 +78,4 @@ function* eventText(
     }
   }
   yield `${piece}]}\n\n`;
-}
-
-async function orNull<T>(wanted: Promise<T>, timeoutMs: number): Promise<T | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), timeoutMs);
-  });
-  try {
-    return await Promise.race([wanted, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

@@ -1,4 +1,5 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
+import { bisect } from "@dt/codec/internal";
 import { ChangePage, PAGE_CHANGES } from "./change-page.ts";
 
 const PAGE_SHIFT: number = Math.log2(PAGE_CHANGES);
@@ -63,17 +64,7 @@ export class ChangeLog {
 
   /** Returns the number of the first change at or after `revision`, searching from `begin`. */
   search(revision: number, begin: number): number {
-    let low = begin;
-    let high = this.end;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.revisionOf(middle) < revision) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+    return bisect(begin, this.end, (change) => this.revisionOf(change) < revision);
   }
 }
 

@@ -1,13 +1,15 @@
 import { isUtf8 } from "node:buffer";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Difference, Setting, Shown } from "@dt/console/answers";
 import type { StoredValues, ValueChange } from "@dt/kv";
 import { diffLines, isSecret } from "@dt/kv/internal";
+import { pace } from "@dt/rpc/internal";
 
 const EXCERPT_BYTES = 200;
 /** Values with more lines, or more changed lines, are shown whole. */
 const MAX_LINES = 20_000;
 const MAX_CHANGED_LINES = 1000;
+/** The estimated time of one comparison in microseconds. */
+const DIFF_COST = 5000;
 
 function show(value: Buffer | null, isMasked: boolean): Shown {
   if (value === null) {
@@ -48,7 +50,7 @@ export async function withLines(differences: readonly Difference[]): Promise<Dif
   const result = [...differences];
   for (const [at, { key, before, after }] of differences.entries()) {
     if (isMultiLine(before) && isMultiLine(after)) {
-      await nextTurn();
+      await pace(DIFF_COST);
       const lines = diffLines(before, after);
       if (lines.length <= MAX_CHANGED_LINES) {
         result[at] = { key, before, after, lines };
