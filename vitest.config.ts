@@ -28,7 +28,8 @@ export default defineConfig({
     hookTimeout: 120_000,
     expect: { poll: { timeout: 60_000, interval: 20 } },
     // Many tests cause process warnings on purpose. They still receive the `warning` event.
-    execArgv: ["--no-warnings"],
+    // Node 22.12 needs a flag for node:sqlite.
+    execArgv: ["--no-warnings", "--experimental-sqlite"],
     reporters: ["minimal", "./scripts/tally-reporter.mjs"],
     projects: Object.keys(TIERS).map((name) => ({
       extends: true,

@@ -30,7 +30,7 @@ export type { EntryCursor } from "./node/pipeline/entry-cursor.ts";
 export { DEFAULT_GROUP_OPTIONS, resolveGroupOptions } from "./node/group-options.ts";
 export type { GroupOptions, ResolvedGroupOptions } from "./node/group-options.ts";
 export type { Logger } from "./node/logger.ts";
-export { isDtError, type DtError } from "@dt/rpc";
+export { isDtError, type DtError } from "./client/connect-client.ts";
 export { RaftError, type LeaderHint, type RaftFault } from "./errors.ts";
 export { asServiceError, failRequest } from "./transport/handlers/request-failure.ts";
 export { RaftAdmin } from "./client/raft-admin.ts";

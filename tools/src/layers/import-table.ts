@@ -29,7 +29,7 @@ export const IMPORT_TABLE: ImportTable = {
     areas: {
       core: { areas: ["entry"], modules: ["@dt/codec"] },
       log: { areas: ["core", "entry", "errors"] },
-      node: { areas: ["core", "entry", "log", "errors"] },
+      node: { areas: ["core", "entry", "log", "errors", "gen"] },
       transport: { areas: ["node", "log", "core", "entry", "errors", "gen"] },
       client: { areas: ["transport", "core", "errors", "gen"] },
     },

@@ -3,6 +3,8 @@ import { RpcError, type LoginOptions } from "@dt/rpc";
 import { linkOptionsOf } from "@dt/rpc/internal";
 import { RaftClient, type RaftClientOptions } from "./raft-client.ts";
 
+export { isDtError, type DtError } from "@dt/rpc";
+
 type ConnectOptions = LoginOptions & Pick<RaftClientOptions, "timeoutMs" | "zone">;
 
 /** The options that every `connect` accepts, for an `OptionChecker`. */
