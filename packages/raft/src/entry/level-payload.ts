@@ -8,8 +8,9 @@
  * - 2: `@dt/kv` limits the keys that one request of transactions scans, and its flat stores accept leases of more than 366
  *   days. `@dt/mq` adds compacted topics, retries of dead letters and the deletion of committed offsets. It extends the entries
  *   and snapshots of work queues with ranges of delayed jobs, lease states, cancellations and counters.
+ * - 3: the additions since release 2cc2ba62, which docs/reference/raft.md lists.
  */
-export const KNOWN_LEVEL = 2;
+export const KNOWN_LEVEL = 3;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */
 export const WITNESS_LEVEL = 1;
 
