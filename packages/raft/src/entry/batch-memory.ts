@@ -11,6 +11,7 @@ const MAX_BYTES = 8 << 20;
 const MAX_EXCESS = 2;
 /** The limit of the pool across all sizes. Buffers beyond it are left to the garbage collector. */
 const MAX_FREE_BYTES = 64 << 20;
+let maxFreeBytes = MAX_FREE_BYTES;
 
 /** Free buffers by `sizeClass`. */
 const FREE: Buffer[][] = Array.from({ length: 4 * 32 }, () => []);
@@ -84,6 +85,11 @@ export class BatchMemory {
   }
 }
 
+/** Lowers the limit of the pool, for a process with little memory. */
+export function limitPool(bytes: number): void {
+  maxFreeBytes = Math.min(bytes, MAX_FREE_BYTES);
+}
+
 /** Whether buffers of this size are pooled. */
 export function isReusable(bytes: number): boolean {
   return bytes >= MIN_BYTES && bytes <= MAX_BYTES;
@@ -114,7 +120,7 @@ function takeSurplus(size: number): Buffer | null {
 
 function endTurn(): void {
   for (const buf of cooling) {
-    if (freeBytes + buf.length <= MAX_FREE_BYTES) {
+    if (freeBytes + buf.length <= maxFreeBytes) {
       freeBytes += buf.length;
       FREE[sizeClass(buf.length)]?.push(buf);
     } else {

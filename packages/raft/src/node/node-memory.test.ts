@@ -45,3 +45,11 @@ test("a group is busy until its writes and in-flight bytes stay low for a while,
   second.release();
   expect(node.busyGroups).toBe(0);
 });
+
+test("a node with little memory caches less, but at least the limit of one group", () => {
+  const tailsOf = (cacheBytes: number, count: number) =>
+    busyGroups(new NodeMemory(cacheBytes), count)[0]?.limits(WANTED).tailBytes;
+  expect(tailsOf(2 * WANTED.tailBytes, 4)).toBe(WANTED.tailBytes / 2);
+  expect(tailsOf(0, 1)).toBe(WANTED.tailBytes);
+  expect(tailsOf(0, 4)).toBe(WANTED.tailBytes / 4);
+});

@@ -18,11 +18,18 @@ const FULL_WINDOWS = 2;
  */
 export class NodeMemory {
   busyGroups = 0;
+  readonly #cacheBytes: number;
+
+  /** `cacheBytes` limits the cached entries of all groups further, but not below the limit of one. */
+  constructor(cacheBytes: number = Infinity) {
+    this.#cacheBytes = cacheBytes;
+  }
 
   /** Returns the current limits for a busy group with the given configured limits. */
   limits({ tailBytes, windowBytes }: MemoryLimits): MemoryLimits {
+    const tails = Math.min(FULL_TAILS, Math.max(1, this.#cacheBytes / tailBytes));
     return {
-      tailBytes: part(tailBytes, FULL_TAILS / this.busyGroups),
+      tailBytes: part(tailBytes, tails / this.busyGroups),
       windowBytes: part(windowBytes, FULL_WINDOWS / this.busyGroups),
     };
   }

@@ -3,6 +3,7 @@ import { definedFields } from "@dt/codec/internal";
 import { Dispatcher, NodeClock, type Clock } from "@dt/fiber";
 import {
   DEFAULTS,
+  memoryBudget,
   RpcServer,
   type ClientTls,
   type CommandTable,
@@ -13,6 +14,7 @@ import {
 import { rejectExcessClient } from "./handshake/client-limit.ts";
 import type { NodeId } from "../core/message.ts";
 import type { StoreRun } from "../core/witness/witness-record.ts";
+import { limitPool } from "../entry/batch-memory.ts";
 import { RaftError } from "../errors.ts";
 import {
   resolveGroupOptions,
@@ -68,6 +70,8 @@ import { failRequest } from "./handlers/request-failure.ts";
 import { addSessionCommands } from "./handlers/session-commands.ts";
 
 const INTERVAL_MS = 1000;
+/** The cache of entries and the pool of batches each get at most this much beside the clients' memory budget. */
+const CACHE_SHARE = 1 / 8;
 
 /** Logs errors thrown by write and read callbacks, at most once a second and with the number suppressed. */
 class WaiterLog {
@@ -133,7 +137,7 @@ export class RaftServer {
   readonly #snapshotSlots: SnapshotSlots;
   readonly #groupEnding: GroupShutdown;
   readonly #quiescent: QuiescentGroups;
-  readonly #memory = new NodeMemory();
+  readonly #memory = new NodeMemory(memoryBudget.limitBytes * CACHE_SHARE);
   readonly #waiterLog: WaiterLog;
   readonly #ticker: Ticker;
   readonly #preferred: PreferredLeaders | undefined;
@@ -145,6 +149,7 @@ export class RaftServer {
     checkMemberList(config);
     checkMembers(config.nodeId, config.members);
     checkSettings(config);
+    limitPool(memoryBudget.limitBytes * CACHE_SHARE);
     this.nodeId = config.nodeId;
     this.#config = config;
     this.#clock = deps.clock ?? new NodeClock();
