@@ -19,7 +19,7 @@ const entries = manifests.flatMap(({ workspace, name, exports }) =>
 const files = entries.map(({ file }) => join(root, file));
 
 // TypeDoc's filters see only the original declaration of an alias, so the legacy exports are hidden from its compiler.
-const { readFile } = TypeScript.sys;
+const readFile = TypeScript.sys.readFile.bind(TypeScript.sys);
 TypeScript.sys.readFile = (path) => readFile(path)?.replace('export * from "./legacy.ts";', "");
 
 // No option readers: the repository's tsconfig.json only lists projects.

@@ -1,4 +1,4 @@
-import { MqClient, type Consumer, type SeekTarget } from "@dt/mq";
+import { type MqClient, type Consumer, type SeekTarget } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import type { ConnectOptions } from "../client/connect.ts";

@@ -1,4 +1,4 @@
-import { MqClient, type DeadLetter, type DeadLetterFilter } from "@dt/mq";
+import { type MqClient, type DeadLetter, type DeadLetterFilter } from "@dt/mq";
 import type { Command } from "commander";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
