@@ -113,10 +113,10 @@ export class DiskGuard {
     }
   }
 
-  /** Transfers the leadership of trees to nodes with free space, if there are any. */
+  /** Transfers the leadership of trees, and of groups with a store, to nodes with free space, if there are any. */
   async #transferLeadership(): Promise<void> {
     const nowMs = performance.now();
-    const led = this.#raft.groups().filter((group) => this.#leadsTree(group));
+    const led = this.#raft.groups().filter((group) => this.#leadsGuarded(group));
     if (led.length === 0 || nowMs - this.#triedMs < TRANSFER_MS) {
       return;
     }
@@ -147,9 +147,9 @@ export class DiskGuard {
     );
   }
 
-  #leadsTree(group: RaftGroup<never>): boolean {
+  #leadsGuarded(group: RaftGroup<never>): boolean {
     return (
-      group.stateMachine instanceof KvStateMachine &&
+      (group.stateMachine instanceof KvStateMachine || "store" in group.stateMachine) &&
       group.stopped === null &&
       group.status().role === "leader"
     );

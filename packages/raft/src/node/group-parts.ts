@@ -24,6 +24,7 @@ import type { OpenedState } from "./recovery/open-state.ts";
 import { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
 import { SnapshotStage } from "./snapshots/snapshot-stage.ts";
 import { asAsync, type KeptResults, type StateMachine } from "./state-machine.ts";
+import type { DurableState } from "./store/durable-state.ts";
 import { MachineTasks } from "./store/machine-tasks.ts";
 import type { RaftTransport } from "./transport.ts";
 import { TurnSignal } from "./scheduler/turn-signal.ts";
@@ -151,6 +152,17 @@ export function makeGroupParts<R>(
     nowMs,
     loopDelayMs: () => deps.ticker?.delayMs ?? 0,
   });
+  if (tasks !== null) {
+    tasks.onSpace = (error) => {
+      if (error === null) {
+        logger.info({ groupId }, "store writes resumed after a full disk");
+      } else {
+        logger.error({ groupId, err: error }, "disk full");
+        disk.cause = error;
+      }
+      signal.give();
+    };
+  }
   const applies = new ApplyStage<R>(
     core,
     log,
@@ -192,6 +204,7 @@ export function makeGroupParts<R>(
     options,
     waiters,
     lane: deps.readLane,
+    isOutOfSpace: () => tasks?.isFull === true && disk.isRejecting,
   });
   const shared = { core, applies, availability, signal, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
@@ -265,8 +278,8 @@ function makeSnapshotStage<R>(
     return null;
   }
   const stream = asAsync(stateMachine)?.streamSnapshot?.bind(stateMachine);
-  const onSyncFailed = (error: RaftError): never => {
-    events.onFailed(error);
+  const onSyncFailed = (error: unknown): never => {
+    events.onFailed(error instanceof RaftError ? error : (durable as DurableState).failure(error));
     throw error;
   };
   return new SnapshotStage({
@@ -281,7 +294,7 @@ function makeSnapshotStage<R>(
     syncState:
       tasks === null || durable === null
         ? undefined
-        : () => tasks.run("sync", () => durable.sync().catch(onSyncFailed)),
+        : () => tasks.run("sync", () => tasks.untilSpace(() => durable.sync()).catch(onSyncFailed)),
     target: tasks?.guard(target) ?? target,
     firstRetainedIndex: stateMachine.firstRetainedIndex?.bind(stateMachine) ?? (() => Infinity),
     encodeSessions: () => sessions.encode(),

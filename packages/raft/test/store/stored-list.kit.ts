@@ -15,6 +15,7 @@ export class ListDatabase {
   calls: string[] = [];
   /** How long `applyBatch` takes. */
   applyMs = 1;
+  rollsBack = true;
   /** Runs before each call, and may delay or fail it. */
   before: (call: string) => unknown = () => {};
 
@@ -50,6 +51,7 @@ class StoredList extends ListMachine {
           records: withChanges(db.committed.records, changes),
         };
       },
+      ...(db.rollsBack && { rollback: () => void (this.items = [...db.committed.items]) }),
       sync: async () => {
         await db.call("sync");
         db.synced = db.committed;

@@ -102,6 +102,15 @@ export class DiskHandover {
     return this.#decision === DiskDecision.takes;
   }
 
+  /** Whether the last decision was to reject writes, because no voter has space. */
+  get isRejecting(): boolean {
+    return this.#decision === DiskDecision.full;
+  }
+
+  get #isFull(): boolean {
+    return this.#parts.writes.isFull || this.#parts.tasks?.isFull === true;
+  }
+
   /** A follower's disk is low on space. */
   get isFollowerLow(): boolean {
     return this.#peers.isLow(this.#parts.nowMs());
@@ -145,18 +154,18 @@ export class DiskHandover {
 
   /** Adds this node's disk status to a heartbeat response. */
   withDiskStatus(reply: HeartbeatReply): HeartbeatReply {
-    const { core, stateMachine, writes, nowMs } = this.#parts;
+    const { core, stateMachine, nowMs } = this.#parts;
     const now = nowMs();
-    if (writes.isFull) {
+    if (this.#isFull) {
       this.#fullMs = now;
     }
-    const isLow = writes.isFull || stateMachine.lacksSpace === true;
+    const isLow = this.#isFull || stateMachine.lacksSpace === true;
     const left = isLow ? DiskSpace.low : DiskSpace.free;
     const unfit = isLow ? DiskSpace.fullAndLow : DiskSpace.full;
     const isAvoided =
       now - this.#fullMs < FULL_LASTS_MS || now - this.#noSnapshotMs < NO_SNAPSHOT_LASTS_MS;
     const diskSpace = isAvoided ? unfit : left;
-    const spare = writes.isFull ? 0 : stateMachine.spareBytes;
+    const spare = this.#isFull ? 0 : stateMachine.spareBytes;
     const spareBytes = spare === undefined ? 0 : Math.max(1, spare);
     return { ...reply, diskSpace, diskWriteMs: this.#ownMs(), spareBytes, applyMs: core.applyMs };
   }
@@ -188,7 +197,7 @@ export class DiskHandover {
       this.#nextTryMs = nowMs + RETRY_MS;
     }
     this.unsyncedBytes = writes.byteLength - sealedBytes;
-    if (writes.isFull) {
+    if (this.#isFull) {
       return this.#transfer("full", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.full;
     }
     // Resume accepting writes at half the limit.

@@ -242,20 +242,26 @@ export class ApplyStage<R> {
   ): Promise<void> {
     const cursor = this.#cursor;
     const { lastIndex: index, term, chain, bytes } = batch;
-    cursor.reset(batch);
+    const { level } = cursor;
     try {
-      await tasks.durable?.begin();
-      do {
-        await tasks.awaitable(this.#stateMachine.applyBatch(cursor, results));
-      } while (this.#resumes(results));
-      this.#checkResults(batch, results);
-      await tasks.durable?.commit({
-        index,
-        term,
-        chain,
-        timestampMs: recordTimestamp(bytes, recordOffset(batch, index)),
-        level: cursor.level,
-        ...membershipOf(configuration),
+      await tasks.untilSpace(async () => {
+        this.#sessions?.abandon();
+        results.length = 0;
+        cursor.startAt(level);
+        cursor.reset(batch);
+        await tasks.durable?.begin();
+        do {
+          await tasks.awaitable(this.#stateMachine.applyBatch(cursor, results));
+        } while (this.#resumes(results));
+        this.#checkResults(batch, results);
+        await tasks.durable?.commit({
+          index,
+          term,
+          chain,
+          timestampMs: recordTimestamp(bytes, recordOffset(batch, index)),
+          level: cursor.level,
+          ...membershipOf(configuration),
+        });
       });
     } catch (error) {
       // The group must stop before the next task, which could commit the open transaction.

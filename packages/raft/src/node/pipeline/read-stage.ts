@@ -21,6 +21,8 @@ export interface ReadParts {
   readonly options: Pick<ResolvedGroupOptions, "maxPendingReads" | "electionTimeoutMinMs">;
   readonly waiters?: WaiterGuard;
   readonly lane?: ReadLane | undefined;
+  /** The store cannot apply a committed entry, and no other voter can take over. Another replica may have served that entry. */
+  readonly isOutOfSpace?: () => boolean;
 }
 
 /** Decides when a group's reads may be served. */
@@ -99,6 +101,12 @@ export class ReadStage {
     const { core } = this.#parts;
     if (this.queue.count > 0 && core.role !== Role.leader) {
       this.#rejectOverdue(nowMs);
+    } else if (
+      this.queue.count > 0 &&
+      this.#parts.isOutOfSpace?.() === true &&
+      this.#parts.applies.appliedIndex < core.commitIndex
+    ) {
+      this.queue.failAll(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
     }
     if (!this.queue.hasPending) {
       return;

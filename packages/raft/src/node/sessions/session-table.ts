@@ -162,6 +162,10 @@ export class SessionTable {
     this.#resultBytes = other.#resultBytes;
   }
 
+  clear(): void {
+    this.takeOver(new SessionTable(this.#limits));
+  }
+
   /** Fills an empty table. The least recently used session comes first. */
   fill(clock: LogTime, sessions: readonly DecodedSession[]): void {
     this.clock.set(clock);

@@ -5,6 +5,7 @@ import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { configOf } from "../recovery/recover-state.ts";
 import type { SessionTable } from "../sessions/session-table.ts";
+import { lacksSpace } from "./lacks-space.ts";
 import type { StateStore } from "./state-store.ts";
 import {
   decodePosition,
@@ -52,7 +53,11 @@ export class DurableState {
   /** Reads the position and fills the session table. Rejects with DT_RAFT_STORE_FAILED or DT_RAFT_LEVEL. */
   async load(): Promise<void> {
     try {
-      this.#read(new Map(await this.#store.load()));
+      const records = new Map(await this.#store.load());
+      this.wasRestoring = records.has(RESTORING_KEY);
+      const position = this.#read(records);
+      const isComplete = position !== null && !this.wasRestoring;
+      this.loaded = isComplete ? { ...position, id: "store", byteLength: 0 } : null;
     } catch (cause) {
       throw this.failure(cause);
     }
@@ -71,6 +76,20 @@ export class DurableState {
   /** Commits the open transaction with `position` and the changed sessions. */
   async commit(position: StorePosition): Promise<void> {
     await this.#store.commit(this.#recordsAt(position));
+  }
+
+  /** Whether the work that failed with `error` can be retried after `rollBack`. */
+  canRetry(error: unknown): boolean {
+    return this.#store.rollback !== undefined && lacksSpace(error);
+  }
+
+  /** Returns the store and the sessions to the last commit. */
+  async rollBack(): Promise<void> {
+    await this.#store.rollback?.();
+    const records = new Map(await this.#store.load());
+    this.#sessions.clear();
+    this.#read(records);
+    this.#changed.clear();
   }
 
   /** Rejects with DT_RAFT_STORE_FAILED. */
@@ -128,8 +147,9 @@ export class DurableState {
     return records.set(POSITION_KEY, value);
   }
 
-  #read(records: Map<string, Uint8Array>): void {
-    this.wasRestoring = records.delete(RESTORING_KEY);
+  /** Fills the session table, and returns the position. */
+  #read(records: Map<string, Uint8Array>): StorePosition | null {
+    records.delete(RESTORING_KEY);
     const value = records.get(POSITION_KEY);
     records.delete(POSITION_KEY);
     const position = value === undefined ? null : decodePosition(value);
@@ -138,7 +158,7 @@ export class DurableState {
       throw new Error(`expected ${expected} session records, but found ${records.size}`);
     }
     if (position === null) {
-      return;
+      return null;
     }
     const { groupId, incarnation } = position;
     if (groupId !== this.#groupId || incarnation !== this.#incarnation) {
@@ -150,6 +170,6 @@ export class DurableState {
     );
     this.#rank = sessions.at(-1)?.rank ?? 0;
     this.#sessions.fill(position, sessions);
-    this.loaded = this.wasRestoring ? null : { ...position, id: "store", byteLength: 0 };
+    return position;
   }
 }

@@ -1,10 +1,19 @@
 import { isGeneratorObject } from "node:util/types";
-import { type Clock, type FiberGen, type FiberGroup, fromPromise } from "@dt/fiber";
+import { asError } from "@dt/codec/internal";
+import {
+  type Clock,
+  type FiberGen,
+  type FiberGroup,
+  fromPromise,
+  sleepUntilShutdown,
+} from "@dt/fiber";
 import { DiskLatency } from "../disk/disk-latency.ts";
 import type { RestoreTarget } from "../snapshots/restore-snapshot.ts";
 import type { SnapshotChunks } from "../state-machine.ts";
 import type { DurableState } from "./durable-state.ts";
 import { SnapshotStream } from "./snapshot-stream.ts";
+
+const RETRY_MS = 1000;
 
 type TaskName = "batch" | "sync" | "restore" | "snapshot start" | "digest";
 
@@ -34,6 +43,10 @@ export class MachineTasks {
   watchesLoop = false;
   /** The last task did not yield to the event loop, as with a synchronous database. Other work cannot explain its latency. */
   isBlocking = false;
+  /** The task in flight waits for disk space. */
+  isFull = false;
+  /** Called with the error when the store's disk becomes full, and with null when the task has succeeded. */
+  onSpace: (error: Error | null) => void = () => {};
 
   constructor(fibers: FiberGroup, clock: Clock, durable: DurableState | null, onIdle: () => void) {
     this.#clock = clock;
@@ -71,6 +84,28 @@ export class MachineTasks {
     return result;
   }
 
+  /** Within a task, runs `attempt` until it no longer fails for lack of disk space. The store is rolled back in between. */
+  async untilSpace(attempt: () => Promise<void>): Promise<void> {
+    for (;;) {
+      try {
+        await attempt();
+        break;
+      } catch (error) {
+        if (this.durable?.canRetry(error) !== true) {
+          throw error;
+        }
+        await this.durable.rollBack();
+        this.#setFull(asError(error));
+      }
+      this.#throwIfStopped();
+      await this.#fibers.run("disk space", function* () {
+        yield* sleepUntilShutdown(RETRY_MS);
+      });
+      this.#throwIfStopped();
+    }
+    this.#setFull(null);
+  }
+
   /** Makes the return value of `applyBatch` awaitable. A generator runs as a fiber of the group. */
   awaitable(work: unknown): unknown {
     if (!isGeneratorObject(work)) {
@@ -101,6 +136,13 @@ export class MachineTasks {
           return target.around?.(meta, restore) ?? restore();
         }),
     };
+  }
+
+  #setFull(error: Error | null): void {
+    if (this.isFull !== (error !== null)) {
+      this.isFull = error !== null;
+      this.onSpace(error);
+    }
   }
 
   #onStart(name: TaskName): void {

@@ -25,6 +25,13 @@ export interface StateStore {
    */
   commit(records: StoreRecords): void | Promise<void>;
 
+  /**
+   * Undoes the open transaction, if there is one, and whatever `applyBatch` has changed in memory since the last commit. With this
+   * method, a full disk does not stop the group. The group calls `rollback` and `load`, and retries the batch or the sync every second.
+   * A full disk is an error with the `code` ENOSPC or EDQUOT, SQLite's SQLITE_FULL, PostgreSQL's 53100, or an error with such a `cause`.
+   */
+  rollback?(): void | Promise<void>;
+
   /** Makes all commits and the writes of `restoreSnapshot` survive a power failure. The log is compacted only up to the last sync. */
   sync(): void | Promise<void>;
 }
