@@ -306,6 +306,9 @@ importers:
       '@dt/server':
         specifier: workspace:^
         version: link:../server
+      '@dt/service':
+        specifier: workspace:^
+        version: link:../../packages/service
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
@@ -318,6 +321,9 @@ importers:
       selfsigned:
         specifier: 'catalog:'
         version: 5.5.0
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
     devDependencies:
       '@dt/test-kit':
         specifier: workspace:*
@@ -475,6 +481,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@dt/service':
+        specifier: workspace:^
+        version: link:../../packages/service
       '@dt/test-kit':
         specifier: workspace:*
         version: link:../../test-kit
@@ -792,6 +801,34 @@ importers:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/service:
+    dependencies:
+      '@dt/cluster':
+        specifier: workspace:^
+        version: link:../cluster
+      '@dt/codec':
+        specifier: workspace:^
+        version: link:../codec
+      '@dt/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@dt/rpc':
+        specifier: workspace:^
+        version: link:../rpc
+    devDependencies:
+      '@dt/test-kit':
+        specifier: workspace:*
+        version: link:../../test-kit
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.6
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+
   test-kit:
     dependencies:
       fast-check:
@@ -811,6 +848,9 @@ importers:
         specifier: workspace:^
         version: link:../packages/raft
     devDependencies:
+      '@dt/service':
+        specifier: workspace:^
+        version: link:../packages/service
       '@dt/test-kit':
         specifier: workspace:*
         version: link:../test-kit

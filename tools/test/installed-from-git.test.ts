@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { freePorts } from "@dt/raft/testing";
 import { needs } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { expectBookingsSurvive } from "./bookings/bookings.kit.ts";
 import { expectServerWithAllPorts, untilPrinted } from "./start-server.kit.ts";
 
 /** Each builds from scratch, as a user's machine does. */
@@ -20,6 +21,8 @@ const LAYERS = [
   "raft-log-file",
   "kv",
   "cluster",
+  "service",
+  "service/testing",
   "mq",
   "mq/broker",
   "server",
@@ -85,6 +88,12 @@ describe("installed from git", needs("a git checkout", existsSync(join(root, ".g
     expect(await ended).toBe(0);
 
     await expectServerWithAllPorts(join(installed, "apps/cli/bin/dt.mjs"), env);
+
+    if (by === "npm") {
+      // npm hoists zod, which the guide's service imports.
+      run("npm", "pkg", "set", "type=module");
+      await expectBookingsSurvive(project, env);
+    }
   });
 
   test("a command in a clone that is not built yet says so, and builds nothing beside npm start", () => {

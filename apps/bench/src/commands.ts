@@ -20,6 +20,7 @@ import { compareBullMqCommand } from "./peers/compare-bullmq.ts";
 import { delayedCommand } from "./mq/delayed-bench.ts";
 import { compareRedisCommand } from "./peers/compare-redis.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
+import { serviceCommand } from "./service/service-bench.ts";
 import { turnsCommand } from "./suites/turns-bench.ts";
 import { upgradeCommand } from "./suites/upgrade-bench.ts";
 import { watchCommand } from "./kv/watch-bench.ts";
@@ -44,6 +45,7 @@ export function registerBenchCommands(program: Command): void {
     keysCommand(),
     groupsCommand(),
     storeCommand(),
+    serviceCommand(),
     loadCommand(),
     zonesCommand(),
     metricsCommand(),

@@ -38,6 +38,7 @@ export const IMPORT_TABLE: ImportTable = {
   "raft-log-file": { imports: ["codec", "fiber", "raft"] },
   kv: { imports: ["codec", "rpc", "raft"] },
   cluster: { imports: ["codec", "rpc", "raft", "raft-log-file", "kv"] },
+  service: { imports: ["codec", "rpc", "raft", "cluster"] },
   mq: {
     imports: ["codec", "rpc", "raft", "kv", "cluster"],
     importsOnlyFrom: { kv: ["topic", "broker"], cluster: ["topic", "broker"] },

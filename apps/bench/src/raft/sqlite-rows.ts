@@ -5,6 +5,29 @@ import type { AsyncStateMachine, EntryCursor, StateStore } from "@dt/raft";
 export const ROW_BYTES = 4000;
 const CHUNK_ROWS = 16;
 
+/** Keeps the records of a group in the table `raft`. */
+export function sqliteStore(db: DatabaseSync): StateStore {
+  db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+    CREATE TABLE IF NOT EXISTS raft (key TEXT PRIMARY KEY, value BLOB)`);
+  const put = db.prepare("REPLACE INTO raft VALUES (?, ?)");
+  const remove = db.prepare("DELETE FROM raft WHERE key = ?");
+  return {
+    load: () =>
+      db
+        .prepare("SELECT * FROM raft")
+        .all()
+        .map(({ key, value }) => [key as string, value as Uint8Array] as const),
+    begin: () => db.exec("BEGIN"),
+    commit: (records) => {
+      records.forEach((value, key) => (value === null ? remove.run(key) : put.run(key, value)));
+      db.exec("COMMIT");
+    },
+    sync: () =>
+      db.exec(`PRAGMA synchronous = FULL; REPLACE INTO raft SELECT * FROM raft LIMIT 1;
+        PRAGMA synchronous = NORMAL`),
+  };
+}
+
 /** Appends each entry to a table as one row of `ROW_BYTES`. */
 export class SqliteRows implements AsyncStateMachine<null> {
   readonly appliesAsync = true;
@@ -16,29 +39,11 @@ export class SqliteRows implements AsyncStateMachine<null> {
 
   constructor(path: string) {
     const db = new DatabaseSync(path);
-    db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
-      CREATE TABLE IF NOT EXISTS items (value BLOB);
-      CREATE TABLE IF NOT EXISTS raft (key TEXT PRIMARY KEY, value BLOB)`);
-    const put = db.prepare("REPLACE INTO raft VALUES (?, ?)");
-    const remove = db.prepare("DELETE FROM raft WHERE key = ?");
+    this.store = sqliteStore(db);
+    db.exec("CREATE TABLE IF NOT EXISTS items (value BLOB)");
     this.#path = path;
     this.#db = db;
     this.#insert = db.prepare("INSERT INTO items VALUES (?)");
-    this.store = {
-      load: () =>
-        db
-          .prepare("SELECT * FROM raft")
-          .all()
-          .map(({ key, value }) => [key as string, value as Uint8Array] as const),
-      begin: () => db.exec("BEGIN"),
-      commit: (records) => {
-        records.forEach((value, key) => (value === null ? remove.run(key) : put.run(key, value)));
-        db.exec("COMMIT");
-      },
-      sync: () =>
-        db.exec(`PRAGMA synchronous = FULL; REPLACE INTO raft SELECT * FROM raft LIMIT 1;
-          PRAGMA synchronous = NORMAL`),
-    };
   }
 
   applyBatch(entries: EntryCursor, results: null[]): void {

@@ -1,0 +1,162 @@
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { RpcClient } from "@dt/rpc";
+import { connect, type Method, type Service } from "@dt/service";
+import { BenchChild } from "../harness/bench-child.ts";
+import { runClosedLoop } from "../harness/closed-loop.ts";
+import { processorSeconds } from "../harness/process-usage.ts";
+import { runRounds, timing } from "../harness/rounds.ts";
+import { createScratch } from "../harness/scratch.ts";
+import { median, rounded } from "../harness/statistics.ts";
+import { Workload } from "../harness/workload.ts";
+import {
+  ADD,
+  type CountersOptions,
+  GET,
+  GROUP,
+  readJson,
+  type State,
+  TABLE,
+  UPSERT,
+  writeJson,
+} from "./counters.ts";
+
+interface ServiceBenchOptions {
+  readonly seconds: number;
+  readonly rounds: number;
+  readonly inFlight: number;
+  readonly directory: string;
+}
+
+interface Load {
+  readonly state: State;
+  readonly method: "add" | "get";
+  readonly nodes: number;
+}
+
+const KEYS = 10_000;
+const TIMEOUT_MS = 60_000;
+const LOADS: Readonly<Record<string, Load>> = {
+  rpc: { state: "none", method: "add", nodes: 1 },
+  read: { state: "memory", method: "get", nodes: 1 },
+  memoryWrite: { state: "memory", method: "add", nodes: 1 },
+  sqliteWrite: { state: "sqlite", method: "add", nodes: 1 },
+};
+
+export function serviceCommand(): Workload {
+  return new Workload(
+    "service",
+    "compare dt/service with hand-written code, and replicated SQLite with plain SQLite",
+  )
+    .duration("--seconds <s>", "duration of each measurement", 3)
+    .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
+    .count("--in-flight <n>", "number of calls in flight", 256)
+    .dir()
+    .output()
+    .runs(runServiceBench);
+}
+
+/** The CPU time is that of the client and the server together. It is 0 except on Linux. */
+export async function runServiceBench(
+  options: ServiceBenchOptions,
+): Promise<Record<string, object>> {
+  const report: Record<string, object> = {};
+  for (const [name, load] of Object.entries(LOADS)) {
+    const cpuOf = async (isHandWritten: boolean): Promise<number> =>
+      (await measure(load, isHandWritten, options)).cpuUs;
+    const runs = await runRounds(options.rounds, [false, true], cpuOf, "alternating");
+    const [serviceCpuUs = 0, handWrittenCpuUs = 0] = runs.map((each) => rounded(median(each)));
+    report[name] = {
+      serviceCpuUs,
+      handWrittenCpuUs,
+      ratio: rounded(serviceCpuUs / handWrittenCpuUs),
+    };
+  }
+  const sides = [
+    async () =>
+      (await measure({ state: "sqlite", method: "add", nodes: 3 }, false, options)).perSecond,
+    () => Promise.resolve(plainWritesPerSecond(options)),
+  ];
+  const runs = await runRounds(options.rounds, sides, (side) => side(), "alternating");
+  const [threeNodes = 0, plain = 0] = runs.map((each) => Math.round(median(each)));
+  return {
+    ...report,
+    sqliteWritesPerSecond: { threeNodes, plain, ratio: rounded(threeNodes / plain) },
+  };
+}
+
+async function measure(
+  { state, method, nodes }: Load,
+  isHandWritten: boolean,
+  { seconds, inFlight, directory }: ServiceBenchOptions,
+): Promise<{ readonly cpuUs: number; readonly perSecond: number }> {
+  using scratch = createScratch(directory);
+  await using stack = new AsyncDisposableStack();
+  const members = (await freePorts(nodes)).map((port, at) => ({
+    nodeId: at + 1,
+    host: "127.0.0.1",
+    port,
+  }));
+  const children = members.map(({ nodeId }) => {
+    const options: CountersOptions = {
+      state,
+      isHandWritten,
+      nodeId,
+      members,
+      directory: scratch.path,
+    };
+    return stack.use(new BenchChild("service/service-server", options, []));
+  });
+  await Promise.all(children.map((child) => child.next()));
+  const endpoints = members.map(({ host, port }) => `${host}:${port}`).join(",");
+  let call: (input: object) => Promise<unknown>;
+  if (!isHandWritten) {
+    type Counters = Service<Record<Load["method"], Method<object>>>;
+    call = stack.use(await connect<Counters>("counters", endpoints, { timeoutMs: TIMEOUT_MS }))[
+      method
+    ];
+  } else if (state === "none") {
+    const client = stack.use(
+      new RpcClient({ address: { host: "127.0.0.1", port: members[0]?.port ?? 0 } }),
+    );
+    await client.connect();
+    call = (input) => client.call(ADD, 0, TIMEOUT_MS, writeJson, input, readJson);
+  } else {
+    const client = stack.use(new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS }));
+    const [command, how] =
+      method === "add" ? [ADD, { session: true }] : [GET, { idempotent: true }];
+    call = (input) => client.call(command, GROUP, writeJson, input, readJson, how);
+  }
+  let count = 0;
+  const next = (): Promise<unknown> => call({ key: `key ${count++ % KEYS}`, amount: 1 });
+  await next();
+  const usedSeconds = (): number =>
+    processorSeconds([process.pid, ...children.map(({ pid }) => pid)]) ?? 0;
+  let cpuSeconds = 0;
+  const { operations, opsPerSec, errors } = await runClosedLoop(next, {
+    ...timing(seconds),
+    inFlight,
+    sampleEvery: 16,
+    onMeasure: () => (cpuSeconds -= usedSeconds()),
+    onEnd: () => (cpuSeconds += usedSeconds()),
+  });
+  if (errors > 0) {
+    throw new Error(`${errors} calls failed`);
+  }
+  return { cpuUs: (cpuSeconds * 1e6) / operations, perSecond: opsPerSec };
+}
+
+/** The same statement in this process, with one synced transaction for each write. */
+function plainWritesPerSecond({ seconds, directory }: ServiceBenchOptions): number {
+  using scratch = createScratch(directory);
+  using db = new DatabaseSync(join(scratch.path, "plain.db"));
+  db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; ${TABLE}`);
+  const upsert = db.prepare(UPSERT);
+  let count = 0;
+  for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs; count++) {
+    upsert.get(`key ${count % KEYS}`, 1);
+  }
+  return count / seconds;
+}

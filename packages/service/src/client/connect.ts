@@ -1,0 +1,77 @@
+import { is } from "@dt/codec/internal";
+import { CONNECT_DEFAULTS } from "@dt/raft/internal";
+import { FIRST_GROUP } from "../definition/description.ts";
+import type { Method, Service } from "../definition/service.ts";
+import { checker } from "../errors.ts";
+import { Caller } from "./caller.ts";
+import type { CallOptions, ConnectOptions } from "./options.ts";
+import { openTransport } from "./transports.ts";
+
+type Call<M> =
+  M extends Method<infer Input, infer Result>
+    ? undefined extends Input
+      ? (input?: Input, options?: CallOptions) => Promise<Awaited<Result>>
+      : (input: Input, options?: CallOptions) => Promise<Awaited<Result>>
+    : never;
+
+/** A client with one function for each method. `close` fails the calls in flight, and is idempotent. */
+export type ServiceClient<S extends Service> = {
+  readonly [Name in keyof S["methods"]]: Call<S["methods"][Name]>;
+} & {
+  close(): Promise<void>;
+} & AsyncDisposable;
+
+const RULES = {
+  service: is.matching("a service or its name", (name) => typeof name === "string"),
+  timeoutMs: is.optional(is.integer(1)),
+  groupId: is.integer(FIRST_GROUP, 2 ** 32 - 1),
+};
+
+/**
+ * Connects to a service. `endpoints` names one or more of its servers, such as `"a:7301,b:7301"`. Resolves when the service
+ * responds. Afterwards, the client reconnects automatically.
+ *
+ * A client needs none of the service's code: use `import type`, and call `connect<typeof Seats>("seats", endpoints)`.
+ */
+export async function connect<S extends Service>(
+  service: S | S["name"],
+  endpoints: string,
+  options: ConnectOptions = {},
+): Promise<ServiceClient<S>> {
+  const { name, groupId = FIRST_GROUP } = (
+    typeof service === "string" ? { name: service } : { ...service }
+  ) as {
+    name: string;
+    groupId?: number;
+  };
+  const resolved = checker.resolve<ConnectOptions>(
+    options,
+    { ...CONNECT_DEFAULTS, timeoutMs: 10_000, groupId },
+    RULES,
+  );
+  checker.check({ service: name, endpoints }, { service: RULES.service, endpoints: is.string });
+  const transport = await openTransport(name, endpoints, resolved);
+  const close = (): Promise<void> => transport.close();
+  let caller: Caller;
+  try {
+    caller = new Caller(name, transport, await transport.describe(true));
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  // A server that is upgraded later can have more methods, so every name is callable.
+  const members: Record<string | symbol, unknown> = {
+    close,
+    [Symbol.asyncDispose]: close,
+    // oxlint-disable-next-line unicorn/no-thenable -- `await` must not take the client for a promise.
+    then: undefined,
+    toJSON: undefined,
+  };
+  return new Proxy(members, {
+    get: (_, key) =>
+      key in members || typeof key === "symbol"
+        ? members[key]
+        : (members[key] = (input: unknown, callOptions?: CallOptions) =>
+            caller.call(key, input, callOptions)),
+  }) as ServiceClient<S>;
+}

@@ -1,0 +1,25 @@
+import type { LoginOptions } from "@dt/rpc";
+
+/** The options of `connect`. To log in, pass `user` and `password`, or `token`, or `auth`. */
+export interface ConnectOptions extends LoginOptions {
+  /** The timeout of `connect` and of each call in milliseconds, including retries. Default 10,000. */
+  readonly timeoutMs?: number | undefined;
+  /** The client's zone. A replica in it serves the reads with `replica` or `stale`. Default: none. */
+  readonly zone?: string | undefined;
+  /** The `groupId` of the service. Default: that of the definition, or 2 if only the name is passed. */
+  readonly groupId?: number | undefined;
+}
+
+/** The options of one call. */
+export interface CallOptions {
+  /** Default: the client's timeout. */
+  readonly timeoutMs?: number | undefined;
+  /** Stops waiting for the call, which may still be executed. */
+  readonly signal?: AbortSignal | undefined;
+  /** Lets any replica serve a read. The read is still linearizable. Default false. */
+  readonly replica?: boolean | undefined;
+  /** Lets any replica serve a read from its own state, which may be outdated. It needs no leader. Default false. */
+  readonly stale?: boolean | undefined;
+  /** The shard, counted from 0, for an input that has no key. */
+  readonly shard?: number | undefined;
+}

@@ -1,0 +1,148 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { definedFields, encodeNothing, errorCodeOf } from "@dt/codec/internal";
+import { RaftClient } from "@dt/raft";
+import { type ByteWriter, createClient, RpcError, RpcPool } from "@dt/rpc";
+import { linkOptionsOf } from "@dt/rpc/internal";
+import {
+  describeCommand,
+  type Description,
+  FIRST_GROUP,
+  type MethodDescription,
+  ReadMode,
+} from "../definition/description.ts";
+import { rpcDefinition } from "../definition/rpc-definition.ts";
+import { decodeValue } from "../definition/values.ts";
+import { checker, INPUT, MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
+import type { CallOptions, ConnectOptions } from "./options.ts";
+
+const RETRY_MS = 50;
+
+/** Sends the requests of a client: to the groups of a replicated service, or to a pool of servers without state. */
+export interface Transport {
+  /** With `isFirst`, waits for a service that is being created, and accepts the response of any replica. */
+  describe(isFirst: boolean, options?: CallOptions): Promise<Description>;
+  /** `input` is the output of `encodeValue`. */
+  call(
+    method: MethodDescription,
+    shard: number,
+    input: string,
+    options: CallOptions,
+  ): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+/** Connects to one server, whose handshake shows whether it is a node of a cluster. */
+export async function openTransport(
+  service: string,
+  endpoints: string,
+  options: ConnectOptions,
+): Promise<Transport> {
+  const { timeoutMs = 0, zone, groupId = FIRST_GROUP } = options;
+  const rpc = linkOptionsOf(options, checker);
+  const pool = new RpcPool({ ...rpc, addresses: endpoints });
+  try {
+    await pool.connect();
+  } catch (error) {
+    await pool.close();
+    throw error;
+  }
+  if (pool.connection?.peer.clusterId === "") {
+    return poolTransport(service, pool, timeoutMs);
+  }
+  await pool.close();
+  return raftTransport(service, new RaftClient({ endpoints, timeoutMs, zone, rpc }), groupId);
+}
+
+/** Whether the server has no handler for the method. */
+export function isUnknownMethod({ remoteCode }: RpcError): boolean {
+  return remoteCode === "DT_RPC_UNKNOWN_COMMAND" || remoteCode === "DT_RAFT_SESSION_CALL";
+}
+
+function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Transport {
+  type Call = (body: Buffer, options: object) => Promise<Buffer>;
+  const calls = new Map<number, Call>();
+  const call = async (
+    name: string,
+    command: number,
+    input: string,
+    options: CallOptions = {},
+  ): Promise<unknown> => {
+    let send = calls.get(command);
+    if (send === undefined) {
+      const commands = { [name]: command };
+      const client = createClient(rpcDefinition(service, [name]), pool, {
+        timeoutMs,
+        waitForConnection: true,
+        commands,
+      });
+      send = client[name] as unknown as Call;
+      calls.set(command, send);
+    }
+    const body = await send(
+      Buffer.from(input),
+      definedFields({ timeoutMs: options.timeoutMs, signal: options.signal }),
+    );
+    return decodeValue(body, 0, body.length);
+  };
+  return {
+    describe: (_, options) =>
+      described(service, call("dt.describe", describeCommand(service), "", options)),
+    call: ({ name, command }, _, input, options) => call(name, command, input, options),
+    close: () => pool.close(),
+  };
+}
+
+function raftTransport(service: string, raft: RaftClient, groupId: number): Transport {
+  return {
+    async describe(isFirst, { timeoutMs = raft.timeoutMs, signal } = {}) {
+      for (const endMs = performance.now() + timeoutMs; ; await sleep(RETRY_MS)) {
+        const options = {
+          idempotent: true,
+          anyMember: isFirst,
+          timeoutMs: Math.max(RETRY_MS, endMs - performance.now()),
+          signal,
+        };
+        try {
+          return await described(
+            service,
+            raft.call(describeCommand(service), groupId, encodeNothing, null, decodeValue, options),
+          );
+        } catch (error) {
+          if (errorCodeOf(error) !== "DT_RAFT_GROUP_NOT_FOUND" || performance.now() >= endMs) {
+            throw error;
+          }
+        }
+      }
+    },
+    call({ kind, command }, shard, input, { timeoutMs, signal, replica = false, stale = false }) {
+      if (kind === "write") {
+        const options = { session: true, timeoutMs, signal, isEarlyRejection };
+        return raft.call(command, groupId + shard, writeText, input, decodeValue, options);
+      }
+      const linearizable = replica ? ReadMode.replica : ReadMode.leader;
+      const request = String.fromCodePoint(stale ? ReadMode.stale : linearizable) + input;
+      const options = { idempotent: true, anyMember: replica || stale, timeoutMs, signal };
+      return raft.call(command, groupId + shard, writeText, request, decodeValue, options);
+    },
+    close: () => raft.close(),
+  };
+}
+
+async function described(service: string, response: Promise<unknown>): Promise<Description> {
+  try {
+    return (await response) as Description;
+  } catch (cause) {
+    throw cause instanceof RpcError && isUnknownMethod(cause)
+      ? new MethodError(UNSUPPORTED, `the server has no service named ${service}`, { cause })
+      : cause;
+  }
+}
+
+/** These are sent before the write is proposed, so they say nothing about an earlier attempt on another version. */
+function isEarlyRejection(error: RpcError): boolean {
+  return isUnknownMethod(error) || [INPUT, SHARD, UNSUPPORTED].includes(error.remoteCode ?? "");
+}
+
+function writeText(writer: ByteWriter, text: string): void {
+  writer.utf8(text);
+}

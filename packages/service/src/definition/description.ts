@@ -1,0 +1,57 @@
+import { crc32 } from "node:zlib";
+import { isRecord } from "@dt/codec/internal";
+import { methodCommand } from "@dt/rpc";
+import type { Method, Service } from "./service.ts";
+
+/** The first group after the config group. */
+export const FIRST_GROUP = 2;
+
+/** What a client needs to call a service. It asks a server for it, so it needs none of the service's code. */
+export interface Description {
+  readonly methods: readonly MethodDescription[];
+  readonly shards: number;
+  readonly shardBy?: string | undefined;
+  /** A write that throws leaves no change. */
+  readonly rollsBack: boolean;
+}
+
+export interface MethodDescription {
+  readonly name: string;
+  readonly kind: Method["kind"];
+  readonly command: number;
+}
+
+/** The first byte of a read's request. The input follows it as JSON. A write's request has only the input. */
+export const ReadMode = { leader: 0, replica: 1, stale: 2 } as const;
+
+/** The command of a method, which is also the `bizType` of a write's entries. */
+export function commandOf(service: string, name: string, { id = name }: Method): number {
+  return methodCommand(service, id);
+}
+
+/** The command that returns the `Description` as JSON. */
+export function describeCommand(service: string): number {
+  return methodCommand(service, "dt.describe");
+}
+
+export function describe(service: Service): Description {
+  const methods = Object.entries(service.methods).map(([name, method]) => ({
+    name,
+    kind: method.kind,
+    command: commandOf(service.name, name, method),
+  }));
+  const { shards = 1, shardBy } = service.state === undefined ? {} : service;
+  return { methods, shards, shardBy, rollsBack: service.state === "sqlite" };
+}
+
+/** The shard of an input: the CRC-32 of its key as UTF-8, modulo the number of shards. Null if it has no key. */
+export function shardOf(
+  input: unknown,
+  { shards, shardBy }: Pick<Description, "shards" | "shardBy">,
+): number | null {
+  if (shards === 1) {
+    return 0;
+  }
+  const key = isRecord(input) && shardBy !== undefined ? input[shardBy] : input;
+  return typeof key === "string" || typeof key === "number" ? crc32(String(key)) % shards : null;
+}

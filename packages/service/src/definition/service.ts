@@ -1,0 +1,124 @@
+import type { ServiceContext } from "@dt/rpc";
+
+/** A schema of any library that implements Standard Schema, such as zod, valibot or ArkType. */
+export interface Schema<Input = unknown, Output = Input> {
+  readonly "~standard": {
+    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+export type Validated<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly Issue[] };
+
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+/** The last argument of a read. */
+export interface ReadContext {
+  /** The caller's login as `kind:name`, such as `scram:alice` or `mtls:shop`. Without a login it is `anonymous:`. */
+  readonly caller: string;
+}
+
+/** The last argument of a write. It is equal on all replicas. */
+export interface WriteContext extends ReadContext {
+  /** The leader's time when it accepted the call, in milliseconds since the epoch. It never decreases. */
+  readonly now: number;
+}
+
+/** The last argument of a method of a service without state. */
+export interface CallContext extends ReadContext {
+  /** The request, with its `signal`, its deadline and its connection. */
+  readonly rpc: ServiceContext;
+}
+
+/** The options of one method. */
+export interface MethodOptions {
+  /**
+   * Identifies the method in requests and in the log. Default: its name. To rename a method, set this to the old name. Set it
+   * also if `defineService` reports that a new method has the number of another.
+   */
+  readonly id?: string | undefined;
+}
+
+/** A method of a service. Create it with `write`, `read` or `call`. */
+export interface Method<Input = unknown, Result = unknown> extends MethodOptions {
+  readonly kind: "write" | "read" | "call";
+  readonly schema: Schema<Input, unknown>;
+  readonly run: (...args: never[]) => Result;
+}
+
+/** The methods of a service by name. */
+export type Methods = Readonly<Record<string, Method>>;
+
+/** Creates a method from a function whose arguments are `Before`, the validated input and `Context`. */
+interface Builder<Before extends unknown[], Context> {
+  <Input, Output, Result>(
+    schema: Schema<Input, Output>,
+    run: (...args: [...Before, Output, Context]) => Result,
+    options?: MethodOptions,
+  ): Method<Input, Result>;
+  <Result>(
+    run: (...args: [...Before, undefined, Context]) => Result,
+    options?: MethodOptions,
+  ): Method<undefined, Result>;
+}
+
+/** The argument of `methods` in a service with state. A method without input needs no schema. */
+export interface StateBuilders<State> {
+  /**
+   * A method that changes the state. It runs once on every replica, so it must be synchronous and deterministic. State in
+   * memory has no rollback, so the method must throw before it changes anything.
+   */
+  readonly write: Builder<[State], WriteContext>;
+  /** A synchronous method that runs on one replica and must not change the state. */
+  readonly read: Builder<[State], ReadContext>;
+}
+
+/** The argument of `methods` in a service without state. A method without input needs no schema. */
+export interface CallBuilders {
+  /** A method that runs on one server. It may be async. */
+  readonly call: Builder<[], CallContext>;
+}
+
+/** The options of `defineService` for a service with state. */
+export interface ReplicatedOptions<State, M extends Methods> {
+  /** Up to 63 lower-case letters, digits and dashes. It cannot be changed later. */
+  readonly name: string;
+  readonly methods: (builders: StateBuilders<State>) => M;
+  /**
+   * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. Each runs once, as a log entry, when
+   * every member has it. Add new ones at the end, and never change one that has run.
+   */
+  readonly migrations?: readonly (string | ((state: State) => void))[] | undefined;
+  /** The number of shards, from 1 to 4,096. Each is a raft group with its own state. It cannot be changed later. Default 1. */
+  readonly shards?: number | undefined;
+  /** The input field whose value selects the shard. An input that is a string or a number selects it by itself. */
+  readonly shardBy?: string | undefined;
+  /** The group of the first shard; the others follow it. Set it to run several services in one cluster. Default 2. */
+  readonly groupId?: number | undefined;
+}
+
+/** A service without state, as `defineService` returns it. */
+export interface RpcService<M extends Methods = Methods> {
+  readonly name: string;
+  readonly methods: M;
+  readonly state: undefined;
+}
+
+/** A service with state, as `defineService` returns it. */
+export interface ReplicatedService<M extends Methods = Methods> {
+  readonly name: string;
+  readonly methods: M;
+  readonly state: "sqlite" | (() => object);
+  readonly migrations: readonly (string | ((state: never) => void))[];
+  readonly shards: number;
+  readonly shardBy: string | undefined;
+  readonly groupId: number;
+}
+
+/** Any result of `defineService`. */
+export type Service<M extends Methods = Methods> = RpcService<M> | ReplicatedService<M>;

@@ -1,0 +1,79 @@
+import { isDate, isMap, isSet } from "node:util/types";
+import { crc32 } from "node:zlib";
+
+/** The classes that a snapshot restores, by name, so that those of another context count too. */
+const RESTORED =
+  /^(?:Object|Array|Map|Set|Date|Buffer|(?:Big)?(?:Int|Uint|Float)\d+(?:Clamped)?Array)$/u;
+/** Text and bytes count as one value per this length. */
+const VALUE_BYTES = 64;
+
+export interface Inspection {
+  readonly checksum: number;
+  /** Names a value that a snapshot would not restore. Null if none was found. */
+  readonly problem: string | null;
+}
+
+/**
+ * Walks about `budget` values of a state, breadth first. Of a collection with more items it takes a run, which `seed` selects.
+ * Equal states have equal checksums, which the bytes of `v8.serialize` do not guarantee.
+ */
+export function inspectState(
+  state: object,
+  budget: number = Infinity,
+  seed: number = 0,
+): Inspection {
+  const queue = new Set<object>([state]);
+  let left = budget;
+  let checksum = 0;
+  let problem: string | null = null;
+  const add = (data: string | Uint8Array): void => {
+    const part = data.length > budget * VALUE_BYTES ? data.slice(0, budget * VALUE_BYTES) : data;
+    left -= 1 + part.length / VALUE_BYTES;
+    checksum = crc32(part, checksum);
+  };
+  const visit = (value: unknown): void => {
+    if (typeof value === "object" && value !== null) {
+      queue.add(value);
+      add("object");
+    } else if (typeof value === "function" || typeof value === "symbol") {
+      problem ??= `it contains a ${typeof value}, which a snapshot cannot store`;
+    } else {
+      add(`${typeof value} ${String(value)};`);
+    }
+  };
+  for (const value of queue) {
+    const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
+    const type = prototype?.constructor?.name ?? "";
+    if (!RESTORED.test(type)) {
+      const what = type === "" ? "an object without a prototype" : `an instance of ${type}`;
+      problem ??= `it contains ${what}, which a snapshot would restore as a plain object`;
+    }
+    if (isDate(value)) {
+      visit(value.getTime());
+    } else if (ArrayBuffer.isView(value)) {
+      add(new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
+    } else {
+      const isCollection = isMap(value) || isSet(value);
+      const items = isCollection || Array.isArray(value) ? value : new Map(Object.entries(value));
+      const size = Array.isArray(items) ? items.length : items.size;
+      // Half of the budget is left for what the items contain.
+      const count = Math.min(size, Math.ceil(left / 8));
+      let skipped = (crc32(String(seed)) % Math.ceil(size / count || 1)) * count;
+      let taken = 0;
+      add(`${type} ${size};`);
+      for (const [key, item] of items.entries()) {
+        if (skipped-- <= 0) {
+          visit(key);
+          visit(item);
+          if (++taken === count || left <= 0) {
+            break;
+          }
+        }
+      }
+    }
+    if (left <= 0) {
+      break;
+    }
+  }
+  return { checksum, problem };
+}

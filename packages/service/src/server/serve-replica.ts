@@ -1,0 +1,213 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type ClusterSecurity,
+  GroupAdmin,
+  type NodeOptions,
+  type RunningNode,
+  ServerError,
+  startNode,
+} from "@dt/cluster";
+import {
+  checkNames,
+  formatAddress,
+  type HostPort,
+  is,
+  messageOf,
+  parseAddresses,
+} from "@dt/codec/internal";
+import type { Logger, Member, RaftServerDeps } from "@dt/raft";
+import type { ReplicatedService } from "../definition/service.ts";
+import { checker } from "../errors.ts";
+import { loadSqlite } from "../sqlite/connection.ts";
+import { DEFAULT_LOGGER } from "./default-logger.ts";
+import { addressOf, type RunningService } from "./serve-rpc.ts";
+import { serviceKind } from "./service-kind.ts";
+
+const RETRY_MS = 100;
+/** How long the shards may be missing before the node logs why. */
+const QUIET_MS = 30_000;
+const SHARD_REPLICAS = 3;
+
+const PASSED = [
+  "dataDir",
+  "kinds",
+  "group",
+  "storage",
+  "rpc",
+  "security",
+  "logger",
+  "onFailed",
+  "zone",
+  "machine",
+] as const;
+const OWN = [
+  "members",
+  "nodeId",
+  "clusterId",
+  "listen",
+  "advertise",
+  "replicas",
+  "interceptors",
+  "meter",
+];
+
+/** The options of `serve` for a replicated service. The inherited ones are passed to `startNode`. */
+export interface ReplicaOptions
+  extends
+    Pick<NodeOptions, (typeof PASSED)[number]>,
+    Pick<RaftServerDeps, "interceptors" | "meter"> {
+  /**
+   * The initial members, equal on all of them. In `"a:7301,b:7301,c:7301"`, they have the ids 1, 2 and 3. A node that joins
+   * later passes `[]` and `listen`, and waits for `ClusterAdmin.addNode`.
+   */
+  readonly members: string | readonly Member[];
+  /** The id of this node. It may be omitted if there is one member. */
+  readonly nodeId?: number | undefined;
+  /** Nodes and data directories of another cluster are rejected. Default: the name of the service. */
+  readonly clusterId?: string | undefined;
+  /** Default: the address of this node in `members`. */
+  readonly listen?: string | HostPort | undefined;
+  /** The address at which others reach this node. Default: its address in `members`, or else `listen`. */
+  readonly advertise?: string | HostPort | undefined;
+  /** The number of replicas with which each shard is created. Default: all members for one shard, and up to three for several. */
+  readonly replicas?: number | undefined;
+}
+
+/** A node that `serve` has started. Closing it transfers its leadership first. */
+export interface RunningReplica extends RunningService {
+  /** The node of `dt/cluster`. `node.raft.groups()` has the status of its replicas. */
+  readonly node: RunningNode;
+}
+
+export async function serveReplica(
+  service: ReplicatedService,
+  options: ReplicaOptions,
+): Promise<RunningReplica> {
+  const { name } = service;
+  const {
+    logger = DEFAULT_LOGGER,
+    clusterId = name,
+    interceptors,
+    meter,
+    replicas,
+    ...rest
+  } = options;
+  const members = membersOf(options.members);
+  const { nodeId = members.length === 1 ? members[0]?.nodeId : undefined } = options;
+  const problems: string[] = [];
+  checkNames(options, [...PASSED, ...OWN], problems);
+  checker.check(
+    { nodeId, replicas, dataDir: options.dataDir },
+    { nodeId: is.integer(1), replicas: is.optional(is.integer(1)), dataDir: is.string },
+    problems,
+  );
+  const [listen, advertise] = (["listen", "advertise"] as const).map((option) =>
+    options[option] === undefined ? undefined : addressOf(options[option], option),
+  );
+  const own = advertise ?? members.find((member) => member.nodeId === nodeId) ?? listen;
+  checker.reject(
+    own === undefined ? [`listen: is required, because node ${nodeId} is not in members`] : [],
+  );
+  if (service.state === "sqlite") {
+    loadSqlite();
+  }
+  const node = await startNode(
+    {
+      ...rest,
+      clusterId,
+      nodeId: nodeId as number,
+      members,
+      listen,
+      advertise,
+      logger,
+      security: options.security && trustingMembers(options.security),
+      kinds: { ...options.kinds, [name]: serviceKind(service, logger) as never },
+    },
+    { raft: { ...(interceptors && { interceptors }), ...(meter && { meter }) } },
+  );
+  const closing = new AbortController();
+  const creating = createShards(service, node, replicas, logger, closing.signal);
+  const close = async (): Promise<void> => {
+    closing.abort();
+    await Promise.all([node.close(), creating]);
+  };
+  const { host, port } = own as HostPort;
+  return {
+    node,
+    endpoint: formatAddress({ host, port: port || node.port }),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+function membersOf(members: ReplicaOptions["members"]): readonly Member[] {
+  const list =
+    typeof members === "string"
+      ? parseAddresses(members)?.map((address, at) => ({ nodeId: at + 1, ...address }))
+      : members;
+  checker.reject(
+    Array.isArray(list)
+      ? []
+      : ["members: must be host:port, separated by commas, or an array of members"],
+  );
+  return list as readonly Member[];
+}
+
+/** The nodes create the shards, which is otherwise reserved for administrators. They can already write any log. */
+function trustingMembers(security: ClusterSecurity): ClusterSecurity {
+  const { serverOptions, isMember } = security;
+  const { authorize } = serverOptions;
+  if (authorize === undefined) {
+    return security;
+  }
+  const trusting: typeof authorize = (identity, ...rest) =>
+    isMember?.(identity) === true || authorize(identity, ...rest);
+  return { ...security, serverOptions: { ...serverOptions, authorize: trusting } };
+}
+
+/** Adds the missing groups while this node leads the config group. Ends when all exist or the node closes. Never rejects. */
+async function createShards(
+  { name, groupId, shards }: ReplicatedService,
+  { configGroup, client, locate }: RunningNode,
+  replicas: number | undefined,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<void> {
+  let reportMs = performance.now() + QUIET_MS;
+  for (let shard = 0; shard < shards && !signal.aborted;) {
+    try {
+      if (locate(groupId + shard).length > 0) {
+        shard++;
+        continue;
+      }
+      if (configGroup.status().role === "leader") {
+        const { voters } = configGroup.configuration;
+        const length = Math.min(
+          voters.length,
+          replicas ?? (shards === 1 ? Infinity : SHARD_REPLICAS),
+        );
+        const members = Array.from(
+          { length },
+          (_, at) => voters[(shard + at) % voters.length] as number,
+        );
+        const admin = new GroupAdmin(client.raft);
+        // A group that an operator has removed is not created again.
+        if ((await admin.get(groupId + shard)) === null) {
+          await admin.add({ groupId: groupId + shard, kind: name, members });
+        }
+        shard++;
+        continue;
+      }
+    } catch (error) {
+      const isRace = error instanceof ServerError && error.code === "DT_SERVER_GROUP_EXISTS";
+      if (!isRace && !signal.aborted && performance.now() >= reportMs) {
+        reportMs = performance.now() + QUIET_MS;
+        logger.error(
+          { service: name, shard, reason: messageOf(error) },
+          "cannot create a shard yet",
+        );
+      }
+    }
+    await sleep(RETRY_MS);
+  }
+}

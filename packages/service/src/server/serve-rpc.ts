@@ -1,0 +1,95 @@
+import { formatAddress, type HostPort, parseAddress } from "@dt/codec/internal";
+import {
+  type Interceptor,
+  type Logger,
+  RpcServer,
+  type ServerOptions,
+  type ServiceContext,
+} from "@dt/rpc";
+import { RepeatLog } from "@dt/rpc/internal";
+import { describe, describeCommand } from "../definition/description.ts";
+import { rpcDefinition } from "../definition/rpc-definition.ts";
+import type { CallContext, Method, RpcService } from "../definition/service.ts";
+import { encodeValue, readInput } from "../definition/values.ts";
+import { asRejection, checker, isUnexpected } from "../errors.ts";
+import { callerOf } from "./caller.ts";
+import { DEFAULT_LOGGER } from "./default-logger.ts";
+
+const DRAIN_MS = 5000;
+
+/** The options of `serve` for a service without state. Those of an `RpcServer` include `tls`, `auth` and `authorize`. */
+export interface RpcServeOptions extends ServerOptions {
+  /** The address as `host:port`. Port 0 selects a free port. */
+  readonly listen: string | HostPort;
+  /** A logger such as pino. Default: errors go to standard error. */
+  readonly logger?: Logger | undefined;
+  /** Interceptors of `@dt/rpc`, such as `RpcMetrics`. Default: none. */
+  readonly interceptors?: readonly Interceptor[] | undefined;
+}
+
+/** A server that `serve` has started. */
+export interface RunningService extends AsyncDisposable {
+  /** The address of this server, for `connect`. */
+  readonly endpoint: string;
+  /** Completes the calls in flight, and stops. Idempotent. */
+  close(): Promise<void>;
+}
+
+export async function serveRpc(
+  service: RpcService,
+  options: RpcServeOptions,
+): Promise<RunningService> {
+  const { listen, logger = DEFAULT_LOGGER, interceptors = [], ...serverOptions } = options;
+  const address = addressOf(listen, "listen");
+  const server = new RpcServer(serverOptions, { logger, interceptors });
+  const errors = new RepeatLog((facts, message) => logger.error(facts, message), {
+    message: "method failed",
+  });
+  const implement =
+    (name: string, { schema, run }: Method) =>
+    async (body: Buffer, rpc: ServiceContext) => {
+      const input = await readInput(schema, body, 0, body.length);
+      const context: CallContext = { caller: callerOf(rpc.request), rpc };
+      try {
+        return Buffer.from(encodeValue(await run(...([input, context] as never[])), "the result"));
+      } catch (err) {
+        const rejection = asRejection(err, name);
+        if (isUnexpected(rejection.code) && !rpc.isCancelled) {
+          errors.note(name, { address: undefined, service: service.name, method: name, err });
+        }
+        throw rejection;
+      }
+    };
+  const description = describe(service);
+  const methods = Object.entries(service.methods);
+  server.addService(
+    rpcDefinition(service.name, Object.keys(service.methods)),
+    Object.fromEntries(methods.map(([name, method]) => [name, implement(name, method)])) as never,
+    {
+      commands: Object.fromEntries(description.methods.map(({ name, command }) => [name, command])),
+    },
+  );
+  const described = Buffer.from(JSON.stringify(description));
+  server.commands.on(
+    describeCommand(service.name),
+    (request) => request.replyBytes(described),
+    `${service.name}/dt.describe`,
+  );
+  const bound = (await server.listen(address)) as HostPort;
+  const close = (): Promise<void> =>
+    server.close({ drainMs: DRAIN_MS }).finally(() => errors.flush());
+  return {
+    endpoint: formatAddress({ ...address, port: bound.port }),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+/** Throws DT_RPC_OPTIONS. */
+export function addressOf(given: string | HostPort, option: string): HostPort {
+  const isAnyPort = typeof given === "string" && given.endsWith(":0");
+  const address =
+    typeof given === "string" ? parseAddress(isAnyPort ? `${given.slice(0, -1)}1` : given) : given;
+  checker.reject(address?.host === undefined ? [`${option}: must be host:port`] : []);
+  return isAnyPort ? { ...(address as HostPort), port: 0 } : (address as HostPort);
+}

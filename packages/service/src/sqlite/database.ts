@@ -1,0 +1,15 @@
+/** A value for a placeholder. A boolean is stored as 1 or 0, and undefined as NULL. */
+export type SqlValue = string | number | bigint | boolean | Uint8Array | null | undefined;
+
+/** One SQL statement: a tagged template, whose values become placeholders, or text with a `?` for each value. */
+export type Query = [sql: TemplateStringsArray | string, ...values: SqlValue[]];
+
+/** The state of a service in SQLite, as its methods receive it. It is valid only until the method returns. */
+export interface Database {
+  /** Returns the first row, or undefined if there is none. */
+  get<Row = Record<string, string | number | null>>(...query: Query): Row | undefined;
+  /** Returns all rows. */
+  all<Row = Record<string, string | number | null>>(...query: Query): Row[];
+  /** Returns the number of changed rows, and the last rowid that this call has inserted, or else 0. */
+  run(...query: Query): { readonly changes: number; readonly lastInsertRowid: number };
+}

@@ -1,0 +1,1 @@
+export { type ServiceWorkload, type SimulatedWrite, simulateService } from "./simulate-service.ts";

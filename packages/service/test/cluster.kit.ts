@@ -1,0 +1,122 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { RaftAdmin, RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { needs, QUICK, type Requirement, until } from "@dt/test-kit";
+import { onTestFinished } from "vitest";
+import {
+  connect,
+  type ConnectOptions,
+  type ReplicaOptions,
+  type ReplicatedService,
+  type RunningReplica,
+  serve,
+} from "../src/index.ts";
+
+export const NEEDS_SQLITE: Requirement = needs(
+  "Node 24.11",
+  Number.parseInt(process.versions.node) >= 24,
+);
+export const TIMEOUT = { timeoutMs: 60_000 };
+
+export function scratch(): string {
+  const directory = mkdtempSync(join(tmpdir(), "dt-service-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+/** A logger that keeps each error as its message and its fields. */
+export function errorLog() {
+  const errors: ({ message: string } & Record<string, unknown>)[] = [];
+  const error = (facts: object, message: string) => void errors.push({ ...facts, message });
+  return { errors, logger: { debug() {}, info() {}, warn() {}, error } };
+}
+
+/** The nodes of a service in this process. */
+export class Cluster {
+  readonly directory = scratch();
+  readonly nodes = new Map<number, RunningReplica>();
+  readonly logs = new Map<number, ReturnType<typeof errorLog>["errors"]>();
+  readonly endpoints: string;
+  readonly #options: Partial<ReplicaOptions>;
+
+  static async start(
+    service: ReplicatedService,
+    count: number,
+    options: Partial<ReplicaOptions> = {},
+  ) {
+    const cluster = new Cluster(await freePorts(count), options);
+    await Promise.all(Array.from({ length: count }, (_, at) => cluster.run(at + 1, service)));
+    return cluster;
+  }
+
+  constructor(ports: readonly number[], options: Partial<ReplicaOptions>) {
+    this.endpoints = ports.map((port) => `127.0.0.1:${port}`).join();
+    this.#options = options;
+    onTestFinished(() => this.stopAll());
+  }
+
+  /** Starts or restarts a node with this version of the service. */
+  async run(
+    nodeId: number,
+    service: ReplicatedService,
+    options: Partial<ReplicaOptions> = {},
+  ): Promise<void> {
+    await this.stop(nodeId);
+    const { errors, logger } = errorLog();
+    this.logs.set(nodeId, errors);
+    const own = {
+      members: this.endpoints,
+      nodeId,
+      dataDir: this.dataDir(nodeId),
+      logger,
+      group: QUICK,
+    };
+    this.nodes.set(nodeId, await serve(service, { ...own, ...this.#options, ...options }));
+  }
+
+  dataDir(nodeId: number): string {
+    return join(this.directory, String(nodeId));
+  }
+
+  async stop(nodeId: number): Promise<void> {
+    await this.nodes.get(nodeId)?.close();
+    this.nodes.delete(nodeId);
+  }
+
+  async stopAll(): Promise<void> {
+    await Promise.all([...this.nodes.keys()].map((nodeId) => this.stop(nodeId)));
+  }
+
+  async connect<S extends ReplicatedService>(service: S, options: ConnectOptions = {}) {
+    const client = await connect(service, this.endpoints, { ...TIMEOUT, ...options });
+    onTestFinished(() => client.close());
+    return client;
+  }
+
+  group(nodeId: number, groupId = 2) {
+    return this.nodes.get(nodeId)?.node.raft.group(groupId) ?? undefined;
+  }
+
+  /** Makes a node the leader of the first shard. */
+  async lead(nodeId: number): Promise<void> {
+    await using raft = new RaftClient({ endpoints: this.endpoints });
+    await until(`node ${nodeId} to lead`, async () => {
+      // A transfer fails until the node has caught up.
+      await new RaftAdmin(raft, 2).transferLeadership(nodeId).catch(() => {});
+      return this.group(nodeId)?.status().role === "leader";
+    });
+  }
+
+  /** Waits until all running nodes have applied the whole log of the first shard. */
+  async settled(): Promise<void> {
+    await until("the replicas to catch up", () => {
+      const all = [...this.nodes.keys()].map((nodeId) => this.group(nodeId)?.status());
+      const leader = all.find((status) => status?.role === "leader");
+      return (
+        leader !== undefined && all.every((status) => status?.appliedIndex === leader.lastIndex)
+      );
+    });
+  }
+}

@@ -1,0 +1,172 @@
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import {
+  ClusterAdmin,
+  type ClusterSecurity,
+  GroupAdmin,
+  mayUse,
+  restoreBackup,
+  saveBackup,
+} from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import {
+  type AuthIdentity,
+  makeScramSecret,
+  parseScramSecret,
+  scramAuth,
+  scramCredentials,
+} from "@dt/rpc";
+import { QUICK, until } from "@dt/test-kit";
+import { describe, expect, test } from "vitest";
+import * as z from "zod";
+import { defineService, serviceKind } from "../src/index.ts";
+import { loadSqlite } from "../src/sqlite/connection.ts";
+import { Cluster, NEEDS_SQLITE, scratch, TIMEOUT } from "./cluster.kit.ts";
+import { seatsInMemory, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
+
+const SMALL_LOG = {
+  group: { ...QUICK, snapshotEveryEntries: 10, snapshotTailEntries: 0, tailBytes: 1 },
+  storage: { segmentBytes: 32_768 },
+};
+const DIFFERS = "replica differs from the majority";
+
+for (const { state, seats, requirement } of VARIANTS) {
+  describe(`state in ${state}`, requirement, () => {
+    const Seats = seats();
+
+    test("a new node replaces a lost one, and receives the state as a snapshot", async () => {
+      const cluster = await Cluster.start(Seats, 3, SMALL_LOG);
+      const client = await cluster.connect(Seats);
+      await until("a compacted log", async () => {
+        await client.book({ seat: await client.count(), user: "x".repeat(2000) });
+        const reads = [1, 2].map((nodeId) => cluster.group(nodeId)?.entries(1, 1));
+        return (await Promise.allSettled(reads.map((read) => Promise.resolve(read)))).every(
+          ({ status }) => status === "rejected",
+        );
+      });
+      const count = await client.count();
+      await cluster.stop(3);
+      const [port = 0] = await freePorts(1);
+      await cluster.run(4, Seats, { members: [], listen: `127.0.0.1:${port}` });
+      await using raft = new RaftClient({ endpoints: cluster.endpoints });
+      await new ClusterAdmin(raft, TIMEOUT).replaceNode(3, { nodeId: 4, host: "127.0.0.1", port });
+      await cluster.lead(4);
+      expect(await client.book({ seat: -1, user: "ann" })).toBe(count + 1);
+    });
+
+    test.each(["running", "stopped"])("a backup of %s nodes restores every write", async (kind) => {
+      const cluster = await Cluster.start(Seats, 1, SMALL_LOG);
+      const client = await cluster.connect(Seats);
+      for (let seat = 0; seat < 25; seat++) {
+        await client.book({ seat, user: "ann" });
+      }
+      const file = join(scratch(), "backup");
+      if (kind === "running") {
+        await saveBackup(file, {
+          endpoints: [{ host: "127.0.0.1", port: cluster.nodes.get(1)!.node.port }],
+        });
+      } else {
+        await cluster.stopAll();
+        await saveBackup(file, {
+          dataDirs: [cluster.dataDir(1)],
+          kinds: { seats: serviceKind(Seats) },
+        });
+      }
+      const [port = 0] = await freePorts(1);
+      const restored = new Cluster([port], {});
+      const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+      await restoreBackup(file, {
+        clusterId: "seats",
+        nodeId: 1,
+        members,
+        dataDir: restored.dataDir(1),
+      });
+      await restored.run(1, Seats);
+      expect(await (await restored.connect(Seats)).book({ seat: 99, user: "bob" })).toBe(26);
+    });
+  });
+}
+
+test("with logins, a method sees its caller, and only administrators change the cluster", async () => {
+  const secret = parseScramSecret(await makeScramSecret("secret", { iterations: 4096 }));
+  const trusted = { members: new Set(["scram:node"]), admins: new Set(["scram:admin"]) };
+  const isMember = ({ name }: AuthIdentity) => name === "node";
+  const security: ClusterSecurity = {
+    serverOptions: {
+      auth: { mechanisms: [scramAuth(() => secret)] },
+      authorize: (identity, command) => mayUse(identity, command, trusted),
+    },
+    clientOptions: { auth: scramCredentials("node", "secret") },
+    isMember,
+    isAdmin: ({ name }) => name === "admin",
+    hasAllPermissions: isMember,
+    namesAdmins: true,
+  };
+  const Seats = seatsInMemory();
+  const cluster = await Cluster.start(Seats, 3, { security });
+  const client = await cluster.connect(Seats, { user: "ann", password: "secret" });
+  await client.book({ seat: 1, user: "" });
+  expect(await client.owner(1)).toBe("scram:ann");
+  await expect(cluster.connect(Seats)).rejects.toThrow("DT_RPC_UNAUTHENTICATED");
+  await using raft = new RaftClient({
+    endpoints: cluster.endpoints,
+    rpc: { auth: scramCredentials("ann", "secret") },
+  });
+  await expect(new GroupAdmin(raft).remove(2)).rejects.toThrow("DT_RPC_DENIED");
+});
+
+test("the database is deleted with its group", NEEDS_SQLITE, async () => {
+  const Seats = seatsInSqlite();
+  const cluster = await Cluster.start(Seats, 1);
+  await (await cluster.connect(Seats)).book({ seat: 1, user: "ann" });
+  const files = () => globSync("**/state.db*", { cwd: cluster.directory });
+  expect(files()).not.toEqual([]);
+  await using raft = new RaftClient({ endpoints: cluster.endpoints });
+  await new GroupAdmin(raft, TIMEOUT).remove(2);
+  await expect.poll(files).toEqual([]);
+});
+
+test("a replica whose database was edited reports it once", NEEDS_SQLITE, async () => {
+  const Seats = seatsInSqlite();
+  const cluster = await Cluster.start(Seats, 3);
+  const client = await cluster.connect(Seats);
+  await client.book({ seat: 1, user: "ann" });
+  await cluster.settled();
+  const [path = ""] = globSync(join(cluster.dataDir(2), "**/state.db"));
+  const db = new (loadSqlite().DatabaseSync)(path);
+  db.exec("UPDATE seats SET user = 'eve'");
+  db.close();
+  await client.book({ seat: 2, user: "bob" });
+  await until(() => cluster.group(2)?.status().divergedIndex !== 0);
+  const reports = [1, 2, 3].map(
+    (nodeId) => cluster.logs.get(nodeId)?.filter(({ message }) => message === DIFFERS).length,
+  );
+  expect(reports).toEqual([0, 1, 0]);
+});
+
+test("state in memory reports a random value that no result shows, and a change before a throw", async () => {
+  const Broken = defineService({
+    name: "broken",
+    state: () => [] as number[],
+    methods: ({ write }) => ({
+      draw: write((list) => void list.push(Math.random())),
+      half: write(z.int(), (list, value) => {
+        list.push(value);
+        throw new Error("too late");
+      }),
+    }),
+  });
+  const cluster = await Cluster.start(Broken, 3);
+  const client = await cluster.connect(Broken);
+  await expect(client.half(1)).rejects.toMatchObject({
+    code: "DT_SERVICE_FAILED",
+    mayHaveExecuted: true,
+  });
+  await client.draw();
+  await until(() =>
+    [1, 2, 3].every((nodeId) => (cluster.group(nodeId)?.status().divergedIndex ?? 0) > 0),
+  );
+  const problem = "half changed the state and then threw; the change remains";
+  expect(cluster.logs.get(1)).toContainEqual(expect.objectContaining({ problem }));
+});

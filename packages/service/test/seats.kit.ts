@@ -1,0 +1,59 @@
+import * as z from "zod";
+import { defineService, reject } from "../src/index.ts";
+import { NEEDS_SQLITE } from "./cluster.kit.ts";
+
+const BOOKING = z.object({ seat: z.int(), user: z.string() });
+type Options = { readonly shards?: number; readonly shardBy?: string };
+
+export function seatsInMemory(options: Options = {}) {
+  return defineService({
+    ...options,
+    name: "seats",
+    state: () => new Map<number, string>(),
+    methods: ({ write, read }) => ({
+      book: write(BOOKING, (seats, { seat, user }, { caller }) => {
+        if (seats.has(seat)) {
+          throw reject("TAKEN");
+        }
+        return seats.set(seat, user === "" ? caller : user).size;
+      }),
+      owner: read(z.int(), (seats, seat) => seats.get(seat) ?? null),
+      count: read((seats) => seats.size),
+    }),
+  });
+}
+
+export function seatsInSqlite(options: Options = {}): ReturnType<typeof seatsInMemory> {
+  return defineService({
+    ...options,
+    name: "seats",
+    state: "sqlite",
+    migrations: [
+      "CREATE TABLE seats (seat INTEGER PRIMARY KEY, user TEXT, code DEFAULT (random() % 1000))",
+    ],
+    methods: ({ write, read }) => ({
+      book: write(BOOKING, (db, { seat, user }, { caller }) => {
+        if (
+          db.run`INSERT OR IGNORE INTO seats (seat, user) VALUES (${seat}, ${user === "" ? caller : user})`
+            .changes === 0
+        ) {
+          throw reject("TAKEN");
+        }
+        return db.get<{ count: number }>`SELECT count(*) AS count FROM seats`?.count ?? 0;
+      }),
+      owner: read(
+        z.int(),
+        (db, seat) =>
+          db.get<{ user: string }>`SELECT user FROM seats WHERE seat = ${seat}`?.user ?? null,
+      ),
+      count: read(
+        (db) => db.get<{ count: number }>`SELECT count(*) AS count FROM seats`?.count ?? 0,
+      ),
+    }),
+  });
+}
+
+export const VARIANTS = [
+  { state: "memory", seats: seatsInMemory, requirement: {} },
+  { state: "SQLite", seats: seatsInSqlite, requirement: NEEDS_SQLITE },
+];

@@ -1,0 +1,50 @@
+import { describe, expect, test } from "vitest";
+import * as z from "zod";
+import { defineService, reject } from "../src/index.ts";
+import { simulateService } from "../src/testing/index.ts";
+import { VARIANTS } from "./seats.kit.ts";
+
+for (const { state, seats, requirement } of VARIANTS) {
+  test(`a correct service with state in ${state} passes`, requirement, async () => {
+    const report = await simulateService(seats(), {
+      seed: 1,
+      write: (random) => ["book", { seat: random.int(0, 300), user: random.pick(["ann", ""]) }],
+    });
+    expect(report.writes).toBeGreaterThan(100);
+    expect(report.restores).toBeGreaterThan(0);
+  });
+}
+
+describe("the simulation rejects", () => {
+  type State = { items: unknown[] };
+  let outside = 0;
+
+  test.each<[string, (state: State, value: number) => unknown, RegExp]>([
+    ["a random result", () => Math.random(), /result/u],
+    ["a random state", ({ items }) => void (items[0] = Math.random()), /different states/u],
+    ["state outside the replica", ({ items }) => void (items[0] = ++outside), /different states/u],
+    [
+      "a class in the state",
+      ({ items }) => void (items[0] = new URLSearchParams()),
+      /an instance of URLSearchParams/u,
+    ],
+    ["an unexpected error", () => JSON.parse("{") as unknown, /run: method failed/u],
+    [
+      "a change before a rejection",
+      ({ items }, value) => {
+        items[0] = value;
+        throw reject("NO");
+      },
+      /run changed the state and then threw/u,
+    ],
+  ])("%s", async (_, run, message) => {
+    const service = defineService({
+      name: "broken",
+      state: (): State => ({ items: [] }),
+      methods: ({ write }) => ({ run: write(z.int(), run) }),
+    });
+    await expect(
+      simulateService(service, { seed: 1, write: (random) => ["run", random.int(0, 9)] }),
+    ).rejects.toThrow(message);
+  });
+});
