@@ -58,6 +58,8 @@ export type MqFault =
       readonly partition?: number;
       readonly offset?: number;
     }
+  /** A schedule sends nothing for a while, because a clock is or was ahead. */
+  | { readonly code: "DT_MQ_CLOCK"; readonly reason: string }
   /** The producer or the consumer is closed. */
   | { readonly code: "DT_MQ_CLOSED" }
   /** The response could not be decoded. A message may have been stored. */

@@ -32,7 +32,11 @@ export type { GroupOverview, GroupProgress } from "./client/consumer/consumer-gr
 export type { GroupConsumerOptions } from "./client/consumer/group-options.ts";
 export { asJob, type JobOptions } from "./client/worker/as-job.ts";
 export type { Worker } from "./client/worker/worker.ts";
-export type { WorkerCloseOptions, WorkerOptions } from "./client/worker/worker-options.ts";
+export type {
+  FailedJob,
+  WorkerCloseOptions,
+  WorkerOptions,
+} from "./client/worker/worker-options.ts";
 export type { WorkHandler } from "./client/worker/job-handler.ts";
 export { UnrecoverableError, type Job } from "./client/worker/job.ts";
 export type { DeadLetter } from "./client/worker/dead-letter.ts";

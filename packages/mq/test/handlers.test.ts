@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { startBroker, type EmbeddedBroker } from "../src/broker/index.ts";
@@ -8,6 +9,8 @@ import {
   MqClient,
   MqCommand,
   UnrecoverableError,
+  type DeadLetter,
+  type FailedJob,
   type MqChannel,
   type MqConnection,
 } from "../src/index.ts";
@@ -125,6 +128,44 @@ test.each([1, 0])(
   },
 );
 
+/** Fails the only job of a new topic for good. */
+async function failWith(error: unknown, maxBatchBytes = 1 << 20) {
+  const topic = await topicWith();
+  const deadLetterTopic = `${topic}-dead`;
+  await mq.createTopic(deadLetterTopic, { maxBatchBytes });
+  await mq.topic(topic).send("a", { id: "first" });
+  const jobs: (FailedJob | undefined)[] = [];
+  const onError = (_: unknown, job?: FailedJob): void => void (jobs.push(job), worker.close());
+  const worker = mq.worker("q", topic, { maxTries: 1, deadLetterTopic, onError });
+  await worker.run(() => Promise.reject(error as Error));
+  const { value: letter } = await mq.deadLetters(deadLetterTopic).next();
+  return { jobs, letter: letter as DeadLetter };
+}
+
+test("onError receives the job, and its dead letter keeps the stack and the cause", async () => {
+  const cause = new TypeError("no paper");
+  const { jobs, letter } = await failWith(new Error("x".repeat(100_000), { cause }));
+  expect(jobs).toMatchObject([{ queue: "q", id: "first", tries: 1, message: { offset: 0 } }]);
+  expect(letter.stack).toMatch(/^Error: x+\n +at .*handlers.*\nCaused by: TypeError: no paper\n/su);
+  cause.cause = cause;
+  expect((await failWith(cause)).letter.stack.match(/no paper/gu)).toHaveLength(4);
+});
+
+test("a dead letter that is too large with its stack is stored without it", async () => {
+  const cause = randomBytes(1500).toString("base64");
+  const { letter } = await failWith(new Error("no paper", { cause }), 1024);
+  expect(letter).toMatchObject({ reason: "no paper", stack: "" });
+});
+
+test("maxTries without a dead-letter topic warns once", () => {
+  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  mq.worker("q", "a", { maxTries: 3, deadLetterTopic: "b" });
+  expect(warn).not.toHaveBeenCalled();
+  mq.worker("q", "a", { maxTries: 3 });
+  mq.worker("q", "a", { maxTries: 3 });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("no effect"), "MqWarning"]]);
+});
+
 test("dead letters in a compacted topic are not retried, because the record would stop compaction", async () => {
   const topic = await topicWith();
   await mq.createTopic("compacted", { cleanup: "compact" });
@@ -184,6 +225,18 @@ describe("close", () => {
     const next = mq.worker("q", topic);
     await next.run(() => void next.close());
     expect(await unfinished(topic)).toBe(0);
+  });
+
+  test("with a deadline does not fail a job at its last attempt", async () => {
+    const [topic, deadLetterTopic] = [await topicWith("a"), await topicWith()];
+    const onError = vi.fn<(error: unknown) => void>();
+    const worker = mq.worker("q", topic, { maxTries: 1, deadLetterTopic, onError });
+    const started = Promise.withResolvers<void>();
+    const running = worker.run(() => (started.resolve(), hang()));
+    await started.promise;
+    await Promise.all([running, worker.close({ timeoutMs: 0 })]);
+    expect(onError).not.toHaveBeenCalled();
+    expect(await mq.describeQueues(topic)).toMatchObject([{ open: 1, deadLetters: 0 }]);
   });
 
   test("with a deadline ends the worker while the cluster is unreachable", async () => {

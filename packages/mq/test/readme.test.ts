@@ -17,6 +17,7 @@ const codes = {
   DT_MQ_BATCH_NOT_SUPPORTED: true,
   DT_MQ_BATCH_TOO_LARGE: true,
   DT_MQ_CLEANUP_POLICY: true,
+  DT_MQ_CLOCK: true,
   DT_MQ_CLOSED: true,
   DT_MQ_CODEC: true,
   DT_MQ_GENERATION: true,

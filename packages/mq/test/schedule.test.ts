@@ -104,6 +104,38 @@ test("retries a rejected send, and sends only the latest overdue occurrence", as
   expect(await stored("late")).toEqual(["01-01T13:17"]);
 });
 
+test("continues after a clock correction, and repeats no occurrence", async () => {
+  vi.setSystemTime("2041-02-01T10:00:30Z");
+  const errors: unknown[] = [];
+  const onError = (error: unknown): void => void errors.push(error);
+  const options = { name: "clock", cron: "* * * * *", catchUpMs: 0, onError };
+  const { until } = await declare(options);
+  const setClock = (time: string) => vi.setSystemTime(`2041-02-01T${time}Z`);
+  setClock("10:01:00");
+  await until(1);
+  setClock("10:30:00");
+  await until(2);
+  // The schedule reports that it waits for 10:01, which it has sent.
+  setClock("10:00:40");
+  await expect.poll(() => errors, SLOW).toMatchObject([{ code: "DT_MQ_CLOCK" }]);
+  setClock("10:02:00");
+  await until(3);
+  setClock("10:29:00");
+  await until(4);
+  setClock("10:31:00");
+  await until(5);
+  const times = ["10:01", "10:30", "10:02", "10:29", "10:31"];
+  expect(await stored("clock")).toEqual(times.map((time) => `02-01T${time}`));
+
+  // A process that starts after a correction cannot know which occurrences were skipped.
+  setClock("10:10:00");
+  const restarted = vi.fn<(error: unknown) => void>();
+  await declare({ ...options, cron: "* * * * * *", onError: restarted });
+  await expect
+    .poll(() => (vi.setSystemTime(Date.now() + 1000), restarted.mock.calls), SLOW)
+    .toMatchObject([[{ code: "DT_MQ_CLOCK" }]]);
+});
+
 test("stores each occurrence once for all processes, across a failover and a restart", async () => {
   const options = { name: "report", cron: "0 9 * * *", timeZone: "Europe/Berlin" };
   vi.setSystemTime("2041-03-30T07:59Z");

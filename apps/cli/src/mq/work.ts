@@ -39,11 +39,10 @@ export async function work(
   }
   await withMq(context, options, false, async (mq) => {
     const worker = mq.worker(queue, topic, {
-      maxTries: tries,
       retryMs: retry,
       timeoutMs: options.jobTimeout,
       tags: tag,
-      ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters }),
+      ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters, maxTries: tries }),
       onError: (error) => {
         // Without a command, only the output can fail.
         if (error instanceof CliError || (file === undefined && !isCallError(error))) {

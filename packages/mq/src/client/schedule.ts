@@ -1,16 +1,11 @@
-import { hash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { is, messageOf } from "@dt/codec/internal";
-import { BatchWriter, type ProducerSequence } from "../batch/batch-writer.ts";
-import { JobHeader } from "../batch/job-headers.ts";
-import { MqCommand } from "../command/numbers.ts";
-import { decodeOffset } from "../command/offset.ts";
 import { checker, MqError } from "../errors.ts";
-import { rejectionReason } from "../rejection.ts";
+import { Occurrence } from "../schedule/occurrence.ts";
+import { isAhead, rewind, startAt, Timetable, type Progress } from "../schedule/timetable.ts";
 import type { MqChannel } from "./channel.ts";
 import { NAME, resolveOptions } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
-import { toMqError } from "./to-mq-error.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
 
@@ -24,7 +19,7 @@ export interface ScheduleOptions {
   readonly timeZone?: string | undefined;
   /** At its start, the schedule sends the latest occurrence within this time, unless it was sent already. Default 300,000; at most 12 hours. */
   readonly catchUpMs?: number | undefined;
-  /** Called when a send fails. The send is retried. Default: a process warning. */
+  /** Called when a send fails, which is then retried, and with DT_MQ_CLOCK. Default: a process warning. */
   readonly onError?: ((error: unknown) => void) | undefined;
 }
 
@@ -33,8 +28,6 @@ const MAX_LATE_MS = 12 * 3_600_000;
 /** Timers do not follow the wall clock, so a long wait checks it repeatedly. */
 const CHECK_MS = 1000;
 const MAX_RETRY_MS = 30_000;
-/** The number of producer epochs. */
-const EPOCHS = 0x8000;
 
 const DEFAULTS = {
   name: "",
@@ -50,9 +43,6 @@ const RULES = {
   onError: is.nullable(is.func),
 };
 
-/** Returns the first occurrence after a time, or Infinity. */
-type NextTime = (afterMs: number) => number;
-
 /** Sends a message at each occurrence of a cron expression. The partition stores an occurrence once, however many processes send it. */
 export class Schedule implements AsyncDisposable {
   readonly #channel: MqChannel;
@@ -63,7 +53,7 @@ export class Schedule implements AsyncDisposable {
   /** The open schedules of the client. */
   readonly #all: Set<Schedule>;
   readonly #closing = new AbortController();
-  #next: NextTime = () => Infinity;
+  #timetable: Timetable | null = null;
   #running: Promise<void> | null = null;
 
   constructor(
@@ -85,7 +75,7 @@ export class Schedule implements AsyncDisposable {
 
   /** The time of the next occurrence, in milliseconds since the epoch. Infinity if there is none. */
   get nextMs(): number {
-    return this.#next(Date.now());
+    return this.#timetable?.next(Date.now()) ?? Infinity;
   }
 
   /**
@@ -95,13 +85,13 @@ export class Schedule implements AsyncDisposable {
   async start(): Promise<this> {
     this.#all.add(this);
     try {
-      this.#next = await parseCron(this.#options);
+      this.#timetable = await Timetable.parse(this.#options.cron, this.#options.timeZone);
       await this.#prepare(this.nextMs);
     } catch (error) {
       await this.close();
       throw error;
     }
-    this.#running = this.#run();
+    this.#running = this.#run(this.#timetable);
     return this;
   }
 
@@ -116,20 +106,33 @@ export class Schedule implements AsyncDisposable {
     return this.close();
   }
 
-  async #run(): Promise<void> {
+  async #run(timetable: Timetable): Promise<void> {
     const { signal } = this.#closing;
-    let dueMs = this.#next(Date.now() - this.#options.catchUpMs);
+    let progress = startAt(Date.now() - this.#options.catchUpMs);
+    let dueMs = timetable.due(progress);
     let failures = 0;
+    let obsolete = 0;
+    let wasAhead = false;
     while (!signal.aborted && dueMs < Infinity) {
       const nowMs = Date.now();
+      if (!wasAhead && isAhead(progress, nowMs)) {
+        progress = this.#rewind(progress, nowMs);
+        dueMs = timetable.due(progress);
+      }
+      wasAhead = isAhead(progress, nowMs);
       let waitMs = Math.min(dueMs - nowMs, CHECK_MS);
       if (waitMs <= 0) {
-        dueMs = latestOccurrence(this.#next, dueMs, nowMs);
+        dueMs = timetable.latest(dueMs, nowMs);
         try {
           if (nowMs - dueMs <= MAX_LATE_MS) {
-            await this.#send(dueMs);
+            const isStored = await (await this.#prepare(dueMs)).send(this.#channel, progress);
+            obsolete = isStored ? 0 : obsolete + 1;
           }
-          dueMs = this.#next(dueMs);
+          if (obsolete === 2) {
+            this.#reportClock("a process whose clock is or was ahead has sent later occurrences");
+          }
+          progress = timetable.advance(progress, dueMs);
+          dueMs = timetable.due(progress);
           failures = 0;
           continue;
         } catch (error) {
@@ -143,48 +146,23 @@ export class Schedule implements AsyncDisposable {
     }
   }
 
-  async #send(dueMs: number): Promise<void> {
-    const { groupId, batch } = await this.#prepare(dueMs);
-    const options = { idempotent: true, toError: toMqError };
-    try {
-      await this.#channel.call(
-        MqCommand.produce,
-        groupId,
-        (out) => out.bytes(batch),
-        null,
-        decodeOffset,
-        options,
-      );
-    } catch (error) {
-      // A fenced occurrence is obsolete: another process has sent a later one.
-      if (!(error instanceof MqError && error.code === "DT_MQ_PRODUCER_FENCED")) {
-        throw error;
-      }
+  #rewind(before: Progress, nowMs: number): Progress {
+    const after = rewind(before, nowMs) ?? before;
+    if (isAhead(after, nowMs)) {
+      const time = new Date(after.afterMs).toISOString();
+      this.#reportClock(`the clock went back, and the occurrences until ${time} were already sent`);
     }
+    // Other processes may have sent the occurrences before this one started, so these get no new producer.
+    return before.skipped?.[0] === 0 ? { ...after, rewinds: 0 } : after;
   }
 
-  async #prepare(dueMs: number): Promise<{ readonly groupId: number; readonly batch: Buffer }> {
-    const { name } = this.#options;
-    // With a hash, processes would disagree about the partition while the topic grows.
-    const { key, value, partition = 0 } = this.#message;
-    const { groupIds, maxBatchBytes } = await this.#topics.find(this.#topic);
-    const groupId = groupIds[partition];
-    if (groupId === undefined) {
-      throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic: this.#topic, partition });
-    }
-    const headers = {
-      ...this.#message.headers,
-      [JobHeader.id]: `${name}@${new Date(dueMs).toISOString()}`,
-      // This process's clock may be ahead of the leader's.
-      [JobHeader.deliverAt]: String(dueMs),
-    };
-    const writer = new BatchWriter(1024);
-    writer.add({ key, value, headers }, dueMs);
-    if (writer.byteLength > maxBatchBytes) {
-      const code = "DT_MQ_BATCH_TOO_LARGE";
-      throw new MqError({ code, reason: rejectionReason(code) });
-    }
-    return { groupId, batch: writer.seal(sequenceOf(name, dueMs), null) };
+  async #prepare(dueMs: number): Promise<Occurrence> {
+    const topic = await this.#topics.find(this.#topic);
+    return new Occurrence(topic, this.#options.name, this.#message, dueMs);
+  }
+
+  #reportClock(reason: string): void {
+    this.#report(new MqError({ code: "DT_MQ_CLOCK", reason }));
   }
 
   #report(error: unknown): void {
@@ -196,48 +174,5 @@ export class Schedule implements AsyncDisposable {
     } catch (thrown) {
       warn(thrown);
     }
-  }
-}
-
-/**
- * All processes act as the same idempotent producer, with one epoch for each second. The partition therefore takes a second
- * copy of an occurrence for a retry. Job ids would not suffice, because a busy queue forgets them within seconds.
- * Clients of all versions must compute the same result.
- */
-function sequenceOf(name: string, dueMs: number): ProducerSequence {
-  const second = Math.floor(dueMs / 1000);
-  const digest = hash("sha256", `${Math.floor(second / EPOCHS)}/${name}`, "buffer");
-  return { id: Number(digest.readBigUInt64BE() >> 11n), epoch: second % EPOCHS, sequence: 0 };
-}
-
-/** The last occurrence from `firstMs`, which is one, to `nowMs`. A binary search, because there may be millions. */
-function latestOccurrence(next: NextTime, firstMs: number, nowMs: number): number {
-  let latestMs = firstMs;
-  for (let highMs = nowMs; highMs - latestMs >= 1000;) {
-    const middleMs = Math.floor((latestMs + highMs) / 2);
-    const foundMs = next(middleMs);
-    if (foundMs <= nowMs) {
-      latestMs = foundMs;
-    } else {
-      highMs = middleMs;
-    }
-  }
-  return latestMs;
-}
-
-async function parseCron({ cron, timeZone }: typeof DEFAULTS): Promise<NextTime> {
-  const { Cron } = await import("croner");
-  let option = "timeZone";
-  try {
-    const timezone = new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
-    option = "cron";
-    const parsed = new Cron(cron, { timezone });
-    if (parsed.getOnce() !== null || parsed.nextRun() === null) {
-      throw new RangeError("is not a cron expression with a future occurrence");
-    }
-    return (afterMs) => parsed.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
-  } catch (cause) {
-    const problems = [`${option}: ${messageOf(cause)}`];
-    throw new MqError({ code: "DT_MQ_OPTIONS", problems }, { cause });
   }
 }

@@ -11,7 +11,7 @@ export const MAX_LETTERS = 1000;
 /** Maximum number of items in one `settle` request. */
 const MAX_SETTLE_ITEMS = 10_000;
 /** The kinds of outcomes. Their positions are sent. */
-const OUTCOME_KINDS = [undefined, "renewal", "deadLetter"] as const;
+const OUTCOME_KINDS = [undefined, "renewal", "deadLetter", "postponed"] as const;
 /** Maximum number of jobs in one `settle` request. Each may need a marker. */
 export const MAX_SETTLE: number = MAX_SETTLE_ITEMS / 2;
 /** No message has this offset. */

@@ -13,6 +13,8 @@ export class Attempt {
   isLost = false;
   /** The deadline of `close` has ended the attempt. */
   isReleased = false;
+  /** The job returns to the queue without having failed. */
+  isPostponed = false;
   /** The job was moved to the dead-letter topic. */
   isDead = false;
   #reject: ((reason: Error) => void) | null = null;

@@ -1,3 +1,4 @@
+import { isError, messageOf } from "@dt/codec/internal";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import type { BatchCodecs } from "../../batch/compression.ts";
 import { JobHeader } from "../../batch/job-headers.ts";
@@ -24,6 +25,8 @@ export interface DeadLetter {
   readonly tries: number;
   /** The message of the last error. */
   readonly reason: string;
+  /** The stack of the last error and of up to three causes, each cut to 2,000 characters. Empty if there is none. */
+  readonly stack: string;
 }
 
 const Header = {
@@ -31,7 +34,10 @@ const Header = {
   from: "dead-letter-from",
   tries: "dead-letter-tries",
   reason: "dead-letter-reason",
+  stack: "dead-letter-stack",
 } as const;
+const MAX_STACKS = 4;
+const MAX_STACK_LENGTH = 2000;
 const POSITION = /^([\w.-]{1,249})\/(\d{1,5})\/(\d{1,16})$/u;
 
 type Headers = Record<string, BytesInput | null>;
@@ -50,7 +56,22 @@ export function readDeadLetter(message: ReceivedMessage): DeadLetter | null {
     id: headers[JobHeader.id]?.toString() ?? "",
     tries: Number(headers[Header.tries]?.toString() ?? 0),
     reason: headers[Header.reason]?.toString() ?? "",
+    stack: headers[Header.stack]?.toString() ?? "",
   };
+}
+
+/** The text of `DeadLetter.stack`. */
+export function stackOf(error: unknown): string {
+  const stacks: string[] = [];
+  for (let each = error; each !== undefined && stacks.length < MAX_STACKS;) {
+    const stack = isError(each) && typeof each.stack === "string" ? each.stack : messageOf(each);
+    // A long message must not displace the frames.
+    const frames = stack.slice(Math.max(0, stack.indexOf("\n    at ")));
+    const head = stack.slice(0, Math.min(stack.length - frames.length, MAX_STACK_LENGTH / 2));
+    stacks.push((head + frames).slice(0, MAX_STACK_LENGTH));
+    each = isError(each) ? each.cause : undefined;
+  }
+  return stacks.join("\nCaused by: ").toWellFormed();
 }
 
 /** Moves jobs to a dead-letter topic and back. */
@@ -72,6 +93,7 @@ export class DeadLetterSender {
     { part, job }: Attempt,
     message: ReceivedMessage,
     reason: string,
+    stack: string,
   ): Promise<Delivery> {
     const { key, headers } = message;
     const from = `${message.topic}/${message.partition}/${message.offset}`;
@@ -80,7 +102,8 @@ export class DeadLetterSender {
     // A worker may die before it settles the job, which produces a second dead letter. Queues
     // deduplicate it by id, so both must go to the same partition.
     const { groupIds } = await this.#topics.find(topic);
-    return this.#copy(message, topic, partitionOf(key ?? id, groupIds.length), {
+    const partition = partitionOf(key ?? id, groupIds.length);
+    const required = {
       ...headers,
       [JobHeader.id]: headers[JobHeader.id] ?? id,
       [JobHeader.deadLetterId]: id,
@@ -88,6 +111,13 @@ export class DeadLetterSender {
       [Header.from]: from,
       [Header.tries]: String(job.tries),
       [Header.reason]: reason.slice(0, 1000).toWellFormed(),
+    };
+    const all = stack === "" ? required : { ...required, [Header.stack]: stack };
+    return this.#copy(message, topic, partition, all).catch((error: unknown) => {
+      if (all !== required && isTooLarge(error)) {
+        return this.#copy(message, topic, partition, required);
+      }
+      throw error;
     });
   }
 
@@ -125,10 +155,14 @@ export class DeadLetterSender {
       return this.#packed.send(topic, copy);
     }
     return this.#plain.send(topic, copy).catch((error: unknown) => {
-      if (error instanceof MqError && error.code === "DT_MQ_BATCH_TOO_LARGE") {
+      if (isTooLarge(error)) {
         return this.#packed.send(topic, copy);
       }
       throw error;
     });
   }
+}
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof MqError && error.code === "DT_MQ_BATCH_TOO_LARGE";
 }

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { messageOf } from "@dt/codec/internal";
 import type { Attempt } from "./attempt.ts";
-import type { DeadLetterSender } from "./dead-letter.ts";
+import { stackOf, type DeadLetterSender } from "./dead-letter.ts";
 import { UnrecoverableError, type Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
@@ -40,6 +40,7 @@ export class JobHandler {
     const { deadLetterTopic, maxTries, timeoutMs } = this.#options;
     const hasDeadLetterTopic = deadLetterTopic !== null;
     let reason = "the lease expired without a response from the worker";
+    let failure: unknown;
     let isFinal = hasDeadLetterTopic && job.tries >= maxTries;
     // More than `maxTries` attempts means that earlier workers died while they held the job.
     if (!hasDeadLetterTopic || job.tries <= maxTries) {
@@ -54,7 +55,12 @@ export class JobHandler {
         }
         reason = "the handler requested a retry";
       } catch (error) {
-        this.#options.onFailure(error, attempt);
+        if (attempt.isReleased) {
+          attempt.isPostponed = true;
+          return 0;
+        }
+        this.#options.onFailure(error, attempt, message);
+        failure = error;
         reason = messageOf(error);
         isFinal ||= error instanceof UnrecoverableError;
       }
@@ -66,14 +72,14 @@ export class JobHandler {
       }
       try {
         const stored = await this.#retry.run(() =>
-          this.#deadLetters.send(deadLetterTopic, attempt, message, reason),
+          this.#deadLetters.send(deadLetterTopic, attempt, message, reason, stackOf(failure)),
         );
         if (stored !== null) {
           attempt.isDead = true;
           return null;
         }
       } catch (error) {
-        this.#options.onError(error);
+        this.#options.onFailure(error, attempt, message);
       }
     }
     return job.pauseMs ?? (attempt.isReleased ? 0 : this.pauseAfter(job.tries));

@@ -1,7 +1,9 @@
 import { is, messageOf } from "@dt/codec/internal";
+import { JobHeader } from "../../batch/job-headers.ts";
 import { MAX_PAUSE_MS, MAX_TAGS } from "../../command/work.ts";
 import { resolveOptions, SHORT_STRING } from "../check-options.ts";
 import type { UnreadableError } from "../consumer/read-messages.ts";
+import type { ReceivedMessage } from "../consumer/received-message.ts";
 import { warnOfOutage } from "../outage.ts";
 import type { Attempt } from "./attempt.ts";
 
@@ -10,8 +12,18 @@ export const MAX_TIMER_MS = 0x7fff_ffff;
 
 /** Options of `Worker.close`. */
 export interface WorkerCloseOptions {
-  /** After this time, the running jobs are aborted and returned to the queue, as failed attempts. Default: no limit. */
+  /** After this time, the running jobs are aborted and returned to the queue. They have not failed, and use no attempt from feature level 3 on. Default: no limit. */
   readonly timeoutMs?: number | undefined;
+}
+
+/** The job that an error belongs to. */
+export interface FailedJob {
+  readonly queue: string;
+  /** The id that the job was sent with, or null. */
+  readonly id: string | null;
+  readonly message: ReceivedMessage;
+  /** The number of the attempt, starting at 1. */
+  readonly tries: number;
 }
 
 /** Options of `MqClient.worker`. */
@@ -30,7 +42,7 @@ export interface WorkerOptions {
   readonly tags?: readonly string[];
   /** The delay before a failed job is retried. It doubles with each attempt, up to an hour. Default 1000. */
   readonly retryMs?: number;
-  /** The number of attempts before a message goes to `deadLetterTopic`. Default 5. */
+  /** The number of attempts before a message goes to `deadLetterTopic`. Without that topic, it only causes a warning. Default 5. */
   readonly maxTries?: number;
   /** The topic that receives messages after `maxTries` attempts. Default: none, so jobs are retried indefinitely. */
   readonly deadLetterTopic?: string;
@@ -38,8 +50,10 @@ export interface WorkerOptions {
    * Called when a job fails, when the queue is full (DT_MQ_JOBS_FULL), and when a request fails because the cluster is unavailable.
    * An error thrown here ends the worker after its other jobs; the failed job stays in the queue. Default: a process warning, which
    * for an unavailable cluster appears at most once a minute.
+   *
+   * A callback that declares a second parameter receives the job with a job's error. `console.error` declares none, so it logs no job data.
    */
-  readonly onError?: (error: unknown) => void;
+  readonly onError?: (error: unknown, job?: FailedJob) => void;
   /**
    * Called with DT_MQ_CODEC for each job in a stored batch that cannot be read. If it returns, the job counts as complete.
    * Default: none, so the error goes to `onError` and the job is retried.
@@ -56,7 +70,7 @@ export type ResolvedWorkerOptions = Required<
   /** The user's `onError`, or a warning if there is none. */
   readonly onOutage: (error: unknown) => void;
   /** The user's `onError`, or a warning that names the job if there is none. */
-  readonly onFailure: (error: unknown, attempt: Attempt) => void;
+  readonly onFailure: (error: unknown, attempt: Attempt, message: ReceivedMessage) => void;
 };
 
 const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage" | "onFailure"> = {
@@ -83,6 +97,8 @@ const RULES = {
   onUnreadable: is.nullable(is.func),
 };
 
+let hasWarnedOfTries = false;
+
 /** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveWorkerOptions(
   queue: string,
@@ -97,11 +113,29 @@ export function resolveWorkerOptions(
   );
   const options = resolveOptions(input, DEFAULTS, { ...RULES, deadLetterTopic }, { queue, topics });
   const { onError } = input;
+  if (input.maxTries !== undefined && options.deadLetterTopic === null && !hasWarnedOfTries) {
+    hasWarnedOfTries = true;
+    process.emitWarning(
+      `maxTries has no effect without deadLetterTopic: queue ${JSON.stringify(queue)} retries failed jobs indefinitely`,
+      "MqWarning",
+    );
+  }
   return {
     ...options,
     tags: [...new Set(options.tags)],
     onOutage: onError ?? warnOfOutage,
-    onFailure: onError === undefined ? warnOfFailure : (error) => onError(error),
+    onFailure: onError === undefined ? warnOfFailure : withJob(onError),
+  };
+}
+
+function withJob(onError: ResolvedWorkerOptions["onError"]): ResolvedWorkerOptions["onFailure"] {
+  return (error, { part, job }, message) => {
+    if (onError.length < 2) {
+      onError(error);
+    } else {
+      const id = message.headers[JobHeader.id]?.toString() ?? null;
+      onError(error, { queue: part.queue, id, message, tries: job.tries });
+    }
   };
 }
 

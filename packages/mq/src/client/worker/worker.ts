@@ -364,6 +364,7 @@ export class Worker {
     this.#held.add(attempt);
     try {
       if (attempt.isLost || this.#isOverdue) {
+        attempt.isPostponed = true;
         pauseMs = 0;
       } else if (message !== undefined) {
         pauseMs = await handler.handle(attempt, message);
@@ -385,7 +386,7 @@ export class Worker {
     }
     this.#free++;
     this.#schedule();
-    const kind = attempt.isDead ? "deadLetter" : undefined;
+    const kind = attempt.isDead ? "deadLetter" : attempt.isPostponed ? "postponed" : undefined;
     const outcome: SettledJob = { offset, tries, pauseMs, kind };
     try {
       await part.settle(outcome);

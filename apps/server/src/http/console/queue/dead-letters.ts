@@ -8,6 +8,7 @@ const ADDED = new Set([
   "dead-letter-queue",
   "dead-letter-tries",
   "dead-letter-reason",
+  "dead-letter-stack",
   "deliver-to",
   "message-id",
 ]);

@@ -1,0 +1,97 @@
+import { messageOf } from "@dt/codec/internal";
+import { MqError } from "../errors.ts";
+
+/** A clock that is earlier by less than this has not been corrected. The clocks of nodes differ, too. */
+const SKEW_MS = 5000;
+
+/** Returns the first occurrence after a time, or Infinity. */
+type NextTime = (afterMs: number) => number;
+
+/** How far a schedule has come. Stored schedules keep it as JSON. */
+export interface Progress {
+  /** The occurrences up to this time were sent or skipped. */
+  readonly afterMs: number;
+  /** The occurrences between these times were skipped. If a clock that was ahead returns there, they are due again. */
+  readonly skipped: readonly [afterMs: number, beforeMs: number] | null;
+  /** The occurrences from the first to the second time were sent while the clock was ahead. */
+  readonly early: readonly [firstMs: number, lastMs: number] | null;
+  /** The number of times that the schedule went back. Each needs a new producer, because the early occurrences fence the old one. */
+  readonly rewinds: number;
+}
+
+/** The progress of a schedule that has sent nothing. */
+export function startAt(afterMs: number): Progress {
+  return { afterMs, skipped: [0, afterMs], early: null, rewinds: 0 };
+}
+
+/** Whether the clock has gone back since the schedule made progress. */
+export function isAhead({ afterMs }: Progress, nowMs: number): boolean {
+  return afterMs > nowMs + SKEW_MS;
+}
+
+/** Returns the progress after a correction of the clock, or null if no skipped occurrence is due again. */
+export function rewind({ afterMs, skipped, rewinds }: Progress, nowMs: number): Progress | null {
+  return skipped === null || skipped[1] <= nowMs + SKEW_MS
+    ? null
+    : {
+        afterMs: Math.max(nowMs, skipped[0]),
+        skipped: null,
+        early: [skipped[1], afterMs],
+        rewinds: rewinds + 1,
+      };
+}
+
+/** The occurrences of a cron expression. */
+export class Timetable {
+  readonly next: NextTime;
+
+  private constructor(next: NextTime) {
+    this.next = next;
+  }
+
+  /** Rejects with DT_MQ_OPTIONS. */
+  static async parse(cron: string, timeZone: string): Promise<Timetable> {
+    const { Cron } = await import("croner");
+    let option = "timeZone";
+    try {
+      const timezone = new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
+      option = "cron";
+      const parsed = new Cron(cron, { timezone });
+      if (parsed.getOnce() !== null || parsed.nextRun() === null) {
+        throw new RangeError("is not a cron expression with a future occurrence");
+      }
+      return new Timetable((afterMs) => parsed.nextRun(new Date(afterMs))?.getTime() ?? Infinity);
+    } catch (cause) {
+      const problems = [`${option}: ${messageOf(cause)}`];
+      throw new MqError({ code: "DT_MQ_OPTIONS", problems }, { cause });
+    }
+  }
+
+  /** The first occurrence that was neither sent nor skipped. */
+  due({ afterMs, early }: Progress): number {
+    const dueMs = this.next(afterMs);
+    return early !== null && early[0] <= dueMs && dueMs <= early[1] ? this.next(early[1]) : dueMs;
+  }
+
+  /** The progress after the occurrence at `dueMs`. */
+  advance(progress: Progress, dueMs: number): Progress {
+    const hasSkipped = this.due(progress) < dueMs - SKEW_MS;
+    const skipped = hasSkipped ? ([progress.afterMs, dueMs] as const) : progress.skipped;
+    return { ...progress, afterMs: dueMs, skipped };
+  }
+
+  /** The last occurrence from `firstMs`, which is one, to `nowMs`. A binary search, because there may be millions. */
+  latest(firstMs: number, nowMs: number): number {
+    let latestMs = firstMs;
+    for (let highMs = nowMs; highMs - latestMs >= 1000;) {
+      const middleMs = Math.floor((latestMs + highMs) / 2);
+      const foundMs = this.next(middleMs);
+      if (foundMs <= nowMs) {
+        latestMs = foundMs;
+      } else {
+        highMs = middleMs;
+      }
+    }
+    return latestMs;
+  }
+}
