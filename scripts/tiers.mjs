@@ -49,6 +49,7 @@ export const TIERS = {
     "packages/kv/test/releases",
     "packages/kv/test/schema-thread",
     "packages/mq/test/worker",
+    "packages/mq/test/stored-schedules",
     "packages/cluster/test/backup-and-recovery",
     "packages/cluster/test/readme",
     "packages/service/test/operations",

@@ -45,6 +45,8 @@ it("restores messages into a new cluster, where offsets and consumer groups cont
   await done(old, "mq", "topic", "create", "orders");
   await done(old, "mq", "topic", "create", "bills");
   await produce("bills", 0, 7);
+  await done(old, "mq", "schedule", "set", "bills", "tick", "tick", "--cron", "0 0 29 2 *");
+  await done(old, "mq", "schedule", "pause", "bills", "tick");
   await produce("orders", 0, 10);
   // Creates snapshots within the log, one of them before the first retained message.
   await done(old, "backup", "save", "first.backup", "--messages", "all");
@@ -86,6 +88,10 @@ it("restores messages into a new cluster, where offsets and consumer groups cont
   expect(await done(cluster, "mq", "produce", "orders", "new")).toContain("offset 30");
   expect(await done(cluster, "mq", "produce", "bills", "new")).toContain("offset 7");
   expect(await messagesOf(cluster, "bills")).toEqual([[7, "new"]]);
+
+  expect(await done(cluster, "mq", "schedule", "list", "bills")).toMatch(
+    /^tick +0 0 29 2 .* paused /mu,
+  );
 
   // A new node replicates everything and then becomes the leader.
   const joining = await cluster.startJoining();

@@ -61,3 +61,30 @@ it("looks up and cancels a job, and lists and retries a dead letter", async () =
   expect((await dt(["dead-letters", "list", "dead", "-o", "json"])).stdout).toBe("[]\n");
   expect((await dt(["queue", "list", "mail"])).stdout).toMatch(/^q +1 +0$/mu);
 });
+
+it("sets, lists, pauses and removes a schedule", async () => {
+  await dt(["topic", "create", "ticks"]);
+  const schedule = (...argv: string[]) => dt(["schedule", ...argv]);
+  const set = await schedule(
+    "set",
+    "ticks",
+    "tick",
+    "hello",
+    "--cron",
+    "* * * * * *",
+    "--tag",
+    "eu",
+  );
+  expect(set).toMatchObject({ code: 0, stdout: "stored tick\n" });
+  expect((await dt(["consume", "ticks", "--follow", "--count", "1"])).stdout).toBe("hello\n");
+  expect((await schedule("pause", "ticks", "tick")).stdout).toBe("paused tick\n");
+  expect((await schedule("list", "ticks")).stdout).toMatch(
+    /^tick +[* ]+UTC +latest +\S+ +paused +hello +-$/mu,
+  );
+  await schedule("resume", "ticks", "tick");
+  expect(JSON.parse((await schedule("list", "ticks", "-o", "json")).stdout)).toMatchObject([
+    { isPaused: false, message: { value: "hello", headers: { tag: "eu" } } },
+  ]);
+  expect((await schedule("remove", "ticks", "tick")).stdout).toBe("removed tick\n");
+  expect((await schedule("remove", "ticks", "tick")).stderr).toContain("DT_CLI_NO_JOB");
+});

@@ -14,5 +14,5 @@ export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./serv
 export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/spelled-number.ts";
 export type { SettingsContent } from "./settings/settings.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
-export { changedValuesIn } from "./store/query/values-in.ts";
+export { changedValuesIn, valueAt } from "./store/query/values-in.ts";
 export { Slice, sortInSlices } from "./store/work.ts";

@@ -42,6 +42,12 @@ export { UnrecoverableError, type Job } from "./client/worker/job.ts";
 export type { DeadLetter } from "./client/worker/dead-letter.ts";
 export type { DeadLetterFilter } from "./client/dead-letters.ts";
 export type { Schedule, ScheduleOptions } from "./client/schedule.ts";
+export type {
+  StoredSchedule,
+  StoredScheduleOptions,
+  StoredSchedules,
+} from "./client/stored-schedules.ts";
+export type { ScheduledMessage, ScheduleStatus, ScheduleTiming } from "./command/schedules.ts";
 export type { JobStatus, QueueDescription, QueueSummary } from "./command/work.ts";
 export type { FoundJob } from "./client/queue-jobs.ts";
 export type { SeekTarget } from "./command/find.ts";

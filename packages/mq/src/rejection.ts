@@ -37,6 +37,10 @@ const REJECTIONS = {
     Status.denied,
     "the partition has no record of this producer's earlier batches",
   ],
+  DT_MQ_SCHEDULE_LIMIT: [
+    Status.tooLarge,
+    "a topic can have 1000 stored schedules, each with a message of up to 16 KiB",
+  ],
   DT_MQ_SEQUENCE_GAP: [
     Status.denied,
     "the batch is out of sequence: an earlier batch of this producer is missing",

@@ -42,6 +42,7 @@ const codes = {
   DT_MQ_QUEUES_FULL: true,
   DT_MQ_QUEUE_TAGS: true,
   DT_MQ_REQUEST_MALFORMED: true,
+  DT_MQ_SCHEDULE_LIMIT: true,
   DT_MQ_SEQUENCE_GAP: true,
   DT_MQ_TIMESTAMP_AHEAD: true,
   DT_MQ_TOPIC_EXISTS: true,

@@ -1,7 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import type { ReceivedMessage } from "@dt/mq";
+import { printable } from "../terminal.ts";
 
 const NEWLINE = Buffer.from("\n");
+
+type MessageBytes = Pick<ReceivedMessage, "key" | "value" | "headers">;
 
 interface MessageJson {
   key?: string | null | undefined;
@@ -19,10 +22,26 @@ export function formatMessage(message: ReceivedMessage, output: "raw" | "json"):
     : [message.value ?? Buffer.alloc(0), NEWLINE];
 }
 
-/** Bytes that are not UTF-8 go into separate base64 fields. */
 export function messageJson(message: ReceivedMessage): object {
-  const json: MessageJson = message.toJSON();
+  return withBase64(message.toJSON(), message);
+}
+
+/** Like `messageJson`, for a message that has no position. */
+export function bytesJson(message: MessageBytes): object {
   const { key, value, headers } = message;
+  const texts = Object.entries(headers).map(
+    ([name, bytes]) => [name, bytes?.toString() ?? null] as const,
+  );
+  const json = {
+    key: key?.toString() ?? null,
+    value: value?.toString() ?? null,
+    headers: Object.fromEntries(texts),
+  };
+  return withBase64(json, message);
+}
+
+/** Bytes that are not UTF-8 go into separate base64 fields. */
+function withBase64(json: MessageJson, { key, value, headers }: MessageBytes): object {
   if (isBinary(key)) {
     json.key = undefined;
     json.keyBase64 = key.toString("base64");
@@ -38,6 +57,11 @@ export function messageJson(message: ReceivedMessage): object {
     }
   }
   return json;
+}
+
+/** Fits a text into a table cell. */
+export function shorten(text: string): string {
+  return printable(text.length > 60 ? `${text.slice(0, 57).toWellFormed()}...` : text);
 }
 
 function isBinary(bytes: Buffer | null): bytes is Buffer {

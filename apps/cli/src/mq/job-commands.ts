@@ -7,7 +7,7 @@ import { withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print, printable, warn } from "../terminal.ts";
-import { messageJson } from "./format-message.ts";
+import { messageJson, shorten } from "./format-message.ts";
 import { withMq } from "./with-mq.ts";
 
 interface JobOptions extends AdminCommandOptions {
@@ -174,8 +174,4 @@ function filterOf({ fromTopic, queue, id, partition, offset }: LetterOptions): D
   return offset === undefined
     ? filter
     : { ...filter, partition: partition ?? 0, startOffset: offset, endOffset: offset + 1 };
-}
-
-function shorten(text: string): string {
-  return printable(text.length > 60 ? `${text.slice(0, 57).toWellFormed()}...` : text);
 }

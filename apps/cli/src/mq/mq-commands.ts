@@ -6,6 +6,7 @@ import { parsePause } from "../amount.ts";
 import { INPUT_FORMATS, produce, type ProduceOptions } from "./produce.ts";
 import { registerJobCommands } from "./job-commands.ts";
 import { registerQueueCommands } from "./queue-commands.ts";
+import { registerScheduleCommands } from "./schedule-commands.ts";
 import { registerConsumerGroupCommands } from "./group-commands.ts";
 import { registerTopicCommands } from "./topic-commands.ts";
 import { outputOption } from "../output.ts";
@@ -19,6 +20,7 @@ export function registerMqCommands(program: Command, context: CliContext): void 
   registerConsumerGroupCommands(mq, context);
   registerQueueCommands(mq, context);
   registerJobCommands(mq, context);
+  registerScheduleCommands(mq, context);
   withConnectOptions(mq.command("produce"))
     .description("send messages from the arguments, a file or stdin")
     .argument("<topic>", "topic name")

@@ -5,6 +5,7 @@ import { PartitionHost } from "../server/partition-host.ts";
 import { addTopicCommands } from "../server/topic-commands.ts";
 import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
 import { LocalTopics } from "./local-topics.ts";
+import { addSchedules } from "./schedules/schedule-commands.ts";
 import { SpaceReserve } from "./space-reserve.ts";
 import { groupGuard, guardTopic, requireCurrentAcl } from "./topic-acl.ts";
 
@@ -32,6 +33,7 @@ export function addBroker(node: OpenNode): Broker {
     () => reserve.spareBytes,
   );
   addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
+  addSchedules(node, topics);
   const coordinator: GroupKind = (_, __, { guard }): GroupParts => {
     const parts = coordinatorParts(topics, guard === null ? null : groupGuard(guard));
     return {

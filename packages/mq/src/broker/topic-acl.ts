@@ -82,6 +82,20 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
   }
 }
 
+/** Returns whether the caller has a permission on a topic. If not, it rejects the request. */
+export function checkTopic(
+  request: IncomingRequest,
+  guard: AclGuard,
+  permission: Permission,
+  topic: string,
+): boolean {
+  const isAllowed = guard.allowsTopic(request.connection.peer, permission, topic);
+  if (!isAllowed) {
+    deny(request, `${permission} the topic ${JSON.stringify(topic)}`, permission);
+  }
+  return isAllowed;
+}
+
 /** A client may use a consumer group if it may read all of the group's topics. */
 export function groupGuard(guard: AclGuard): GroupGuard {
   // A coordinator calls `refuse` immediately after the check that failed.

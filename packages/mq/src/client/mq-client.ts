@@ -19,6 +19,7 @@ import { Producer } from "./producer/producer.ts";
 import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
 import { QueueJobs, type FoundJob } from "./queue-jobs.ts";
 import { Schedule, type ScheduleOptions } from "./schedule.ts";
+import { StoredSchedules } from "./stored-schedules.ts";
 import { TopicCache } from "./topic-cache.ts";
 import { Tracer } from "./tracer.ts";
 import type { DeadLetter } from "./worker/dead-letter.ts";
@@ -122,6 +123,11 @@ export class MqClient {
       message,
       options,
     ).start();
+  }
+
+  /** Returns the schedules that the cluster keeps and sends for a topic. Unlike `schedule`, they need no running client. */
+  schedules(topic: string): StoredSchedules {
+    return new StoredSchedules(this.#channel, this.#topics, topic);
   }
 
   /** Yields the dead letters in a dead-letter topic that have not been retried, oldest first within each partition. */

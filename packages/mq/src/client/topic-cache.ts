@@ -14,16 +14,16 @@ interface Lookup {
 
 /** Caches topic metadata. An entry is fetched again after it turns out to be stale. */
 export class TopicCache {
+  /** The raft group that stores topic metadata. */
+  readonly groupId: number;
   readonly #channel: MqChannel;
-  readonly #groupId: number;
   readonly #topics = new Map<string, Lookup>();
   /** The coordinator groups never change. */
   #coordinators: Promise<readonly number[]> | null = null;
 
-  /** `groupId` is the raft group that stores topic metadata. */
   constructor(channel: MqChannel, groupId: number) {
     this.#channel = channel;
-    this.#groupId = groupId;
+    this.groupId = groupId;
   }
 
   /** Rejects with DT_MQ_TOPIC_UNKNOWN or with the error of the call. The default timeout is the channel's. */
@@ -85,7 +85,7 @@ export class TopicCache {
   async #fetchCoordinators(): Promise<readonly number[]> {
     const groupIds = await this.#channel.call<null, readonly number[]>(
       MqCommand.coordinators,
-      this.#groupId,
+      this.groupId,
       () => {},
       null,
       decodeJson,
@@ -106,7 +106,7 @@ export class TopicCache {
   }
 
   #call(names: readonly string[], timeoutMs?: number): Promise<TopicInfo[]> {
-    return this.#channel.call(MqCommand.topics, this.#groupId, encodeNames, names, decodeTopics, {
+    return this.#channel.call(MqCommand.topics, this.groupId, encodeNames, names, decodeTopics, {
       idempotent: true,
       timeoutMs,
     });

@@ -26,6 +26,7 @@ export const MqCommand = {
   deleteGroup: 119,
   deleteOffsets: 120,
   resumeProduce: 121,
+  schedules: 127,
 } as const;
 
 /** The feature level that compacted topics require. */

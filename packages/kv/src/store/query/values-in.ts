@@ -56,6 +56,17 @@ export function changedValuesIn(
   return cursor.isLost ? null : Array.from(changed, toLocalValue);
 }
 
+/** Like `valuesIn`, for one key. Returns null if it has no value. */
+export function valueAt(
+  tree: Tree,
+  key: string,
+): (LocalValue & { readonly createRevision: number }) | null {
+  const node = tree.find(toByteKey(key));
+  return node instanceof ValueNode && node.isInTree
+    ? { ...toLocalValue(node), createRevision: node.createRevision }
+    : null;
+}
+
 function toLocalValue(node: ValueNode): LocalValue {
   const { key, modRevision } = node;
   return { key: keyText(key), modRevision, copyValue: () => node.copyValue() };

@@ -8,6 +8,7 @@ import type { GroupConsumerOptions } from "../consumer/group-options.ts";
 import type { MqClient } from "../mq-client.ts";
 import { copyMessage, type Message } from "../producer/message.ts";
 import type { Schedule, ScheduleOptions } from "../schedule.ts";
+import type { StoredScheduleOptions } from "../stored-schedules.ts";
 import { asJob, type JobOptions } from "../worker/as-job.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
 import { TopicReader, TopicWorker } from "./readers.ts";
@@ -16,6 +17,9 @@ import type { ValueFormat } from "./value-format.ts";
 
 /** Options of `Topic.send`: the other fields of a message, and the options of a job. */
 export interface SendOptions extends Omit<Message, "value">, JobOptions {}
+
+/** The fields of a message that a schedule accepts. */
+type ScheduledFields = Pick<SendOptions, "key" | "headers" | "partition" | "tag">;
 
 /** A topic whose messages have typed values. Senders pass an `In`, and readers receive an `Out`. */
 export class Topic<In, Out = In> {
@@ -57,18 +61,13 @@ export class Topic<In, Out = In> {
   }
 
   /** Sends a value at each occurrence of a cron expression, like `MqClient.schedule`. */
-  async schedule(
-    value: In,
-    options: ScheduleOptions & Pick<SendOptions, "key" | "headers" | "partition" | "tag">,
-  ): Promise<Schedule> {
-    checker.check({ options }, { options: is.object });
-    const { key, headers, partition, tag, ...schedule } = options;
-    const message = this.#toMessage({
-      ...({ key, headers, partition, tag } as SendOptions),
-      value,
-    });
-    await this.#format.check([message]);
-    return this.#client.schedule(this.name, message, schedule);
+  async schedule(value: In, options: ScheduleOptions & ScheduledFields): Promise<Schedule> {
+    return this.#client.schedule(this.name, ...(await this.#toScheduled(value, options)));
+  }
+
+  /** Makes the cluster send a value at each occurrence of a cron expression, like `StoredSchedules.set`. */
+  async storeSchedule(value: In, options: StoredScheduleOptions & ScheduledFields): Promise<void> {
+    await this.#client.schedules(this.name).set(...(await this.#toScheduled(value, options)));
   }
 
   /** Creates a worker, like `MqClient.worker`. A job with an invalid value fails without a call of the handler. */
@@ -92,6 +91,20 @@ export class Topic<In, Out = In> {
       this.#format,
       options.onError,
     );
+  }
+
+  async #toScheduled<T extends ScheduledFields>(
+    value: In,
+    options: T,
+  ): Promise<[Message, Omit<T, keyof ScheduledFields>]> {
+    checker.check({ options }, { options: is.object });
+    const { key, headers, partition, tag, ...timing } = options;
+    const message = this.#toMessage({
+      ...({ key, headers, partition, tag } as SendOptions),
+      value,
+    });
+    await this.#format.check([message]);
+    return [message, timing];
   }
 
   /** The result is a copy, because it reaches the producer after `send` has returned. */

@@ -1,0 +1,116 @@
+import { asJob, type StoredScheduleOptions } from "@dt/mq";
+import { Option, type Command } from "commander";
+import { appendPair, wholeNumber } from "../arguments.ts";
+import type { CliContext } from "../cli-context.ts";
+import { CliError } from "../cli-error.ts";
+import { withConnectOptions } from "../client/connect.ts";
+import type { AdminCommandOptions } from "../cluster/admin.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
+import { print, printable } from "../terminal.ts";
+import { bytesJson, shorten } from "./format-message.ts";
+import { withMq } from "./with-mq.ts";
+
+interface SetOptions extends AdminCommandOptions, Omit<StoredScheduleOptions, "name"> {
+  readonly key?: string;
+  readonly header?: Readonly<Record<string, string>>;
+  readonly partition?: number;
+  readonly tag?: string;
+}
+
+const CHANGES = [
+  ["pause", "paused", "stop a schedule"],
+  ["resume", "resumed", "continue a paused schedule with its next occurrence"],
+  ["remove", "removed", "remove a schedule"],
+] as const;
+
+export function registerScheduleCommands(parent: Command, context: CliContext): void {
+  const schedule = parent.command("schedule").description("make the cluster send recurring jobs");
+  const command = (name: string): Command =>
+    withConnectOptions(schedule.command(name))
+      .argument("<topic>", "topic name")
+      .addOption(outputOption());
+  const report = (options: AdminCommandOptions, topic: string, name: string, outcome: string) =>
+    print(
+      context.terminal.stdout,
+      options.output === "json"
+        ? formatJson({ topic, name, outcome })
+        : `${outcome} ${printable(name)}\n`,
+    );
+  command("set")
+    .description("create a schedule, or replace the one of that name")
+    .argument("<name>", "schedule name")
+    .argument("<value>", "the value of each message")
+    .requiredOption(
+      "--cron <expression>",
+      "five fields, six with the seconds first, or a name such as @daily",
+    )
+    .option("--time-zone <name>", "IANA time zone", "UTC")
+    .addOption(
+      new Option("--missed <policy>", "which occurrences to send after an outage")
+        .choices(["latest", "all", "skip"])
+        .default("latest"),
+    )
+    .option("--key <text>", "key of each message")
+    .option("--header <name=value>", "header of each message; repeatable", appendPair)
+    .option("--partition <n>", "send to this partition instead of partition 0", wholeNumber)
+    .option("--tag <text>", "tag that work queues can filter on")
+    .action(async (topic: string, name: string, value: string, options: SetOptions) => {
+      const { key, header: headers, partition, tag, cron, timeZone, missed } = options;
+      const message = asJob({ key, value, headers, partition }, tag === undefined ? {} : { tag });
+      await withMq(context, options, false, (mq) =>
+        mq.schedules(topic).set(message, { name, cron, timeZone, missed }),
+      );
+      await report(options, topic, name, "stored");
+    });
+  command("list")
+    .description("list the schedules of a topic")
+    .action((topic: string, options: AdminCommandOptions) =>
+      listSchedules(context, topic, options),
+    );
+  for (const [action, outcome, description] of CHANGES) {
+    command(action)
+      .description(description)
+      .argument("<name>", "schedule name")
+      .action(async (topic: string, name: string, options: AdminCommandOptions) => {
+        if (!(await withMq(context, options, false, (mq) => mq.schedules(topic)[action](name)))) {
+          throw new CliError({
+            code: "DT_CLI_NO_JOB",
+            message: `the topic has no schedule ${JSON.stringify(name)}`,
+          });
+        }
+        await report(options, topic, name, outcome);
+      });
+  }
+}
+
+async function listSchedules(
+  context: CliContext,
+  topic: string,
+  options: AdminCommandOptions,
+): Promise<void> {
+  const schedules = await withMq(context, options, true, (mq) => mq.schedules(topic).list());
+  const timeOf = (ms: number | null): string => (ms === null ? "-" : new Date(ms).toISOString());
+  await print(
+    context.terminal.stdout,
+    options.output === "json"
+      ? formatJson(
+          schedules.map((each) => ({
+            ...each,
+            message: { partition: each.message.partition, ...bytesJson(each.message) },
+          })),
+        )
+      : formatTable(
+          ["name", "cron", "time zone", "missed", "last", "next", "value", "error"],
+          schedules.map((each) => [
+            printable(each.name),
+            each.cron,
+            each.timeZone,
+            each.missed,
+            timeOf(each.lastMs),
+            each.isPaused ? "paused" : timeOf(each.nextMs),
+            shorten(each.message.value?.toString() ?? ""),
+            shorten(each.lastError ?? "-"),
+          ]),
+        ),
+  );
+}

@@ -1,0 +1,177 @@
+import type { OpenNode } from "@dt/cluster";
+import { messageOf } from "@dt/codec/internal";
+import type { Logger } from "@dt/raft";
+import { decodeMessage } from "../../command/schedules.ts";
+import { MqError } from "../../errors.ts";
+import { Occurrence } from "../../schedule/occurrence.ts";
+import { isAhead, rewind, Timetable, type Progress } from "../../schedule/timetable.ts";
+import type { TopicSource } from "../../server/topic-commands.ts";
+import type { KnownSchedule, ScheduleEntry, ScheduleStore } from "./schedule-store.ts";
+
+/** Timers do not follow the wall clock, and a node is not told when it becomes leader. */
+const CHECK_MS = 1000;
+const RETRY_MS = 5000;
+/** The number of schedules of a topic that send at the same time. */
+const CONCURRENCY = 50;
+/** How late an occurrence may be with the policies `skip` and `all`. */
+const SKIP_AFTER_MS = 60_000;
+const ALL_WITHIN_MS = 7 * 24 * 3_600_000;
+
+type SchedulerNode = Pick<OpenNode, "configGroup" | "client" | "loggerFor">;
+
+/** The fields of an entry after its schedule has made progress. */
+export function progressed(
+  timetable: Timetable,
+  progress: Progress,
+): Pick<ScheduleEntry, "progress" | "nextMs"> {
+  const nextMs = timetable.due(progress);
+  return { progress, nextMs: nextMs < Infinity ? nextMs : null };
+}
+
+/**
+ * Sends the occurrences of stored schedules while this node leads the config group. It records an occurrence after it has sent it.
+ * A new leader may therefore send the last one again, and the partition takes that for a producer's retry.
+ */
+export class Scheduler {
+  readonly #node: SchedulerNode;
+  readonly #store: ScheduleStore;
+  readonly #topics: TopicSource;
+  readonly #logger: Logger;
+  /** The topics with sends in flight. An unavailable partition delays only its own topic. */
+  readonly #busy = new Set<string>();
+  /** The store returns the same entry until it changes. */
+  readonly #failures = new WeakMap<
+    ScheduleEntry,
+    { readonly error: string; readonly retryMs: number }
+  >();
+  #timer: NodeJS.Timeout | undefined;
+  #wakeMs = Infinity;
+
+  /** It ends when the config group has stopped. */
+  constructor(node: SchedulerNode, store: ScheduleStore, topics: TopicSource) {
+    this.#node = node;
+    this.#store = store;
+    this.#topics = topics;
+    this.#logger = node.loggerFor("schedules");
+    this.wakeIn(CHECK_MS);
+  }
+
+  lastError(entry: ScheduleEntry): string | null {
+    return this.#failures.get(entry)?.error ?? null;
+  }
+
+  wakeIn(waitMs: number): void {
+    const wakeMs = performance.now() + waitMs;
+    if (wakeMs < this.#wakeMs) {
+      clearTimeout(this.#timer);
+      this.#wakeMs = wakeMs;
+      this.#timer = setTimeout(() => this.#check(), waitMs).unref();
+    }
+  }
+
+  #check(): void {
+    const { configGroup } = this.#node;
+    this.#wakeMs = Infinity;
+    if (configGroup.stopped !== null) {
+      return;
+    }
+    this.wakeIn(CHECK_MS);
+    if (configGroup.status().role !== "leader") {
+      return;
+    }
+    const nowMs = Date.now();
+    const due = this.#store.all().filter((schedule) => {
+      const waitMs = this.#busy.has(schedule.entry.topic)
+        ? Infinity
+        : this.#waitOf(schedule, nowMs);
+      if (waitMs > 0) {
+        this.wakeIn(waitMs);
+      }
+      return waitMs <= 0;
+    });
+    for (const [topic, schedules] of Map.groupBy(due, ({ entry }) => entry.topic)) {
+      void this.#serve(topic, schedules);
+    }
+  }
+
+  #waitOf({ entry, isOrphan }: KnownSchedule, nowMs: number): number {
+    const { isPaused, nextMs, progress } = entry;
+    const isCorrected = isAhead(progress, nowMs) && rewind(progress, nowMs) !== null;
+    const dueMs = isOrphan ? 0 : isPaused ? Infinity : isCorrected ? 0 : (nextMs ?? Infinity);
+    return Math.max(dueMs - nowMs, (this.#failures.get(entry)?.retryMs ?? 0) - performance.now());
+  }
+
+  /** Never rejects. */
+  async #serve(topic: string, schedules: readonly KnownSchedule[]): Promise<void> {
+    this.#busy.add(topic);
+    for (let at = 0; at < schedules.length; at += CONCURRENCY) {
+      const steps = schedules
+        .slice(at, at + CONCURRENCY)
+        .map(({ entry }) => this.#step(entry).catch((error: unknown) => this.#fail(entry, error)));
+      await Promise.all(steps);
+    }
+    this.#busy.delete(topic);
+    this.wakeIn(0);
+  }
+
+  async #step({ topic, name, cron, timeZone }: ScheduleEntry): Promise<void> {
+    const timetable = await Timetable.parse(cron, timeZone);
+    // A deposed leader must not send for a schedule that was paused or removed.
+    await this.#store.confirm();
+    const known = this.#store.find(topic, name);
+    const nowMs = Date.now();
+    if (known?.isOrphan === true) {
+      await this.#store.delete(known.entry);
+    } else if (
+      known?.entry.cron === cron &&
+      known.entry.timeZone === timeZone &&
+      this.#waitOf(known, nowMs) <= 0
+    ) {
+      const { entry, revision } = known;
+      const rewound = rewind(entry.progress, nowMs);
+      const change =
+        rewound === null
+          ? await this.#send(entry, timetable, nowMs)
+          : progressed(timetable, rewound);
+      // After a concurrent change, the next check decides again.
+      await this.#store.swap({ ...entry, ...change }, revision);
+    }
+  }
+
+  async #send(
+    entry: ScheduleEntry,
+    timetable: Timetable,
+    nowMs: number,
+  ): Promise<Partial<ScheduleEntry>> {
+    const { name, missed, progress } = entry;
+    const firstMs = entry.nextMs as number;
+    const latestMs = timetable.latest(firstMs, nowMs);
+    const dueMs =
+      missed === "all"
+        ? Math.min(latestMs, Math.max(firstMs, timetable.next(nowMs - ALL_WITHIN_MS)))
+        : latestMs;
+    const change = progressed(timetable, timetable.advance(progress, dueMs));
+    if (missed === "skip" && nowMs - dueMs > SKIP_AFTER_MS) {
+      return change;
+    }
+    const topic = this.#topics.find(entry.topic);
+    if (topic === null) {
+      throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: entry.topic });
+    }
+    const occurrence = new Occurrence(topic, name, decodeMessage(entry.message), dueMs);
+    return (await occurrence.send(this.#node.client.raft, progress))
+      ? { ...change, lastMs: dueMs }
+      : change;
+  }
+
+  #fail(entry: ScheduleEntry, err: unknown): void {
+    const error = messageOf(err);
+    if (this.#node.configGroup.stopped === null && error !== this.lastError(entry)) {
+      this.#logger.warn(
+        { topic: entry.topic, schedule: entry.name, err },
+        "a schedule failed and will be retried",
+      );
+    }
+    this.#failures.set(entry, { error, retryMs: performance.now() + RETRY_MS });
+  }
+}

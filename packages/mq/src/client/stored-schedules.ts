@@ -1,0 +1,137 @@
+import { is } from "@dt/codec/internal";
+import type { BytesInput } from "../batch/batch-writer.ts";
+import { MqCommand } from "../command/numbers.ts";
+import {
+  decodeMessage,
+  MISSED_POLICIES,
+  type EncodedMessage,
+  type ListedSchedule,
+  type ScheduledMessage,
+  type ScheduleRequest,
+  type ScheduleStatus,
+  type ScheduleTiming,
+} from "../command/schedules.ts";
+import { checker, MqError } from "../errors.ts";
+import { decodeJson, encodeJson } from "../group/group-request.ts";
+import { Occurrence } from "../schedule/occurrence.ts";
+import { Timetable } from "../schedule/timetable.ts";
+import type { MqChannel } from "./channel.ts";
+import { NAME, resolveOptions } from "./check-options.ts";
+import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
+import { JOB_CALL } from "./queue-jobs.ts";
+import type { TopicCache } from "./topic-cache.ts";
+import { asJob } from "./worker/as-job.ts";
+
+/** Options of `StoredSchedules.set`. */
+export type StoredScheduleOptions = Pick<ScheduleTiming, "name" | "cron"> & {
+  readonly [K in "timeZone" | "missed"]?: ScheduleTiming[K] | undefined;
+};
+
+/** A schedule that the cluster keeps. */
+export interface StoredSchedule extends ScheduleStatus {
+  readonly message: ScheduledMessage;
+}
+
+const DEFAULTS: ScheduleTiming = { name: "", cron: "", timeZone: "UTC", missed: "latest" };
+const RULES = { timeZone: NAME, missed: is.oneOf(...MISSED_POLICIES) };
+
+/**
+ * The schedules that the cluster keeps for a topic. It sends each occurrence once, whether or not any client runs. `list` requires
+ * `read` on the topic, and the other calls `write`. All reject with DT_MQ_TOPIC_UNKNOWN, and `set` with DT_MQ_LEVEL below feature level 3.
+ */
+export class StoredSchedules {
+  readonly #channel: MqChannel;
+  readonly #topics: TopicCache;
+  readonly #topic: string;
+
+  constructor(channel: MqChannel, topics: TopicCache, topic: string) {
+    checker.check({ topic }, { topic: is.string });
+    this.#channel = channel;
+    this.#topics = topics;
+    this.#topic = topic;
+  }
+
+  /**
+   * Creates a schedule, or replaces the one of that name. A replaced schedule stays paused, and keeps its missed occurrences unless
+   * its times change. An application can therefore call this at every start. Rejects with DT_MQ_OPTIONS or DT_MQ_SCHEDULE_LIMIT.
+   */
+  async set(input: MessageInput, options: StoredScheduleOptions): Promise<void> {
+    const timing = resolveOptions(options, DEFAULTS, RULES);
+    checker.check({ name: timing.name, cron: timing.cron }, { name: NAME, cron: NAME });
+    const message = copyMessage(asJob(input, {}));
+    await Timetable.parse(timing.cron, timing.timeZone);
+    this.#topics.forget(this.#topic);
+    // This throws if the topic cannot accept the message.
+    void new Occurrence(await this.#topics.find(this.#topic), timing.name, message, Date.now());
+    await this.#call({ action: "set", topic: this.#topic, ...timing, message: encode(message) });
+  }
+
+  /** Returns the schedules, sorted by name. */
+  async list(): Promise<StoredSchedule[]> {
+    const all: StoredSchedule[] = [];
+    for (;;) {
+      const after = all.at(-1)?.name ?? "";
+      const page = await this.#call<ListedSchedule[]>({
+        action: "list",
+        topic: this.#topic,
+        after,
+      });
+      if (page.length === 0) {
+        return all;
+      }
+      all.push(...page.map((each) => ({ ...each, message: decodeMessage(each.message) })));
+    }
+  }
+
+  /** Stops sending. An occurrence that is in flight may still arrive. Resolves with false if there is no such schedule. */
+  pause(name: string): Promise<boolean> {
+    return this.#change("pause", name);
+  }
+
+  /** Continues with the next occurrence. Those of the pause are not sent. Resolves with false if there is no such schedule. */
+  resume(name: string): Promise<boolean> {
+    return this.#change("resume", name);
+  }
+
+  /** Resolves with false if there is no such schedule. After a lost response, it rejects with DT_RAFT_OUTCOME_UNKNOWN. */
+  remove(name: string): Promise<boolean> {
+    return this.#change("remove", name);
+  }
+
+  async #change(action: "pause" | "resume" | "remove", name: string): Promise<boolean> {
+    checker.check({ name }, { name: NAME });
+    return await this.#call({ action, topic: this.#topic, name });
+  }
+
+  async #call<T>(request: ScheduleRequest): Promise<T> {
+    const options = { ...JOB_CALL, idempotent: request.action !== "remove" };
+    const { schedules } = MqCommand;
+    const decode = decodeJson<T | null>;
+    const response = await this.#channel.call(
+      schedules,
+      this.#topics.groupId,
+      encodeJson,
+      request,
+      decode,
+      options,
+    );
+    if (response === null) {
+      throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: this.#topic });
+    }
+    return response;
+  }
+}
+
+function encode({ key, value, headers = {}, partition = 0 }: Message): EncodedMessage {
+  const encoded = Object.entries(headers).map(([name, bytes]) => [name, toBase64(bytes)] as const);
+  return {
+    key: toBase64(key),
+    value: toBase64(value),
+    headers: Object.fromEntries(encoded),
+    partition,
+  };
+}
+
+function toBase64(bytes: BytesInput | null = null): string | null {
+  return bytes === null ? null : Buffer.from(bytes).toString("base64");
+}

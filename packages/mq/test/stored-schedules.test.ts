@@ -1,0 +1,237 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { startNode } from "@dt/cluster";
+import { KvClient } from "@dt/kv";
+import type { GroupOptions } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { QUICK, STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { addBroker, startBroker } from "../src/broker/index.ts";
+import { connect, type MqConnection } from "../src/index.ts";
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const SLOW = { timeout: TIMEOUT_MS };
+const HOURLY = { name: "report", cron: "@hourly" };
+
+/** Only this advances the wall clock. */
+const setClock = (time: string): void => void vi.setSystemTime(`2041-01-01T${time}Z`);
+const clockOf = (ms: number | null): string | null =>
+  ms === null ? null : new Date(ms).toISOString().slice(11, 16);
+beforeEach(() => setClock("00:30"));
+afterEach(() => void vi.useRealTimers());
+
+function scratch(): string {
+  const directory = mkdtempSync(join(tmpdir(), "dt-schedules-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+async function open(endpoints: Parameters<typeof connect>[0]): Promise<MqConnection> {
+  const mq = await connect(endpoints, { timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => mq.close());
+  await mq.createTopic("ticks", { ifNotExists: true });
+  return mq;
+}
+
+async function embedded(dataDir = scratch()) {
+  const broker = await startBroker({ dataDir });
+  onTestFinished(() => broker.close());
+  return { broker, mq: await open(broker.endpoints) };
+}
+
+async function cluster(count: number, group: GroupOptions) {
+  const members = (await freePorts(count)).map((port, at) => ({
+    nodeId: at + 1,
+    host: "127.0.0.1",
+    port,
+  }));
+  const nodes = await Promise.all(
+    members.map(({ nodeId }) =>
+      startNode({
+        clusterId: "test",
+        nodeId,
+        members,
+        dataDir: scratch(),
+        group,
+        setup: addBroker,
+      }),
+    ),
+  );
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.close()))));
+  return { nodes, mq: await open(members) };
+}
+
+/** Waits until the next occurrences of the schedules are at these times. */
+async function untilNext(mq: MqConnection, ...times: (string | null)[]): Promise<void> {
+  const next = async () =>
+    (await mq.schedules("ticks").list()).map(({ nextMs }) => clockOf(nextMs));
+  await expect.poll(next, SLOW).toEqual(times);
+}
+
+/** The times of the stored messages that have this value. */
+async function stored(mq: MqConnection, value = "tick"): Promise<(string | null)[]> {
+  await using producer = mq.producer();
+  const { offset } = await producer.send("ticks", "end");
+  using consumer = mq.consumer("ticks", { from: "earliest" });
+  const times: (string | null)[] = [];
+  for await (const message of consumer) {
+    if (message.offset === offset) {
+      break;
+    } else if (message.text() === value) {
+      times.push(clockOf(message.timestampMs));
+    }
+  }
+  return times;
+}
+
+test("after a restart, each policy decides which missed occurrences are sent", async () => {
+  const { broker, mq: first } = await embedded();
+  for (const missed of ["all", "latest", "skip"] as const) {
+    await first.schedules("ticks").set(missed, { ...HOURLY, name: missed, missed });
+  }
+  setClock("01:00");
+  await untilNext(first, "02:00", "02:00", "02:00");
+  await first.close();
+  await broker.close();
+  setClock("04:10");
+  const { mq } = await embedded(broker.dataDir);
+  // An application declares its schedules at every start.
+  await mq.schedules("ticks").set("all", { ...HOURLY, name: "all", missed: "all" });
+  await untilNext(mq, "05:00", "05:00", "05:00");
+  expect(await stored(mq, "all")).toEqual(["01:00", "02:00", "03:00", "04:00"]);
+  expect(await stored(mq, "latest")).toEqual(["01:00", "04:00"]);
+  expect(await stored(mq, "skip")).toEqual(["01:00"]);
+});
+
+test("a schedule can be paused, resumed, replaced and removed, and ends with its topic", async () => {
+  const { mq } = await embedded();
+  const schedules = mq.schedules("ticks");
+  await mq.topic("ticks").storeSchedule({ n: 1 }, { ...HOURLY, key: "k", tag: "eu" });
+  expect(await schedules.list()).toEqual([
+    {
+      ...HOURLY,
+      timeZone: "UTC",
+      missed: "latest",
+      isPaused: false,
+      nextMs: Date.parse("2041-01-01T01:00Z"),
+      lastMs: null,
+      lastError: null,
+      message: {
+        key: Buffer.from("k"),
+        value: Buffer.from('{"n":1}'),
+        headers: { tag: Buffer.from("eu") },
+        partition: 0,
+      },
+    },
+  ]);
+  expect([await schedules.pause("report"), await schedules.pause("none")]).toEqual([true, false]);
+  await schedules.set("tick", HOURLY);
+  await schedules.set("other", { ...HOURLY, name: "z/../other" });
+  setClock("01:00");
+  await untilNext(mq, null, "02:00");
+  await schedules.resume("report");
+  expect([await schedules.remove("z/../other"), await schedules.remove("z/../other")]).toEqual([
+    true,
+    false,
+  ]);
+  setClock("02:00");
+  await untilNext(mq, "03:00");
+  expect([await stored(mq), await stored(mq, "other")]).toEqual([["02:00"], ["01:00"]]);
+  await schedules.set("tick", { ...HOURLY, cron: "15 * * * *" });
+  await untilNext(mq, "02:15");
+
+  await mq.deleteTopic("ticks");
+  await expect(schedules.list()).rejects.toThrow("DT_MQ_TOPIC_UNKNOWN");
+  await mq.createTopic("ticks");
+  expect(await schedules.list()).toEqual([]);
+  const metadata = new KvClient(mq.raft, { groupId: 1, tree: "directory" });
+  await expect.poll(async () => (await metadata.list("schedules")).entries, SLOW).toEqual([]);
+});
+
+test("continues after a clock correction, and repeats no occurrence", async () => {
+  const { mq } = await embedded();
+  await mq.schedules("ticks").set("tick", HOURLY);
+  for (const [time, next] of [
+    ["03:00", "04:00"],
+    ["00:40", "01:00"],
+    ["01:00", "02:00"],
+    ["02:00", "04:00"],
+    ["04:00", "05:00"],
+  ] as const) {
+    setClock(time);
+    await untilNext(mq, next);
+  }
+  expect(await stored(mq)).toEqual(["03:00", "01:00", "02:00", "04:00"]);
+});
+
+test("a new leader does not repeat an occurrence that the old one sent and did not record", async () => {
+  const { nodes, mq } = await cluster(3, QUICK);
+  await mq.schedules("ticks").set("tick", HOURLY);
+  const leader = await until("a leader", () =>
+    nodes.find(({ configGroup }) => configGroup.status().role === "leader"),
+  );
+  vi.spyOn(leader.configGroup, "propose").mockImplementation(() => {});
+  setClock("01:00");
+  await expect.poll(() => stored(mq), SLOW).toEqual(["01:00"]);
+  await leader.close();
+  await untilNext(mq, "02:00");
+  setClock("02:00");
+  await untilNext(mq, "03:00");
+  expect(await stored(mq)).toEqual(["01:00", "02:00"]);
+});
+
+test("reports why an occurrence cannot be sent, and sends it later", async () => {
+  const { mq } = await embedded();
+  const value = "x".repeat(2000);
+  await mq.schedules("ticks").set(value, HOURLY);
+  await mq.alterTopic("ticks", { maxBatchBytes: 1024 });
+  setClock("01:00");
+  const lastError = expect.stringContaining("DT_MQ_BATCH_TOO_LARGE");
+  await expect.poll(() => mq.schedules("ticks").list(), SLOW).toMatchObject([{ lastError }]);
+  await mq.alterTopic("ticks", { maxBatchBytes: 4096 });
+  await untilNext(mq, "02:00");
+  expect(await stored(mq, value)).toEqual(["01:00"]);
+});
+
+test("rejects a schedule that could never be sent, and lists more than a page", async () => {
+  const { mq } = await embedded();
+  const schedules = mq.schedules("ticks");
+  await expect(schedules.set("", { ...HOURLY, cron: "61 * * * *" })).rejects.toThrow(
+    "DT_MQ_OPTIONS: cron",
+  );
+  await expect(schedules.set("", { ...HOURLY, missed: "some" as never })).rejects.toThrow(
+    "DT_MQ_OPTIONS: missed",
+  );
+  await expect(schedules.set({ value: "", partition: 1 }, HOURLY)).rejects.toThrow(
+    "DT_MQ_PARTITION_UNKNOWN",
+  );
+  await expect(schedules.set(Buffer.alloc(17 << 10), HOURLY)).rejects.toThrow(
+    "DT_MQ_SCHEDULE_LIMIT",
+  );
+  await expect(mq.schedules("none").set("", HOURLY)).rejects.toThrow("DT_MQ_TOPIC_UNKNOWN");
+  await Promise.all(
+    Array.from({ length: 120 }, (_, at) => schedules.set("tick", { ...HOURLY, name: `n${at}` })),
+  );
+  setClock("01:00");
+  await untilNext(mq, ...Array.from({ length: 120 }, () => "02:00"));
+  expect(await stored(mq)).toHaveLength(120);
+});
+
+test("requires feature level 3, because a leader of an earlier version would send nothing", async () => {
+  const { mq } = await cluster(1, { ...STEADY, maxLevel: 2 });
+  await expect(mq.schedules("ticks").set("tick", HOURLY)).rejects.toThrow("DT_MQ_LEVEL");
+});
+
+test("reads the stored format", async () => {
+  const { mq } = await embedded();
+  await new KvClient(mq.raft, { groupId: 1, tree: "directory" }).put(
+    "schedules/WcWPetneB08sXlY8I6Uf92JbHTgFk5NC3BHULhfaZr8",
+    '{"topic":"ticks","name":"report","cron":"@hourly","timeZone":"UTC","missed":"latest","isPaused":false,' +
+      '"message":{"key":null,"value":"dGljaw==","headers":{},"partition":0},"nextMs":2240614800000,"lastMs":null,' +
+      '"progress":{"afterMs":2240613000000,"skipped":[0,2240613000000],"early":null,"rewinds":0}}',
+  );
+  setClock("01:00");
+  await expect.poll(() => stored(mq), SLOW).toEqual(["01:00"]);
+});
