@@ -37,7 +37,9 @@ async function start(nodeCount = 1, groups = [GROUP], options: GroupOptions = {}
     const group = (await cluster.leaderOf(groupId))
       .groups()
       .find((each) => each.groupId === groupId);
-    await expect.poll(() => group?.status().level, { timeout: 30_000 }).toBe(options.maxLevel ?? 2);
+    await expect
+      .poll(() => group?.status().level, { timeout: 30_000 })
+      .toBe(options.maxLevel ?? KNOWN_FEATURE_LEVEL);
   }
 }
 
