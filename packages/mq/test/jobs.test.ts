@@ -1,4 +1,4 @@
-import { RaftClient, type GroupOptions } from "@dt/raft";
+import { KNOWN_FEATURE_LEVEL, RaftClient, type GroupOptions } from "@dt/raft";
 import { QUICK } from "@dt/test-kit";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
