@@ -1,4 +1,4 @@
-import type { GroupOptions } from "@dt/raft";
+import { type GroupOptions, KNOWN_FEATURE_LEVEL } from "@dt/raft";
 import { QUICK } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
@@ -42,7 +42,7 @@ async function start(
   for (const id of [ORDERS, DEAD]) {
     await expect
       .poll(async () => (await groupOf(id))?.status().level, SLOW)
-      .toBe(options.maxLevel ?? 2);
+      .toBe(options.maxLevel ?? KNOWN_FEATURE_LEVEL);
   }
   await using producer = mq.producer();
   await producer.sendBatch("orders", jobs);
