@@ -10,7 +10,8 @@ import { CommandTable } from "./incoming/command-table.ts";
 import { Connection } from "./connection/connection.ts";
 import { Counters } from "./counters.ts";
 import { processWheel } from "./util/deadline-wheel.ts";
-import { Dial } from "./handshake/dial.ts";
+import { Dial, type DialDeps } from "./handshake/dial.ts";
+import { FallbackDial } from "./tunnel/fallback-dial.ts";
 import { drainTimeOf } from "./connection/drain-time.ts";
 import { ErrorLog } from "./logging/error-log.ts";
 import { GuardedLogger } from "./logging/guarded-logger.ts";
@@ -53,6 +54,8 @@ export interface ClientDeps {
   readonly random?: () => number;
   /** The counters to update. Several clients may share them. Default: new counters. */
   readonly counters?: Counters;
+  /** Returns a client whose server can relay a tunnel. Not used once the address has been reached directly. @internal */
+  readonly gateway?: () => RpcClient | undefined;
 }
 
 /**
@@ -83,7 +86,8 @@ export class RpcClient extends Caller {
   #connection: api.Connection | null = null;
   /** Null without TLS. */
   #secureContext: SecureContext | null;
-  #dial: Dial | null = null;
+  #dial: Dial | FallbackDial | null = null;
+  #wasReached = false;
   #retryTimer: NodeJS.Timeout | null = null;
   readonly #waiters: ConnectWaiters;
   /** The performance.now() time at which the current connection was established. */
@@ -272,13 +276,21 @@ export class RpcClient extends Caller {
   }
 
   #attempt(): void {
-    this.#dial = new Dial({
+    const deps: DialDeps = {
       options: this.#options,
       onHandshake: this.#onHandshake,
       secureContext: this.#secureContext,
       onDone: (socket, peer) => this.#onPeer(socket, peer),
       onFailed: (error) => this.#onFailed(error),
-    });
+    };
+    const gateway = this.#wasReached ? undefined : this.#given[1].gateway?.();
+    this.#dial =
+      gateway === undefined
+        ? new Dial(deps)
+        : new FallbackDial(deps, {
+            options: gateway.#options,
+            secureContext: gateway.#secureContext,
+          });
   }
 
   #onPeer(socket: Socket, peer: PeerInfo): void {
@@ -290,6 +302,7 @@ export class RpcClient extends Caller {
       return;
     }
     this.#permanentError = null;
+    this.#wasReached ||= peer.isTunneled !== true;
     this.#backoff.onConnected();
     this.#connectedMs = performance.now();
     const connection = new Connection({

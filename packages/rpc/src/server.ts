@@ -19,14 +19,15 @@ import { resolveServerOptions, type ResolvedServerOptions, type ServerOptions } 
 import { addService, type ServiceOptions } from "./service/add-service.ts";
 import { Listener } from "./socket/listener.ts";
 import type { Socket } from "node:net";
-import { is } from "@dt/codec/internal";
+import { relay, requestedTunnel } from "./tunnel/relay.ts";
+import { type HostPort, is } from "@dt/codec/internal";
 import type { Callback } from "./util/callback.ts";
 import type { CloseOptions } from "./api.ts";
 import type { Interceptor } from "./interceptor/interceptor.ts";
 import type { Address, PeerInfo } from "./handshake/peer.ts";
 import type { ServiceDefinition } from "./service/service-definition.ts";
 import type { ServiceImplementation } from "./service/service-implementation.ts";
-import type { RpcError } from "./errors.ts";
+import { RpcError } from "./errors.ts";
 import type { ServerTls } from "./tls/tls-options.ts";
 import type * as api from "./api.ts";
 
@@ -42,6 +43,8 @@ export interface ServerDeps {
    * stops reading from them. Default: none.
    */
   readonly isThrottled?: (peer: PeerInfo) => boolean;
+  /** Returns the server with this address if clients may have a tunnel to it. @internal */
+  readonly tunnelTarget?: (address: string) => HostPort | undefined;
 }
 
 /** A listener for `RpcServer.onConnection`. */
@@ -61,6 +64,7 @@ export class RpcServer {
   readonly #requestChain: RequestChain | null;
   readonly #callChain: CallChain | null;
   readonly #isThrottled: ServerDeps["isThrottled"];
+  readonly #tunnelTarget: ServerDeps["tunnelTarget"];
   readonly #acceptor: Acceptor;
   readonly #listener: Listener;
   readonly #connections = new Set<api.Connection>();
@@ -73,6 +77,7 @@ export class RpcServer {
     this.#options = resolveServerOptions(options);
     checkDeps(deps, { isThrottled: CALLBACK });
     this.#isThrottled = deps.isThrottled;
+    this.#tunnelTarget = deps.tunnelTarget;
     const logger = deps.logger ?? null;
     this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
     const errorLog = new ErrorLog(this.#logger);
@@ -199,6 +204,21 @@ export class RpcServer {
   }
 
   #onPeer(socket: Socket, peer: PeerInfo): void {
+    const address = this.#tunnelTarget === undefined ? null : requestedTunnel(peer);
+    if (address !== null) {
+      const target = this.#tunnelTarget?.(address);
+      if (target === undefined) {
+        socket.destroy();
+        const fact = "the client asked for a tunnel to an address that is not a member's";
+        this.#onFailed(
+          new RpcError({ code: "DT_RPC_REJECTED", reason: "DT_RPC_DENIED", fact }),
+          peer.address,
+        );
+      } else {
+        relay(socket, target);
+      }
+      return;
+    }
     const connection = new Connection({
       socket,
       peer,

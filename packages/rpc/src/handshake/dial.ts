@@ -5,6 +5,7 @@ import {
   type ConnectionOptions,
   type SecureContext,
 } from "node:tls";
+import { ignore } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { ClientHandshake } from "./client-handshake.ts";
 import { describeAddress, type ResolvedClientOptions } from "../options.ts";
@@ -17,9 +18,11 @@ export interface DialDeps {
   readonly onHandshake: AsyncOnHandshake;
   /** Null without TLS. */
   readonly secureContext: SecureContext | null;
+  /** An open tunnel to the address, which the attempt uses instead of a new socket. */
+  readonly tunnel?: Socket;
   /** The socket is paused, and still holds the bytes that follow the handshake. */
-  onDone(socket: Socket, peer: PeerInfo): void;
-  onFailed(error: RpcError): void;
+  readonly onDone: (socket: Socket, peer: PeerInfo) => void;
+  readonly onFailed: (error: RpcError) => void;
 }
 
 /** One connection attempt, including the handshake. Exactly one of the two callbacks is called, once. */
@@ -42,6 +45,9 @@ export class Dial {
       const socket = openSocket(this.#deps);
       socket.on("error", this.#onError);
       socket.on("close", this.#onClose);
+      if (socket === this.#deps.tunnel) {
+        queueMicrotask(() => socket.destroyed || this.#onConnect(socket.resume()));
+      }
       return socket.on(event, () => this.#onConnect(socket));
     } catch (error) {
       // For example an invalid address. The attempt fails asynchronously, like any other.
@@ -49,6 +55,11 @@ export class Dial {
       setImmediate(this.#onClose);
       return null;
     }
+  }
+
+  /** No server has accepted the socket yet. */
+  get isConnecting(): boolean {
+    return this.#socket?.connecting === true;
   }
 
   /** Aborts the attempt. `onFailed` is called with DT_RPC_CLOSED once the socket has closed. */
@@ -125,14 +136,15 @@ export class Dial {
   }
 }
 
-function openSocket({ options, secureContext }: DialDeps): Socket {
+function openSocket({ options, secureContext, tunnel }: DialDeps): Socket {
   const { address, lookup, tls } = options;
   const target = lookup === null ? address : { ...address, lookup };
   if (secureContext === null) {
-    return connectSocket({ ...target, noDelay: true });
+    return tunnel ?? connectSocket({ ...target, noDelay: true });
   }
   const socket = connectTls({
     ...target,
+    ...(tunnel && { socket: tunnel.on("error", ignore) }),
     secureContext,
     // Otherwise NODE_TLS_REJECT_UNAUTHORIZED in the environment would decide.
     rejectUnauthorized: true,

@@ -37,6 +37,8 @@ export interface PeerInfo extends Identity {
    * its certificate instead.
    */
   readonly identity: AuthIdentity;
+  /** True if the client reaches this server through another one. `address` is then the other one's. */
+  readonly isTunneled?: boolean;
 }
 
 /** The reason for rejecting a handshake. All three fields are sent to the peer. */

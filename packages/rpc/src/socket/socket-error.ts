@@ -30,9 +30,9 @@ export function tlsConnectError(address: string, error: Error): RpcError {
   return isOfSystem(error) ? connectError(address, error) : tlsError(address, error);
 }
 
-/** System errors have a `syscall`, except for a reset during the handshake. */
+/** System errors have a `syscall`, except for a reset during the handshake and those of a custom `lookup`. */
 function isOfSystem(error: Error): boolean {
-  return "syscall" in error || errnoOf(error) === "ECONNRESET";
+  return "syscall" in error || ["ECONNRESET", "ENOTFOUND", "EAI_AGAIN"].includes(errnoOf(error));
 }
 
 export function isAddressInUse(error: unknown): boolean {

@@ -7,6 +7,8 @@ export const Capability = {
   /** Bodies may be compressed with zstd or gzip. Announced only if compression is enabled. */
   zstd: "compression:zstd",
   gzip: "compression:gzip",
+  /** The server relays tunnels to the other nodes of its cluster. */
+  tunnel: "tunnel",
 } as const;
 
 /** Always announced. The application's capabilities follow these. */

@@ -64,7 +64,7 @@ export class CallRouter implements CallOwner {
       onStatus: (reply) => nodes.onStatus(reply),
       onSilent: (link) => nodes.onSilent(link),
       onRound: () => nodes.onSearch(),
-      onLeader: (route, link) => this.#onLeader(route, link),
+      onLeader: (route, link) => this.#onLeader(route, links.mostDirect(link)),
       onMembers: (route, members) => this.#onMembers(route, members),
       locate: (groupId) => nodes.locate(groupId),
       onExpired: (waiter) => this.#onExpired(waiter),
@@ -350,7 +350,7 @@ export class CallRouter implements CallOwner {
   #takeHint(route: GroupRoute, link: Link | null, error: RpcError): void {
     const hint = decodeLeaderHint(error.detail);
     if (route.leader === link) {
-      route.leader = hint === null ? null : this.#links.to(hint);
+      route.leader = hint === null ? null : this.#links.mostDirect(this.#links.to(hint));
     }
   }
 

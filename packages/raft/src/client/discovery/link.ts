@@ -20,15 +20,23 @@ export class Link {
   isLocal = false;
 
   /** `serverName` is the host name to verify the certificate against when the endpoint is one of its IP addresses. */
-  constructor(endpoint: Endpoint, options: LinkOptions, serverName: string | null = null) {
+  constructor(
+    endpoint: Endpoint,
+    options: LinkOptions,
+    serverName: string | null = null,
+    gateway?: () => RpcClient | undefined,
+  ) {
     this.endpoint = endpoint;
     this.name = addressText(endpoint);
     const { tls } = options;
     const named = tls === undefined || serverName === null ? {} : { tls: { serverName, ...tls } };
-    this.client = new RpcClient({
-      ...options,
-      ...named,
-      address: { host: endpoint.host, port: endpoint.port },
-    });
+    this.client = new RpcClient(
+      {
+        ...options,
+        ...named,
+        address: { host: endpoint.host, port: endpoint.port },
+      },
+      gateway === undefined ? {} : { gateway },
+    );
   }
 }

@@ -1,3 +1,5 @@
+import type { RpcClient } from "@dt/rpc";
+import { Capability } from "@dt/rpc/internal";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
@@ -22,7 +24,8 @@ export class Links {
   constructor(endpoints: readonly Endpoint[], options: LinkOptions) {
     this.#options = options;
     for (const endpoint of endpoints) {
-      this.#configured.add(this.to(endpoint).name);
+      this.#configured.add(addressText(endpoint));
+      this.to(endpoint);
     }
   }
 
@@ -39,10 +42,33 @@ export class Links {
     const name = addressText(endpoint);
     let link = this.#links.get(name);
     if (link === undefined) {
-      link = new Link({ host: endpoint.host, port: endpoint.port }, this.#options);
+      link = this.#create({ host: endpoint.host, port: endpoint.port });
       this.#links.set(name, link);
     }
     return link;
+  }
+
+  /** Returns a direct link to the same node if `link` uses a tunnel, and otherwise `link`. */
+  mostDirect(link: Link): Link {
+    const peer = link.client.connection?.peer;
+    const isDirect = ({ client }: Link): boolean =>
+      client.connection?.peer.processId === peer?.processId &&
+      client.connection?.peer.isTunneled !== true;
+    return (peer?.isTunneled === true ? this.all().find(isDirect) : undefined) ?? link;
+  }
+
+  /** A discovered node may be unreachable at its own address. It is then reached through a configured one. */
+  #create(endpoint: Endpoint): Link {
+    const gateway = (): RpcClient | undefined =>
+      this.configured().find(({ client }) =>
+        client.connection?.peer.capabilities.includes(Capability.tunnel),
+      )?.client;
+    return new Link(
+      endpoint,
+      this.#options,
+      null,
+      this.#configured.has(addressText(endpoint)) ? undefined : gateway,
+    );
   }
 
   /** Returns a link that the application calls directly. It is kept even if the node belongs to no group. */
@@ -140,7 +166,7 @@ export class Links {
   /** Replaces a link with a new connection to the same endpoint. Its in-flight calls may complete. */
   replace(link: Link): void {
     if (this.#links.get(link.name) === link) {
-      this.#links.set(link.name, new Link(link.endpoint, this.#options));
+      this.#links.set(link.name, this.#create(link.endpoint));
       this.#leaving.add(link);
       void link.client.close({ drainMs: LEAVE_MS }).then(() => this.#leaving.delete(link));
     }
