@@ -66,6 +66,7 @@ export const TIERS = {
     "packages/kv-etcd/test/go-client",
     "apps/server/test/e2e/kubernetes",
     "apps/server/test/e2e/console",
+    "apps/server/test/e2e/console-audit",
     "apps/server/test/e2e/console-queue",
     "apps/server/test/e2e/console-secrets",
     "apps/server/test/console-login",

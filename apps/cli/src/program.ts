@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
+import { registerAuditCommand } from "./auth/audit-command.ts";
 import { registerAuthCommands } from "./auth/auth-commands.ts";
 import { registerBackupCommands } from "./backup/backup-commands.ts";
 import type { CliContext } from "./cli-context.ts";
@@ -40,6 +41,7 @@ export async function createProgram(
   registerSnapshotCommands(program, context);
   registerRpcCommands(program, context);
   registerAuthCommands(program, context);
+  registerAuditCommand(program, context);
   registerCompletionCommand(program, context);
   if (mayMean("bench", argv)) {
     const { registerBenchCommands } = await import("@dt/bench");

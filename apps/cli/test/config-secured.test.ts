@@ -80,7 +80,24 @@ it("records the authenticated user, and lets only a publisher change the policy"
   expect(await run("ci", "config publish team/web --author bob")).toContain("published release 1");
   expect(await run("ann", "config history team/web")).toMatch(/ ci \(for bob\) +publish 1 /u);
   expect(await run("ci", "config list team")).toMatch(/^team\/web +1 for all .* ci$/mu);
+  await run("ann", "config get team/web --reveal");
   expect(await run("ci", "config delete team/web --yes")).toBe("deleted team/web\n");
+
+  const rows = async (flags: string) =>
+    (await run("root", `audit ${flags}`))
+      .split("\n")
+      .slice(1, -1)
+      .map((row) => row.split(/ +/u).slice(1, 5).join(" "));
+  await expect
+    .poll(() => rows("--target team/ --since 1h"))
+    .toEqual([
+      "token:ci delete team/web ok",
+      "scram:ann reveal team/web ok",
+      "token:ci publish team/web ok",
+      "token:ci policy team/web ok",
+    ]);
+  expect(await rows("--by ci --action publish")).toEqual(["token:ci publish team/web ok"]);
+  expect(await run("ann", "audit")).toContain("DT_RPC_DENIED");
 });
 
 it("opens settings with one call, and removes the instance when they are closed", async () => {

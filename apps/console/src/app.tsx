@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, asApiError, findUser, LOGGED_OUT, logOut, type User } from "./api/client.ts";
+import { Audit } from "./audit/audit.tsx";
 import { Config } from "./config/config.tsx";
 import { Keys } from "./keys/keys.tsx";
 import { Leases } from "./leases/leases.tsx";
@@ -39,6 +40,7 @@ const PAGES: readonly PageEntry[] = [
   { title: "Configuration", start: "/config", Page: Config },
   { title: "Queue", start: "/queue", Page: Queue },
   { title: "Locks", start: "/locks", Page: Leases },
+  { title: "Audit", start: "/audit", Page: Audit },
 ];
 
 /** Returns null for a malformed or unknown address. */

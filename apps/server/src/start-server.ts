@@ -13,6 +13,7 @@ import { findConsole } from "./http/console/console-files.ts";
 import { NodeHttp } from "./http/node-http.ts";
 import { registeredKinds } from "./registered-kinds.ts";
 import { CertificateWatch } from "./security/certificate-watch.ts";
+import { FileWatch } from "./security/file-watch.ts";
 import { Security } from "./security/security.ts";
 import { LocalStores } from "./stores/local-stores.ts";
 
@@ -46,6 +47,9 @@ export async function startServer(
 ): Promise<RunningServer> {
   memoryBudget.limitBytes = given.memoryBudgetBytes ?? memoryBudget.limitBytes;
   treeMemory.limitBytes = given.treeMemoryBytes ?? treeMemory.limitBytes;
+  const { reloadEveryMs = 0 } = given;
+  // Created first, so that it notices a change during startup.
+  const files = reloadEveryMs === 0 ? null : new FileWatch(given.security, logger);
   const security = await startStep(
     ExitCode.config,
     "cannot load keys and credentials",
@@ -99,24 +103,27 @@ export async function startServer(
     await endpoints.start({
       config,
       raft,
-      client: () => client.raft,
+      client: (caller) => (caller === undefined ? client : client.onBehalfOf(caller)).raft,
       ...services,
       locate,
       access,
       logger,
     });
     const watch = new CertificateWatch(() => security.validities, logger);
+    const reloadSecurity = (): void => {
+      security.reload(raft);
+      client.reload();
+      http?.reload();
+      endpoints.reload();
+      watch.check(Date.now());
+    };
+    files?.start(reloadEveryMs, reloadSecurity);
     return {
       port,
-      reloadSecurity(): void {
-        security.reload(raft);
-        client.reload();
-        http?.reload();
-        endpoints.reload();
-        watch.check(Date.now());
-      },
+      reloadSecurity,
       close(): Promise<void> {
         watch.close();
+        files?.close();
         return close();
       },
     };

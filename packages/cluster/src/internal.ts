@@ -77,3 +77,6 @@ export { retryUntil } from "./retry-until.ts";
 export { TimeLimit, within } from "./time-limit.ts";
 export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";
 export { LABEL, labelsOf } from "./zones/labels.ts";
+export { mayBeAudited } from "./audit/audit-events.ts";
+export { AUDIT_ACTIONS, readAudit } from "./audit/audit-record.ts";
+export { recordReveal } from "./audit/reveal-command.ts";

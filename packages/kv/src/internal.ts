@@ -16,3 +16,5 @@ export type { SettingsContent } from "./settings/settings.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
 export { changedValuesIn, valueAt } from "./store/query/values-in.ts";
 export { Slice, sortInSlices } from "./store/work.ts";
+export { encodeTxns } from "./command/txn/txn-request.ts";
+export { observeWrites, type ObservedWrite, type OnOutcome } from "./server/observed-writes.ts";

@@ -110,9 +110,9 @@ export interface KafkaHost {
   optionsOf(groupId: number): PartitionOptions;
   /**
    * Creates a topic and resolves with its replication factor. This method, `alterTopic` and
-   * `deleteTopic` reject with an `MqError`.
+   * `deleteTopic` reject with an `MqError`. `peer` is the client that asked, whose permission has been checked.
    */
-  createTopic(topic: WantedTopic): Promise<number>;
-  alterTopic(name: string, change: TopicChange): Promise<void>;
-  deleteTopic(name: string): Promise<void>;
+  createTopic(topic: WantedTopic, peer?: KafkaPeer): Promise<number>;
+  alterTopic(name: string, change: TopicChange, peer?: KafkaPeer): Promise<void>;
+  deleteTopic(name: string, peer?: KafkaPeer): Promise<void>;
 }

@@ -446,3 +446,12 @@ export interface Leases {
   readonly leases: readonly Lease[];
   readonly hasMore: boolean;
 }
+
+/** The newest records of the audit trail that match a filter. */
+export interface Audit {
+  readonly actions: readonly string[];
+  readonly records: readonly (Readonly<
+    Record<"user" | "address" | "action" | "target" | "detail" | "outcome", string>
+  > & { readonly timeMs: number })[];
+  readonly hasMore: boolean;
+}

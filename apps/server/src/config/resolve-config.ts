@@ -99,6 +99,8 @@ function complete(
     logLevel: log.level,
     stopTimeoutMs: stop.timeoutMs,
     compareEveryMs: compare.everySeconds * 1000,
+    auditRetentionMs: raw.audit.retentionDays * 86_400_000,
+    reloadEveryMs: raw.reload.everySeconds * 1000,
     memoryBudgetBytes: raw.memory.budgetBytes,
     treeMemoryBytes: raw.memory.treeBytes,
     ...options,

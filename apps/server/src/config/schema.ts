@@ -193,6 +193,8 @@ export const SECTIONS = {
   compare: z
     .strictObject({ everySeconds: integer(0, MAX_COMPARE_SECONDS).default(600) })
     .prefault({}),
+  audit: z.strictObject({ retentionDays: integer(0, 3650).default(90) }).prefault({}),
+  reload: z.strictObject({ everySeconds: integer(0, 86_400).default(0) }).prefault({}),
   memory: z
     .strictObject({
       budgetBytes: integer(MIN_MEMORY_BUDGET_BYTES).optional(),

@@ -54,6 +54,10 @@ export interface ServerConfig extends NodeLabels {
   readonly stopTimeoutMs: number;
   /** Interval of the replica consistency check. 0 disables it. */
   readonly compareEveryMs: number;
+  /** How long the audit trail keeps a record. If it is omitted or 0, nothing is recorded. */
+  readonly auditRetentionMs?: number | undefined;
+  /** Interval of the check for changed certificates, users and tokens. If it is omitted or 0, only SIGHUP reloads them. */
+  readonly reloadEveryMs?: number | undefined;
   /** The size of `memoryBudget`, which the whole process shares. If omitted, the budget keeps its size. */
   readonly memoryBudgetBytes?: number | undefined;
   /** The size limit of all trees in the process. If omitted, `treeMemory` keeps its limit. */

@@ -1,3 +1,4 @@
+import type { Caller } from "@dt/cluster/internal";
 import type { PartitionHost } from "@dt/mq";
 import type { LocalTopics } from "@dt/mq/broker";
 import type { Member, RaftClient, RaftServer } from "@dt/raft";
@@ -11,8 +12,8 @@ import type { PeerEndpoints } from "./peer-endpoints.ts";
 export interface EndpointNode {
   readonly config: ServerConfig;
   readonly raft: RaftServer;
-  /** Calls the cluster under this node's identity. */
-  readonly client: () => RaftClient;
+  /** Calls the cluster under this node's identity. The audit trail attributes the changes to `caller`. */
+  readonly client: (caller?: Caller) => RaftClient;
   readonly locate: (groupId: number) => readonly Member[];
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;

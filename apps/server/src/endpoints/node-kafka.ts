@@ -1,6 +1,6 @@
 import type { SecureContextOptions } from "node:tls";
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import { retryUntil } from "@dt/cluster/internal";
+import { type Caller, retryUntil } from "@dt/cluster/internal";
 import type { PartitionHost, PartitionOptions } from "@dt/mq";
 import {
   KafkaPort,
@@ -156,14 +156,14 @@ export class NodeKafka implements KafkaHost {
     this.#ignoredLog.note(topic, { topic, configs, address });
   }
 
-  async createTopic(topic: WantedTopic): Promise<number> {
-    const { groups, replicas } = await new TopicAdmin(this.channel).create(topic);
+  async createTopic(topic: WantedTopic, peer?: Caller): Promise<number> {
+    const { groups, replicas } = await new TopicAdmin(this.#node.client(peer)).create(topic);
     await this.#untilLed(topic.name, groups);
     return replicas;
   }
 
-  async alterTopic(name: string, change: TopicChange): Promise<void> {
-    const { groups } = await new TopicAdmin(this.channel).alter(name, change);
+  async alterTopic(name: string, change: TopicChange, peer?: Caller): Promise<void> {
+    const { groups } = await new TopicAdmin(this.#node.client(peer)).alter(name, change);
     await this.#untilLed(name, groups);
   }
 
@@ -171,8 +171,8 @@ export class NodeKafka implements KafkaHost {
     return this.topics.optionsOf(groupId);
   }
 
-  async deleteTopic(name: string): Promise<void> {
-    await new TopicAdmin(this.channel).delete(name);
+  async deleteTopic(name: string, peer?: Caller): Promise<void> {
+    await new TopicAdmin(this.#node.client(peer)).delete(name);
     await this.#until(() => this.topics.find(name) === null);
   }
 

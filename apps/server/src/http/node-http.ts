@@ -9,6 +9,7 @@ import type { Security } from "../security/security.ts";
 import type { LocalStores } from "../stores/local-stores.ts";
 import { ReleaseRoutes } from "./config/release-routes.ts";
 import { Admission } from "./console/admission.ts";
+import { auditRoute } from "./console/audit-routes.ts";
 import { clusterRoutes } from "./console/cluster/cluster-routes.ts";
 import { browseRoute } from "./console/config/browse-route.ts";
 import { ConfigRoutes } from "./console/config/config-routes.ts";
@@ -128,6 +129,7 @@ export class NodeHttp {
       ...clusterRoutes({ clusterId, nodeId }, client, this.#admission, this.monitor),
       ["/console/config/", new ConfigRoutes(this.#admission, client).route],
       ["/console/browse", browseRoute(client, this.#admission, () => this.#stores)],
+      ["/console/audit", auditRoute(client, this.#admission)],
       ["/console/keys/", keyRoute(client, this.#admission)],
       ...queueRoutes(client, this.#admission),
       ...leaseRoutes(client, this.#admission),

@@ -7,6 +7,7 @@ import {
   Status,
   type AuthIdentity,
   type CommandTable,
+  type PeerInfo,
   type ServiceContext,
 } from "@dt/rpc";
 import { ACL_COMMANDS } from "../commands.ts";
@@ -38,7 +39,9 @@ import {
   type Grant,
   type Permission,
 } from "./acl-entry.ts";
-import { nameOf, type Caller } from "./acl-guard.ts";
+import { metadataEvents } from "../audit/audit-events.ts";
+import type { AuditTrail } from "../audit/audit-trail.ts";
+import { nameOf } from "./acl-guard.ts";
 import type { LocalAcl } from "./local-acl.ts";
 import { whenReadable } from "../groups/when-readable.ts";
 
@@ -57,6 +60,7 @@ export interface AclParts {
   readonly acl: LocalAcl;
   readonly security: AdminPolicy;
   readonly logger: Logger;
+  readonly audit?: AuditTrail | null;
 }
 
 /** The new value of a key. A null entry deletes the key. */
@@ -140,16 +144,26 @@ function checkPermission(
 
 async function applyChange(
   parts: AclParts,
-  { identity, address }: Caller,
+  peer: PeerInfo,
   change: AclChangeRequest,
 ): Promise<AclChanged> {
+  const { identity, address } = peer;
   // This makes every acknowledged change visible, even right after an election.
   await whenReadable(parts.group);
   const write = plan(parts, identity, change);
   if (write === null) {
     return { revision: 0 };
   }
+  const value = write.entry === null ? {} : { value: Buffer.from(JSON.stringify(write.entry)) };
+  const onOutcome = parts.audit?.begin(
+    peer,
+    metadataEvents([{ key: write.key, kind: "put", ...value }]),
+  );
+  if (onOutcome instanceof Error) {
+    throw asServiceError(onOutcome);
+  }
   const revision = await store(parts.group, write);
+  onOutcome?.(true);
   parts.logger.info({ by: nameOf(identity), address, ...write, revision }, "permissions changed");
   return { revision };
 }

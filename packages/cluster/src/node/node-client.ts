@@ -1,12 +1,26 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient, type Configuration } from "@dt/raft";
-import type { ClientOptions } from "@dt/rpc";
+import type { ClientOptions, PeerInfo } from "@dt/rpc";
+import { type Caller, nameOf } from "../acl/acl-guard.ts";
 import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
 const CALL_MS = 10_000;
 /** The role announced by connections that serve clients of other protocols. */
 export const ENDPOINTS_ROLE = "endpoints";
+
+/** A node's connection for one client of its other ports announces this, followed by the client's address, a space and its login. */
+const ON_BEHALF = "for:";
+/** How long such a connection is reused, and how long it stays open after that for the calls in flight. */
+const REUSE_MS = 60_000;
+const LINGER_MS = 600_000;
+
+/** Returns the client for which a node has opened a connection, or null. Only a node's claim can be trusted. */
+export function onBehalfOf({ capabilities }: PeerInfo): { user: string; address: string } | null {
+  const claim = capabilities.find((each) => each.startsWith(ON_BEHALF))?.slice(ON_BEHALF.length);
+  const [address = "", user = ""] = claim?.split(/ (.*)/su) ?? [];
+  return claim === undefined ? null : { user, address };
+}
 
 /** The credentials with which the node connects to members, including itself. */
 export type NodeCredentials = Pick<ClientOptions, "tls" | "auth">;
@@ -26,9 +40,21 @@ export class NodeClient {
   #tree: KvClient | null = null;
   /** Clients with old credentials, kept until their calls complete. */
   readonly #replaced = new Map<RaftClient, NodeJS.Timeout>();
+  /** The clients for single callers, with the time until which each is reused. */
+  readonly #delegates = new Map<
+    string,
+    { readonly client: NodeClient; readonly untilMs: number }
+  >();
+  readonly #lingering = new Map<NodeClient, NodeJS.Timeout>();
+  readonly #capabilities: readonly string[];
   #isClosed = false;
 
-  constructor(known: () => KnownMembers, credentials: () => NodeCredentials) {
+  constructor(
+    known: () => KnownMembers,
+    credentials: () => NodeCredentials,
+    capabilities: readonly string[] = [],
+  ) {
+    this.#capabilities = capabilities;
     this.#known = known;
     this.#credentials = credentials;
   }
@@ -55,8 +81,29 @@ export class NodeClient {
     return (this.#witnessRaft ??= this.#connect());
   }
 
+  /** Returns a client with this node's permissions whose changes the audit trail attributes to `caller`. Use it for one request. */
+  onBehalfOf({ identity, address }: Caller): NodeClient {
+    const claim = `${ON_BEHALF}${address.replace(/:\d+$/u, "")} ${nameOf(identity)}`;
+    const known = this.#delegates.get(claim);
+    if (this.#isClosed || (known !== undefined && performance.now() < known.untilMs)) {
+      return known?.client ?? this;
+    }
+    const client = new NodeClient(this.#known, this.#credentials, [claim]);
+    const close = (): void => {
+      if (this.#delegates.get(claim)?.client === client) {
+        this.#delegates.delete(claim);
+      }
+      this.#lingering.delete(client);
+      void client.close();
+    };
+    this.#delegates.set(claim, { client, untilMs: performance.now() + REUSE_MS });
+    this.#lingering.set(client, setTimeout(close, REUSE_MS + LINGER_MS).unref());
+    return client;
+  }
+
   /** Must be called after the credentials change. */
   reload(): void {
+    this.#delegates.clear();
     for (const raft of this.#takeClients()) {
       const close = (): void => {
         this.#replaced.delete(raft);
@@ -72,7 +119,8 @@ export class NodeClient {
     const all = [...this.#replaced.keys(), ...this.#takeClients()];
     this.#replaced.forEach((timer) => clearTimeout(timer));
     this.#replaced.clear();
-    await Promise.all(all.map((raft) => raft.close()));
+    this.#lingering.forEach((timer) => clearTimeout(timer));
+    await Promise.all([...all, ...this.#lingering.keys()].map((client) => client.close()));
   }
 
   /** Callers retry after DT_RAFT_CLIENT_CLOSED, so they must not get a closed client again. */
@@ -99,7 +147,10 @@ export class NodeClient {
         reason: "this node is not a member of the cluster yet",
       });
     }
-    const rpc = { ...this.#credentials(), identity: { role: ENDPOINTS_ROLE } };
+    const rpc = {
+      ...this.#credentials(),
+      identity: { role: ENDPOINTS_ROLE, capabilities: this.#capabilities },
+    };
     return new RaftClient({ endpoints, timeoutMs: CALL_MS, rpc });
   }
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { ignore } from "@dt/codec/internal";
 import { addDirectoryCommands, addKvCommands, KvStateMachine, onChange } from "@dt/kv";
 import {
   addLocateCommand,
@@ -19,6 +20,9 @@ import { DenialLog } from "../acl/denial-log.ts";
 import { LocalAcl } from "../acl/local-acl.ts";
 import { StoredAcl } from "../acl/stored-acl.ts";
 import { formatAddress } from "../address.ts";
+import { memberEvent } from "../audit/audit-events.ts";
+import { AuditTrail } from "../audit/audit-trail.ts";
+import { addRevealCommand } from "../audit/reveal-command.ts";
 import { addBackupService } from "../backup/backup-service.ts";
 import { addDigestService } from "../consistency/digest-service.ts";
 import { ReplicaCheck } from "../consistency/replica-check.ts";
@@ -137,6 +141,7 @@ function resolve(options: NodeOptions<unknown>) {
     storage: resolveFileLogOptions(options.storage ?? {}),
     security: options.security ?? NO_SECURITY,
     ports: options.ports ?? [],
+    auditRetentionMs: options.auditRetentionMs ?? 0,
     compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
     onFailed:
       options.onFailed ?? ((error: Error) => logger.error({ error }, "the config group failed")),
@@ -154,6 +159,7 @@ class NodeHost {
   #metadata: LocalMetadata | null = null;
   #announcer: Announcer | null = null;
   #storedAcl: StoredAcl | null = null;
+  #audit: AuditTrail | null = null;
   #closing: Promise<void> | null = null;
 
   constructor(settings: Settings, directory: DataDirectory, deps: NodeDeps) {
@@ -237,8 +243,23 @@ class NodeHost {
       assumedLevel: KNOWN_LEVEL,
       onFailed,
       onApplied: () => onApplied(),
+      onMemberChange: ({ connection }, next) =>
+        this.#audit?.follow(connection.peer, memberEvent(next)) ?? ignore,
     });
     const commands = raft.commands(CONFIG_GROUP_ID);
+    const auditLogger = node.loggerFor("audit");
+    const retentionMs = this.#settings.auditRetentionMs;
+    if (retentionMs > 0) {
+      const isMember = security.isMember ?? (() => true);
+      this.#audit = new AuditTrail({
+        group,
+        stateMachine,
+        retentionMs,
+        isMember,
+        logger: auditLogger,
+      });
+      addRevealCommand(commands, this.#audit, guard);
+    }
     const acl = new LocalAcl(stateMachine);
     this.#storedAcl = new StoredAcl(group, log);
     guard.follow(acl, new AclAge(group), this.#storedAcl);
@@ -299,7 +320,7 @@ class NodeHost {
       logger,
     });
     addWitnessService(commands, group, stateMachine);
-    addAclService(commands, { group, acl, security, logger: node.loggerFor("audit") });
+    addAclService(commands, { group, acl, security, logger: auditLogger, audit: this.#audit });
     return {
       ...node,
       configGroup: group,
@@ -338,6 +359,7 @@ class NodeHost {
     const { raft, directory, client, check } = this.node;
     this.#reconciler?.stop();
     this.#announcer?.close();
+    this.#audit?.close();
     check.close();
     await this.#space.close();
     // Other nodes take over leadership first, so that no client waits for an election.

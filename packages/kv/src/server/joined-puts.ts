@@ -172,11 +172,11 @@ class JoinedProposal implements Proposal<KvResult> {
   isFirstAttempt = false;
   /** The size limit has done so, and the request still needs a response. */
   isFull = false;
-  readonly #request: IncomingRequest;
+  readonly request: IncomingRequest;
   readonly decisions: Decisions | null;
 
   constructor(request: IncomingRequest, decisions: Decisions | null) {
-    this.#request = request;
+    this.request = request;
     this.decisions = decisions;
   }
 
@@ -186,16 +186,16 @@ class JoinedProposal implements Proposal<KvResult> {
       return;
     }
     if (typeof result === "number") {
-      rejectRequest(this.#request, result as Rejection);
+      rejectRequest(this.request, result as Rejection);
       return;
     }
     const applied = result as readonly number[];
     let next = 0;
     const outcomes = this.decisions?.map((decision) => decision ?? (applied[next++] as number));
-    this.#request.reply(encodeJoinedReply, outcomes ?? applied);
+    this.request.reply(encodeJoinedReply, outcomes ?? applied);
   }
 
   fail(error: RaftError): void {
-    failRequest(this.#request, error);
+    failRequest(this.request, error);
   }
 }

@@ -43,6 +43,7 @@ import {
   type KvServerOptions,
   type ResolvedKvServerOptions,
 } from "./options.ts";
+import { withObserver } from "./observed-writes.ts";
 import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
@@ -140,9 +141,12 @@ function addTreeCommands(
   const { guard, hasSpace } = resolved;
   const manager = new QuotaManager(tree);
   treeMemory.add(tree, group);
+  const observed = withObserver(group, tree);
   // The cluster metadata must stay writable, so that an administrator can move or remove groups.
   const limited =
-    kinds === USERS.kinds ? withSizeLimit(group, tree, resolved.maxTreeBytes ?? Infinity) : group;
+    kinds === USERS.kinds
+      ? withSizeLimit(observed, tree, resolved.maxTreeBytes ?? Infinity)
+      : observed;
   const add = (name: keyof typeof ACCESS, handler: Handler): void => {
     const spared = withSpaceCheck(group, hasSpace, name, tree.rules, handler);
     const fitting = withQuota(group, guard, manager, name, spared);
@@ -151,7 +155,7 @@ function addTreeCommands(
     table.on(commandOf(KvCommand[name]), name === "txn" ? sizeFirst(group, checked) : checked);
   };
   add("put", writeHandler(limited, kinds + EntryKind.put, checkPut));
-  add("delete", writeHandler(group, kinds + EntryKind.delete, checkDelete));
+  add("delete", writeHandler(observed, kinds + EntryKind.delete, checkDelete));
   add("cas", writeHandler(limited, kinds + EntryKind.cas, checkCas));
   add("batchPut", writeHandler(limited, kinds + EntryKind.batchPut, checkBatchPut));
   add("mkdir", writeHandler(limited, kinds + EntryKind.mkdir, checkMkdir));

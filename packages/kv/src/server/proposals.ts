@@ -13,29 +13,29 @@ import { rejectRequest } from "./reject.ts";
 
 /** A pending write. Responds to the request when its entry has been applied. */
 export class WriteProposal implements Proposal<KvResult> {
-  readonly #request: IncomingRequest;
+  readonly request: IncomingRequest;
 
   constructor(request: IncomingRequest) {
-    this.#request = request;
+    this.request = request;
   }
 
   succeed(result: KvResult): void {
     if (typeof result === "number") {
       if (result >= 0) {
-        this.#request.reply(encodeRevision, result);
+        this.request.reply(encodeRevision, result);
       } else {
-        rejectRequest(this.#request, result as Rejection);
+        rejectRequest(this.request, result as Rejection);
       }
     } else if (Buffer.isBuffer(result)) {
-      this.#request.reply(encodeBytes, result);
+      this.request.reply(encodeBytes, result);
     } else if ("isSwapped" in result) {
-      this.#request.reply(encodeCasReply, result);
+      this.request.reply(encodeCasReply, result);
     } else {
-      this.#request.reply(encodeBatchPutReply, result);
+      this.request.reply(encodeBatchPutReply, result);
     }
   }
 
   fail(error: RaftError): void {
-    failRequest(this.#request, error);
+    failRequest(this.request, error);
   }
 }

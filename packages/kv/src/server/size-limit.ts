@@ -14,6 +14,7 @@ import { DIRECTORY_BYTES, LEASE_OBJECT_BYTES, VALUE_BYTES, type Tree } from "../
 import { leads } from "./disk-space.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { Growth, growthOf } from "./growth.ts";
+import type { RequestProposal } from "./observed-writes.ts";
 import { treeMemory } from "./tree-memory.ts";
 
 /** The minimum time between two searches for stopped groups. */
@@ -140,13 +141,17 @@ class SizeLimit implements GroupHandle {
 class GrowingProposal implements Proposal<KvResult> {
   readonly #limit: SizeLimit;
   readonly #bytes: number;
-  readonly #inner: Proposal<KvResult>;
+  readonly #inner: RequestProposal;
 
-  constructor(limit: SizeLimit, bytes: number, inner: Proposal<KvResult>) {
+  constructor(limit: SizeLimit, bytes: number, inner: RequestProposal) {
     this.#limit = limit;
     this.#bytes = bytes;
     this.#inner = inner;
     this.#count(1);
+  }
+
+  get request(): RequestProposal["request"] {
+    return this.#inner.request;
   }
 
   succeed(result: KvResult, index: number): void {

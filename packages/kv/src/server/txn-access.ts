@@ -57,7 +57,7 @@ export function allowsSelection(
 }
 
 /** Returns the common prefix of all keys in a range. */
-function commonPrefix(from: ByteKey, end: ByteKey): ByteKey {
+export function commonPrefix(from: ByteKey, end: ByteKey): ByteKey {
   let length = 0;
   while (length < from.length && from.charCodeAt(length) === end.charCodeAt(length)) {
     length++;

@@ -76,7 +76,7 @@ export async function metadata(
     return {
       name,
       errorCode: isCreated
-        ? await autoCreate(host, name)
+        ? await autoCreate(host, peer, name)
         : (errorCode ?? ErrorCode.leaderNotAvailable),
     };
   });
@@ -187,9 +187,12 @@ function checkTopic(
   return mayCreate(host, peer, name) ? null : ErrorCode.topicDenied;
 }
 
-async function autoCreate(host: KafkaHost, name: string): Promise<ErrorCode> {
+async function autoCreate(host: KafkaHost, peer: KafkaPeer, name: string): Promise<ErrorCode> {
   try {
-    await host.createTopic({ name, partitions: host.defaultPartitions ?? 1, replicas: undefined });
+    await host.createTopic(
+      { name, partitions: host.defaultPartitions ?? 1, replicas: undefined },
+      peer,
+    );
     return host.topics.find(name) === null ? ErrorCode.leaderNotAvailable : ErrorCode.none;
   } catch (error) {
     const code = codeOf(error, ErrorCode.leaderNotAvailable);

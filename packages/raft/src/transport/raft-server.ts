@@ -11,6 +11,8 @@ import {
   type PeerInfo,
   type Rejection,
 } from "@dt/rpc";
+import { Capability } from "@dt/rpc/internal";
+import { addressText } from "../core/membership/address-text.ts";
 import { rejectExcessClient } from "./handshake/client-limit.ts";
 import type { NodeId } from "../core/message.ts";
 import type { StoreRun } from "../core/witness/witness-record.ts";
@@ -181,12 +183,19 @@ export class RaftServer {
     this.rpc = new RpcServer(
       {
         ...config.rpcServer,
-        identity: { clusterId, nodeId, processId, role: MEMBER_ROLE, capabilities },
+        identity: {
+          clusterId,
+          nodeId,
+          processId,
+          role: MEMBER_ROLE,
+          capabilities: [...capabilities, Capability.tunnel],
+        },
       },
       {
         onHandshake: (peer) =>
           rejectPeer(self, peer) ?? this.transport.rejectLevel(peer) ?? this.#rejectClient(peer),
         isThrottled: (peer) => peer.role !== MEMBER_ROLE,
+        tunnelTarget: (address) => this.#memberAt(address),
         logger: new RejectionLog(this.#logger, () => this.#clock.nowMs()),
         interceptors: deps.interceptors ?? [],
       },
@@ -277,6 +286,12 @@ export class RaftServer {
       : rejectExcessClient(this.rpc.connections.size);
   }
 
+  #memberAt(address: string): Member | undefined {
+    return this.groups()
+      .flatMap(({ configuration }) => configuration.members)
+      .find((member) => addressText(member) === address);
+  }
+
   get #maxFrameBytes(): number {
     return this.#config.rpcServer?.maxFrameBytes ?? DEFAULTS.maxFrameBytes;
   }
@@ -350,6 +365,7 @@ export class RaftServer {
     try {
       const commands = this.commands(group.groupId);
       addGroupCommands(commands, group);
+      addAdminCommands(commands, group as RaftGroup<never>, served.onMemberChange);
       served.commands?.(commands, group);
     } catch (error) {
       this.transport.dropCommands(group.groupId);
@@ -497,7 +513,7 @@ function idOf({ groupId }: { readonly groupId: number }): number {
   return groupId;
 }
 
-/** Adds the session, snapshot and admin commands that every group has. */
+/** Adds the session and snapshot commands that every group has. */
 function addGroupCommands<R>(commands: CommandTable, group: RaftGroup<R>): void {
   addSessionCommands(commands, group);
   commands.on(SNAPSHOT_COMMAND, (request) => {
@@ -506,7 +522,6 @@ function addGroupCommands<R>(commands: CommandTable, group: RaftGroup<R>): void 
       (error: unknown) => failRequest(request, asRaftError(error, group.groupId)),
     );
   });
-  addAdminCommands(commands, group as RaftGroup<never>);
 }
 
 function asRaftError(error: unknown, groupId: number): RaftError {

@@ -1,3 +1,4 @@
+import type { MemberChangeHook } from "./handlers/admin-commands.ts";
 import type { Clock } from "@dt/fiber";
 import type { ClientOptions, CommandTable, Interceptor, ServerOptions } from "@dt/rpc";
 import type { NodeId } from "../core/message.ts";
@@ -55,6 +56,8 @@ export interface ServedGroup<R> extends GroupHooks {
    * and its level rises when all members have responded.
    */
   readonly assumedLevel?: number | undefined;
+  /** Called before a client's change of the members starts. The result receives the work. @internal */
+  readonly onMemberChange?: MemberChangeHook | undefined;
   /** Called once if the group stops because its log or state machine failed. */
   readonly onFailed?: (error: RaftError) => void;
 }

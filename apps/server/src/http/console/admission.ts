@@ -79,12 +79,13 @@ export class Admission {
   }
 
   /** Throws DT_HTTP_DENIED. */
-  async admitAdmin(request: IncomingMessage): Promise<void> {
+  async admitAdmin(request: IncomingMessage): Promise<Caller> {
     const identity = await this.#login.identify(request);
     if (!this.#isAdmin(identity)) {
       const message = `this requires a cluster administrator, and ${nameOf(identity)} is not in auth.admins`;
       throw new HttpError("DT_HTTP_DENIED", message);
     }
+    return { identity, address: `${request.socket.remoteAddress}:${request.socket.remotePort}` };
   }
 
   /** Administrators and users with a grant may see the cluster's status. Throws DT_HTTP_DENIED for others. */

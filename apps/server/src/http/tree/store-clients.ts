@@ -1,5 +1,5 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
-import type { NodeClient } from "@dt/cluster/internal";
+import type { Caller, NodeClient } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import type { StoreInfo } from "../../gen/stores.ts";
@@ -14,11 +14,12 @@ export class StoreClients {
     this.#node = node;
   }
 
-  of({ groupId, isFlat }: StoreInfo): KvClient {
-    const { raft, tree } = this.#node;
+  /** `writer` is the caller of a request that may need an audit record. */
+  of({ groupId, isFlat }: StoreInfo, writer?: Caller): KvClient {
     if (groupId === CONFIG_GROUP_ID) {
-      return tree;
+      return (writer === undefined ? this.#node : this.#node.onBehalfOf(writer)).tree;
     }
+    const { raft } = this.#node;
     // A group id can be reused for another kind.
     const id = `${groupId} ${isFlat}`;
     const clients = this.#clients.get(raft) ?? new Map<string, KvClient>();

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { FreshAcl, Caller, NodeClient } from "@dt/cluster/internal";
+import { type FreshAcl, type Caller, mayBeAudited, type NodeClient } from "@dt/cluster/internal";
 import { KvError, MAX_VALUE_BYTES, type KvClient, type KvRight, type WatchOptions } from "@dt/kv";
 import type { StoreInfo } from "../../gen/stores.ts";
 import { asStore } from "../../stores/flat-store.ts";
@@ -162,11 +162,11 @@ export class TreeRoutes {
   }
 
   /** Returns the client for transactions and leases. */
-  #tree(store: StoreInfo): KvClient {
+  #tree(store: StoreInfo, writer?: Caller): KvClient {
     if (store.isFlat) {
       throw new HttpError("DT_HTTP_REQUEST", "store: this request needs a tree, not a flat store");
     }
-    return this.#clients.of(store);
+    return this.#clients.of(store, writer);
   }
 
   async #watch({
@@ -241,11 +241,13 @@ export class TreeRoutes {
       throw new HttpError("DT_HTTP_REQUEST", txn);
     }
     await acl.renew();
+    let writer: Caller | undefined;
     for (const { right, key, isPrefix } of permissionsFor(txn)) {
       acl.check(caller, right, key, isPrefix);
+      writer = right === "write" && mayBeAudited(key) ? caller : writer;
     }
     return withHeader(query, async (own) =>
-      jsonResponse(200, txnJson(txn, await this.#tree(store).txn(txn, own))),
+      jsonResponse(200, txnJson(txn, await this.#tree(store, writer).txn(txn, own))),
     );
   }
 
@@ -258,7 +260,8 @@ export class TreeRoutes {
       const isStale = new Parameters(query.parameters).flag("stale");
       await (isStale ? acl.catchUp(caller) : acl.renew());
       acl.check(caller, right, key);
-      const tree = asStore(this.#clients.of(store), store);
+      const writer = right === "write" && mayBeAudited(key) ? caller : undefined;
+      const tree = asStore(this.#clients.of(store, writer), store);
       return withHeader(query, (own) =>
         run({ tree, own, key, parameters, query, caller, acl, store }),
       );

@@ -162,7 +162,7 @@ async function alter(
         isReplacing,
       );
       if (!validateOnly) {
-        await host.alterTopic(resourceName, { options }).catch(rethrowAsConfigError);
+        await host.alterTopic(resourceName, { options }, peer).catch(rethrowAsConfigError);
         if (ignored.length > 0) {
           host.onIgnoredConfigs?.(resourceName, ignored, peer.address);
         }

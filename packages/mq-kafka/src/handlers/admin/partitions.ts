@@ -54,7 +54,7 @@ export async function createPartitions(
     }
     try {
       if (!validateOnly) {
-        await host.alterTopic(name, { partitions: count });
+        await host.alterTopic(name, { partitions: count }, peer);
       }
       return respond(ErrorCode.none, null);
     } catch (error) {

@@ -101,7 +101,7 @@ async function create(
   );
   if (!validateOnly) {
     replicationFactor = await host
-      .createTopic({ name, partitions, replicas, options })
+      .createTopic({ name, partitions, replicas, options }, peer)
       .catch(rethrowAsConfigError);
     if (ignored.length > 0) {
       host.onIgnoredConfigs?.(name, ignored, peer.address);
@@ -146,7 +146,7 @@ export async function deleteTopics(
         const code = name === null ? ErrorCode.unknownTopicId : ErrorCode.unknownTopicOrPartition;
         throw new KafkaRejection(code, "the topic does not exist");
       }
-      await host.deleteTopic(name);
+      await host.deleteTopic(name, peer);
     });
     return { name, topicId, ...result };
   });

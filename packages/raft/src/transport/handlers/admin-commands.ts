@@ -16,8 +16,17 @@ import { nodeIdOf } from "../../core/membership/membership.ts";
 const NOTHING: AdminReply = { index: 0, leaderId: 0, status: undefined };
 const NO_MEMBERS: MemberSet = { voters: [], observers: [] };
 
+export type MemberChangeHook = (
+  request: IncomingRequest,
+  next: MemberSet,
+) => (work: Promise<unknown>) => void;
+
 /** Adds the admin command to a group's command table. */
-export function addAdminCommands(table: CommandTable, group: RaftGroup<never>): void {
+export function addAdminCommands(
+  table: CommandTable,
+  group: RaftGroup<never>,
+  onChange?: MemberChangeHook,
+): void {
   table.on(ADMIN_COMMAND, (request, body, start, end) => {
     let asked: AdminRequest;
     try {
@@ -26,6 +35,8 @@ export function addAdminCommands(table: CommandTable, group: RaftGroup<never>): 
       request.fail(Status.invalid, "DT_RAFT_REQUEST_MALFORMED", String(error));
       return;
     }
+    const next = asked.change?.target ?? asked.prepare?.next;
+    const follow = next === undefined ? undefined : onChange?.(request, next);
     const work = begin(group, asked);
     if (work === null) {
       request.fail(
@@ -35,6 +46,7 @@ export function addAdminCommands(table: CommandTable, group: RaftGroup<never>): 
       );
       return;
     }
+    follow?.(work);
     work.then(
       (reply) => request.reply(encodeAdminReply, reply),
       (error: unknown) => fail(request, error),

@@ -103,8 +103,8 @@ export function clusterRoutes(
       {
         GET: status((query, isAdmin) => showCluster(query, names, cluster, isAdmin)),
         POST: async (query) => {
-          await admission.admitAdmin(query.request);
-          return act(query, client).finally(() => cluster.invalidate());
+          const caller = await admission.admitAdmin(query.request);
+          return act(query, client.onBehalfOf(caller)).finally(() => cluster.invalidate());
         },
       },
     ],

@@ -12,6 +12,7 @@ import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
 import { nodeJson } from "../../tree/node-json.ts";
 import type { Admission, Admitted } from "../admission.ts";
+import { Reveals } from "../audit-routes.ts";
 import { excerptOf } from "./shown-values.ts";
 import { readEach, TreeReader } from "./tree-reader.ts";
 
@@ -37,9 +38,10 @@ export function browseRoute(
   stores: () => LocalStores | null,
 ): Route {
   const reader = new TreeReader(client);
+  const reveals = new Reveals(client);
   return {
     GET: async (query) =>
-      browse(query, await admission.admitStale(query.request), reader, stores()),
+      browse(query, await admission.admitStale(query.request), reader, stores(), reveals),
   };
 }
 
@@ -48,6 +50,7 @@ async function browse(
   user: Admitted,
   reader: TreeReader,
   stores: LocalStores | null,
+  reveals: Reveals,
 ): Promise<HttpResponse> {
   const given = new Parameters(query.parameters);
   const [name, path] = [given.text("store") ?? CONFIG_STORE.name, given.text("key") ?? ""];
@@ -70,6 +73,9 @@ async function browse(
   }
   const node = key !== "" && user.may("read", key, groupId) ? await tree.get(key) : null;
   const isSecret = node?.kind === "value" && isMasked(store, key);
+  if (isSecret && reveal) {
+    await reveals.record(query, user.caller, key.slice(key.indexOf("/") + 1));
+  }
   const hasList = isFlat || key === "" || !mayList || node?.kind === "directory";
   const keys = mayList
     ? walk(tree, key, find !== "", after)

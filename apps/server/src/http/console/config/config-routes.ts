@@ -9,6 +9,7 @@ import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
 import { keyOf } from "../../tree/key-path.ts";
 import type { Admission } from "../admission.ts";
+import { Reveals } from "../audit-routes.ts";
 import { parseBody } from "../parse-body.ts";
 import {
   CONFIG_ACTION,
@@ -37,11 +38,13 @@ export class ConfigRoutes {
   readonly #admission: Admission;
   readonly #client: NodeClient;
   readonly #reader: TreeReader;
+  readonly #reveals: Reveals;
   readonly #states = new ShownStates();
 
   constructor(admission: Admission, client: NodeClient) {
     this.#admission = admission;
     this.#client = client;
+    this.#reveals = new Reveals(client);
     this.#reader = new TreeReader(client);
   }
 
@@ -69,6 +72,9 @@ export class ConfigRoutes {
     ];
     const [from, to] = [given.integer("from"), given.integer("to")];
     given.finish();
+    if (reveal) {
+      await this.#reveals.record(query, user.caller, releases.namespace);
+    }
     if (from !== null && to !== null) {
       return jsonResponse(200, { differences: await compare(releases, from, to, reveal) });
     }
@@ -105,7 +111,7 @@ export class ConfigRoutes {
   async #act(query: Query): Promise<HttpResponse> {
     const user = await this.#admission.admit(query.request);
     const { caller, acl } = user;
-    const releases = new Releases(this.#client.tree, keyOf(query.rest));
+    const releases = new Releases(this.#client.onBehalfOf(caller).tree, keyOf(query.rest));
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
     const action = parseBody(CONFIG_ACTION, await readBody(query, MAX_BODY_BYTES, tooLarge));
     const root = `${ROOT}/${releases.namespace}`;

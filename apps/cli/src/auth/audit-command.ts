@@ -1,0 +1,71 @@
+import { AUDIT_ACTIONS, readAudit, recordReveal } from "@dt/cluster/internal";
+import { messageOf } from "@dt/codec/internal";
+import { type Command, Option } from "commander";
+import { parsePause } from "../amount.ts";
+import { positiveInteger } from "../arguments.ts";
+import type { CliContext } from "../cli-context.ts";
+import { type ConnectOptions, withCluster } from "../client/connect.ts";
+import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
+import { formatJson, formatTable } from "../output.ts";
+import { print, warn } from "../terminal.ts";
+
+interface AuditOptions extends AdminCommandOptions {
+  readonly by?: string;
+  readonly action?: string;
+  readonly target?: string;
+  readonly since?: number;
+  readonly limit: number;
+}
+
+/** Adds `dt audit`, and makes each `dt config` command with `--reveal` leave a record. */
+export function registerAuditCommand(program: Command, context: CliContext): void {
+  adminCommand(program, "audit")
+    .description("show who changed releases, permissions, topics and members, newest first")
+    .option("--by <user>", "only this login, such as alice or token:ci")
+    .addOption(new Option("--action <action>", "only this action").choices(AUDIT_ACTIONS))
+    .option("--target <prefix>", "only namespaces or topics that start with this")
+    .option("--since <duration>", "only this recent period, such as 12h or 7d", parsePause)
+    .option("--limit <n>", "maximum number of records", positiveInteger, 100)
+    .action((options: AuditOptions) => showAudit(context, options));
+  const config = program.commands.find((command) => command.name() === "config");
+  config?.hook("postAction", (_, command) => noteReveal(context, command));
+}
+
+async function showAudit(context: CliContext, options: AuditOptions): Promise<void> {
+  const { by: user, action, target, since = Infinity, limit } = options;
+  const filter = { user, action, target, limit, sinceMs: Date.now() - since };
+  const records = await withCluster(context, options, true, (raft) => readAudit(raft, filter));
+  const rows = records.map((record) => [
+    new Date(record.timeMs).toISOString(),
+    record.user,
+    record.action,
+    record.target,
+    record.outcome,
+    record.detail,
+  ]);
+  const head = ["time", "user", "action", "target", "outcome", "detail"];
+  await print(
+    context.terminal.stdout,
+    options.output === "json" ? formatJson(records) : formatTable(head, rows),
+  );
+}
+
+async function noteReveal(context: CliContext, command: Command): Promise<void> {
+  const options = command.opts<ConnectOptions & { readonly reveal?: boolean }>();
+  if (options.reveal !== true) {
+    return;
+  }
+  const namespaces = command.registeredArguments.flatMap(({ description }, at) =>
+    at === 0 || description.includes("namespace") ? (command.args[at] ?? []) : [],
+  );
+  try {
+    await withCluster(context, options, true, (raft) =>
+      Promise.all(namespaces.map((name) => recordReveal(raft, name, options.timeout))),
+    );
+  } catch (error) {
+    warn(
+      context.terminal.stderr,
+      `dt: warning: cannot record --reveal in the audit trail: ${messageOf(error)}\n`,
+    );
+  }
+}

@@ -1,0 +1,67 @@
+import { useCallback, useState } from "preact/hooks";
+import { ask } from "../api/client.ts";
+import type { Audit as Trail } from "../api/responses.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
+import { usePolled } from "../hooks/use-polled.ts";
+import { timeOf } from "../keys/tree.ts";
+import { Filter } from "../ui/filter.tsx";
+import { Notice } from "../ui/notice.tsx";
+
+const POLL_MS = 10_000;
+
+/** Shows the audit trail, newest first. */
+export function Audit() {
+  const [user, setUser] = useState("");
+  const [target, setTarget] = useState("");
+  const [action, setAction] = useState("");
+  const query = useDebounced(new URLSearchParams({ user, target, action }).toString());
+  const load = useCallback(() => ask<Trail>(`/console/audit?${query}`), [query]);
+  const { value, error } = usePolled(load, POLL_MS);
+  return (
+    <>
+      <div class="title">
+        <h1>Audit trail</h1>
+        <Filter label="User" value={user} onInput={setUser} />
+        <Filter label="Namespace or topic" value={target} onInput={setTarget} />
+        <select
+          aria-label="Action"
+          onChange={({ currentTarget }) => setAction(currentTarget.value)}
+        >
+          <option value="">All actions</option>
+          {value?.actions.map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </div>
+      <Notice error={error} />
+      {value?.records.length === 0 ? <p>No records.</p> : null}
+      <table hidden={(value?.records.length ?? 0) === 0}>
+        <thead>
+          <tr>
+            <th>Time</th>
+            <th>User</th>
+            <th>Action</th>
+            <th>Target</th>
+            <th class="extra">Detail</th>
+            <th>Outcome</th>
+          </tr>
+        </thead>
+        <tbody>
+          {value?.records.map((record, at) => (
+            <tr key={`${record.timeMs} ${String(at)}`}>
+              <td>{timeOf(record.timeMs)}</td>
+              <td title={record.address}>{record.user}</td>
+              <td>{record.action}</td>
+              <td class="name">{record.target}</td>
+              <td class="extra name">{record.detail}</td>
+              <td>{record.outcome}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {value?.hasMore === true ? (
+        <p class="quiet">There are older records. Narrow the filter, or use dt audit.</p>
+      ) : null}
+    </>
+  );
+}

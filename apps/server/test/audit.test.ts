@@ -1,0 +1,141 @@
+import { ClusterAdmin, CONFIG_GROUP_ID, startNode } from "@dt/cluster";
+import { readAudit } from "@dt/cluster/internal";
+import { KvClient, Releases } from "@dt/kv";
+import { TopicAdmin } from "@dt/mq/broker";
+import { RaftAdmin, RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { scramCredentials } from "@dt/rpc";
+import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { Kafka, logLevel } from "kafkajs";
+import { expect, onTestFinished, test } from "vitest";
+import { ask, scratch, startNodes } from "./monitored-nodes.ts";
+import { startSecured } from "./secured-node.ts";
+
+const treeOf = (raft: RaftClient) =>
+  new KvClient(raft, { groupId: CONFIG_GROUP_ID, session: true });
+
+/** The records, oldest first, once all have their outcome. */
+function linesOf(raft: RaftClient, filter: object = {}): Promise<string[]> {
+  return until(async () => {
+    const records = (await readAudit(raft, { limit: 1000, ...filter })).toReversed();
+    const lines = records.map(({ user, action, target, outcome, detail }) =>
+      `${user} ${action} ${target} ${outcome} ${detail}`.trim(),
+    );
+    return records.every(({ outcome }) => outcome !== "unknown") && lines;
+  });
+}
+
+async function publish(releases: Releases, value: string) {
+  await releases.edit([{ op: "put", key: "password", value }], "mallory");
+  await releases.publish(await releases.state(), { author: "mallory", comment: value });
+}
+
+test("releases are recorded under the login, without values, and outlive their namespace", async () => {
+  const node = await startSecured("kafka", false, onTestFinished);
+  await node.acl.grant("shop", "write", "config/shop");
+  await node.acl.assign("scram:alice", ["shop"]);
+  const [root, alice] = [node.connect("root"), treeOf(node.connect("alice"))];
+  const releases = new Releases(alice, "shop/web");
+  const outdated = await releases.state();
+  await publish(releases, "hunter2");
+  await publish(releases, "hunter3");
+  await releases.assign(await releases.state(), { release: 1, rules: [] }, { author: "mallory" });
+  await expect(releases.publish(outdated, { author: "mallory" })).rejects.toThrow("CONFLICT");
+  await releases.setPolicy(await releases.state(), { secrets: ["password"] });
+  await expect(alice.put("config/bank/current", "{}")).rejects.toThrow("DENIED");
+  await releases.delete(await releases.state());
+  // Writes that bypass the library are recorded too.
+  await alice.put("/config/shop/a/releases/0000000001", "hunter4");
+  await alice.batchPut([{ key: "config/shop/b/current", value: "hunter5" }]);
+  await alice.cas("config/shop/c/current", { revision: 0 }, "hunter6");
+  await alice.txn({ success: [{ op: "delete", prefix: "config/shop/a" }] });
+  await treeOf(root).put("configuration", "other keys are not recorded");
+  await treeOf(root).delete("config", { recursive: true });
+  expect(await linesOf(root)).toEqual([
+    'scram:root permissions switch ok {"isOn":true}',
+    expect.stringMatching(/^scram:root permissions roles\/shop ok .*config\/shop/u),
+    expect.stringMatching(/^scram:root permissions users\/scram.*alice ok .*shop/u),
+    "scram:alice publish shop/web ok release 1",
+    "scram:alice publish shop/web ok release 2",
+    "scram:alice rollback shop/web ok release 1",
+    "scram:alice publish shop/web rejected release 1",
+    "scram:alice policy shop/web ok",
+    "scram:alice delete shop/web ok",
+    "scram:alice edit-release shop/a ok",
+    "scram:alice promote shop/b ok",
+    "scram:alice promote shop/c ok",
+    "scram:alice delete shop/a ok keys with this prefix",
+    "scram:root delete  ok with nested namespaces",
+  ]);
+  expect(
+    await linesOf(root, { user: "alice", action: "publish", target: "shop/", limit: 1 }),
+  ).toHaveLength(1);
+  expect(await linesOf(root, { sinceMs: Date.now() + 60_000 })).toEqual([]);
+  await expect(readAudit(node.connect("alice"), { limit: 1 })).rejects.toThrow("DT_RPC_DENIED");
+});
+
+test("the HTTP and Kafka ports record their own client, and only a node may name another user", async () => {
+  const node = await startSecured("kafka", false, onTestFinished);
+  await node.acl.grant("shop", "write", "config/shop");
+  await node.acl.grant("shop", "create", "orders", "topics");
+  await node.acl.assign("scram:alice", ["shop"]);
+  const root = node.connect("root");
+  const headers = { Authorization: `Basic ${btoa("alice:alice")}` };
+  await ask(node.httpPort, "/v1/kv/config/shop/current", { method: "PUT", headers, body: "{}" });
+  const sasl = { mechanism: "scram-sha-256", username: "alice", password: "alice" } as const;
+  const admin = new Kafka({
+    brokers: [`${node.host}:${node.port}`],
+    sasl,
+    logLevel: logLevel.NOTHING,
+  }).admin();
+  onTestFinished(() => admin.disconnect());
+  await admin.createTopics({ topics: [{ topic: "orders" }] });
+  await new TopicAdmin(root).delete("orders");
+  const rpc = {
+    auth: scramCredentials("alice", "alice"),
+    identity: { capabilities: ["for:here scram:bob"] },
+  };
+  await using forged = new RaftClient({ endpoints: root.endpoints(), rpc });
+  await treeOf(forged).delete("config/shop/current");
+  const lines = (await linesOf(root)).filter((line) => !/permissions|groups/u.test(line));
+  expect([...new Set(lines)]).toEqual([
+    "scram:alice promote shop ok",
+    "scram:alice topic orders ok",
+    "scram:root delete-topic orders ok",
+    "scram:alice delete shop ok",
+  ]);
+});
+
+test("a change of the members is recorded, and the records survive the leader", async () => {
+  const nodes = await startNodes(3);
+  await using raft = new RaftClient({
+    endpoints: nodes.map(({ port }) => `127.0.0.1:${port}`).join(),
+    timeoutMs: TIMEOUT_MS,
+  });
+  await publish(new Releases(treeOf(raft), "web"), "1");
+  const { leaderId } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status();
+  await linesOf(raft);
+  await nodes[leaderId - 1]!.server.close();
+  await new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS }).replaceNode(leaderId, null);
+  const voters = [1, 2, 3].filter((id) => id !== leaderId).join();
+  const lines = await linesOf(raft);
+  expect(lines).toContain("anonymous: publish web ok release 1");
+  expect(lines).toContain(`anonymous: members  ok voters ${voters}`);
+});
+
+test("old records are deleted", async () => {
+  const [port = 0] = await freePorts(1);
+  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+  await using node = await startNode({
+    clusterId: "audit",
+    nodeId: 1,
+    members,
+    dataDir: scratch(),
+    group: QUICK,
+    auditRetentionMs: 200,
+  });
+  await publish(new Releases(node.client.tree, "web"), "1");
+  const metadata = new KvClient(node.client.raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
+  expect(await metadata.get("audit")).toMatchObject({ kind: "directory" });
+  await expect.poll(() => readAudit(node.client.raft, { limit: 1 })).toEqual([]);
+});

@@ -1,0 +1,120 @@
+// Releases, topics and groups are changed by client libraries, so the server derives the events from the keys that they write.
+import { isCount, isRecord } from "@dt/codec/internal";
+import type { ObservedWrite } from "@dt/kv/internal";
+import type { Member } from "@dt/raft";
+import { ACL_ROOT } from "../acl/acl-entry.ts";
+import { GROUPS } from "../metadata/group-entry.ts";
+import { TOPICS } from "../metadata/names.ts";
+import type { AuditEvent } from "./audit-record.ts";
+
+/** The start of all keys of releases. */
+export const RELEASES_PREFIX = "config/";
+const RELEASE_KEY =
+  /^config\/(?<namespace>.+?)\/(?<part>current|draft|history|instances|releases)(?:\/(?<rest>.*))?$/su;
+const ASSIGNMENTS: Readonly<Record<string, AuditEvent["action"]>> = {
+  publish: "publish",
+  gray: "canary",
+  promote: "promote",
+  rollback: "rollback",
+};
+
+/** Whether a write to this key of the configuration tree, or a delete below it, may be recorded. */
+export function mayBeAudited(key: string): boolean {
+  const path = key.replace(/^\//u, "");
+  const part = RELEASE_KEY.exec(path)?.groups?.["part"];
+  return (
+    RELEASES_PREFIX.startsWith(path) ||
+    (path.startsWith(RELEASES_PREFIX) && part !== "draft" && part !== "instances")
+  );
+}
+
+/** The events of one request to the configuration tree. */
+export function releaseEvents(writes: readonly ObservedWrite[]): AuditEvent[] {
+  const events = writes.flatMap(releaseEvent);
+  // A publication also writes its release and its history, and deletes an old release. A deletion has several keys.
+  const main = new Set(
+    events.flatMap(({ action, target }) =>
+      action === "edit-release" || action === "policy" ? [] : target,
+    ),
+  );
+  return distinct(
+    events.filter(({ action, target }) => action !== "edit-release" || !main.has(target)),
+  );
+}
+
+function releaseEvent({ key, kind, value }: ObservedWrite): AuditEvent[] {
+  const { namespace: target, part, rest = "" } = RELEASE_KEY.exec(key)?.groups ?? {};
+  if (target === undefined) {
+    const detail = kind === "delete prefix" ? "keys with this prefix" : "with nested namespaces";
+    return kind === "put" || kind === "delete"
+      ? []
+      : [{ action: "delete", target: key.slice(RELEASES_PREFIX.length), detail }];
+  }
+  if (part === "current" && kind === "put") {
+    const { kind: how, release, newest } = parse(value);
+    const action =
+      (Object.hasOwn(ASSIGNMENTS, String(how)) && ASSIGNMENTS[String(how)]) || "promote";
+    const number = action === "publish" ? newest : release;
+    return [
+      { action, target, detail: isCount(number) && action !== "canary" ? `release ${number}` : "" },
+    ];
+  }
+  if (part === "draft" || part === "instances") {
+    return [];
+  }
+  const action =
+    part === "current"
+      ? "delete"
+      : part === "releases" && rest === "policy"
+        ? "policy"
+        : "edit-release";
+  return [{ action, target, detail: "" }];
+}
+
+/** The events of one request to the cluster metadata. The groups of a topic count as part of it. */
+export function metadataEvents(writes: readonly ObservedWrite[]): AuditEvent[] {
+  const events: AuditEvent[] = [];
+  const groupIds: string[] = [];
+  for (const { key, kind, value } of writes) {
+    const [root = "", name = ""] = key.split(/\/(.*)/su);
+    if (root === TOPICS) {
+      const isDeleted = kind !== "put" || parse(value)["state"] === "removing";
+      events.push({ action: isDeleted ? "delete-topic" : "topic", target: name, detail: "" });
+    } else if (root === ACL_ROOT) {
+      events.push({ action: "permissions", target: name, detail: value?.toString() ?? "deleted" });
+    } else if (root === GROUPS) {
+      groupIds.push(name);
+    }
+  }
+  return events.length === 0 && groupIds.length > 0
+    ? [{ action: "groups", target: groupIds.join(","), detail: "" }]
+    : distinct(events);
+}
+
+/** The event of a change of the cluster's nodes. */
+export function memberEvent(
+  next: Readonly<Record<"voters" | "observers", readonly Member[]>>,
+): AuditEvent {
+  const [voters, observers] = [next.voters, next.observers].map((members) =>
+    members.map(({ nodeId }) => nodeId).join(","),
+  );
+  return {
+    action: "members",
+    target: "",
+    detail: `voters ${voters}${observers === "" ? "" : `, observers ${observers}`}`,
+  };
+}
+
+function distinct(events: readonly AuditEvent[]): AuditEvent[] {
+  return [...new Map(events.map((event) => [`${event.action} ${event.target}`, event])).values()];
+}
+
+/** Any client with permission may have written anything. */
+function parse(value: Buffer | undefined): Readonly<Record<string, unknown>> {
+  try {
+    const parsed: unknown = JSON.parse(String(value));
+    return isRecord(parsed) ? parsed : {};
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,196 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { ByteWriter } from "@dt/codec";
+import {
+  DIRECTORY_KINDS,
+  EntryKind,
+  type KvResult,
+  type KvStateMachine,
+  type TxnOperation,
+  valuesIn,
+} from "@dt/kv";
+import { encodeTxns, type ObservedWrite, observeWrites, type OnOutcome } from "@dt/kv/internal";
+import { type Logger, type Proposal, RaftError, type RaftGroup } from "@dt/raft";
+import type { AuthIdentity, IncomingRequest, PeerInfo } from "@dt/rpc";
+import { nameOf } from "../acl/acl-guard.ts";
+import { onBehalfOf } from "../node/node-client.ts";
+import { metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
+import { AUDIT, type AuditEvent, auditKey, type AuditRecord } from "./audit-record.ts";
+
+const MAX_RECORDS = 100_000;
+/** One transaction stores the records of a request. */
+const MAX_EVENTS = 100;
+const MAX_TEXT_LENGTH = 500;
+const TRIM_RECORDS = 1000;
+const TRIM_MS = 600_000;
+const IGNORE: OnOutcome = () => {};
+
+export interface AuditParts {
+  readonly group: RaftGroup<KvResult>;
+  readonly stateMachine: KvStateMachine;
+  readonly retentionMs: number;
+  /** Whether an identity is a node's, which may act for the clients of its other ports. */
+  readonly isMember: (identity: AuthIdentity) => boolean;
+  readonly logger: Logger;
+}
+
+/**
+ * Writes the audit trail while this node leads the config group. A record precedes its change in the same log, so no change is
+ * committed without it. A second entry adds the outcome.
+ */
+export class AuditTrail {
+  readonly #parts: AuditParts;
+  /** An entry that is proposed while a session call is handled would count as that call's. */
+  readonly #outsideCalls = AsyncLocalStorage.snapshot();
+  readonly #timer: NodeJS.Timeout;
+  #sequence = 0;
+
+  /** Must be called before the commands of the trees are added. */
+  constructor(parts: AuditParts) {
+    this.#parts = parts;
+    this.#timer = setInterval(() => this.trim(), Math.min(TRIM_MS, parts.retentionMs)).unref();
+    const observer = (prefix: string, eventsOf: typeof releaseEvents) => ({
+      prefix,
+      begin: ({ connection }: IncomingRequest, writes: readonly ObservedWrite[]) => {
+        const events = eventsOf(writes);
+        return events.length === 0 ? null : this.begin(connection.peer, events);
+      },
+    });
+    observeWrites(parts.stateMachine.tree, observer(RELEASES_PREFIX, releaseEvents));
+    observeWrites(parts.stateMachine.directory, observer("", metadataEvents));
+  }
+
+  /** Stores the records of a change that is proposed next. Returns an error if the change must not be proposed without them. */
+  begin(peer: PeerInfo, events: readonly AuditEvent[]): OnOutcome | RaftError {
+    const { group, logger } = this.#parts;
+    if (group.status().role !== "leader") {
+      return IGNORE;
+    }
+    const records = this.#recordsOf(peer, events);
+    let rejection: RaftError | undefined;
+    this.#store(records, "unknown", { succeed() {}, fail: (error) => (rejection = error) });
+    // The other errors also fail the change, or mean that the group's feature level has no cluster metadata.
+    if (rejection?.code === "DT_RAFT_PROPOSALS_FULL") {
+      return rejection;
+    }
+    return (isApplied) => {
+      const outcome = isApplied === null ? "unknown" : isApplied ? "ok" : "rejected";
+      records.forEach((record) => logger.info({ ...record, outcome }, "audit record"));
+      if (isApplied !== null) {
+        this.#store(records, outcome, this.#logFailure);
+      }
+    };
+  }
+
+  /** Records a change that has started. */
+  follow(peer: PeerInfo, event: AuditEvent): (work: Promise<unknown>) => void {
+    const onOutcome = this.begin(peer, [event]);
+    const report = onOutcome instanceof Error ? IGNORE : onOutcome;
+    return (work) =>
+      void work.then(
+        () => report(true),
+        (error: unknown) =>
+          report(error instanceof RaftError && !error.mayHaveExecuted ? false : null),
+      );
+  }
+
+  /** Stores the record of an action that changes nothing. */
+  note(peer: PeerInfo, event: AuditEvent, proposal: Proposal<KvResult>): void {
+    const records = this.#recordsOf(peer, [event]);
+    this.#store(records, "ok", {
+      succeed: (result, index) => {
+        records.forEach((record) =>
+          this.#parts.logger.info({ ...record, outcome: "ok" }, "audit record"),
+        );
+        proposal.succeed(result, index);
+      },
+      fail: (error) => proposal.fail(error),
+    });
+  }
+
+  /** Deletes the records that are too old or too many. */
+  trim(): void {
+    const { group, stateMachine, retentionMs } = this.#parts;
+    if (group.status().role !== "leader") {
+      return;
+    }
+    const keys = Array.from(valuesIn(stateMachine.directory, AUDIT), ({ key }) => key);
+    const [, to = ""] = [
+      auditKey(Date.now() - retentionMs),
+      keys.at(-MAX_RECORDS) ?? "",
+    ].toSorted();
+    if (keys[0] !== undefined && keys[0] < to) {
+      this.#propose([{ op: "delete", from: keys[0], to }], this.#logFailure);
+    }
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  readonly #logFailure: Proposal<KvResult> = {
+    succeed() {},
+    fail: (err) => this.#parts.logger.debug({ err }, "cannot update the audit trail"),
+  };
+
+  #recordsOf(
+    peer: PeerInfo,
+    events: readonly AuditEvent[],
+  ): Map<string, Omit<AuditRecord, "outcome">> {
+    const { group, isMember } = this.#parts;
+    const caller = (isMember(peer.identity) ? onBehalfOf(peer) : null) ?? {
+      user: nameOf(peer.identity),
+      address: peer.address,
+    };
+    const [extra, ...rest] = events.slice(MAX_EVENTS);
+    const kept = [
+      ...events.slice(0, MAX_EVENTS),
+      ...(extra === undefined ? [] : [{ ...extra, detail: `and ${rest.length} more targets` }]),
+    ];
+    const timeMs = Date.now();
+    const prefix = `${auditKey(timeMs)}-${group.status().term}`;
+    return new Map(
+      kept.map(({ action, target, detail }) => {
+        if (++this.#sequence % TRIM_RECORDS === 0) {
+          setImmediate(() => this.trim());
+        }
+        const texts = {
+          target: target.slice(0, MAX_TEXT_LENGTH),
+          detail: detail.slice(0, MAX_TEXT_LENGTH),
+        };
+        return [
+          `${prefix}-${String(this.#sequence).padStart(9, "0")}`,
+          { timeMs, ...caller, action, ...texts },
+        ];
+      }),
+    );
+  }
+
+  #store(
+    records: ReadonlyMap<string, object>,
+    outcome: AuditRecord["outcome"],
+    proposal: Proposal<KvResult>,
+  ): void {
+    this.#propose(
+      Array.from(records, ([key, record]) => ({
+        op: "put",
+        key,
+        value: JSON.stringify({ ...record, outcome }),
+      })),
+      proposal,
+    );
+  }
+
+  #propose(success: readonly TxnOperation[], proposal: Proposal<KvResult>): void {
+    const writer = new ByteWriter();
+    encodeTxns(writer, [{ success }]);
+    this.#outsideCalls(() =>
+      this.#parts.group.propose(
+        DIRECTORY_KINDS + EntryKind.txn,
+        writer.buf,
+        0,
+        writer.pos,
+        proposal,
+      ),
+    );
+  }
+}

@@ -1,0 +1,219 @@
+// Hot path with an observer: per write. Nothing is allocated for a put outside the observed prefix.
+import type { Proposal, RaftError } from "@dt/raft";
+import type { IncomingRequest } from "@dt/rpc";
+import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
+import { DIRECTORY_KINDS, EntryKind } from "../command/numbers.ts";
+import { readTxns, type TxnFields } from "../command/txn/txn-fields.ts";
+import { DeleteFlag, OperationKind } from "../command/txn/txn-numbers.ts";
+import { decodeTxns, type TxnResult } from "../command/txn/txn-response.ts";
+import { BatchPutWalk } from "../command/write/batch-put.ts";
+import { readCas } from "../command/write/cas.ts";
+import { deleteKeyStart, isRecursiveDelete } from "../command/write/delete.ts";
+import type { KvResult } from "../state-machine.ts";
+import { keyStart, keyText, readKey, type ByteKey } from "../store/byte-key.ts";
+import { Scope } from "../store/query/selection.ts";
+import type { Tree } from "../store/tree.ts";
+import type { GroupHandle } from "./group-handle.ts";
+import { commonPrefix } from "./txn-access.ts";
+
+/** One write of a request. */
+export interface ObservedWrite {
+  readonly key: string;
+  /** A delete covers the key alone, the key and its descendants, or some keys that start with it. */
+  readonly kind: "put" | "delete" | "delete below" | "delete prefix";
+  /** Valid only during the call of the observer. */
+  readonly value?: Buffer;
+}
+
+/** Called with whether the request has changed any observed key, or with null if that is unknown. */
+export type OnOutcome = (isApplied: boolean | null) => void;
+
+/** Sees the writes to a part of a tree before the leader proposes them. */
+export interface WriteObserver {
+  readonly prefix: string;
+  /** An error rejects the request. Null needs no outcome. */
+  begin(request: IncomingRequest, writes: readonly ObservedWrite[]): OnOutcome | RaftError | null;
+}
+
+/** A proposal that a client's request has caused. */
+export interface RequestProposal extends Proposal<KvResult> {
+  readonly request?: IncomingRequest | undefined;
+}
+
+const observers = new WeakMap<Tree, WriteObserver>();
+
+/** Must be called before the tree's commands are added. */
+export function observeWrites(tree: Tree, observer: WriteObserver): void {
+  observers.set(tree, observer);
+}
+
+/** Returns a handle whose `propose` calls the tree's observer, or `group` if it has none. */
+export function withObserver(group: GroupHandle, tree: Tree): GroupHandle {
+  const observer = observers.get(tree);
+  if (observer === undefined) {
+    return group;
+  }
+  const finder = new WriteFinder(tree, observer.prefix);
+  return {
+    get stopped() {
+      return group.stopped;
+    },
+    get options() {
+      return group.options ?? {};
+    },
+    ...(group.status !== undefined && { status: group.status.bind(group) }),
+    isRetry: () => group.isRetry?.() === true,
+    canReadNow: () => group.canReadNow(),
+    read: (waiter, mayAskLeader) => group.read(waiter, mayAskLeader),
+    freshness: () => group.freshness(),
+    propose(kind, body, start, end, proposal: RequestProposal) {
+      const { request } = proposal;
+      const found =
+        request === undefined ? null : finder.find(kind % DIRECTORY_KINDS, body, start, end);
+      const onOutcome =
+        found === null || group.isRetry?.() === true
+          ? null
+          : observer.begin(request as IncomingRequest, found);
+      if (onOutcome instanceof Error) {
+        proposal.fail(onOutcome);
+      } else {
+        group.propose(
+          kind,
+          body,
+          start,
+          end,
+          onOutcome === null ? proposal : reporting(proposal, found ?? [], onOutcome),
+        );
+      }
+    },
+  };
+}
+
+/** A write in a transaction has the position of that transaction in the batch, and its branch. */
+interface Found extends ObservedWrite {
+  readonly branch?: readonly [txn: number, isSuccess: boolean];
+}
+
+class WriteFinder {
+  readonly #tree: Tree;
+  readonly #prefix: string;
+  #found: Found[] | null = null;
+
+  constructor(tree: Tree, prefix: string) {
+    this.#tree = tree;
+    this.#prefix = prefix;
+  }
+
+  /** The request has been validated. Returns null if it has no observed write. */
+  find(kind: number, body: Buffer, start: number, end: number): readonly Found[] | null {
+    this.#found = null;
+    if (kind === EntryKind.put) {
+      const keyEnd = keyFieldEnd(body, start, end);
+      this.#put(body, start + KEY_LENGTH_BYTES, keyEnd, keyEnd, end);
+    } else if (kind === EntryKind.batchPut) {
+      for (const walk = new BatchPutWalk(body, start, end); walk.next();) {
+        this.#put(body, walk.keyStart, walk.keyEnd, walk.valueStart, walk.valueEnd);
+      }
+    } else if (kind === EntryKind.cas) {
+      const fields = readCas(body, start, end);
+      if (typeof fields !== "number") {
+        this.#put(body, fields.keyStart, fields.keyEnd, fields.expectedEnd, end);
+      }
+    } else if (kind === EntryKind.delete) {
+      const key = readKey(body, deleteKeyStart(body, start, end), end);
+      this.#add(key, { kind: isRecursiveDelete(body, start) ? "delete below" : "delete" });
+    } else if (kind === EntryKind.txn) {
+      const txns = readTxns(body, start, end, this.#tree.rules);
+      (typeof txns === "number" ? [] : txns).forEach(({ success, failure }, at) => {
+        this.#operations(body, success, [at, true]);
+        this.#operations(body, failure, [at, false]);
+      });
+    }
+    return this.#found;
+  }
+
+  #put(
+    body: Buffer,
+    fieldStart: number,
+    keyEnd: number,
+    valueStart: number,
+    valueEnd: number,
+  ): void {
+    const from = keyStart(body, fieldStart, keyEnd);
+    const prefix = this.#prefix;
+    for (let at = 0; at < prefix.length; at++) {
+      if (body[from + at] !== prefix.charCodeAt(at)) {
+        return;
+      }
+    }
+    this.#add(readKey(body, from, keyEnd), {
+      kind: "put",
+      value: body.subarray(valueStart, valueEnd),
+    });
+  }
+
+  #operations(
+    body: Buffer,
+    operations: TxnFields["success"],
+    branch: NonNullable<Found["branch"]>,
+  ): void {
+    for (const each of operations) {
+      if (each.kind === OperationKind.txn) {
+        this.#operations(body, [...each.txn.success, ...each.txn.failure], branch);
+      } else if (each.kind === OperationKind.put && each.key.startsWith(this.#prefix)) {
+        this.#add(each.key, {
+          kind: "put",
+          value: body.subarray(each.value.start, each.value.end),
+          branch,
+        });
+      } else if (each.kind === OperationKind.delete) {
+        const { scope, key, end } = each.selection;
+        const isBelow = scope !== Scope.key || (each.flags & DeleteFlag.recursive) !== 0;
+        const kind = scope >= Scope.prefix ? "delete prefix" : isBelow ? "delete below" : "delete";
+        this.#add(scope === Scope.range ? commonPrefix(key, end) : key, { kind, branch });
+      }
+    }
+  }
+
+  #add(key: ByteKey, write: Omit<Found, "key">): void {
+    const start = write.kind === "delete below" && key !== "" ? `${key}/` : key;
+    const isAbove =
+      (write.kind === "delete below" || write.kind === "delete prefix") &&
+      this.#prefix.startsWith(start);
+    if (isAbove || key.startsWith(this.#prefix)) {
+      (this.#found ??= []).push({ ...write, key: keyText(key) });
+    }
+  }
+}
+
+function reporting(
+  proposal: Proposal<KvResult>,
+  found: readonly Found[],
+  onOutcome: OnOutcome,
+): Proposal<KvResult> {
+  return {
+    succeed(result, index) {
+      onOutcome(isApplied(result, found));
+      return proposal.succeed(result, index);
+    },
+    fail(error) {
+      onOutcome(error.mayHaveExecuted ? null : false);
+      return proposal.fail(error);
+    },
+  };
+}
+
+function isApplied(result: KvResult, found: readonly Found[]): boolean {
+  if (Buffer.isBuffer(result)) {
+    const txns = decodeTxns(result, 0, result.length);
+    return found.some(
+      ({ branch: [at, isSuccess] = [0, true] }) =>
+        (txns[at] as Partial<TxnResult> | undefined)?.isSuccess === isSuccess,
+    );
+  }
+  return typeof result === "number"
+    ? result >= 0
+    : "isSwapped" in result
+      ? result.isSwapped
+      : result.some((each) => each >= 0);
+}
