@@ -231,6 +231,28 @@ describe("a user", () => {
     await expect(mq.retryDeadLetters("mail")).rejects.toMatchObject(denied);
   });
 
+  it("needs read permission to list a queue's jobs, write to change one, and admin to control the queue", async () => {
+    const mq = new MqClient(connect("alice"));
+    const denied = { remoteCode: "DT_SERVER_RIGHTS_DENIED" };
+    const job = { partition: 0, offset: 99 };
+    const [hidden, readable, writable] = ["ledger", "mail", "orders"].map((topic) =>
+      mq.queue(topic, "q"),
+    );
+    expect(await readable!.get(job)).toBeNull();
+    expect(await writable!.remove(job)).toBe(false);
+    for (const call of [
+      () => hidden!.list("waiting"),
+      () => hidden!.result(job),
+      () => readable!.runNow(job),
+      () => readable!.remove(job),
+      () => writable!.pause(),
+      () => writable!.drain(),
+      () => writable!.configure({ concurrency: 10 }),
+    ]) {
+      await expect(call()).rejects.toMatchObject(denied);
+    }
+  });
+
   it("needs admin permission on a topic to delete its messages and queues", async () => {
     const raft = connect("alice");
     const mq = new MqClient(raft);

@@ -60,6 +60,12 @@ export type MqFault =
     }
   /** A schedule sends nothing for a while, because a clock is or was ahead. */
   | { readonly code: "DT_MQ_CLOCK"; readonly reason: string }
+  /** The topic has work queues, but not this one. Nothing was changed. */
+  | { readonly code: "DT_MQ_QUEUE_UNKNOWN"; readonly topic: string; readonly queue: string }
+  /** The job has failed for good. `reason` is the message of its last error. */
+  | { readonly code: "DT_MQ_JOB_FAILED"; readonly reason: string }
+  /** The job is no longer in the queue, and has no stored result. */
+  | { readonly code: "DT_MQ_JOB_GONE" }
   /** The producer or the consumer is closed. */
   | { readonly code: "DT_MQ_CLOSED" }
   /** The response could not be decoded. A message may have been stored. */
@@ -124,6 +130,10 @@ function describe(fault: MqFault): string {
         `offset ${fault.offset} is no longer available: partition ${fault.partition} of topic ` +
         `${JSON.stringify(fault.topic)} starts at offset ${fault.startOffset}`
       );
+    case "DT_MQ_QUEUE_UNKNOWN":
+      return `topic ${JSON.stringify(fault.topic)} has no work queue ${JSON.stringify(fault.queue)}`;
+    case "DT_MQ_JOB_GONE":
+      return "the job has no result: it was removed or replaced, it was sent without keepResult, or its result has expired";
     case "DT_MQ_CLOSED":
       return "the producer, consumer or worker is closed";
     case "DT_MQ_BAD_REPLY":

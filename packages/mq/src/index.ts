@@ -50,6 +50,19 @@ export type {
 export type { ScheduledMessage, ScheduleStatus, ScheduleTiming } from "./command/schedules.ts";
 export type { JobStatus, QueueDescription, QueueSummary } from "./command/work.ts";
 export type { FoundJob } from "./client/queue-jobs.ts";
+export type {
+  JobPage,
+  JobQueue,
+  ListJobsOptions,
+  QueueOptions,
+  QueueStatus,
+  ResultOptions,
+} from "./client/queue/job-queue.ts";
+export type { JobInfo, JobRef, JobState } from "./client/queue/job-info.ts";
+export type { SentJob } from "./client/queue/queue-sender.ts";
+export type { QueueSendOptions, TopicQueue, TypedJobInfo } from "./client/typed/topic-queue.ts";
+export type { QueueSettings } from "./command/queue.ts";
+export type { JobPriority } from "./batch/job-headers.ts";
 export type { SeekTarget } from "./command/find.ts";
 export type { ReceivedMessage } from "./client/consumer/received-message.ts";
 export type { UnreadableError } from "./client/consumer/read-messages.ts";

@@ -2,3 +2,4 @@
 export { findMessageTime } from "./server/find-message-time.ts";
 export { describeQueues, sumQueues } from "./partition/queue-description.ts";
 export { reservedBytes } from "./broker/reserved-bytes.ts";
+export { MqConnection } from "./client/mq-connection.ts";

@@ -72,7 +72,7 @@ const REJECTIONS = {
   ],
   DT_MQ_LEVEL: [
     Status.denied,
-    "the request requires feature level 2; upgrade all nodes and remove raft.maxLevel",
+    "the request requires feature level 2 or higher; upgrade all nodes and remove raft.maxLevel",
   ],
   DT_MQ_QUEUES_FULL: [Status.denied, "the partition has reached the limit of 64 work queues"],
   DT_MQ_REQUEST_MALFORMED: [Status.invalid, "the request is malformed"],

@@ -249,7 +249,7 @@ describe("jobs whose lease has expired", () => {
     expect(await third.take()).toEqual([{ offset: 2, tries: 2 }]);
   });
 
-  it("are isolated for a second after one expiry, and completely after two", async () => {
+  it("are isolated for a second after one expiry, and for four seconds after two", async () => {
     await start();
     await send([{}, {}]);
     await connectWorker().take();
@@ -265,9 +265,9 @@ describe("jobs whose lease has expired", () => {
     pass(2000);
     const jobs = await third.take();
     expect(jobs).toMatchObject([{ tries: 3 }]);
-    pass(LEASE_MS - 1);
+    pass(3999);
     expect(await third.take()).toEqual([]);
-    await third.settle(jobs);
+    pass(1);
     expect(await third.take()).toMatchObject([{ tries: 3 }]);
   });
 

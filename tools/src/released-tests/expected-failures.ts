@@ -26,6 +26,13 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     releases: ["2cc2ba62"],
+    file: "packages/mq/test/jobs.test.ts",
+    tests: ["completely after two"],
+    kind: "corrected",
+    reason: "after two worker crashes, healthy long jobs ran one at a time",
+  },
+  {
+    releases: ["2cc2ba62"],
     file: "apps/cli/test/backup-stopped.test.ts",
     tests: ["a kind that it cannot replay"],
     kind: "corrected",

@@ -14,7 +14,25 @@ export const JobHeader = {
   id: "message-id",
   /** Identifies one failure. Two messages are duplicates only if this header is equal too. */
   deadLetterId: "dead-letter-id",
+  /** One of `PRIORITIES`. */
+  priority: "dt-priority",
+  /** `ignore` or `replace`: the id is unique while the job is unfinished, instead of for an hour. */
+  unique: "dt-unique",
+  /** If it is present, the worker stores the job's result. */
+  keepResult: "dt-keep-result",
 } as const;
+
+/** Ascending. */
+export const PRIORITIES = ["low", "normal", "high", "urgent"] as const;
+
+/** A waiting job starts before all waiting jobs of a lower priority in its partition. */
+export type JobPriority = (typeof PRIORITIES)[number];
+
+/** Returns undefined for an invalid header value. */
+export function priorityOf(header: Buffer | null | undefined): JobPriority | undefined {
+  const name = header?.toString();
+  return PRIORITIES.find((priority) => priority === name);
+}
 
 export interface JobHeaders {
   /** When the message was sent. */
@@ -25,6 +43,9 @@ export interface JobHeaders {
   readonly deliverTo?: string | undefined;
   /** A fixed-length hash of the message id, or null if there is no id. */
   readonly idHash: string | null;
+  readonly priority?: JobPriority | undefined;
+  /** Set only for a message with an id. A dead letter and its retry are never unique. */
+  readonly unique?: "ignore" | "replace" | undefined;
 }
 
 export const NO_JOB_HEADERS: JobHeaders = { timestampMs: 0, dueMs: 0, tag: null, idHash: null };
@@ -32,21 +53,26 @@ export const NO_JOB_HEADERS: JobHeaders = { timestampMs: 0, dueMs: 0, tag: null,
 /** Longer header values are ignored, because decoding or hashing them would block the broker. */
 const MAX_VALUE_BYTES = 64 << 10;
 const DELIVER_AT = Buffer.from(JobHeader.deliverAt);
-const DELIVER_TO = Buffer.from(JobHeader.deliverTo);
-const TAG = Buffer.from(JobHeader.tag);
 const ID = Buffer.from(JobHeader.id);
-const DEAD_LETTER_ID = Buffer.from(JobHeader.deadLetterId);
+/** The headers that `readJobHeaders` reads. */
+const NAMES = (
+  ["deliverAt", "deliverTo", "tag", "id", "deadLetterId", "priority", "unique"] as const
+).map((name) => Buffer.from(JobHeader[name]));
+
+function isName(buf: Buffer, start: number, end: number, name: Buffer): boolean {
+  let isSame = end - start === name.length;
+  for (let at = 0; isSame && at < name.length; at++) {
+    isSame = buf[start + at] === name[at];
+  }
+  return isSame;
+}
 
 /** Returns the last value of a header of the cursor's current record, or null. */
 function headerOf({ buf, headersStart, headerCount }: RecordCursor, name: Buffer): Buffer | null {
   let from = -1;
   let to = -1;
   readHeaders(buf, headersStart, headerCount, (keyStart, keyEnd, start, end) => {
-    let isSame = keyEnd - keyStart === name.length;
-    for (let at = 0; isSame && at < name.length; at++) {
-      isSame = buf[keyStart + at] === name[at];
-    }
-    if (isSame) {
+    if (isName(buf, keyStart, keyEnd, name)) {
       from = Math.max(0, start);
       to = Math.max(0, end);
     }
@@ -56,7 +82,11 @@ function headerOf({ buf, headersStart, headerCount }: RecordCursor, name: Buffer
 
 /** The due time of the cursor's current record, or 0 if it has none. */
 export function readDueMs(cursor: RecordCursor): number {
-  const ms = cursor.headerCount === 0 ? 0 : Number(headerOf(cursor, DELIVER_AT)?.toString());
+  return cursor.headerCount === 0 ? 0 : dueMsOf(headerOf(cursor, DELIVER_AT));
+}
+
+function dueMsOf(header: Buffer | null | undefined): number {
+  const ms = Number(header?.toString());
   return Number.isSafeInteger(ms) && ms > 0 ? ms : 0;
 }
 
@@ -67,24 +97,37 @@ export function readJobId(cursor: RecordCursor): Buffer | null {
 
 /** Reads the job headers of the cursor's current record. Invalid values are ignored. */
 export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): JobHeaders {
-  const { headerCount, timestampDelta } = cursor;
+  const { buf, headersStart, headerCount, timestampDelta } = cursor;
   if (headerCount === 0) {
     return NO_JOB_HEADERS;
   }
-  const dueMs = readDueMs(cursor);
-  const tag = headerOf(cursor, TAG)?.toString() ?? null;
-  const id = headerOf(cursor, ID);
-  let idHash = id === null ? null : hashOf(id);
-  const deadLetterId = id === null ? null : headerOf(cursor, DEAD_LETTER_ID);
-  if (idHash !== null && deadLetterId !== null) {
+  const values: (Buffer | undefined)[] = [];
+  readHeaders(buf, headersStart, headerCount, (keyStart, keyEnd, start, end) => {
+    for (let at = 0; at < NAMES.length; at++) {
+      if (isName(buf, keyStart, keyEnd, NAMES[at] as Buffer)) {
+        values[at] = end - start > MAX_VALUE_BYTES ? undefined : buf.subarray(start, end);
+      }
+    }
+  });
+  const [deliverAt, deliverTo, tag, id, deadLetterId, priority, unique] = values;
+  let idHash = id === undefined ? null : hashOf(id);
+  if (idHash !== null && deadLetterId !== undefined) {
     idHash = hashOf(Buffer.concat([Buffer.from(idHash), deadLetterId]));
   }
   const timestampMs = Math.min(
     Math.max(0, baseTimestamp + timestampDelta),
     Number.MAX_SAFE_INTEGER,
   );
-  const deliverTo = headerOf(cursor, DELIVER_TO)?.toString();
-  return { timestampMs, dueMs, tag, deliverTo, idHash };
+  const policy = id === undefined || deadLetterId !== undefined ? undefined : unique?.toString();
+  return {
+    timestampMs,
+    dueMs: dueMsOf(deliverAt),
+    tag: tag?.toString() ?? null,
+    deliverTo: deliverTo?.toString(),
+    idHash,
+    priority: priority && priorityOf(priority),
+    unique: policy === "ignore" || policy === "replace" ? policy : undefined,
+  };
 }
 
 function hashOf(id: Buffer): string {

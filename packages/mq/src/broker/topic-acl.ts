@@ -26,6 +26,9 @@ const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Per
   [MqCommand.notRetried, "read"],
   [MqCommand.markRetried, "write"],
   [MqCommand.deleteQueue, "admin"],
+  [MqCommand.inspectQueue, "read"],
+  [MqCommand.changeJobs, "write"],
+  [MqCommand.manageQueue, "admin"],
 ];
 
 /** How a denial names the commands that require `admin`. */
@@ -33,6 +36,7 @@ const ACTIONS: ReadonlyMap<number, string> = new Map([
   [MqCommand.trim, "trim"],
   [MqCommand.compact, "compact"],
   [MqCommand.deleteQueue, "delete a work queue of"],
+  [MqCommand.manageQueue, "manage a work queue of"],
 ]);
 
 /** Makes the handlers of a partition or a coordinator reject requests while the node's permissions may be outdated. */

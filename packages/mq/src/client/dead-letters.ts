@@ -10,7 +10,7 @@ import type { MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./consumer/received-message.ts";
-import { JOB_CALL } from "./queue-jobs.ts";
+import { changeAll, JOB_CALL } from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { DeadLetterSender, readDeadLetter, type DeadLetter } from "./worker/dead-letter.ts";
 
@@ -107,6 +107,23 @@ export class DeadLetters {
     } finally {
       await sender.close();
     }
+  }
+
+  /** Records a dead letter as retried, without sending it back. Resolves with false if it was recorded before. */
+  async remove({ topic, partition, offset }: ReceivedMessage): Promise<boolean> {
+    const { markRetried } = MqCommand;
+    const groupIds = (await this.#groupsOf(topic)).slice(partition, partition + 1);
+    return changeAll(markRetried, groupIds, async (id, options) => {
+      const added = await this.#channel.call(
+        markRetried,
+        id,
+        encodeLost,
+        [offset],
+        decodeLost,
+        options,
+      );
+      return added.length;
+    });
   }
 
   async *#pages(

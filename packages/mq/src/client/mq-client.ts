@@ -17,6 +17,8 @@ import { DeadLetters, type DeadLetterFilter } from "./dead-letters.ts";
 import type { MessageInput } from "./producer/message.ts";
 import { Producer } from "./producer/producer.ts";
 import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
+import { JobQueue, type QueueOptions, type QueueParts } from "./queue/job-queue.ts";
+import { changeAll, QueueCalls } from "./queue/queue-calls.ts";
 import { QueueJobs, type FoundJob } from "./queue-jobs.ts";
 import { Schedule, type ScheduleOptions } from "./schedule.ts";
 import { StoredSchedules } from "./stored-schedules.ts";
@@ -130,6 +132,17 @@ export class MqClient {
     return new StoredSchedules(this.#channel, this.#topics, topic);
   }
 
+  /** Returns a handle that lists and controls the jobs of a work queue. This does not create the queue. Throws DT_MQ_OPTIONS. */
+  queue(topic: string, queue: string, options: QueueOptions = {}): JobQueue {
+    return new JobQueue(this.queueParts(topic, queue), options, (job) => job);
+  }
+
+  /** @internal */
+  queueParts(topic: string, queue: string): QueueParts {
+    const calls = new QueueCalls(this.#channel, this.#topics, topic, queue);
+    return { calls, codecs: this.#codecs, jobs: this.#jobs, deadLetters: this.#deadLetters };
+  }
+
   /** Yields the dead letters in a dead-letter topic that have not been retried, oldest first within each partition. */
   deadLetters(
     topic: string,
@@ -164,8 +177,8 @@ export class MqClient {
 
   /**
    * Cancels the jobs of a queue that were sent with this `id`, unless they are running or finished. The id can then be used
-   * again. Resolves with false if there was no such job, which a retry after a lost response also does. Rejects with
-   * DT_MQ_LEVEL below feature level 2.
+   * again. Resolves with false if there was no such job, or if the topic has queues but not this one. Rejects with
+   * DT_RAFT_OUTCOME_UNKNOWN if it cannot tell after a lost response, and with DT_MQ_LEVEL below feature level 2.
    */
   cancelJob(topic: string, queue: string, id: BytesInput): Promise<boolean> {
     return this.#jobs.cancel(topic, queue, id);
@@ -173,18 +186,14 @@ export class MqClient {
 
   /**
    * Deletes the state of a work queue, so that its next worker starts at the oldest message.
-   * Resolves with false if the queue did not exist.
+   * Resolves with false if the queue did not exist. Rejects with DT_RAFT_OUTCOME_UNKNOWN if it cannot tell after a lost response.
    */
   async deleteQueue(topic: string, queue: string): Promise<boolean> {
     const { groupIds } = await this.#topics.find(topic);
-    const found = await Promise.all(
-      groupIds.map((groupId) =>
-        this.#channel.call(MqCommand.deleteQueue, groupId, encodeText, queue, decodeOffset, {
-          idempotent: true,
-        }),
-      ),
+    const { deleteQueue } = MqCommand;
+    return changeAll(deleteQueue, groupIds, (groupId, { idempotent }) =>
+      this.#channel.call(deleteQueue, groupId, encodeText, queue, decodeOffset, { idempotent }),
     );
-    return found.includes(1);
   }
 
   /** Returns the offsets and size of each partition of a topic, including all previously acknowledged messages. */

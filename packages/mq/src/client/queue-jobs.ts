@@ -1,5 +1,5 @@
 import { is } from "@dt/codec/internal";
-import { Status, type Decode, type Encode } from "@dt/rpc";
+import type { Decode, Encode } from "@dt/rpc";
 import type { BytesInput } from "../batch/batch-writer.ts";
 import type { BatchCodecs } from "../batch/compression.ts";
 import { MqCommand } from "../command/numbers.ts";
@@ -15,28 +15,18 @@ import {
 import { checker, MqError } from "../errors.ts";
 import { decodeJson } from "../group/group-request.ts";
 import { sumQueues } from "../partition/queue-description.ts";
-import { rejectionReason } from "../rejection.ts";
-import type { ChannelCallOptions, MqChannel } from "./channel.ts";
+import type { MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { ReceivedMessage } from "./consumer/received-message.ts";
 import { isBytesInput } from "./producer/message.ts";
-import { toMqError } from "./to-mq-error.ts";
+import { changeAll, JOB_CALL, QueueCalls } from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 
 /** An unfinished job of a work queue. */
 export interface FoundJob extends JobStatus {
   readonly message: ReceivedMessage;
 }
-
-/** A server of an earlier version does not know the newer commands. */
-export const JOB_CALL: ChannelCallOptions = {
-  idempotent: true,
-  toError: (cause) =>
-    cause.status === Status.notSupported
-      ? new MqError({ code: "DT_MQ_LEVEL", reason: rejectionReason("DT_MQ_LEVEL") }, { cause })
-      : toMqError(cause),
-};
 
 const ID = is.matching(
   "a string or bytes of up to 64 KiB",
@@ -80,9 +70,24 @@ export class QueueJobs {
 
   async cancel(topic: string, queue: string, id: BytesInput): Promise<boolean> {
     const wanted = requestOf(topic, queue, id);
+    const calls = new QueueCalls(this.#channel, this.#topics, topic, queue);
+    const groupIds = await calls.groupIds();
+    const isUnknown = await calls
+      .isUnknown(MqCommand.changeJobs, groupIds)
+      .catch((error: unknown) => {
+        // A server of an earlier version cannot tell.
+        if (error instanceof MqError && error.code === "DT_MQ_LEVEL") {
+          return false;
+        }
+        throw error;
+      });
     const { cancelJob } = MqCommand;
-    const counts = await this.#callAll(topic, cancelJob, encodeJobRequest, wanted, decodeOffset);
-    return counts.some((count) => count > 0);
+    return (
+      !isUnknown &&
+      changeAll(cancelJob, groupIds, (groupId, options) =>
+        this.#channel.call(cancelJob, groupId, encodeJobRequest, wanted, decodeOffset, options),
+      )
+    );
   }
 
   async #callAll<A, T>(

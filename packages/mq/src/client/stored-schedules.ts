@@ -18,7 +18,7 @@ import { Timetable } from "../schedule/timetable.ts";
 import type { MqChannel } from "./channel.ts";
 import { NAME, resolveOptions } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
-import { JOB_CALL } from "./queue-jobs.ts";
+import { JOB_CALL } from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
 

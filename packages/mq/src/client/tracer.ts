@@ -44,10 +44,10 @@ export class Tracer {
   }
 
   /** Returns a handler that runs `handle` in a span. `command` is the one that delivers the messages. */
-  wrap<A extends unknown[]>(
+  wrap<A extends unknown[], T>(
     command: number,
-    handle: (message: ReceivedMessage, ...rest: A) => Promise<void> | void,
-  ): (message: ReceivedMessage, ...rest: A) => Promise<void> {
+    handle: (message: ReceivedMessage, ...rest: A) => Promise<T> | T,
+  ): (message: ReceivedMessage, ...rest: A) => Promise<T> {
     return (message, ...rest) => {
       const span = this.#begin("server", command, `process ${message.topic}`, message.traceparent);
       setTraceparent(message, span.traceparent);

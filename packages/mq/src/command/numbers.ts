@@ -26,6 +26,9 @@ export const MqCommand = {
   deleteGroup: 119,
   deleteOffsets: 120,
   resumeProduce: 121,
+  inspectQueue: 122,
+  changeJobs: 123,
+  manageQueue: 124,
   schedules: 127,
 } as const;
 

@@ -14,6 +14,11 @@ const MAX_SETTLE_ITEMS = 10_000;
 const OUTCOME_KINDS = [undefined, "renewal", "deadLetter", "postponed"] as const;
 /** Maximum number of jobs in one `settle` request. Each may need a marker. */
 export const MAX_SETTLE: number = MAX_SETTLE_ITEMS / 2;
+/** The texts that an outcome can carry, with their size limits in bytes. Their positions are sent. */
+export const NOTE_BYTES = { error: 3000, progress: 1024, result: 65_552 } as const;
+const NOTE_FIELDS = Object.keys(NOTE_BYTES) as (keyof typeof NOTE_BYTES)[];
+/** The limit for all texts of one `settle` request. */
+export const MAX_NOTES_BYTES: number = 256 << 10;
 /** No message has this offset. */
 const MARKER_OFFSET = Number.MAX_SAFE_INTEGER;
 /** Work queues ignore a longer `message-id` header. */
@@ -30,13 +35,17 @@ export interface TakeRequest {
   readonly leaseMs: number;
   /** The queue's tag filter. An empty list matches all messages. The first worker sets it. */
   readonly tags: readonly string[];
+  /** The worker's dead-letter topic, or "". It asks for a response with `postponed`. Earlier versions reject the field. */
+  readonly deadLetterTopic?: string | undefined;
 }
 
 /** A job that was delivered to a worker. */
 export interface GivenJob {
   readonly offset: number;
-  /** The number of delivery attempts. */
+  /** The number of deliveries. It identifies the lease. */
   readonly tries: number;
+  /** The number of earlier deliveries that were postponed. */
+  readonly postponed?: number;
 }
 
 /** The outcome of a job: `pauseMs` until it can be redelivered, or null if it is complete. */
@@ -44,6 +53,12 @@ export interface SettledJob extends GivenJob {
   readonly pauseMs: number | null;
   /** Distinguishes a lease renewal from a retry, and a dead letter from a success. */
   readonly kind?: (typeof OUTCOME_KINDS)[number];
+  /** The message of the attempt's error. Earlier versions reject a request with this field or the next two. */
+  readonly error?: string | undefined;
+  /** JSON. */
+  readonly progress?: string | undefined;
+  /** `{ value }` or `{ error }` as JSON. */
+  readonly result?: string | undefined;
 }
 
 export interface SettleRequest {
@@ -89,7 +104,7 @@ export interface JobRequest {
   readonly id: Uint8Array;
 }
 
-const JOB_STATES = ["waiting", "delayed", "running", "retrying"] as const;
+export const JOB_STATES = ["waiting", "delayed", "running", "retrying"] as const;
 
 /** The progress of an unfinished job. */
 export interface JobStatus {
@@ -107,13 +122,17 @@ export interface JobReply extends JobStatus {
   readonly batch: Buffer;
 }
 
-/** `queue · count · lease · tags`. All integers in this file are varints. */
-export function encodeTake(writer: ByteWriter, { queue, count, leaseMs, tags }: TakeRequest): void {
+/** `queue · count · lease · tags`, and optionally the dead-letter topic. All integers in this file are varints. */
+export function encodeTake(writer: ByteWriter, request: TakeRequest): void {
+  const { queue, count, leaseMs, tags, deadLetterTopic } = request;
   writer.lenUtf8(queue);
   writer.varint(count);
   writer.varint(leaseMs);
   writer.varint(tags.length);
   tags.forEach((tag) => writer.lenUtf8(tag));
+  if (deadLetterTopic !== undefined) {
+    writer.lenUtf8(deadLetterTopic);
+  }
 }
 
 /** Returns null for a malformed request, like all `read...` functions in this file. */
@@ -123,7 +142,8 @@ export function readTake(body: Buffer, start: number, end: number): TakeRequest 
     const count = atMost(input.varint(), MAX_TAKE);
     const leaseMs = atLeast(atMost(input.varint(), MAX_PAUSE_MS), 1);
     const tags = readList(input, () => readName(input), MAX_TAGS);
-    return { queue, count, leaseMs, tags };
+    const wanted = { queue, count, leaseMs, tags };
+    return input.remaining === 0 ? wanted : { ...wanted, deadLetterTopic: readName(input) };
   });
 }
 
@@ -143,6 +163,28 @@ export function encodeGiven(writer: ByteWriter, { jobs, batches }: Given): void 
   batches.forEach((batch) => writer.bytes(batch));
 }
 
+/** The response to a take with `deadLetterTopic`: `count`, for each job `offset · tries · postponed`, then the batches */
+export function encodeGivenJobs(writer: ByteWriter, { jobs, batches }: Given): void {
+  writer.varint(jobs.length);
+  for (const { offset, tries, postponed = 0 } of jobs) {
+    writer.varint(offset);
+    writer.varint(tries);
+    writer.varint(postponed);
+  }
+  batches.forEach((batch) => writer.bytes(batch));
+}
+
+export function decodeGivenJobs(body: Buffer, start: number, end: number): GivenBytes {
+  return decodeWhole(body, start, end, (input) => {
+    const jobs = readList(input, () => ({
+      offset: input.varint(),
+      tries: input.varint(),
+      postponed: input.varint(),
+    }));
+    return { jobs, bytes: Buffer.from(input.view(input.remaining)) };
+  });
+}
+
 /** The decoded form of `Given`, with the batches back to back. */
 export interface GivenBytes {
   readonly jobs: readonly GivenJob[];
@@ -160,7 +202,7 @@ export function decodeGiven(body: Buffer, start: number, end: number): GivenByte
 /**
  * `queue · count`, then for each job `offset · tries · pause + 1`. The last field is 0 for a completed job. Where the kind
  * changes, the marker `MARKER_OFFSET · kind + 1 · 0` precedes the job. Earlier versions take a marker for an unknown job and
- * report it as lost, which workers ignore.
+ * report it as lost, which workers ignore. Each text follows as `position of its job · field · text`.
  */
 export function encodeSettle(writer: ByteWriter, { queue, jobs }: SettleRequest): void {
   const items: SettledJob[] = [];
@@ -181,6 +223,24 @@ export function encodeSettle(writer: ByteWriter, { queue, jobs }: SettleRequest)
     writer.varint(tries);
     writer.varint(pauseMs === null ? 0 : pauseMs + 1);
   }
+  for (const [at, job] of jobs.entries()) {
+    if (notesBytes(job) > 0) {
+      for (const [field, name] of NOTE_FIELDS.entries()) {
+        if (job[name] !== undefined) {
+          writer.varint(at);
+          writer.varint(field);
+          writer.lenUtf8(job[name]);
+        }
+      }
+    }
+  }
+}
+
+/** An upper bound for the size of an outcome's texts in a request. It is 0 if there are none. */
+export function notesBytes({ error, progress, result }: SettledJob): number {
+  return error === undefined && progress === undefined && result === undefined
+    ? 0
+    : 24 + Buffer.byteLength(`${error ?? ""}${progress ?? ""}${result ?? ""}`);
 }
 
 export function readSettle(body: Buffer, start: number, end: number): SettleRequest | null {
@@ -198,6 +258,13 @@ export function readSettle(body: Buffer, start: number, end: number): SettleRequ
       } else {
         jobs.push({ offset, tries, pauseMs: pause === 0 ? null : pause - 1, kind });
       }
+    }
+    atMost(input.remaining, MAX_NOTES_BYTES);
+    while (input.remaining > 0) {
+      const at = atMost(input.varint(), jobs.length - 1);
+      const name = NOTE_FIELDS[atMost(input.varint(), NOTE_FIELDS.length - 1)] ?? "error";
+      const text = input.utf8(atMost(input.varint(), NOTE_BYTES[name]));
+      jobs[at] = { ...(jobs[at] as SettledJob), [name]: text };
     }
     return { queue, jobs };
   });
@@ -285,7 +352,7 @@ function atLeast(value: number, min: number): number {
   return value;
 }
 
-function readList<T>(input: ByteReader, read: () => T, maxCount: number = Infinity): T[] {
+export function readList<T>(input: ByteReader, read: () => T, maxCount: number = Infinity): T[] {
   const list: T[] = [];
   for (let left = atMost(input.varint(), maxCount); left > 0; left--) {
     list.push(read());
@@ -310,7 +377,7 @@ function readWhole<T>(
   }
 }
 
-function decodeWhole<T>(
+export function decodeWhole<T>(
   body: Buffer,
   start: number,
   end: number,

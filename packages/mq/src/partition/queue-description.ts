@@ -1,6 +1,7 @@
 import type { QueueDescription, QueueSummary } from "../command/work.ts";
 import type { OffsetIndex } from "./offset-index.ts";
 import {
+  firstUndelivered,
   firstUnfinished,
   isAbandoned,
   newQueue,
@@ -32,11 +33,11 @@ export function describeQueues(state: QueuePartition, nowMs: number): QueueDescr
     let oldestMs = hasUnread ? arrivalMs(state, firstUnread(state, queue)) : Infinity;
     let running = 0;
     let retrying = 0;
-    for (const { tries, dueMs, isLeased } of queue.open.values()) {
+    for (const { tries, dueMs, isLeased, isPostponed } of queue.open.values()) {
       oldestMs = Math.min(oldestMs, dueMs);
       if (isLeased === true && dueMs > nowMs) {
         running++;
-      } else if (tries > 0) {
+      } else if (tries > 0 && isPostponed !== true) {
         retrying++;
       }
     }
@@ -103,12 +104,16 @@ function summarize(state: QueuePartition, name: string, queue: WorkQueue): Queue
   let open = queue.open.size;
   queue.ranges.forEach(({ count }) => (open += count));
   const left = state.nextOffset - Math.max(queue.nextOffset, state.startOffset);
-  return { queue: name, left: left - queue.canceled.size, open };
+  return {
+    queue: name,
+    left: left - queue.canceled.size + (queue.control?.waiting.size ?? 0),
+    open,
+  };
 }
 
-function firstUnread({ startOffset }: QueuePartition, { nextOffset, canceled }: WorkQueue): number {
-  let offset = Math.max(nextOffset, startOffset);
-  while (canceled.has(offset)) {
+function firstUnread({ startOffset }: QueuePartition, queue: WorkQueue): number {
+  let offset = Math.max(firstUndelivered(queue), startOffset);
+  while (queue.canceled.has(offset)) {
     offset++;
   }
   return offset;

@@ -15,7 +15,8 @@ export function writeQueues(out: ByteWriter, queues: ReadonlyMap<string, WorkQue
     if (isExtended) {
       writeChange(out, { ...change, version: 0 });
       out.varint(version);
-      writeExtension(out, { ...change, extension: { ...queue, freedIds: [] } });
+      const control = queue.control?.toChange();
+      writeExtension(out, { ...change, extension: { ...queue, freedIds: [], control } });
     } else {
       writeChange(out, change);
     }

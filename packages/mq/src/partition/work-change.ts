@@ -1,5 +1,6 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { readRanges, writeRanges, type DelayedRange } from "./delayed-range.ts";
+import { readControl, writeControl, type ControlChange } from "./queue-control.ts";
 
 /** The feature level at which a change may have an extension. */
 export const EXTENSION_LEVEL = 2;
@@ -14,6 +15,10 @@ export interface OpenJob {
   readonly isLeased?: boolean;
   /** The number of attempts that ended with an expired lease. Stored in the extension. */
   readonly expiries?: number;
+  /** The number of deliveries that were postponed, which are no attempts to a worker. Stored with the control. */
+  readonly postponed?: number;
+  /** Whether the last delivery was postponed. Stored with the control. */
+  readonly isPostponed?: boolean;
 }
 
 /** The part of a change that requires `EXTENSION_LEVEL`. */
@@ -29,6 +34,7 @@ interface WorkExtension {
   readonly canceled: ReadonlySet<number>;
   /** The message ids of canceled jobs, which may be used again. They are removed before `ids` are added. */
   readonly freedIds: readonly string[];
+  readonly control?: ControlChange | undefined;
 }
 
 /** A change to a work queue, stored as the payload of one log entry. */
@@ -84,14 +90,16 @@ export function readChange(input: ByteReader): WorkChange {
 }
 
 /**
- * `has worker · retries · dead letters`, then `2 × expiries + is leased` for each incomplete job, then the ranges, the
- * canceled offsets and the freed ids. Writes nothing for a change without an extension.
+ * `2 × has control + has worker · retries · dead letters`, then `2 × expiries + is leased` for each incomplete job, then the
+ * ranges, the canceled offsets and the freed ids. A control follows, and `2 × postponed + is postponed` for each incomplete
+ * job. Writes nothing for a change without an extension.
  */
 export function writeExtension(out: ByteWriter, { jobs, extension }: WorkChange): void {
   if (extension === undefined) {
     return;
   }
-  out.varint(Number(extension.hasWorker));
+  const { control } = extension;
+  out.varint(2 * Number(control !== undefined) + Number(extension.hasWorker));
   out.varint(extension.retries);
   out.varint(extension.deadLetters);
   for (const job of jobs.values()) {
@@ -103,11 +111,20 @@ export function writeExtension(out: ByteWriter, { jobs, extension }: WorkChange)
   out.varint(extension.canceled.size);
   extension.canceled.forEach((offset) => out.varint(offset));
   writeTexts(out, extension.freedIds);
+  if (control !== undefined) {
+    writeControl(out, control);
+    for (const job of jobs.values()) {
+      if (job !== null) {
+        out.varint(2 * (job.postponed ?? 0) + Number(job.isPostponed === true));
+      }
+    }
+  }
 }
 
 /** Completes a change that `readChange` has returned. */
 export function readExtension(input: ByteReader, change: WorkChange): WorkChange {
-  const hasWorker = input.varint() === 1;
+  const flags = input.varint();
+  const hasWorker = flags % 2 === 1;
   const retries = input.varint();
   const deadLetters = input.varint();
   for (const job of change.jobs.values() as Iterable<ReadJob | null>) {
@@ -123,7 +140,19 @@ export function readExtension(input: ByteReader, change: WorkChange): WorkChange
     canceled.add(input.varint());
   }
   const freedIds = readTexts(input);
-  return { ...change, extension: { hasWorker, retries, deadLetters, ranges, canceled, freedIds } };
+  const extension = { hasWorker, retries, deadLetters, ranges, canceled, freedIds };
+  if (flags < 2) {
+    return { ...change, extension };
+  }
+  const control = readControl(input);
+  for (const job of change.jobs.values() as Iterable<ReadJob | null>) {
+    const state = job === null ? 0 : input.varint();
+    if (job !== null && state > 0) {
+      job.isPostponed = state % 2 === 1;
+      job.postponed = Math.floor(state / 2);
+    }
+  }
+  return { ...change, extension: { ...extension, control } };
 }
 
 type ReadJob = { -readonly [K in keyof OpenJob]: OpenJob[K] };

@@ -1,5 +1,6 @@
 import { Arrivals } from "./arrivals.ts";
 import { trimRange, type DelayedRange } from "./delayed-range.ts";
+import { QueueControl } from "./queue-control.ts";
 import { SeenIds } from "./seen-ids.ts";
 import type { OpenJob, WorkChange } from "./work-change.ts";
 
@@ -21,8 +22,12 @@ export interface WorkQueue {
   version: number;
   /** The first message that the queue has not examined yet. */
   nextOffset: number;
-  /** The incomplete jobs before `nextOffset`, by offset, except for those in `ranges`. */
+  /** The incomplete jobs before `nextOffset`, by offset, except for those in `ranges` and `control`. */
   readonly open: Map<number, OpenJob>;
+  /** The number of open jobs with a lease, whether or not it has expired. */
+  leased: number;
+  /** The number of trims that have dropped open jobs. It is not replicated. */
+  trims: number;
   readonly ids: SeenIds;
   /** Whether a change with an extension was applied. Until then, the fields below have their initial values. */
   isExtended: boolean;
@@ -39,6 +44,8 @@ export interface WorkQueue {
   lastRangeId: number;
   /** The canceled messages from `nextOffset` on. */
   readonly canceled: Set<number>;
+  /** Null until a feature of `CONTROL_LEVEL` is used. */
+  control: QueueControl | null;
 }
 
 /** The replicated state of a partition's work queues. The leader makes the decisions, and this class applies them. */
@@ -71,7 +78,7 @@ export class WorkQueues {
   appended(endOffset: number, stampMs: number): void {
     this.arrivals.add(endOffset, stampMs);
     if (this.arrivals.isFull) {
-      this.arrivals.thin(Array.from(this.#queues.values(), ({ nextOffset }) => nextOffset));
+      this.arrivals.thin(Array.from(this.#queues.values(), firstUndelivered));
     }
   }
 
@@ -100,13 +107,22 @@ export class WorkQueues {
 
   /** Drops the jobs before `startOffset`, whether or not they are complete. */
   trim(startOffset: number): void {
-    for (const { open, ranges, canceled } of this.#queues.values()) {
-      for (const offsets of [open, canceled]) {
-        for (const offset of offsets.keys()) {
-          if (offset < startOffset) {
-            offsets.delete(offset);
-          }
+    for (const queue of this.#queues.values()) {
+      const { open, ranges, canceled, control } = queue;
+      const { size } = open;
+      for (const offset of open.keys()) {
+        if (offset < startOffset) {
+          setJob(queue, offset, null);
         }
+      }
+      queue.trims += Number(open.size < size);
+      for (const offset of canceled) {
+        if (offset < startOffset) {
+          canceled.delete(offset);
+        }
+      }
+      if (control !== null && control.waiting.first < startOffset) {
+        control.waiting.assign(control.waiting.words, startOffset);
       }
       ranges.forEach((range, id) => setRange(ranges, id, trimRange(range, startOffset)));
     }
@@ -127,6 +143,8 @@ export function newQueue(tags: readonly string[], ids: SeenIds = new SeenIds()):
     version: 0,
     nextOffset: 0,
     open: new Map(),
+    leased: 0,
+    trims: 0,
     ids,
     isExtended: false,
     isServed: false,
@@ -136,25 +154,25 @@ export function newQueue(tags: readonly string[], ids: SeenIds = new SeenIds()):
     ranges: new Map(),
     lastRangeId: 0,
     canceled: new Set(),
+    control: null,
   };
 }
 
 /** Applies everything except for the version and the new ids. */
 export function applyChange(queue: WorkQueue, change: WorkChange, startOffset: number): void {
   const { nextOffset, jobs, extension } = change;
-  const { open, ranges, canceled } = queue;
+  const { ranges, canceled } = queue;
   if (canceled.size > 0) {
     for (let offset = Math.max(queue.nextOffset, startOffset); offset < nextOffset; offset++) {
       canceled.delete(offset);
     }
   }
   queue.nextOffset = nextOffset;
+  if (extension?.control !== undefined) {
+    (queue.control ??= new QueueControl()).apply(extension.control, startOffset);
+  }
   for (const [offset, job] of jobs) {
-    if (job === null || offset < startOffset) {
-      open.delete(offset);
-    } else {
-      open.set(offset, job);
-    }
+    setJob(queue, offset, offset < startOffset ? null : job);
   }
   if (extension === undefined) {
     return;
@@ -177,8 +195,9 @@ export function applyChange(queue: WorkQueue, change: WorkChange, startOffset: n
 }
 
 /** Retention must keep the messages from this offset on. */
-export function firstUnfinished({ nextOffset, open, ranges }: WorkQueue): number {
-  let first = nextOffset;
+export function firstUnfinished(queue: WorkQueue): number {
+  const { open, ranges } = queue;
+  let first = firstUndelivered(queue);
   for (const offset of open.keys()) {
     first = Math.min(first, offset);
   }
@@ -186,6 +205,22 @@ export function firstUnfinished({ nextOffset, open, ranges }: WorkQueue): number
     first = Math.min(first, firstOffset);
   }
   return first;
+}
+
+/** The start of the queue's backlog: its first message that is unread or waits in the index. */
+export function firstUndelivered({ nextOffset, control }: WorkQueue): number {
+  return Math.min(nextOffset, control?.waiting.first ?? Infinity);
+}
+
+function setJob(queue: WorkQueue, offset: number, job: OpenJob | null): void {
+  const { open } = queue;
+  queue.leased += Number(job?.isLeased === true) - Number(open.get(offset)?.isLeased === true);
+  if (job === null) {
+    open.delete(offset);
+    queue.control?.forget(offset);
+  } else {
+    open.set(offset, job);
+  }
 }
 
 function setRange(ranges: WorkQueue["ranges"], id: number, range: DelayedRange | null): void {

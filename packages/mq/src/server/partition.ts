@@ -33,6 +33,9 @@ const JOB_COMMANDS = [
   MqCommand.cancelJob,
   MqCommand.notRetried,
   MqCommand.markRetried,
+  MqCommand.inspectQueue,
+  MqCommand.changeJobs,
+  MqCommand.manageQueue,
 ];
 /** A follower that may lag by more than this serves no fetches. */
 const MAX_AGE_MS = 5000;

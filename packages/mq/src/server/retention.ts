@@ -1,6 +1,6 @@
 import type { PartitionState } from "../partition/partition-state.ts";
 import { EXTENSION_LEVEL } from "../partition/work-change.ts";
-import { firstUnfinished, PLACEHOLDER_QUEUE } from "../partition/work-queues.ts";
+import { firstUndelivered, firstUnfinished, PLACEHOLDER_QUEUE } from "../partition/work-queues.ts";
 import type { PartitionOptions } from "./partition-options.ts";
 
 const DEFAULT_HOLD_MS = 7 * 24 * 3_600_000;
@@ -56,9 +56,12 @@ export function isBacklogFull(
   { queues, marks, bytes, startOffset }: PartitionState,
   { retentionBytes }: PartitionOptions,
 ): boolean {
-  const unread = Math.min(...queues.active(startOffset).map(({ nextOffset }) => nextOffset));
+  if (retentionBytes === null) {
+    return false;
+  }
+  const unread = Math.min(...queues.active(startOffset).map(firstUndelivered));
   const mark = marks.all.find(({ offset }) => offset > unread);
-  return mark !== undefined && bytes - mark.bytes >= (retentionBytes ?? Infinity);
+  return mark !== undefined && bytes - mark.bytes >= retentionBytes;
 }
 
 /** Messages before this offset are beyond a retention limit. The sparse index rounds it down. */

@@ -81,6 +81,17 @@ export class ReceivedMessage {
     return headers;
   }
 
+  /** Cheaper than `headers`. @internal */
+  hasHeader(name: Buffer): boolean {
+    let isFound = false;
+    if (this.#headerCount > 0) {
+      readHeaders(this.#buf, this.#headersStart, this.#headerCount, (start, end) => {
+        isFound ||= end - start === name.length && name.compare(this.#buf, start, end) === 0;
+      });
+    }
+    return isFound;
+  }
+
   /**
    * The W3C traceparent of the handler's span, or else of the sender. Null if there is no valid one. To continue the
    * trace, pass this message as the `parent` of a send or of an RPC call.

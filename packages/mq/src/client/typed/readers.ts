@@ -95,7 +95,7 @@ export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
 }
 
 /** A worker of a typed topic. A job with an invalid value is reported, retried and dead-lettered like any failed job. */
-export class TopicWorker<T> implements AsyncDisposable {
+export class TopicWorker<T, Result = void> implements AsyncDisposable {
   readonly #worker: Worker;
   readonly #decoder: Decoder<T>;
 
@@ -106,13 +106,14 @@ export class TopicWorker<T> implements AsyncDisposable {
 
   /** Handles jobs until the worker is closed, like `Worker.run`. */
   async run(
-    handler: (message: TypedMessage<T>, job: Job) => Promise<void> | void,
+    handler: (message: TypedMessage<T>, job: Job) => Promise<Result> | Result,
     options?: { readonly concurrency?: number },
   ): Promise<void> {
     checker.check({ handler }, HANDLER);
-    await this.#worker.run(async (message, job) => {
-      await handler(withValue(message, await this.#decoder.decode(message)), job);
-    }, options);
+    await this.#worker.run(
+      async (message, job) => handler(withValue(message, await this.#decoder.decode(message)), job),
+      options,
+    );
   }
 
   /** Stops taking jobs and resolves when the running ones have ended, like `Worker.close`. */

@@ -7,11 +7,13 @@ import type { GroupConsumer } from "../consumer/group-consumer.ts";
 import type { GroupConsumerOptions } from "../consumer/group-options.ts";
 import type { MqClient } from "../mq-client.ts";
 import { copyMessage, type Message } from "../producer/message.ts";
+import type { QueueOptions } from "../queue/job-queue.ts";
 import type { Schedule, ScheduleOptions } from "../schedule.ts";
 import type { StoredScheduleOptions } from "../stored-schedules.ts";
 import { asJob, type JobOptions } from "../worker/as-job.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
 import { TopicReader, TopicWorker } from "./readers.ts";
+import { TopicQueue } from "./topic-queue.ts";
 import type { TypedSender } from "./typed-sender.ts";
 import type { ValueFormat } from "./value-format.ts";
 
@@ -68,6 +70,16 @@ export class Topic<In, Out = In> {
   /** Makes the cluster send a value at each occurrence of a cron expression, like `StoredSchedules.set`. */
   async storeSchedule(value: In, options: StoredScheduleOptions & ScheduledFields): Promise<void> {
     await this.#client.schedules(this.name).set(...(await this.#toScheduled(value, options)));
+  }
+
+  /** Returns a handle that sends, lists and controls the jobs of a work queue. This does not create the queue. Throws DT_MQ_OPTIONS. */
+  queue<Result = void>(name: string, options: QueueOptions = {}): TopicQueue<In, Out, Result> {
+    return new TopicQueue(this.#client.queueParts(this.name, name), options, {
+      format: this.#format,
+      sender: this.#sender,
+      toMessage: (job) => this.#toMessage(job),
+      worker: (workerOptions) => this.#client.worker(name, this.name, workerOptions),
+    });
   }
 
   /** Creates a worker, like `MqClient.worker`. A job with an invalid value fails without a call of the handler. */

@@ -1,11 +1,16 @@
 // Hot path: per message. Bench: apps/bench mq.
+import type { GivenJob } from "../../command/work.ts";
 import { Job } from "./job.ts";
 import type { WorkerPartition } from "./worker-partition.ts";
+
+type Report = (attempt: Attempt, progress: string) => Promise<void>;
 
 /** One delivery of a job to this worker. */
 export class Attempt {
   readonly part: WorkerPartition;
   readonly offset: number;
+  /** The number of deliveries, which identifies the lease. */
+  readonly tries: number;
   readonly job: Job;
   /** The end of the lease by `performance.now()`. It counts from the request, so the leader's lease ends no earlier. */
   expiresMs: number;
@@ -17,20 +22,35 @@ export class Attempt {
   isPostponed = false;
   /** The job was moved to the dead-letter topic. */
   isDead = false;
+  /** The texts of the outcome: see `SettledJob`. */
+  error: string | undefined = undefined;
+  result: string | undefined = undefined;
+  readonly #report: Report;
   #reject: ((reason: Error) => void) | null = null;
 
-  constructor(part: WorkerPartition, offset: number, tries: number, expiresMs: number) {
+  constructor(
+    part: WorkerPartition,
+    { offset, tries, postponed = 0 }: GivenJob,
+    expiresMs: number,
+    report: Report,
+  ) {
     this.part = part;
     this.offset = offset;
-    this.job = new Job(tries);
+    this.tries = tries;
+    this.job = new Job(tries - postponed, this);
     this.expiresMs = expiresMs;
+    this.#report = report;
+  }
+
+  report(progress: string): Promise<void> {
+    return this.#report(this, progress);
   }
 
   /** Extends the lease. This also succeeds after its end, unless the job was delivered again. */
-  async renew(leaseMs: number): Promise<void> {
+  async renew(leaseMs: number, progress?: string): Promise<void> {
     const expiresMs = performance.now() + leaseMs;
-    const { offset, job } = this;
-    if (await this.part.settle({ offset, tries: job.tries, pauseMs: leaseMs, kind: "renewal" })) {
+    const { offset, tries } = this;
+    if (await this.part.settle({ offset, tries, pauseMs: leaseMs, kind: "renewal", progress })) {
       this.expiresMs = Math.max(this.expiresMs, expiresMs);
     } else {
       this.lose();
@@ -38,8 +58,8 @@ export class Attempt {
   }
 
   /** Waits for the handler's result. Rejects early after `timeoutMs` or `release`, because a handler may ignore its signal. */
-  wait(result: Promise<void>, timeoutMs: number | null): Promise<void> {
-    const ended = new Promise<void>((resolve, reject) => {
+  wait(result: unknown, timeoutMs: number | null): Promise<unknown> {
+    const ended = new Promise((resolve, reject) => {
       this.#reject = reject;
       Promise.resolve(result).then(resolve, reject);
     });

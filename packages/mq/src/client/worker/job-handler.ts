@@ -1,8 +1,9 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { messageOf } from "@dt/codec/internal";
+import { JobHeader } from "../../batch/job-headers.ts";
 import type { Attempt } from "./attempt.ts";
 import { stackOf, type DeadLetterSender } from "./dead-letter.ts";
-import { UnrecoverableError, type Job } from "./job.ts";
+import { toJson, UnrecoverableError, type Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { ResolvedWorkerOptions } from "./worker-options.ts";
@@ -10,20 +11,26 @@ import type { ResolvedWorkerOptions } from "./worker-options.ts";
 /** Processes one message. The job is complete when the handler returns, and is retried if it throws. */
 export type WorkHandler = (message: ReceivedMessage, job: Job) => Promise<void> | void;
 
+/** A `WorkHandler` that may return the job's result. */
+export type ResultHandler = (message: ReceivedMessage, job: Job) => unknown;
+
 const MAX_RETRY_MS = 3_600_000;
+const MAX_RESULT_BYTES = 64 << 10;
+const MAX_ERROR_LENGTH = 1000;
+const KEEP_RESULT = Buffer.from(JobHeader.keepResult);
 
 /** The attempt whose handler is the caller. */
 export const handling: AsyncLocalStorage<Attempt> = new AsyncLocalStorage();
 
 /** Calls the application's handler and decides whether to complete, retry or dead-letter the message. */
 export class JobHandler {
-  readonly #handle: WorkHandler;
+  readonly #handle: ResultHandler;
   readonly #options: ResolvedWorkerOptions;
   readonly #deadLetters: DeadLetterSender;
   readonly #retry: OutageRetry;
 
   constructor(
-    handle: WorkHandler,
+    handle: ResultHandler,
     options: ResolvedWorkerOptions,
     deadLetters: DeadLetterSender,
     retry: OutageRetry,
@@ -45,13 +52,20 @@ export class JobHandler {
     // More than `maxTries` attempts means that earlier workers died while they held the job.
     if (!hasDeadLetterTopic || job.tries <= maxTries) {
       try {
-        const result = handling.run(attempt, this.#handle, message, job);
+        let result = handling.run(attempt, this.#handle, message, job);
         if (result !== undefined) {
-          await attempt.wait(result, timeoutMs);
+          result = await attempt.wait(result, timeoutMs);
         }
         job.throwIfAborted();
         if (job.pauseMs === null) {
+          if (message.hasHeader(KEEP_RESULT)) {
+            attempt.result = encodeResult(result);
+          }
           return null;
+        }
+        if (job.isPostponed) {
+          attempt.isPostponed = true;
+          return job.pauseMs;
         }
         reason = "the handler requested a retry";
       } catch (error) {
@@ -65,8 +79,12 @@ export class JobHandler {
         isFinal ||= error instanceof UnrecoverableError;
       }
     }
+    attempt.error = shorten(reason);
     // After a lost lease, the next delivery decides.
     if (isFinal && !attempt.isLost) {
+      if (message.hasHeader(KEEP_RESULT)) {
+        attempt.result = JSON.stringify({ error: attempt.error });
+      }
       if (!hasDeadLetterTopic) {
         return null;
       }
@@ -88,4 +106,18 @@ export class JobHandler {
   pauseAfter(tries: number): number {
     return Math.min(this.#options.retryMs * 2 ** Math.min(tries - 1, 32), MAX_RETRY_MS);
   }
+}
+
+/** The job is complete even if its result cannot be stored, because another attempt would repeat its effects. The sender gets the error. */
+function encodeResult(value: unknown): string {
+  try {
+    const json = toJson("result", value, MAX_RESULT_BYTES);
+    return json === undefined ? "{}" : `{"value":${json}}`;
+  } catch (error) {
+    return JSON.stringify({ error: shorten(messageOf(error)) });
+  }
+}
+
+function shorten(reason: string): string {
+  return reason.slice(0, MAX_ERROR_LENGTH).toWellFormed();
 }

@@ -1,18 +1,27 @@
-import { is } from "@dt/codec/internal";
-import { MAX_PAUSE_MS } from "../../command/work.ts";
-import { checker } from "../../errors.ts";
+import { is, messageOf } from "@dt/codec/internal";
+import { MAX_PAUSE_MS, NOTE_BYTES } from "../../command/work.ts";
+import { checker, MqError } from "../../errors.ts";
 
 const PAUSE = { pauseMs: is.integer(0, MAX_PAUSE_MS) };
+const DELAY = { delayMs: PAUSE.pauseMs };
+
+/** Stores a job's progress. */
+interface Reporter {
+  report(progress: string): Promise<void>;
+}
 
 /** Controls a job while its handler runs. */
 export class Job {
-  /** The number of delivery attempts, starting at 1. */
+  /** The number of delivery attempts, starting at 1. Postponed ones do not count. */
   readonly tries: number;
   #pauseMs: number | null = null;
+  #isPostponed = false;
+  readonly #reporter: Reporter | null;
   #reason: Error | null = null;
   #losing: AbortController | null = null;
 
-  constructor(tries: number) {
+  constructor(tries: number, reporter: Reporter | null = null) {
+    this.#reporter = reporter;
     this.tries = tries;
   }
 
@@ -28,7 +37,7 @@ export class Job {
     return this.#losing.signal;
   }
 
-  /** The delay passed to `retryIn`, or null if no retry was requested. */
+  /** The delay passed to `retryIn` or `postpone`, or null if no retry was requested. */
   get pauseMs(): number | null {
     return this.#pauseMs;
   }
@@ -40,6 +49,31 @@ export class Job {
   retryIn(pauseMs: number): void {
     checker.check({ pauseMs }, PAUSE);
     this.#pauseMs = pauseMs;
+    this.#isPostponed = false;
+  }
+
+  /**
+   * Like `retryIn`, but the job has not failed: it is `delayed`, and its next delivery has the same `tries`. Below feature
+   * level 3, `tries` still grows. Throws DT_MQ_OPTIONS.
+   */
+  postpone(delayMs: number): void {
+    checker.check({ delayMs }, DELAY);
+    this.#pauseMs = delayMs;
+    this.#isPostponed = true;
+  }
+
+  /** @internal */
+  get isPostponed(): boolean {
+    return this.#isPostponed;
+  }
+
+  /**
+   * Stores up to 1 KiB of JSON for `get`, `list` and `result` of a queue. The promise never rejects, so it need not be awaited.
+   * A value is lost during an outage, and below feature level 3. Throws DT_MQ_OPTIONS.
+   */
+  progress(value: unknown): Promise<void> {
+    const json = toJson("progress", value, NOTE_BYTES.progress) ?? "null";
+    return this.#reporter?.report(json) ?? Promise.resolve();
   }
 
   /** Called by the worker to abort the signal. */
@@ -55,6 +89,20 @@ export class Job {
   throwIfAborted(): void {
     this.#losing?.signal.throwIfAborted();
   }
+}
+
+/** Returns undefined for a value that JSON omits. Throws DT_MQ_OPTIONS. */
+export function toJson(name: string, value: unknown, maxBytes: number): string | undefined {
+  let json: string | undefined;
+  try {
+    json = JSON.stringify(value);
+  } catch (cause) {
+    const problems = [`${name}: ${messageOf(cause)}`];
+    throw new MqError({ code: "DT_MQ_OPTIONS", problems }, { cause });
+  }
+  const isLarge = Buffer.byteLength(json ?? "") > maxBytes;
+  checker.reject(isLarge ? [`${name}: exceeds ${maxBytes} bytes as JSON`] : []);
+  return json;
 }
 
 /** A handler throws this to fail its job without a retry. The job moves to `deadLetterTopic`, or is discarded if there is none. */

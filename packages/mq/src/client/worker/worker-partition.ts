@@ -1,14 +1,18 @@
 import { MqCommand } from "../../command/numbers.ts";
 import {
   decodeGiven,
+  decodeGivenJobs,
   decodeLost,
   encodeAwait,
   encodeSettle,
   encodeTake,
+  MAX_NOTES_BYTES,
   MAX_SETTLE,
+  notesBytes,
   type GivenBytes,
   type SettledJob,
 } from "../../command/work.ts";
+import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import type { MessageSource } from "../consumer/received-message.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
@@ -16,6 +20,9 @@ import { isGone, toMqError } from "../to-mq-error.ts";
 const WAIT_MS = 10_000;
 /** The response timeout, in addition to the long-poll time. */
 const RESPONSE_MS = 10_000;
+/** After a server of an earlier version has rejected the newer fields, requests omit them for this long. */
+const LEGACY_MS = 10_000;
+const CALL = { idempotent: true, toError: toMqError };
 
 interface Outcome {
   readonly job: SettledJob;
@@ -38,6 +45,8 @@ export class WorkerPartition implements MessageSource {
   readonly #channel: MqChannel;
   readonly #outcomes: Outcome[] = [];
   #isGone = false;
+  /** By `performance.now()`. */
+  #legacyUntilMs = 0;
 
   constructor(
     channel: MqChannel,
@@ -53,12 +62,41 @@ export class WorkerPartition implements MessageSource {
     this.queue = queue;
   }
 
-  take(count: number, leaseMs: number, tags: readonly string[]): Promise<GivenBytes> {
-    const wanted = { queue: this.queue, count, leaseMs, tags };
-    const { groupId } = this;
-    // If the response is lost, its jobs are redelivered when their leases expire.
-    const options = { idempotent: true, toError: toMqError };
-    return this.#channel.call(MqCommand.take, groupId, encodeTake, wanted, decodeGiven, options);
+  /** If the response is lost, its jobs are redelivered when their leases expire. */
+  take(
+    count: number,
+    leaseMs: number,
+    tags: readonly string[],
+    deadLetterTopic: string,
+  ): Promise<GivenBytes> {
+    const { groupId, queue } = this;
+    const { take } = MqCommand;
+    const wanted = { queue, count, leaseMs, tags, deadLetterTopic };
+    const legacy = (): Promise<GivenBytes> =>
+      this.#channel.call(
+        take,
+        groupId,
+        encodeTake,
+        { queue, count, leaseMs, tags },
+        decodeGiven,
+        CALL,
+      );
+    return performance.now() < this.#legacyUntilMs
+      ? legacy()
+      : this.#orLegacy(
+          this.#channel.call(take, groupId, encodeTake, wanted, decodeGivenJobs, CALL),
+          legacy,
+        );
+  }
+
+  #orLegacy<T>(call: Promise<T>, legacy: () => Promise<T>): Promise<T> {
+    return call.catch((error: unknown) => {
+      if (!(error instanceof MqError && error.code === "DT_MQ_REQUEST_MALFORMED")) {
+        throw error;
+      }
+      this.#legacyUntilMs = performance.now() + LEGACY_MS;
+      return legacy();
+    });
   }
 
   /** Resolves when jobs may be available. */
@@ -94,22 +132,44 @@ export class WorkerPartition implements MessageSource {
   }
 
   flush(): void {
-    while (this.#outcomes.length > 0) {
-      this.#sendOutcomes(this.#outcomes.splice(0, MAX_SETTLE));
+    const outcomes = this.#outcomes;
+    while (outcomes.length > 0) {
+      const most = Math.min(outcomes.length, MAX_SETTLE);
+      let count = 0;
+      let bytes = 0;
+      for (; count < most; count++) {
+        bytes += notesBytes((outcomes[count] as Outcome).job);
+        if (bytes > MAX_NOTES_BYTES) {
+          break;
+        }
+      }
+      this.#sendOutcomes(outcomes.splice(0, count), bytes > 0);
     }
   }
 
-  #sendOutcomes(outcomes: readonly Outcome[]): void {
-    const settled = { queue: this.queue, jobs: outcomes.map(({ job }) => job) };
-    const options = { idempotent: true, toError: toMqError };
-    this.#channel
-      .call(MqCommand.settle, this.groupId, encodeSettle, settled, decodeLost, options)
-      .then(
-        (lost) => outcomes.forEach(({ job, resolve }) => resolve(!lost.includes(job.offset))),
-        (error: Error) =>
-          outcomes.forEach(({ resolve, reject }) =>
-            isGone(error) ? resolve(false) : reject(error),
-          ),
+  #sendOutcomes(outcomes: readonly Outcome[], hasNotes: boolean): void {
+    const all = outcomes.map(({ job }) => job);
+    const send = (jobs: readonly SettledJob[]): Promise<readonly number[]> =>
+      this.#channel.call(
+        MqCommand.settle,
+        this.groupId,
+        encodeSettle,
+        { queue: this.queue, jobs },
+        decodeLost,
+        CALL,
       );
+    const legacy = (): Promise<readonly number[]> =>
+      send(all.map(({ offset, tries, pauseMs, kind }) => ({ offset, tries, pauseMs, kind })));
+    // The server may have been upgraded since, and a result must not be lost.
+    const isLegacy =
+      hasNotes &&
+      performance.now() < this.#legacyUntilMs &&
+      all.every(({ result }) => result === undefined);
+    const sent = isLegacy ? legacy() : hasNotes ? this.#orLegacy(send(all), legacy) : send(all);
+    sent.then(
+      (lost) => outcomes.forEach(({ job, resolve }) => resolve(!lost.includes(job.offset))),
+      (error: Error) =>
+        outcomes.forEach(({ resolve, reject }) => (isGone(error) ? resolve(false) : reject(error))),
+    );
   }
 }

@@ -8,7 +8,7 @@ import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
 import { Attempt } from "./attempt.ts";
-import { handling, JobHandler, type WorkHandler } from "./job-handler.ts";
+import { handling, JobHandler, type ResultHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
 import { DeadLetterSender } from "./dead-letter.ts";
 import type { TopicCache } from "../topic-cache.ts";
@@ -124,9 +124,10 @@ export class Worker {
 
   /**
    * Handles messages until the worker is closed, at most `concurrency` at a time, by default one. It reports an outage and
-   * keeps retrying. Any other error rejects after the running jobs have ended.
+   * keeps retrying. Any other error rejects after the running jobs have ended. For a job that was sent with `keepResult`,
+   * the value that `handle` returns is stored.
    */
-  async run(handle: WorkHandler, options: { readonly concurrency?: number } = {}): Promise<void> {
+  async run(handle: ResultHandler, options: { readonly concurrency?: number } = {}): Promise<void> {
     const rules = { concurrency: is.integer(1, Infinity) };
     const { concurrency } = resolveOptions(options, { concurrency: 1 }, rules, { handler: handle });
     if (this.#running !== null || this.#closing.signal.aborted) {
@@ -287,10 +288,10 @@ export class Worker {
     part.isReady = false;
     this.#free -= count;
     let given = NOTHING;
-    const { leaseMs, tags } = this.#options;
+    const { leaseMs, tags, deadLetterTopic } = this.#options;
     const expiresMs = performance.now() + leaseMs;
     try {
-      given = await part.take(count, leaseMs, tags);
+      given = await part.take(count, leaseMs, tags, deadLetterTopic ?? "");
       part.isFull = false;
     } catch (error) {
       if (isGone(error)) {
@@ -318,8 +319,10 @@ export class Worker {
       part.isReady = true;
       const messages = readGiven(part, given, this.#codecs);
       const isLate = expiresMs - performance.now() < leaseMs / 2;
-      for (const { offset, tries } of given.jobs) {
-        this.#start(this.#process(new Attempt(part, offset, tries, expiresMs), messages, isLate));
+      for (const job of given.jobs) {
+        this.#start(
+          this.#process(new Attempt(part, job, expiresMs, this.#report), messages, isLate),
+        );
       }
     }
     this.#schedule();
@@ -352,8 +355,7 @@ export class Worker {
   }
 
   async #process(attempt: Attempt, given: GivenMessages, isLate: boolean): Promise<void> {
-    const { part, offset } = attempt;
-    const { tries } = attempt.job;
+    const { part, offset, tries } = attempt;
     const message = given.byOffset.get(offset);
     const handler = this.#handler as JobHandler;
     let pauseMs: number | null = null;
@@ -377,7 +379,7 @@ export class Worker {
           onUnreadable(error);
         } else {
           onError(error ?? new MqError({ code: "DT_MQ_BAD_REPLY" }));
-          pauseMs = handler.pauseAfter(tries);
+          pauseMs = handler.pauseAfter(attempt.job.tries);
         }
       }
     } finally {
@@ -387,7 +389,14 @@ export class Worker {
     this.#free++;
     this.#schedule();
     const kind = attempt.isDead ? "deadLetter" : attempt.isPostponed ? "postponed" : undefined;
-    const outcome: SettledJob = { offset, tries, pauseMs, kind };
+    const outcome: SettledJob = {
+      offset,
+      tries,
+      pauseMs,
+      kind,
+      error: pauseMs === null ? undefined : attempt.error,
+      result: pauseMs === null ? attempt.result : undefined,
+    };
     try {
       await part.settle(outcome);
     } catch (error) {
@@ -432,9 +441,13 @@ export class Worker {
     this.#leaseTimer = setTimeout(() => this.#watchLeases(nextRenewMs), waitMs);
   }
 
-  #renew(attempt: Attempt): Promise<void> {
+  /** Progress travels with a renewal, which must not follow the attempt's outcome. */
+  readonly #report = (attempt: Attempt, progress: string): Promise<void> =>
+    this.#held.has(attempt) ? this.#renew(attempt, progress) : Promise.resolve();
+
+  #renew(attempt: Attempt, progress?: string): Promise<void> {
     this.#schedule();
-    return attempt.renew(this.#options.leaseMs).catch((error: unknown) => {
+    return attempt.renew(this.#options.leaseMs, progress).catch((error: unknown) => {
       // The lease is renewed again later. Errors other than an outage surface in the next take.
       if (isOutage(error)) {
         this.#start(this.#retry.backOff(error));

@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { JobRequest } from "../../command/work.ts";
+import { WORD_BITS } from "../../partition/offset-set.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { pace } from "../resources.ts";
@@ -73,6 +74,11 @@ export class JobIndex {
     return this.#inTurn(async () => (await this.#finder.find(offset))?.pick([offset]) ?? null);
   }
 
+  /** Lends the finder to `run`. */
+  read<T>(run: (finder: BatchFinder) => Promise<T>): Promise<T> {
+    return this.#inTurn(() => run(this.#finder));
+  }
+
   #inTurn<T>(run: () => Promise<T>): Promise<T> {
     const result = this.#last.then(run);
     // The caller receives the error.
@@ -91,6 +97,7 @@ export class JobIndex {
       }
     };
     queue?.open.forEach((_, offset) => add(offset, offset));
+    queue?.control?.waiting.words.forEach((_, at) => add(at * WORD_BITS, at * WORD_BITS));
     queue?.ranges.forEach(({ firstOffset, lastOffset }) => add(firstOffset, lastOffset));
     add(Math.max(queue?.nextOffset ?? 0, startOffset), nextOffset - 1);
     return [...numbers].toSorted((a, b) => a - b);

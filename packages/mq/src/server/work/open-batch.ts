@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import {
   BATCH_HEADER_BYTES,
   BatchField,
@@ -22,6 +23,7 @@ import { memoryBudget } from "@dt/rpc";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { reserve, runPaced } from "../resources.ts";
 import { unpack, type Unpacked } from "../unpack.ts";
+import { NO_KEY } from "./job-lanes.ts";
 
 const cursor = new RecordCursor();
 const MIN_RECORD_BYTES = 7;
@@ -99,6 +101,13 @@ export class OpenBatch {
     return this.#seek(offset) ? readJobId(cursor) : null;
   }
 
+  /** Returns a checksum of a message's key, or `NO_KEY`. */
+  keyOf(offset: number): number {
+    return this.#seek(offset) && cursor.keyStart >= 0
+      ? crc32(cursor.buf.subarray(cursor.keyStart, cursor.keyEnd)) | 0 || 1
+      : NO_KEY;
+  }
+
   #seek(offset: number): boolean {
     const at = offset - this.offset;
     if (this.#starts === null) {
@@ -142,16 +151,24 @@ const READ_BYTES = 256 << 10;
 /** A finder that is not used for this long releases its batches. */
 const KEPT_MS = 1000;
 
-/** Finds the batch that contains an offset. It caches the last read, which usually contains the next message too. */
+interface CachedRead {
+  readonly batches: readonly FoundBatch[];
+  readonly heldBytes: number;
+}
+
+/** Finds the batch that contains an offset. It caches the last reads, which usually contain the next message too. */
 export class BatchFinder {
   readonly #reader: PartitionReader;
-  #read: readonly FoundBatch[] = [];
-  #readBytes = 0;
+  readonly #maxReads: number;
+  /** The most recently used one is last. */
+  readonly #reads: CachedRead[] = [];
   #open: OpenBatch | null = null;
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(reader: PartitionReader) {
+  /** `maxReads` is the number of positions in the log between which the caller may alternate. */
+  constructor(reader: PartitionReader, maxReads: number = 1) {
     this.#reader = reader;
+    this.#maxReads = maxReads;
   }
 
   /** Returns null if the message has been deleted in the meantime. */
@@ -162,12 +179,13 @@ export class BatchFinder {
     }
     this.#close();
     try {
-      let found = batchOf(this.#read, offset);
-      if (found === undefined) {
-        this.clear();
-        this.#read = await this.#readFrom(offset);
-        found = batchOf(this.#read, offset);
+      const at = this.#reads.findLastIndex(({ batches }) => batchOf(batches, offset) !== undefined);
+      if (at < 0) {
+        this.#keep(this.#maxReads - 1);
       }
+      const read = at < 0 ? await this.#readFrom(offset) : this.#reads.splice(at, 1)[0];
+      this.#reads.push(read as CachedRead);
+      const found = batchOf((read as CachedRead).batches, offset);
       this.#open = found === undefined ? null : await OpenBatch.open(found);
       return this.#open;
     } finally {
@@ -178,9 +196,13 @@ export class BatchFinder {
   /** Releases the cached batches. */
   clear(): void {
     this.#close();
-    memoryBudget.release("responses", this.#readBytes);
-    this.#readBytes = 0;
-    this.#read = [];
+    this.#keep(0);
+  }
+
+  #keep(count: number): void {
+    while (this.#reads.length > count) {
+      memoryBudget.release("responses", (this.#reads.shift() as CachedRead).heldBytes);
+    }
   }
 
   #close(): void {
@@ -190,17 +212,16 @@ export class BatchFinder {
     this.#open = null;
   }
 
-  async #readFrom(offset: number): Promise<readonly FoundBatch[]> {
+  async #readFrom(offset: number): Promise<CachedRead> {
     using _memory = await reserve(READ_BYTES);
     try {
       const { batches, heldBytes } = await this.#reader.read(offset, READ_BYTES);
       memoryBudget.charge("responses", heldBytes);
-      this.#readBytes = heldBytes;
-      return batches;
+      return { batches, heldBytes };
     } catch (error) {
       const isGone = offset < this.#reader.startOffset;
       if (isGone && error instanceof RaftError && error.code === "DT_RAFT_COMPACTED") {
-        return [];
+        return { batches: [], heldBytes: 0 };
       }
       throw error;
     }

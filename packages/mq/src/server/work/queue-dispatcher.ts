@@ -5,23 +5,31 @@ import { EntryKind } from "../../command/numbers.ts";
 import { encodeOffset } from "../../command/offset.ts";
 import {
   encodeGiven,
+  encodeGivenJobs,
   encodeLost,
+  JOB_STATES,
   type Given,
-  type GivenJob,
   type SettleRequest,
   type TakeRequest,
 } from "../../command/work.ts";
+import { encodeJson } from "../../group/group-request.ts";
 import type { DelayedRange } from "../../partition/delayed-range.ts";
 import { encodeWorkChange, EXTENSION_LEVEL, type OpenJob } from "../../partition/work-change.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
+import { CONTROL_LEVEL } from "../../partition/queue-control.ts";
 import { isAbandoned, type WorkQueue } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
 import { pace } from "../resources.ts";
+import type { ServedPartition } from "../served-partition.ts";
+import { ControlPlan } from "./control-plan.ts";
 import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
 import { isolationOf } from "./isolation.ts";
+import { JobLanes, NO_KEY } from "./job-lanes.ts";
+import { TakeResponse } from "./take-response.ts";
+import { candidates } from "./unfinished-jobs.ts";
 import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
 
 /** The number of ranges of delayed jobs that are read per response. */
@@ -33,14 +41,21 @@ const LAST_LEVEL_CHECK_MS = 10_000;
 const ISOLATION_POLL_MS = 25;
 /** The number of messages examined per response, including those with other tags. */
 const MAX_EXAMINED = 10_000;
-/** No more messages are added to a response of this size. */
-const RESPONSE_BYTES = 1 << 20;
-/** No more batches are opened for a response after this many bytes. The worker then asks again. */
-const MAX_OPENED_BYTES = 32 << 20;
+/** An indexed queue examines this many new messages without waiting for a request. */
+const BACKGROUND_MESSAGES = 2000;
+/** The number of jobs that are read at a time to build the lanes. */
+const BUILD_PAGE = 100_000;
+/** Lanes with this many removed jobs, and more of them than waiting ones, are built again. */
+const MAX_REMOVED = 100_000;
+/** The number of positions in the log that the lanes read from without evicting each other. */
+const LANE_READS = 8;
 /** No more requests share a log entry once their responses have this size. */
 const MAX_HELD_BYTES = 16 << 20;
 /** The work of examining or settling one job, for `pace`. */
 const JOB_BYTES = 64;
+const INDEXED_JOB_BYTES = 256;
+/** The number of jobs that are indexed between two calls of `pace`. */
+const PACED_JOBS = 256;
 
 /** Cancels the messages that are waiting jobs. */
 interface CancelRequest {
@@ -54,10 +69,19 @@ interface MarkRequest {
   readonly letters: readonly number[];
 }
 
+/** An operation of a queue handle. */
+export interface ChangeRequest {
+  readonly queue: string;
+  /** Makes the queue indexed, so that `change` finds all earlier messages examined. */
+  readonly needsIndex: boolean;
+  /** Returns a function that computes the response after the plan is stored, or null at the limit of canceled jobs. */
+  readonly change: (plan: WorkPlan) => (() => object) | null;
+}
+
 /** A client's pending request. */
 export interface WorkCall {
   readonly request: IncomingRequest;
-  readonly message: TakeRequest | SettleRequest | CancelRequest | MarkRequest;
+  readonly message: TakeRequest | SettleRequest | CancelRequest | MarkRequest | ChangeRequest;
 }
 
 /**
@@ -70,24 +94,38 @@ export class QueueDispatcher {
   readonly #dueRanges = new DueJobs<Pick<DelayedRange, "dueMs">>();
   readonly #name: string;
   readonly #group: PartitionGroup;
+  readonly #partition: ServedPartition;
   readonly #state: PartitionState;
   readonly #fresh: BatchFinder;
   readonly #again: BatchFinder;
+  readonly #waiting: BatchFinder;
+  /** Null unless the queue is indexed and this leader has read its jobs. */
+  #lanes: JobLanes | null = null;
   #calls: WorkCall[] = [];
   #isBusy = false;
-  #isExtended = false;
+  /** The highest feature level seen. */
+  #level = 0;
   #awaitsLevel = false;
   /** Due ranges and new messages take turns, so that neither starves the other. */
   #isFreshFirst = false;
-  /** The last queue version that this dispatcher has seen. */
+  /** The last queue that this dispatcher has seen, with its trims and its version. */
+  #queue: WorkQueue | undefined;
+  #trims = 0;
   #version = 0;
   /** The size of the responses that wait for their log entry. It counts against the memory budget. */
   #heldBytes = 0;
 
-  constructor(name: string, group: PartitionGroup, state: PartitionState, reader: PartitionReader) {
+  constructor(
+    name: string,
+    group: PartitionGroup,
+    partition: ServedPartition,
+    reader: PartitionReader,
+  ) {
     this.#name = name;
     this.#group = group;
-    this.#state = state;
+    this.#partition = partition;
+    this.#state = partition.state;
+    this.#waiting = new BatchFinder(reader, LANE_READS);
     this.#fresh = new BatchFinder(reader);
     this.#again = new BatchFinder(reader);
   }
@@ -116,12 +154,18 @@ export class QueueDispatcher {
     if (queue === undefined) {
       return this.#state.nextOffset > this.#state.startOffset ? 0 : Infinity;
     }
-    const { open, ranges, nextOffset } = queue;
+    const { open, ranges, nextOffset, control } = queue;
+    const limits = control && new ControlPlan(control, nowMs, true);
+    if (limits !== null && limits.msUntilStart > 0) {
+      return limits.msUntilStart;
+    }
     const find = (offset: number) => open.get(offset) ?? null;
-    const hasRoom = open.size < MAX_OPEN;
+    const hasSlot = limits?.hasSlot(queue.leased) ?? true;
+    const hasRoom = hasSlot && open.size < MAX_OPEN;
+    const hasWaiting = (control?.waiting.size ?? 0) > 0 && (this.#lanes?.hasNext ?? true);
     if (
-      (hasRoom && nextOffset < this.#state.nextOffset) ||
-      this.#due.first(open, find, nowMs) !== null ||
+      (hasRoom && (hasWaiting || nextOffset < this.#state.nextOffset)) ||
+      (hasSlot && this.#due.first(open, find, nowMs) !== null) ||
       (hasRoom && this.#dueRanges.first(ranges, (id) => ranges.get(id) ?? null, nowMs) !== null)
     ) {
       return 0;
@@ -132,10 +176,11 @@ export class QueueDispatcher {
     }
     const expiryMs = expired === null ? this.#expired.nextMs : nowMs + ISOLATION_POLL_MS;
     const rangeMs = hasRoom ? this.#dueRanges.nextMs : Infinity;
-    return Math.min(this.#due.nextMs, expiryMs, rangeMs) - nowMs;
+    return Math.min(hasSlot ? this.#due.nextMs : Infinity, expiryMs, rangeMs) - nowMs;
   }
 
   #reset(): void {
+    this.#lanes = null;
     this.#due.reset();
     this.#expired.reset();
     this.#dueRanges.reset();
@@ -145,7 +190,10 @@ export class QueueDispatcher {
   #currentQueue(): WorkQueue | undefined {
     const queue = this.#state.queues.all.get(this.#name);
     const version = queue?.version ?? 0;
-    if (version !== this.#version) {
+    const trims = queue?.trims ?? 0;
+    if (version !== this.#version || queue !== this.#queue || trims !== this.#trims) {
+      this.#queue = queue;
+      this.#trims = trims;
       this.#version = version;
       this.#reset();
     }
@@ -166,20 +214,123 @@ export class QueueDispatcher {
       this.#heldBytes = 0;
     } while (this.#calls.length > 0);
     this.#isBusy = false;
+    this.#watch();
+  }
+
+  /** Keeps the lanes close to the end of the log while the workers are busy, so that the next take is fast. */
+  readonly #watch = (): void => {
+    if (this.#isBusy || this.#lanes === null) {
+      return;
+    }
+    const queue = this.#currentQueue();
+    if (queue === undefined || !this.#partition.isLeading) {
+      this.#lanes = null;
+    } else if (this.#state.nextOffset - queue.nextOffset >= BACKGROUND_MESSAGES) {
+      this.#start();
+    } else {
+      this.#partition.waiters.add(this.#watch);
+    }
+  };
+
+  /** Starts a plan. For an indexed queue, it first examines all messages, which can take several log entries. */
+  async #plan(): Promise<WorkPlan> {
+    const endOffset = this.#state.nextOffset;
+    for (;;) {
+      const queue = this.#currentQueue();
+      if (this.#level < CONTROL_LEVEL) {
+        this.#level = this.#group.status().level ?? 0;
+      }
+      // A restored backup can have ranges before its group reaches the level.
+      const isExtended = this.#level >= EXTENSION_LEVEL || queue?.isExtended === true;
+      const plan = new WorkPlan(
+        queue,
+        this.#state.startOffset,
+        Date.now(),
+        isExtended ? this.#state.marks : null,
+        { groupId: this.#group.groupId, queue: this.#name },
+        this.#level >= CONTROL_LEVEL,
+      );
+      if (queue?.control?.settings.isIndexed !== true) {
+        return plan;
+      }
+      if (this.#lanes === null || this.#lanes.size > 2 * queue.control.waiting.size + MAX_REMOVED) {
+        await this.#buildLanes(queue, plan);
+        continue;
+      }
+      plan.lanes = this.#lanes;
+      await this.#examine(plan, endOffset);
+      if (plan.nextOffset >= endOffset && !plan.isFull) {
+        return plan;
+      }
+      await this.#store(plan);
+    }
+  }
+
+  /** Reads the headers of all unfinished jobs. The lanes are discarded if the queue changes meanwhile. */
+  async #buildLanes(queue: WorkQueue, { control, nowMs }: WorkPlan): Promise<void> {
+    const lanes = new JobLanes(control.settings.keyConcurrency);
+    const { version, trims } = queue;
+    this.#lanes = null;
+    let batch = null as OpenBatch | null;
+    for (let from = this.#state.startOffset; from < queue.nextOffset;) {
+      const page = candidates(queue, JOB_STATES, from, queue.nextOffset, BUILD_PAGE, nowMs);
+      for (const [at, offset] of page.offsets.entries()) {
+        if (batch?.has(offset) !== true) {
+          batch = await this.#fresh.find(offset);
+        }
+        if (batch !== null) {
+          const headers = batch.headersOf(offset);
+          lanes.register(offset, headers);
+          if (control.isWaiting(offset)) {
+            lanes.add(offset, headers, keyOf(lanes, batch, offset));
+          } else if ((queue.open.get(offset)?.tries ?? 0) > 0) {
+            lanes.start(offset, headers, keyOf(lanes, batch, offset));
+          }
+        }
+        if (at % PACED_JOBS === 0) {
+          await pace(PACED_JOBS * INDEXED_JOB_BYTES);
+        }
+      }
+      from = page.nextOffset;
+    }
+    if (this.#currentQueue() === queue && queue.version === version && queue.trims === trims) {
+      this.#lanes = lanes;
+    }
+  }
+
+  /** Adds new messages to the lanes of an indexed queue, as many as fit into the plan. */
+  async #examine(plan: WorkPlan, lastOffset: number): Promise<void> {
+    const endOffset = Math.min(lastOffset, plan.nextOffset + MAX_EXAMINED);
+    while (plan.nextOffset < endOffset && !plan.isFull) {
+      const batch = await this.#fresh.find(plan.nextOffset);
+      if (batch === null) {
+        // A trim deleted the message. The next plan begins at the new start offset.
+        return;
+      }
+      const end = Math.min(endOffset, batch.endOffset, plan.nextOffset + PACED_JOBS);
+      let work = 0;
+      while (plan.nextOffset < end) {
+        const offset = plan.nextOffset++;
+        const headers = batch.headersOf(offset);
+        if (plan.admit(offset, headers)) {
+          plan.enqueue(offset, headers, keyOf(plan.lanes, batch, offset));
+        }
+        work += INDEXED_JOB_BYTES + batch.byteLength(offset);
+      }
+      await pace(work);
+    }
   }
 
   /** Leaves in `calls` the requests that fit into one entry, and requeues the rest. */
   async #serve(calls: WorkCall[]): Promise<void> {
-    const { startOffset, nextOffset } = this.#state;
-    const queue = this.#currentQueue();
-    this.#isExtended ||= (this.#group.status().level ?? 0) >= EXTENSION_LEVEL;
-    // A restored backup can have ranges before its group reaches the level.
-    const marks = this.#isExtended || queue?.isExtended === true ? this.#state.marks : null;
-    const address = { groupId: this.#group.groupId, queue: this.#name };
-    const plan = new WorkPlan(queue, startOffset, Date.now(), marks, address);
+    const { nextOffset } = this.#state;
+    const plan = await this.#plan();
     const responses: (() => void)[] = [];
     for (const [at, { request, message }] of calls.entries()) {
-      if (plan.isFull || this.#heldBytes >= MAX_HELD_BYTES) {
+      if ("change" in message && message.needsIndex) {
+        plan.configure({ isIndexed: true });
+      }
+      if (plan.isFull || plan.needsLanes || this.#heldBytes >= MAX_HELD_BYTES) {
         this.#calls = calls.splice(at).concat(this.#calls);
         break;
       }
@@ -200,9 +351,25 @@ export class QueueDispatcher {
         const added = plan.ranges.without(message.letters.filter((offset) => offset < nextOffset));
         added.forEach((offset) => plan.ranges.add(offset, 1));
         responses.push(() => request.reply(encodeLost, added));
+      } else if ("change" in message) {
+        const reply = message.change(plan);
+        responses.push(() =>
+          reply === null
+            ? rejectRequest(request, "DT_MQ_JOBS_FULL")
+            : request.reply(encodeJson, reply()),
+        );
       } else if (!plan.join(message.tags)) {
         responses.push(() => rejectRequest(request, "DT_MQ_QUEUE_TAGS"));
       } else {
+        const { deadLetterTopic } = message;
+        if (
+          deadLetterTopic !== undefined &&
+          deadLetterTopic !== "" &&
+          plan.control.isEnabled &&
+          deadLetterTopic !== plan.control.settings.deadLetterTopic
+        ) {
+          plan.configure({ deadLetterTopic });
+        }
         const given = await this.#give(plan, message, request.connection);
         const bytes = given.batches.reduce((sum, { length }) => sum + length, 0);
         memoryBudget.charge("responses", bytes);
@@ -210,15 +377,19 @@ export class QueueDispatcher {
         const isStuck =
           given.jobs.length === 0 &&
           plan.openCount >= MAX_OPEN &&
-          plan.nextOffset < this.#state.nextOffset;
+          (plan.nextOffset < this.#state.nextOffset || plan.lanes?.hasNext === true);
+        const encode = deadLetterTopic === undefined ? encodeGiven : encodeGivenJobs;
         responses.push(() =>
-          isStuck ? rejectRequest(request, "DT_MQ_JOBS_FULL") : request.reply(encodeGiven, given),
+          isStuck ? rejectRequest(request, "DT_MQ_JOBS_FULL") : request.reply(encode, given),
         );
       }
     }
     this.#again.clear();
     if (plan.nextOffset === nextOffset) {
       this.#fresh.clear();
+    }
+    if (plan.lanes === null) {
+      this.#lanes = null;
     }
     await this.#store(plan);
     const stored = this.#state.queues.all.get(this.#name);
@@ -256,9 +427,12 @@ export class QueueDispatcher {
     const response = new TakeResponse(plan, take);
     plan.makeRoom();
     await this.#giveExpired(plan, response, connection);
-    await this.#giveEach(response, () => this.#due.first(plan.open, plan.find, plan.nowMs));
-    await this.#giveEach(response, plan.firstPromoted);
-    if (this.#isFreshFirst && response.isOpen) {
+    await this.#giveEach(plan, response, () => this.#due.first(plan.open, plan.find, plan.nowMs));
+    await this.#giveEach(plan, response, plan.firstPromoted);
+    if (plan.lanes !== null) {
+      await this.#giveRanges(plan, response);
+      await this.#giveWaiting(plan, plan.lanes, response);
+    } else if (this.#isFreshFirst && response.isOpen) {
       this.#isFreshFirst = false;
       await this.#giveFresh(plan, response);
       await this.#giveRanges(plan, response);
@@ -269,8 +443,12 @@ export class QueueDispatcher {
     return response.toGiven();
   }
 
-  /** Delivers the job that `first` returns, until it returns null. */
-  async #giveEach(response: TakeResponse, first: () => number | null): Promise<void> {
+  /** Delivers the job that `first` returns, until it returns null. In an indexed queue, a delayed job joins its lane instead. */
+  async #giveEach(
+    plan: WorkPlan,
+    response: TakeResponse,
+    first: () => number | null,
+  ): Promise<void> {
     let batch = null as OpenBatch | null;
     while (response.isOpen) {
       const offset = first();
@@ -283,14 +461,43 @@ export class QueueDispatcher {
         }
         batch = await response.open(this.#again, offset);
       }
-      response.add(batch, offset);
+      if (plan.lanes === null || batch === null || plan.find(offset)?.tries !== 0) {
+        response.add(batch, offset);
+      } else if (plan.isFull) {
+        return;
+      } else {
+        plan.set(offset, null);
+        plan.enqueue(offset, batch.headersOf(offset), keyOf(plan.lanes, batch, offset));
+      }
     }
   }
 
-  /** Delivers at most one job whose lease has expired. */
+  /** Delivers the waiting jobs of an indexed queue. */
+  async #giveWaiting(plan: WorkPlan, lanes: JobLanes, response: TakeResponse): Promise<void> {
+    let batch = null as OpenBatch | null;
+    for (let left = MAX_EXAMINED; left > 0 && response.wantsMore; left--) {
+      const offset = lanes.next(plan.control);
+      if (offset === null) {
+        return;
+      }
+      if (batch?.has(offset) !== true) {
+        batch = await response.open(this.#waiting, offset);
+      }
+      const headers = batch?.headersOf(offset);
+      if (batch === null || headers === undefined || !plan.hasTag(headers)) {
+        plan.drop(offset, headers);
+      } else {
+        plan.control.setWaiting(offset, false);
+        lanes.start(offset, headers, keyOf(lanes, batch, offset));
+        response.add(batch, offset);
+      }
+    }
+  }
+
+  /** Delivers at most one job whose lease has expired. It still counts against the concurrency limit, so it needs no free slot. */
   async #giveExpired(plan: WorkPlan, response: TakeResponse, connection: object): Promise<void> {
     const offset = this.#expired.first(plan.open, plan.find, plan.nowMs);
-    if (offset === null || !response.isOpen) {
+    if (offset === null || !response.hasRoom || plan.control.msUntilStart > 0) {
       return;
     }
     const job = plan.find(offset) as OpenJob;
@@ -321,11 +528,11 @@ export class QueueDispatcher {
       }
       await pace(dueTimes.length * JOB_BYTES);
       plan.promote(id, dueTimes);
-      await this.#giveEach(response, plan.firstPromoted);
+      await this.#giveEach(plan, response, plan.firstPromoted);
     }
   }
 
-  /** Examines new messages. */
+  /** Examines new messages. The first one with a priority or a unique id makes the queue indexed. */
   async #giveFresh(plan: WorkPlan, response: TakeResponse): Promise<void> {
     const endOffset = Math.min(this.#state.nextOffset, plan.nextOffset + MAX_EXAMINED);
     const hasRoom = (): boolean =>
@@ -338,8 +545,14 @@ export class QueueDispatcher {
       }
       let work = 0;
       while (hasRoom() && plan.nextOffset < batch.endOffset) {
-        const offset = plan.nextOffset++;
-        if (plan.admit(offset, batch.headersOf(offset))) {
+        const offset = plan.nextOffset;
+        const headers = batch.headersOf(offset);
+        if ((headers.priority ?? headers.unique) !== undefined && plan.control.isEnabled) {
+          plan.configure({ isIndexed: true });
+          return;
+        }
+        plan.nextOffset++;
+        if (plan.admit(offset, headers)) {
           response.add(batch, offset);
         }
         work += JOB_BYTES + batch.byteLength(offset);
@@ -381,70 +594,8 @@ export class QueueDispatcher {
   }
 }
 
-/** The messages of one response. */
-class TakeResponse {
-  readonly leaseMs: number;
-  readonly #plan: WorkPlan;
-  readonly #count: number;
-  readonly #jobs: GivenJob[] = [];
-  readonly #batches: Buffer[] = [];
-  #bytes = 0;
-  #openedBytes = 0;
-  /** The messages of the last batch, which are not copied yet. */
-  #last: { readonly batch: OpenBatch; readonly offsets: number[] } | null = null;
-
-  constructor(plan: WorkPlan, { count, leaseMs }: TakeRequest) {
-    this.leaseMs = leaseMs;
-    this.#plan = plan;
-    this.#count = count;
-  }
-
-  /** Whether another job fits. */
-  get isOpen(): boolean {
-    return this.#jobs.length < this.#count && this.#bytes < RESPONSE_BYTES;
-  }
-
-  get mayOpen(): boolean {
-    return this.#openedBytes < MAX_OPENED_BYTES;
-  }
-
-  /** Whether more jobs may be read and added to the open jobs. */
-  get wantsMore(): boolean {
-    return this.isOpen && this.mayOpen && this.#plan.openCount < MAX_OPEN;
-  }
-
-  async open(finder: BatchFinder, offset: number): Promise<OpenBatch | null> {
-    // The response must not retain the previous batch while the next one is decompressed.
-    this.#pick();
-    const batch = await finder.find(offset);
-    this.#openedBytes += batch?.cost ?? 0;
-    return batch;
-  }
-
-  /** Leases a job. Without a batch, its message was deleted, and the job is dropped. */
-  add(batch: OpenBatch | null, offset: number): void {
-    if (batch === null) {
-      this.#plan.set(offset, null);
-      return;
-    }
-    this.#last ??= { batch, offsets: [] };
-    this.#last.offsets.push(offset);
-    this.#jobs.push(this.#plan.give(offset, this.leaseMs));
-    this.#bytes += batch.byteLength(offset);
-  }
-
-  toGiven(): Given {
-    this.#pick();
-    return { jobs: this.#jobs, batches: this.#batches };
-  }
-
-  /** Copies the messages out of the last batch. */
-  #pick(): void {
-    if (this.#last !== null) {
-      this.#batches.push(this.#last.batch.pick(this.#last.offsets));
-      this.#last = null;
-    }
-  }
+function keyOf(lanes: JobLanes | null, batch: OpenBatch, offset: number): number {
+  return lanes?.usesKeys === true ? batch.keyOf(offset) : NO_KEY;
 }
 
 /** Responds with an error. */

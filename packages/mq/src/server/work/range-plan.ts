@@ -20,6 +20,8 @@ export class RangePlan {
   #lastId: number;
   /** The last range accepts offsets before this one. Null until it is needed. */
   #endOffset: number | null = null;
+  /** The stored range that was decoded last. Consecutive lookups usually need the same one. */
+  #decoded: { id: number; range: DelayedRange; offsets: readonly number[] } | null = null;
 
   constructor({ ranges, lastRangeId }: WorkQueue, marks: OffsetIndex | null) {
     this.stored = ranges;
@@ -41,12 +43,22 @@ export class RangePlan {
     this.#changed.get(id) ?? this.stored.get(id) ?? null;
 
   offsetsOf(id: number): readonly number[] {
-    const stored = this.stored.get(id);
-    return this.#changed.get(id)?.offsets ?? (stored === undefined ? [] : offsetsOf(stored));
+    const changed = this.#changed.get(id);
+    const range = this.stored.get(id);
+    if (changed !== undefined || range === undefined) {
+      return changed?.offsets ?? [];
+    }
+    if (this.#decoded?.range !== range) {
+      this.#decoded = { id, range, offsets: offsetsOf(range) };
+    }
+    return this.#decoded.offsets;
   }
 
   /** Returns the id of the range that contains a job, or null. */
   idOf(offset: number): number | null {
+    if (this.#decoded !== null && this.offsetsOf(this.#decoded.id).includes(offset)) {
+      return this.#decoded.id;
+    }
     for (const [id, { offsets }] of this.#changed) {
       if (offsets.includes(offset)) {
         return id;

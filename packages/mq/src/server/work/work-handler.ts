@@ -1,6 +1,7 @@
 import { failRequest } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { EntryKind, MqCommand } from "../../command/numbers.ts";
+import { readQueueRequest } from "../../command/queue.ts";
 import {
   encodeJobReply,
   encodeLost,
@@ -24,9 +25,9 @@ import { rejectRequest } from "../../rejection.ts";
 import { JobIndex } from "./job-index.ts";
 import type { PlaceholderQueue } from "./placeholder-queue.ts";
 import { fail, QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
+import { QueueOperations } from "./queue-operations.ts";
 import { RangePlan } from "./range-plan.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
-import { WorkPlan } from "./work-plan.ts";
 
 /** The limit per partition, because each queue holds its own state. */
 const MAX_QUEUES = 64;
@@ -42,6 +43,7 @@ export class WorkQueueHandler {
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
   readonly #index: JobIndex;
+  readonly #operations: QueueOperations;
   readonly #placeholder: PlaceholderQueue;
   /** The queues that have received requests. */
   readonly #queues = new Map<string, ServedQueue>();
@@ -57,9 +59,18 @@ export class WorkQueueHandler {
     this.#group = group;
     this.#reader = reader;
     this.#index = new JobIndex(partition.state, reader);
+    this.#operations = new QueueOperations(partition, group, this.#index, (request, change) =>
+      this.#dispatch(request, change),
+    );
   }
 
   addCommands(table: CommandTable): void {
+    for (const command of [MqCommand.inspectQueue, MqCommand.changeJobs, MqCommand.manageQueue]) {
+      table.on(command, (request, body, start, end) => {
+        const wanted = readQueueRequest(command, body.subarray(start, end));
+        this.#lookUp(request, unlessReserved(wanted), this.#operations.serve);
+      });
+    }
     table
       .on(MqCommand.take, (request, body, start, end) =>
         this.#dispatch(request, unlessReserved(readTake(body, start, end))),
@@ -135,15 +146,7 @@ export class WorkQueueHandler {
 
   readonly #findJob = async (request: IncomingRequest, wanted: JobRequest): Promise<void> => {
     const messages = await this.#index.find(wanted);
-    const { queues, startOffset, marks } = this.#partition.state;
-    const address = { groupId: this.#group.groupId, queue: wanted.queue };
-    const plan = new WorkPlan(
-      queues.all.get(wanted.queue),
-      startOffset,
-      Date.now(),
-      marks,
-      address,
-    );
+    const plan = this.#operations.viewOf(wanted.queue);
     for (const message of messages) {
       const status = plan.statusOf(message);
       const batch = status && (await this.#index.pick(message.offset));
@@ -202,12 +205,7 @@ export class WorkQueueHandler {
         rejectRequest(request, "DT_MQ_QUEUES_FULL");
         return null;
       }
-      const dispatcher = new QueueDispatcher(
-        name,
-        this.#group,
-        this.#partition.state,
-        this.#reader,
-      );
+      const dispatcher = new QueueDispatcher(name, this.#group, this.#partition, this.#reader);
       queue = { dispatcher, waiting: new WaitingWorkers(this.#partition, dispatcher) };
       this.#queues.set(name, queue);
     }

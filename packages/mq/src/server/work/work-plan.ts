@@ -1,5 +1,6 @@
 import type { JobHeaders } from "../../batch/job-headers.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
+import type { StoredSettings } from "../../command/queue.ts";
 import {
   MAX_PAUSE_MS,
   type GivenJob,
@@ -10,7 +11,10 @@ import type { OffsetIndex } from "../../partition/offset-index.ts";
 import type { OpenJob, WorkChange } from "../../partition/work-change.ts";
 import { isRepetition } from "../../partition/seen-ids.ts";
 import { newQueue, type WorkQueue } from "../../partition/work-queues.ts";
+import { ControlPlan } from "./control-plan.ts";
+import type { JobLanes } from "./job-lanes.ts";
 import { RangePlan } from "./range-plan.ts";
+import { stateOf } from "./unfinished-jobs.ts";
 
 /** At this many open jobs, a queue delivers no new messages until some are complete. Jobs in ranges do not count. */
 export const MAX_OPEN = 100_000;
@@ -24,6 +28,7 @@ const RANGE_CHANGES = 64;
 const SOON_MS = 10_000;
 /** At this many open jobs, only due jobs leave their ranges. */
 const MAX_SOON = 10_000;
+const EXPIRED = "the lease expired without a response from the worker";
 
 /** A message that may be a job. */
 export interface JobMessage {
@@ -44,6 +49,9 @@ export class WorkPlan {
   /** The stored open jobs, without the pending changes. */
   readonly open: WorkQueue["open"];
   readonly ranges: RangePlan;
+  readonly control: ControlPlan;
+  /** The leader's index of an indexed queue. The plan changes it in place, so it must be discarded if the plan fails. */
+  lanes: JobLanes | null = null;
   readonly #queue: WorkQueue;
   /** The stored queue can change while the plan waits for the log. The plan must then be rejected. */
   readonly #version: number;
@@ -59,17 +67,19 @@ export class WorkPlan {
   /** Null until the queue has had a worker. */
   #tags: readonly string[] | null;
   #openCount: number;
+  #leased: number;
   #dueMs = Infinity;
   #retries: number;
   #deadLetters: number;
 
-  /** `marks` sizes the ranges of delayed jobs. Pass null below `EXTENSION_LEVEL`, where there are none. */
+  /** `marks` sizes the ranges of delayed jobs. Pass null below `EXTENSION_LEVEL`, where there are none. `hasControlLevel` enables `control`. */
   constructor(
     known: WorkQueue | undefined,
     startOffset: number,
     nowMs: number,
     marks: OffsetIndex | null,
     address: QueueAddress | null = null,
+    hasControlLevel: boolean = false,
   ) {
     const queue = known ?? { ...newQueue([]), hasWorker: false };
     const { nextOffset, open } = queue;
@@ -77,6 +87,8 @@ export class WorkPlan {
     this.nextOffset = Math.max(nextOffset, startOffset);
     this.open = open;
     this.ranges = new RangePlan(queue, marks);
+    this.control = new ControlPlan(queue.control, nowMs, hasControlLevel);
+    this.#leased = queue.leased;
     this.#queue = queue;
     this.#version = queue.version;
     this.#address = address;
@@ -96,7 +108,27 @@ export class WorkPlan {
   /** True when the changes fill one log entry. */
   get isFull(): boolean {
     const offsets = this.#jobs.size + this.#canceled.size + this.ranges.size * RANGE_CHANGES;
-    return offsets + this.#ids.size + this.#freedIds.size > MAX_CHANGES;
+    return offsets + this.#ids.size + this.#freedIds.size + this.control.size > MAX_CHANGES;
+  }
+
+  /** True if the plan has changed the settings so that the leader must build the lanes before it continues. */
+  get needsLanes(): boolean {
+    return this.lanes === null && this.control.settings.isIndexed;
+  }
+
+  /** Whether the queue's limits allow another lease. */
+  get mayStart(): boolean {
+    return this.control.hasSlot(this.#leased) && this.control.msUntilStart === 0;
+  }
+
+  /** Requires `control.isEnabled`. */
+  configure(change: Partial<StoredSettings>): void {
+    const before = this.control.settings.keyConcurrency;
+    this.control.configure(change);
+    if (this.control.settings.keyConcurrency !== before) {
+      this.control.configure({ isIndexed: true });
+      this.lanes = null;
+    }
   }
 
   /** The earliest due time of the changed jobs. */
@@ -116,18 +148,24 @@ export class WorkPlan {
   };
 
   set(offset: number, job: OpenJob | null): void {
-    this.#openCount += Number(job !== null) - Number(this.find(offset) !== null);
+    const before = this.find(offset);
+    this.#openCount += Number(job !== null) - Number(before !== null);
+    this.#leased += Number(job?.isLeased === true) - Number(before?.isLeased === true);
     this.#jobs.set(offset, job);
     this.#dueMs = Math.min(this.#dueMs, job?.dueMs ?? Infinity);
   }
 
-  /** Examines a new message and returns whether to deliver it now. */
+  /** Examines a new message and returns whether it is a job that is due. */
   admit(offset: number, headers: JobHeaders): boolean {
     if (!this.#isJob(offset, headers)) {
       return false;
     }
     const { timestampMs, dueMs, idHash } = headers;
-    if (idHash !== null) {
+    if (this.#isUnique(headers)) {
+      if (!this.#claimId(offset, headers)) {
+        return false;
+      }
+    } else if (idHash !== null) {
       this.#ids.set(idHash, timestampMs);
     }
     if (dueMs <= this.nowMs) {
@@ -139,6 +177,70 @@ export class WorkPlan {
       this.ranges.add(offset, dueMs);
     }
     return false;
+  }
+
+  /** Applies the policy of a unique job. Returns false if the message is ignored. */
+  #claimId(offset: number, headers: JobHeaders): boolean {
+    const original = this.lanes?.original(headers);
+    if (original !== undefined && this.isUnfinished(original)) {
+      const job = this.find(original);
+      if (headers.unique === "ignore" || (job !== null && stateOf(job, this.nowMs) === "running")) {
+        this.control.note("duplicate", offset, String(original));
+        return false;
+      }
+      this.drop(original);
+      this.control.note("duplicate", offset, "");
+    }
+    this.lanes?.register(offset, headers);
+    return true;
+  }
+
+  /** Whether a message before `nextOffset` is an unfinished job. */
+  isUnfinished(offset: number): boolean {
+    return (
+      offset >= this.#startOffset &&
+      (this.find(offset) !== null ||
+        this.control.isWaiting(offset) ||
+        this.ranges.idOf(offset) !== null)
+    );
+  }
+
+  /** Adds a due job of an indexed queue to its lane. */
+  enqueue(offset: number, headers: JobHeaders, key: number, isFirst: boolean = false): void {
+    this.control.setWaiting(offset, true);
+    this.lanes?.add(offset, headers, key, isFirst);
+  }
+
+  /** Ends an unfinished job before `nextOffset`. */
+  drop(offset: number, headers?: JobHeaders): void {
+    this.#unlink(offset);
+    this.lanes?.finish(offset, headers);
+  }
+
+  #unlink(offset: number): void {
+    if (this.find(offset) !== null) {
+      this.set(offset, null);
+    } else if (this.control.isWaiting(offset)) {
+      this.control.setWaiting(offset, false);
+    } else {
+      this.ranges.remove(offset);
+    }
+  }
+
+  /** Makes a job before `nextOffset` due, ahead of the waiting ones. Returns false if it is running or finished. */
+  runNow(message: JobMessage, key: number): boolean {
+    const { offset, headers } = message;
+    if (offset >= this.nextOffset || (this.statusOf(message)?.state ?? "running") === "running") {
+      return false;
+    }
+    const job = this.find(offset) ?? { tries: 0, dueMs: this.nowMs };
+    this.#unlink(offset);
+    if (job.tries === 0 && this.lanes !== null) {
+      this.enqueue(offset, headers, key, true);
+    } else {
+      this.set(offset, { ...job, dueMs: Math.min(job.dueMs, this.nowMs) });
+    }
+    return true;
   }
 
   /** Moves the jobs of a range that are due, or due soon, to the open jobs. `dueTimes` has one item for each job. */
@@ -198,16 +300,19 @@ export class WorkPlan {
     const job = this.find(offset);
     const tries = (job?.tries ?? 0) + 1;
     const expiries = (job?.expiries ?? 0) + Number(job?.isLeased === true);
-    this.#retries += Number(tries > 1);
-    this.set(offset, { tries, dueMs: this.nowMs + leaseMs, isLeased: true, expiries });
-    return { offset, tries };
+    const postponed = job?.postponed ?? 0;
+    this.#retries += Number(tries > 1 && job?.isPostponed !== true);
+    this.control.started();
+    this.control.note("error", offset, job?.isLeased === true ? EXPIRED : undefined);
+    this.set(offset, { tries, dueMs: this.nowMs + leaseMs, isLeased: true, expiries, postponed });
+    return { offset, tries, postponed };
   }
 
   /**
    * Returns false if the job was redelivered in the meantime. Completing a job twice succeeds,
    * because a worker retries after a lost response.
    */
-  settle({ offset, tries, pauseMs, kind }: SettledJob): boolean {
+  settle({ offset, tries, pauseMs, kind, error, progress, result }: SettledJob): boolean {
     const job = this.find(offset);
     if (job === null) {
       return pauseMs === null && offset < this.nextOffset;
@@ -217,35 +322,48 @@ export class WorkPlan {
     }
     if (pauseMs === null) {
       this.#deadLetters += Number(kind === "deadLetter");
+      this.control.note("result", offset, result);
       this.set(offset, null);
-    } else {
-      const isLeased = kind === "renewal";
-      this.set(offset, {
-        tries,
-        dueMs: this.nowMs + pauseMs,
-        isLeased,
-        expiries: job.expiries ?? 0,
-      });
+      this.lanes?.finish(offset);
+      return true;
     }
+    if (job.isPostponed === true) {
+      // This is a retry of the request, or a renewal that it has overtaken.
+      return kind === "postponed";
+    }
+    const isPostponed = kind === "postponed" && this.control.isEnabled;
+    if (isPostponed) {
+      this.control.configure({});
+    }
+    this.control.note("error", offset, error);
+    this.control.note("progress", offset, progress);
+    this.set(offset, {
+      tries,
+      dueMs: this.nowMs + pauseMs,
+      isLeased: kind === "renewal",
+      expiries: job.expiries ?? 0,
+      postponed: (job.postponed ?? 0) + Number(isPostponed),
+      isPostponed,
+    });
     return true;
   }
 
   /** Returns null if the message is not an unfinished job of the queue. */
   statusOf({ offset, headers }: JobMessage): JobStatus | null {
-    const job = this.find(offset);
     const isUnfinished =
       offset >= this.nextOffset
         ? this.#isJob(offset, headers)
-        : job !== null || this.ranges.idOf(offset) !== null;
+        : this.isUnfinished(offset) && this.hasTag(headers);
     if (!isUnfinished || offset < this.#startOffset) {
       return null;
     }
-    const { tries, dueMs } = job ?? { tries: 0, dueMs: headers.dueMs };
-    if (dueMs <= this.nowMs) {
-      return { state: "waiting", tries, dueMs: dueMs === 0 ? headers.timestampMs : dueMs };
-    }
-    const state = job?.isLeased === true ? "running" : tries > 0 ? "retrying" : "delayed";
-    return { state, tries, dueMs };
+    const latestMs = this.control.isWaiting(offset) ? this.nowMs : Infinity;
+    const job = this.find(offset) ?? { tries: 0, dueMs: Math.min(headers.dueMs, latestMs) };
+    return {
+      state: stateOf(job, this.nowMs),
+      tries: job.tries - (job.postponed ?? 0),
+      dueMs: job.dueMs === 0 ? headers.timestampMs : job.dueMs,
+    };
   }
 
   /** Cancels the messages that are unfinished jobs and not running. Returns their number, or null at the limit. */
@@ -255,22 +373,24 @@ export class WorkPlan {
     if (this.#queue.canceled.size + this.#canceled.size + unread > MAX_CANCELED) {
       return null;
     }
+    let hasFreed = false;
     for (const { offset, headers } of jobs) {
       if (offset >= this.nextOffset) {
         this.#canceled.add(offset);
-      } else if (this.find(offset) === null) {
-        this.ranges.remove(offset);
       } else {
-        this.set(offset, null);
+        this.drop(offset, headers);
       }
       if (headers.idHash !== null && this.#seenMs(headers.idHash) === headers.timestampMs) {
         this.#ids.delete(headers.idHash);
         this.#freedIds.add(headers.idHash);
-        // Duplicates that the queue has not examined yet would take the place of the canceled job.
-        messages
-          .filter((other) => other.offset >= this.nextOffset)
-          .forEach((other) => this.#canceled.add(other.offset));
+        hasFreed = true;
       }
+    }
+    if (hasFreed) {
+      // Duplicates that the queue has not examined yet would take the place of the canceled job.
+      messages
+        .filter(({ offset }) => offset >= this.nextOffset)
+        .forEach(({ offset }) => this.#canceled.add(offset));
     }
     return jobs.length;
   }
@@ -285,7 +405,7 @@ export class WorkPlan {
     const before = this.#queue.nextOffset;
     const hasWorker = this.#tags !== null;
     if (
-      this.#jobs.size + this.ranges.size + this.#canceled.size === 0 &&
+      this.#jobs.size + this.ranges.size + this.#canceled.size + this.control.size === 0 &&
       hasWorker === this.#queue.hasWorker &&
       (version === 0 || (nextOffset === before && (this.#queue.isExtended || !this.#isExtended)))
     ) {
@@ -299,21 +419,35 @@ export class WorkPlan {
           ranges: this.ranges.changes(),
           canceled: this.#canceled,
           freedIds: [...this.#freedIds],
+          control: this.control.change(),
         }
       : undefined;
     const tags = this.#tags ?? [];
     return { queue, tags, version, nextOffset, jobs: this.#jobs, ids: this.#ids, extension };
   }
 
-  /** Whether a message that has not been examined yet will become a job. */
-  #isJob(offset: number, { timestampMs, tag, deliverTo, idHash }: JobHeaders): boolean {
+  /** An indexed queue may have admitted a message before its first worker set the tags. */
+  hasTag({ tag }: JobHeaders): boolean {
     const tags = this.#tags;
+    return tags === null || tags.length === 0 || (tag !== null && tags.includes(tag));
+  }
+
+  /** Below `CONTROL_LEVEL`, the id of a unique job is an ordinary one. */
+  #isUnique({ unique }: JobHeaders): boolean {
+    return unique !== undefined && this.control.isEnabled;
+  }
+
+  /** Whether a message that has not been examined yet will become a job. */
+  #isJob(offset: number, headers: JobHeaders): boolean {
+    const { timestampMs, deliverTo, idHash } = headers;
     return (
-      (tags === null || tags.length === 0 || (tag !== null && tags.includes(tag))) &&
+      this.hasTag(headers) &&
       (deliverTo === undefined || !this.#isOtherQueue(deliverTo)) &&
       !this.#queue.canceled.has(offset) &&
       !this.#canceled.has(offset) &&
-      (idHash === null || !isRepetition(this.#seenMs(idHash), timestampMs))
+      (idHash === null ||
+        this.#isUnique(headers) ||
+        !isRepetition(this.#seenMs(idHash), timestampMs))
     );
   }
 
@@ -334,7 +468,9 @@ export class WorkPlan {
   /** Whether a delayed job belongs to the open jobs. A range reads due times from the log, so it cannot shorten an excessive delay. */
   #isOpen(dueMs: number): boolean {
     const delayMs = dueMs - this.nowMs;
-    return delayMs <= SOON_MS ? this.#openCount < MAX_SOON : delayMs > MAX_PAUSE_MS + MAX_AHEAD_MS;
+    return delayMs <= SOON_MS
+      ? this.#openCount < MAX_SOON
+      : delayMs > MAX_PAUSE_MS + MAX_AHEAD_MS && this.#openCount < MAX_OPEN;
   }
 
   #delay(offset: number, dueMs: number): void {

@@ -1,0 +1,75 @@
+import { JobHeader, priorityOf, type JobPriority } from "../../batch/job-headers.ts";
+import type { ListedJob } from "../../command/queue.ts";
+import type { JobStatus } from "../../command/work.ts";
+import type { Delivery } from "../../delivery.ts";
+import type { ReceivedMessage } from "../consumer/received-message.ts";
+import type { DeadLetter } from "../worker/dead-letter.ts";
+
+/** A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. */
+export type JobState = JobStatus["state"] | "dead";
+
+/** Identifies a job by the position of its message. It is plain JSON, so another process can use it. */
+export interface JobRef extends Delivery {
+  /** For a dead job, the position of its copy in the dead-letter topic. */
+  readonly deadLetter?: Delivery | undefined;
+}
+
+/** A job that is unfinished or dead. */
+export interface JobInfo extends JobRef {
+  readonly state: JobState;
+  /** A dead job that was sent without an id has a generated one. */
+  readonly id: string | null;
+  /** The number of attempts so far. */
+  readonly tries: number;
+  /** When the job is due, in milliseconds since the epoch. For a running job, when its lease ends. For a dead job, when it failed. */
+  readonly dueMs: number;
+  readonly priority: JobPriority;
+  /** The message of the last error. */
+  readonly lastError: string | null;
+  /** The last value that a handler has passed to `job.progress`, or null. */
+  readonly progress: unknown;
+  /** For a dead job, its message in the dead-letter topic. */
+  readonly message: ReceivedMessage;
+}
+
+export function unfinishedInfo(job: ListedJob, message: ReceivedMessage): JobInfo {
+  const { state, tries, dueMs, lastError } = job;
+  const { partition, offset, headers } = message;
+  return {
+    partition,
+    offset,
+    state,
+    id: headers[JobHeader.id]?.toString() ?? null,
+    tries,
+    dueMs,
+    priority: priorityOf(headers[JobHeader.priority]) ?? "normal",
+    lastError,
+    progress: parseNote(job.progress) ?? null,
+    message,
+  };
+}
+
+export function deadInfo({ message, from, id, tries, reason }: DeadLetter): JobInfo {
+  return {
+    partition: from.partition,
+    offset: from.offset,
+    deadLetter: { partition: message.partition, offset: message.offset },
+    state: "dead",
+    id,
+    tries,
+    dueMs: message.timestampMs,
+    priority: priorityOf(message.headers[JobHeader.priority]) ?? "normal",
+    lastError: reason,
+    progress: null,
+    message,
+  };
+}
+
+/** The server does not validate a worker's JSON. An invalid text is returned as it is, so that it cannot break a list. */
+export function parseNote(text: string | null): unknown {
+  try {
+    return text === null ? null : JSON.parse(text);
+  } catch {
+    return text;
+  }
+}

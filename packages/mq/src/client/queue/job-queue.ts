@@ -1,0 +1,425 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { definedFields, is } from "@dt/codec/internal";
+import type { BatchCodecs } from "../../batch/compression.ts";
+import { MqCommand } from "../../command/numbers.ts";
+import {
+  decodeJobList,
+  MAX_PAGE,
+  SETTINGS_RULES,
+  type JobSpan,
+  type QueueReply,
+  type QueueSettings,
+  type SettingsChange,
+} from "../../command/queue.ts";
+import { JOB_STATES } from "../../command/work.ts";
+import type { Delivery } from "../../delivery.ts";
+import { checker, MqError } from "../../errors.ts";
+import { resolveOptions } from "../check-options.ts";
+import { MessageReader } from "../consumer/read-messages.ts";
+import type { DeadLetterFilter, DeadLetters } from "../dead-letters.ts";
+import { isOutage } from "../outage.ts";
+import type { QueueJobs } from "../queue-jobs.ts";
+import {
+  deadInfo,
+  parseNote,
+  unfinishedInfo,
+  type JobInfo,
+  type JobRef,
+  type JobState,
+} from "./job-info.ts";
+import {
+  changeAll,
+  JOB_CALL,
+  outcomeUnknown,
+  SINGLE_CALL,
+  type QueueCalls,
+} from "./queue-calls.ts";
+
+/** Options of a queue handle. */
+export interface QueueOptions {
+  /** The topic with the queue's dead jobs. Default: the one that its workers use, which the cluster records from feature level 3. */
+  readonly deadLetterTopic?: string | undefined;
+}
+
+/** The settings of a queue and its unfinished jobs by state. A delayed job counts as waiting until a worker's request has passed it. */
+export interface QueueStatus extends QueueSettings {
+  /** True if every partition is paused. */
+  readonly isPaused: boolean;
+  readonly deadLetterTopic: string | null;
+  readonly waiting: number;
+  readonly delayed: number;
+  readonly running: number;
+  readonly retrying: number;
+}
+
+/** Options of `JobQueue.list`. */
+export interface ListJobsOptions {
+  /** The most jobs in the page, up to 1000. Default 100. */
+  readonly limit?: number | undefined;
+  /** The `cursor` of the previous page. Default: none. */
+  readonly cursor?: string | null | undefined;
+}
+
+/** Jobs in the order of their partitions and offsets. */
+export interface JobPage<Info = JobInfo> {
+  readonly jobs: Info[];
+  /** Continues the list, or is null at its end. The last page can be empty. */
+  readonly cursor: string | null;
+}
+
+/** Options of `JobQueue.result`. */
+export interface ResultOptions {
+  /** Ends the wait, but not the job. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called with the job's progress. It skips values that change faster than the client can ask. */
+  readonly onProgress?: ((progress: unknown) => void) | undefined;
+}
+
+/** What a handle uses of its client. */
+export interface QueueParts {
+  readonly calls: QueueCalls;
+  readonly codecs: BatchCodecs;
+  readonly jobs: QueueJobs;
+  readonly deadLetters: DeadLetters;
+}
+
+const POSITION = { partition: is.integer(0), offset: is.integer(0) };
+const REF = { job: is.shape({ ...POSITION, deadLetter: is.optional(is.shape(POSITION)) }) };
+const CURSOR = /^(\d{1,5})\/(\d{1,15})$/;
+const LIST_RULES = {
+  limit: is.integer(1, MAX_PAGE),
+  cursor: is.nullable(is.matching("the cursor of a page", (text: string) => CURSOR.test(text))),
+};
+const RESULT_RULES = {
+  signal: is.matching("an AbortSignal", (signal: unknown) => signal instanceof AbortSignal),
+  onProgress: is.func,
+};
+const NO_SETTINGS: { [K in keyof QueueSettings]: QueueSettings[K] | undefined } = {
+  concurrency: undefined,
+  rate: undefined,
+  keyConcurrency: undefined,
+  resultRetentionMs: undefined,
+};
+/** Longer than the time for which a server holds a request for a result. */
+const RESULT_TIMEOUT_MS = 15_000;
+const RETRY_MS = 500;
+
+/**
+ * Inspects and controls one work queue. A job is named by its position, or by its id while it is unfinished. Changes require
+ * feature level 3. A change rejects with DT_RAFT_OUTCOME_UNKNOWN if it cannot tell its effect, and with
+ * DT_MQ_QUEUE_UNKNOWN if the topic has queues, but not this one.
+ */
+export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
+  readonly topic: string;
+  readonly name: string;
+  readonly #parts: QueueParts;
+  readonly #calls: QueueCalls;
+  readonly #deadLetterTopic: string | null;
+  readonly #complete: (job: JobInfo) => Info | Promise<Info>;
+
+  constructor(
+    parts: QueueParts,
+    options: QueueOptions,
+    complete: (job: JobInfo) => Info | Promise<Info>,
+  ) {
+    const { topic, queue } = parts.calls;
+    this.topic = topic;
+    this.name = queue;
+    this.#parts = parts;
+    this.#calls = parts.calls;
+    this.#complete = complete;
+    this.#deadLetterTopic = resolveOptions(
+      options,
+      { deadLetterTopic: null as string | null },
+      { deadLetterTopic: is.string },
+      { queue, topics: [topic] },
+    ).deadLetterTopic;
+  }
+
+  /** Returns the queue's settings and its numbers of jobs. */
+  async status(): Promise<QueueStatus> {
+    const groupIds = await this.#calls.groupIds();
+    const all = await Promise.all(groupIds.map((id) => this.#calls.call(id, "status", {})));
+    const counts = { waiting: 0, delayed: 0, running: 0, retrying: 0 };
+    let deadLetterTopic = this.#deadLetterTopic;
+    for (const each of all) {
+      JOB_STATES.forEach((state) => (counts[state] += each.counts[state]));
+      deadLetterTopic ??= each.settings.deadLetterTopic;
+    }
+    const isPaused = all.every(({ settings }) => settings.isPaused);
+    const { settings } = all[0] as QueueReply<"status">;
+    return { ...limitsOf(settings), isPaused, deadLetterTopic, ...counts };
+  }
+
+  /** Returns a page of the jobs in a state. It is no snapshot: jobs change their state while it is read. */
+  async list(state: JobState, options: ListJobsOptions = {}): Promise<JobPage<Info>> {
+    checker.check({ state }, { state: is.oneOf(...JOB_STATES, "dead") });
+    const defaults = { limit: 100, cursor: null as string | null };
+    const { limit, cursor } = resolveOptions(options, defaults, LIST_RULES);
+    let [partition = 0, offset = 0] = cursor?.split("/").map(Number) ?? [];
+    const topic = state === "dead" ? await this.#findDeadLetterTopic() : this.topic;
+    const { length } = topic === null ? [] : await this.#calls.groupIds(topic);
+    const jobs: JobInfo[] = [];
+    while (partition < length && jobs.length < limit) {
+      const left = limit - jobs.length;
+      const page = await (state === "dead"
+        ? this.#listDead(topic as string, { partition, startOffset: offset }, left)
+        : this.#listUnfinished(partition, { states: [state], offset, endOffset: null }, left));
+      jobs.push(...page.jobs);
+      partition += Number(page.nextOffset === null);
+      offset = page.nextOffset ?? 0;
+    }
+    return {
+      jobs: await Promise.all(jobs.map(async (job) => this.#complete(job))),
+      cursor: partition < length ? `${partition}/${offset}` : null,
+    };
+  }
+
+  /** Returns an unfinished job, or with `deadLetter` a dead one. Returns null if there is none. */
+  async get(job: JobRef | string): Promise<Info | null> {
+    const ref = await this.#refOf(job);
+    const found = ref && (await this.#find(ref));
+    return found && this.#complete(found);
+  }
+
+  /**
+   * Waits until a job that was sent with `keepResult` has finished, and resolves with what its handler has returned.
+   * Rejects with DT_MQ_JOB_FAILED or DT_MQ_JOB_GONE. It keeps waiting while the cluster is unavailable.
+   */
+  async result(job: JobRef, options: ResultOptions = {}): Promise<Result> {
+    checker.check({ job }, REF);
+    const defaults: ResultOptions = { signal: undefined, onProgress: undefined };
+    const { signal, onProgress } = resolveOptions(options, defaults, RESULT_RULES);
+    const groupId = await this.#calls.groupOf(job.partition);
+    const callOptions = { ...JOB_CALL, signal, timeoutMs: RESULT_TIMEOUT_MS };
+    for (let progress: string | null = null; ;) {
+      signal?.throwIfAborted();
+      const reply: QueueReply<"result"> | null = await this.#calls
+        .call(groupId, "result", { offset: job.offset, progress }, callOptions)
+        .catch((error: unknown) => {
+          signal?.throwIfAborted();
+          if (!isOutage(error) || this.#calls.isClosed) {
+            throw error;
+          }
+          return sleep(RETRY_MS, null);
+        });
+      if (reply?.isFinished === true) {
+        return valueOf(reply.result) as Result;
+      }
+      if (reply !== null && reply.progress !== progress) {
+        ({ progress } = reply);
+        onProgress?.(parseNote(progress));
+      }
+    }
+  }
+
+  /**
+   * Makes a waiting, delayed or retrying job the next one of its partition. A pause and the limits still apply. Resolves with
+   * false if the job is running or finished.
+   */
+  async runNow(job: JobRef | string): Promise<boolean> {
+    return this.#changeJob("runNow", await this.#refOf(job));
+  }
+
+  /** Sends a dead job back to the queue, with a new position. For an unfinished job, it is `runNow`. */
+  async retry(job: JobRef | string): Promise<boolean> {
+    const ref = await this.#refOf(job);
+    if (ref !== null && ref.deadLetter === undefined) {
+      return this.runNow(ref);
+    }
+    const topic = await this.#findDeadLetterTopic();
+    const which = ref === null ? { id: job as string } : spanOf(ref.deadLetter as Delivery);
+    const filter = { ...which, fromTopic: this.topic, queue: this.name };
+    return topic !== null && (await this.#parts.deadLetters.retry(topic, filter)) > 0;
+  }
+
+  /** Removes a job and frees its id. Resolves with false if the job is running or finished. The message stays in the topic. */
+  async remove(job: JobRef | string): Promise<boolean> {
+    if (typeof job === "string") {
+      await this.#checkName(MqCommand.changeJobs);
+      return this.#parts.jobs.cancel(this.topic, this.name, job);
+    }
+    checker.check({ job }, REF);
+    if (job.deadLetter === undefined) {
+      return this.#changeJob("remove", job);
+    }
+    const dead = await this.#find(job);
+    return dead !== null && this.#parts.deadLetters.remove(dead.message);
+  }
+
+  /** No job starts after this has resolved, until `resume`. Running jobs continue, and senders are not affected. */
+  async pause(): Promise<void> {
+    await this.#configure(await this.#checkName(MqCommand.manageQueue), { isPaused: true });
+  }
+
+  /** Ends a pause. */
+  async resume(): Promise<void> {
+    await this.#configure(await this.#checkName(MqCommand.manageQueue), { isPaused: false });
+  }
+
+  /** Removes the jobs in these states that were sent before the call, and resolves with their number. After a failure, call it again. */
+  async drain(
+    states: readonly ("waiting" | "delayed" | "retrying")[] = ["waiting"],
+  ): Promise<number> {
+    checker.check({ states }, { states: is.arrayOf(is.oneOf("waiting", "delayed", "retrying")) });
+    let count = 0;
+    try {
+      for (const groupId of await this.#checkName(MqCommand.manageQueue)) {
+        let span: JobSpan | null = { states: [...new Set(states)], offset: 0, endOffset: null };
+        while (span !== null) {
+          const page: QueueReply<"drain"> = await this.#calls.call(
+            groupId,
+            "drain",
+            span,
+            SINGLE_CALL,
+          );
+          const { nextOffset: offset, endOffset } = page;
+          count += page.count;
+          span = offset === null ? null : { states: span.states, offset, endOffset };
+        }
+      }
+    } catch (error) {
+      throw count > 0 ? outcomeUnknown(MqCommand.manageQueue, error) : error;
+    }
+    return count;
+  }
+
+  /**
+   * Changes the given settings for all workers, and creates the queue if necessary. `concurrency` and `rate.max` must be at least
+   * the number of partitions. After the topic has gained partitions, call it again to extend the settings and a pause to them.
+   */
+  async configure(settings: Partial<QueueSettings>): Promise<void> {
+    const change = definedFields(resolveOptions(settings, NO_SETTINGS, SETTINGS_RULES));
+    const groupIds = await this.#calls.groupIds();
+    const share = is.nullable(
+      is.matching(
+        `at least ${groupIds.length}, the number of partitions`,
+        (limit: number) => limit >= groupIds.length,
+      ),
+    );
+    checker.check(
+      { concurrency: change.concurrency, "rate.max": change.rate?.max },
+      { concurrency: share, "rate.max": share },
+    );
+    await this.#configure(groupIds, change);
+  }
+
+  /** The first partition completes the change, and the others receive all of its settings. */
+  async #configure(groupIds: readonly number[], change: SettingsChange): Promise<void> {
+    const partitions = groupIds.length;
+    const store = (settings: SettingsChange, partition: number) =>
+      this.#calls.call(groupIds[partition] as number, "configure", {
+        settings: { ...settings, partition, partitions },
+      });
+    const first = await store(change, 0);
+    const all = { ...limitsOf(first), isPaused: first.isPaused };
+    await Promise.all(groupIds.slice(1).map((_, at) => store(all, at + 1))).catch(
+      (error: unknown) => {
+        throw outcomeUnknown(MqCommand.manageQueue, error);
+      },
+    );
+  }
+
+  async #changeJob(op: "runNow" | "remove", job: JobRef | null): Promise<boolean> {
+    await this.#checkName(MqCommand.changeJobs);
+    if (job === null || job.deadLetter !== undefined) {
+      return false;
+    }
+    const groupIds = [await this.#calls.groupOf(job.partition)];
+    return changeAll(MqCommand.changeJobs, groupIds, async (id, options) => {
+      const { count } = await this.#calls.call(id, op, { offset: job.offset }, options);
+      return count;
+    });
+  }
+
+  /** Resolves with the topic's current partitions. */
+  async #checkName(command: number): Promise<readonly number[]> {
+    const groupIds = await this.#calls.groupIds();
+    if (await this.#calls.isUnknown(command, groupIds)) {
+      throw new MqError({ code: "DT_MQ_QUEUE_UNKNOWN", topic: this.topic, queue: this.name });
+    }
+    return groupIds;
+  }
+
+  async #refOf(job: JobRef | string): Promise<JobRef | null> {
+    if (typeof job === "string") {
+      return (await this.#parts.jobs.find(this.topic, this.name, job))?.message ?? null;
+    }
+    checker.check({ job }, REF);
+    return job;
+  }
+
+  async #find({ partition, offset, deadLetter }: JobRef): Promise<JobInfo | null> {
+    if (deadLetter === undefined) {
+      const span = { states: JOB_STATES, offset, endOffset: offset + 1 };
+      return (await this.#listUnfinished(partition, span, 1)).jobs[0] ?? null;
+    }
+    const topic = await this.#findDeadLetterTopic();
+    const page = topic === null ? null : await this.#listDead(topic, spanOf(deadLetter), 1);
+    return page?.jobs[0] ?? null;
+  }
+
+  async #findDeadLetterTopic(): Promise<string | null> {
+    return this.#deadLetterTopic ?? (await this.status()).deadLetterTopic;
+  }
+
+  async #listUnfinished(partition: number, span: JobSpan, limit: number): Promise<PartitionPage> {
+    const groupId = await this.#calls.groupOf(partition);
+    const page = await this.#calls.call(
+      groupId,
+      "list",
+      { ...span, limit },
+      JOB_CALL,
+      decodeJobList,
+    );
+    const source = { topic: this.topic, partition };
+    const jobs = page.jobs.map((job) => {
+      const [message] = new MessageReader(source, job.batch, job.offset, this.#parts.codecs).next();
+      if (message === undefined) {
+        throw new MqError({ code: "DT_MQ_BAD_REPLY" });
+      }
+      return unfinishedInfo(job, message);
+    });
+    return { jobs, nextOffset: page.nextOffset };
+  }
+
+  async #listDead(topic: string, span: DeadLetterFilter, limit: number): Promise<PartitionPage> {
+    const jobs: JobInfo[] = [];
+    const filter = { ...span, fromTopic: this.topic, queue: this.name };
+    for await (const letter of this.#parts.deadLetters.list(topic, filter)) {
+      if (jobs.push(deadInfo(letter)) === limit) {
+        return { jobs, nextOffset: letter.message.offset + 1 };
+      }
+    }
+    return { jobs, nextOffset: null };
+  }
+}
+
+interface PartitionPage {
+  readonly jobs: readonly JobInfo[];
+  readonly nextOffset: number | null;
+}
+
+function spanOf({ partition, offset }: Delivery): DeadLetterFilter {
+  return { partition, startOffset: offset, endOffset: offset + 1 };
+}
+
+function limitsOf({
+  concurrency,
+  rate,
+  keyConcurrency,
+  resultRetentionMs,
+}: QueueSettings): QueueSettings {
+  return { concurrency, rate, keyConcurrency, resultRetentionMs };
+}
+
+function valueOf(result: string | null): unknown {
+  if (result === null) {
+    throw new MqError({ code: "DT_MQ_JOB_GONE" });
+  }
+  const { value, error } = (parseNote(result) ?? {}) as { value?: unknown; error?: string };
+  if (error !== undefined) {
+    throw new MqError({ code: "DT_MQ_JOB_FAILED", reason: error });
+  }
+  return value;
+}

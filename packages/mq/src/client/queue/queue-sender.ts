@@ -1,0 +1,94 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { MqCommand } from "../../command/numbers.ts";
+import { MAX_OFFSETS } from "../../command/queue.ts";
+import type { Delivery } from "../../delivery.ts";
+import { outcomeUnknown, type QueueCalls } from "./queue-calls.ts";
+
+/** A job that a queue has accepted. */
+export interface SentJob extends Delivery {
+  /** If the message was `ignored` as a duplicate, the position is that of the unfinished job with its id. */
+  readonly outcome: "added" | "ignored" | "replaced";
+}
+
+/** After this time the queue is prepared again, because it may have been deleted or have gained partitions. */
+const PREPARED_MS = 10_000;
+
+interface Preparation {
+  readonly done: Promise<unknown>;
+  readonly isIndexed: boolean;
+  startMs: number;
+}
+
+/** The offsets that one request asks about. */
+interface Inquiry {
+  readonly offsets: number[];
+  readonly reply: Promise<{ readonly notes: ReadonlyMap<number, string>; readonly floor: number }>;
+}
+
+/** The calls that precede and follow the send of a job with a priority, a unique id or a result. */
+export class QueueSender {
+  readonly #calls: QueueCalls;
+  /** By partition. */
+  readonly #inquiries = new Map<number, Inquiry>();
+  #prepared: Preparation | null = null;
+
+  constructor(calls: QueueCalls) {
+    this.#calls = calls;
+  }
+
+  /** Resolves when the queue exists in all partitions, which proves their feature level. */
+  prepare(isIndexed: boolean): Promise<unknown> {
+    const startMs = performance.now();
+    if (this.#prepared === null || (isIndexed && !this.#prepared.isIndexed)) {
+      this.#prepared = { done: this.#prepareAll(isIndexed), isIndexed, startMs };
+    } else if (startMs - this.#prepared.startMs > PREPARED_MS) {
+      this.#prepared.startMs = startMs;
+      void this.#prepareAll(this.#prepared.isIndexed);
+    }
+    return this.#prepared.done;
+  }
+
+  #prepareAll(isIndexed: boolean): Promise<unknown> {
+    const calls = this.#calls;
+    const done = calls
+      .groupIds()
+      .then((ids) => Promise.all(ids.map((id) => calls.call(id, "prepare", { isIndexed }))));
+    // The next send tries again, and reports the error.
+    done.catch(() => (this.#prepared = null));
+    return done;
+  }
+
+  /** Asks what became of a stored message with a unique id. The messages of one turn share a request. */
+  async outcomeOf({ partition, offset }: Delivery): Promise<SentJob> {
+    let inquiry = this.#inquiries.get(partition);
+    if (inquiry === undefined || inquiry.offsets.length === MAX_OFFSETS) {
+      const offsets: number[] = [];
+      inquiry = { offsets, reply: this.#inquire(partition, offsets) };
+      this.#inquiries.set(partition, inquiry);
+    }
+    inquiry.offsets.push(offset);
+    const { notes, floor } = await inquiry.reply;
+    const note = notes.get(offset);
+    if (note === undefined && offset < floor) {
+      const cause = new Error(
+        "the job is stored, but the queue no longer knows if it was a duplicate",
+      );
+      throw outcomeUnknown(MqCommand.changeJobs, cause);
+    }
+    return note === undefined || note === ""
+      ? { partition, offset, outcome: note === undefined ? "added" : "replaced" }
+      : { partition, offset: Number(note), outcome: "ignored" };
+  }
+
+  async #inquire(partition: number, offsets: readonly number[]): Inquiry["reply"] {
+    await nextTurn();
+    this.#inquiries.delete(partition);
+    try {
+      const groupId = await this.#calls.groupOf(partition);
+      const { notes, floor } = await this.#calls.call(groupId, "duplicates", { offsets });
+      return { notes: new Map(notes), floor };
+    } catch (error) {
+      throw outcomeUnknown(MqCommand.changeJobs, error);
+    }
+  }
+}

@@ -1,0 +1,200 @@
+import type { ByteWriter } from "@dt/codec";
+import { is, type Rule, type Rules } from "@dt/codec/internal";
+import { MqCommand } from "./numbers.ts";
+import { decodeWhole, JOB_STATES, MAX_PAUSE_MS, readList, type JobStatus } from "./work.ts";
+
+/*
+ * The requests of a queue handle are infrequent or cover many jobs, so their bodies are JSON. There is one command for
+ * each permission, and `op` names the operation.
+ */
+
+/** The most jobs in one page of a list. */
+export const MAX_PAGE = 1000;
+/** The most offsets in one `duplicates` request. */
+export const MAX_OFFSETS = 10_000;
+const MAX_REQUEST_BYTES = 256 << 10;
+
+/** The limits of a work queue. Null means no limit. */
+export interface QueueSettings {
+  /** The most jobs that run at once, across all workers. Each partition enforces an equal share. Default null. */
+  readonly concurrency: number | null;
+  /** The most attempts that start in a period, across all workers. Each partition enforces an equal share. Default null. */
+  readonly rate: { readonly max: number; readonly perMs: number } | null;
+  /**
+   * The most jobs with the same message key that have started and not finished. A job that waits for a retry counts. With 1,
+   * the jobs of a key and priority run in order. With any limit, the keys take turns. Default null.
+   */
+  readonly keyConcurrency: number | null;
+  /** How long the result of a job is kept. Default one hour. */
+  readonly resultRetentionMs: number;
+}
+
+/** What a partition stores about a queue. */
+export interface StoredSettings extends QueueSettings {
+  readonly isPaused: boolean;
+  /** Whether the queue examines all messages in advance, to choose among its waiting jobs. */
+  readonly isIndexed: boolean;
+  /** The one that a worker has named last. */
+  readonly deadLetterTopic: string | null;
+  /** These determine the partition's share of the limits. */
+  readonly partition: number;
+  readonly partitions: number;
+}
+
+export const DEFAULT_SETTINGS: StoredSettings = {
+  concurrency: null,
+  rate: null,
+  keyConcurrency: null,
+  resultRetentionMs: 3_600_000,
+  isPaused: false,
+  isIndexed: false,
+  deadLetterTopic: null,
+  partition: 0,
+  partitions: 1,
+};
+
+export type SettingsChange = Partial<Omit<StoredSettings, "isIndexed" | "deadLetterTopic">>;
+export type UnfinishedState = JobStatus["state"];
+
+export interface ListedJob extends JobStatus {
+  readonly offset: number;
+  readonly lastError: string | null;
+  /** JSON. */
+  readonly progress: string | null;
+  /** Contains the job's message. */
+  readonly batch: Buffer;
+}
+
+/** The jobs in some states between two offsets. An `endOffset` of null is the end of the partition. */
+export interface JobSpan {
+  readonly states: readonly UnfinishedState[];
+  readonly offset: number;
+  readonly endOffset: number | null;
+}
+
+export interface JobList {
+  readonly jobs: readonly ListedJob[];
+  /** Where the next page starts, or null at the end. A page can be short before the end. */
+  readonly nextOffset: number | null;
+}
+
+/** The request and the response of each operation. */
+export interface QueueOperations {
+  /** Every command accepts it. */
+  probe: [object, { readonly exists: boolean; readonly hasOthers: boolean }];
+  status: [object, { settings: StoredSettings; counts: Record<UnfinishedState, number> }];
+  list: [JobSpan & { readonly limit: number }, JobList];
+  /** Responds when the job has finished or its progress is not `progress`, and after some seconds. */
+  result: [
+    { readonly offset: number; readonly progress: string | null },
+    { isFinished: boolean; result: string | null; progress: string | null },
+  ];
+  /** Creates the queue. */
+  prepare: [{ readonly isIndexed: boolean }, object];
+  /** Returns the `duplicate` notes of stored messages. A message without one is a new job, unless it is before `floor`. */
+  duplicates: [
+    { readonly offsets: readonly number[] },
+    { notes: (readonly [offset: number, text: string])[]; floor: number },
+  ];
+  runNow: [{ readonly offset: number }, { count: number }];
+  remove: [{ readonly offset: number }, { count: number }];
+  configure: [{ readonly settings: SettingsChange }, StoredSettings];
+  /** Removes one page of jobs. */
+  drain: [JobSpan, { count: number; nextOffset: number | null; endOffset: number }];
+}
+
+export type QueueOp = keyof QueueOperations;
+export type QueueReply<Op extends QueueOp> = QueueOperations[Op][1];
+export type QueueRequest<Ops extends QueueOp = QueueOp> = {
+  [Op in Ops]: { readonly op: Op; readonly queue: string } & QueueOperations[Op][0];
+}[Ops];
+
+const OFFSET = is.integer(0);
+const LIMIT = is.integer(1, 1_000_000_000);
+export const SETTINGS_RULES: Readonly<Record<keyof QueueSettings, Rule>> = {
+  concurrency: is.optional(is.nullable(LIMIT)),
+  rate: is.optional(is.nullable(only({ max: LIMIT, perMs: is.integer(1, MAX_PAUSE_MS) }))),
+  keyConcurrency: is.optional(is.nullable(LIMIT)),
+  resultRetentionMs: is.optional(is.integer(1000, MAX_PAUSE_MS)),
+};
+const SETTINGS = only({
+  ...SETTINGS_RULES,
+  isPaused: is.optional(is.boolean),
+  partition: OFFSET,
+  partitions: LIMIT,
+});
+const SPAN = {
+  states: upTo(JOB_STATES.length, is.oneOf(...JOB_STATES)),
+  offset: OFFSET,
+  endOffset: is.nullable(OFFSET),
+};
+const { inspectQueue, changeJobs, manageQueue } = MqCommand;
+
+export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rules: Rules]>> = {
+  probe: [inspectQueue, {}],
+  status: [inspectQueue, {}],
+  list: [inspectQueue, { ...SPAN, limit: is.integer(1, MAX_PAGE) }],
+  result: [inspectQueue, { offset: OFFSET, progress: is.nullable(is.string) }],
+  prepare: [changeJobs, { isIndexed: is.boolean }],
+  duplicates: [changeJobs, { offsets: upTo(MAX_OFFSETS, OFFSET) }],
+  runNow: [changeJobs, { offset: OFFSET }],
+  remove: [changeJobs, { offset: OFFSET }],
+  configure: [manageQueue, { settings: SETTINGS }],
+  drain: [manageQueue, SPAN],
+};
+
+/** An object without other fields, because it is stored. */
+function only(rules: Rules): Rule {
+  const known = is.matching(`an object with only ${Object.keys(rules).join(", ")}`, (all: object) =>
+    Object.keys(all).every((key) => Object.hasOwn(rules, key)),
+  );
+  return (...all) => is.shape(rules)(...all) && known(...all);
+}
+
+function upTo(count: number, rule: Rule): Rule {
+  return (list, ...rest) =>
+    Array.isArray(list) && list.length <= count && is.arrayOf(rule)(list, ...rest);
+}
+
+/** Returns null if the request is malformed, or if its operation belongs to another command. */
+export function readQueueRequest(command: number, body: Buffer): QueueRequest | null {
+  let request: QueueRequest;
+  try {
+    request = JSON.parse(body.length > MAX_REQUEST_BYTES ? "" : body.toString()) as QueueRequest;
+  } catch {
+    // The caller reports every decoding failure with the same code.
+    return null;
+  }
+  const queue = is.matching(
+    "a name",
+    (name: unknown) => typeof name === "string" && name !== "" && name.length <= 249,
+  );
+  if (!is.shape({ op: is.oneOf(...Object.keys(OPERATIONS)), queue })(request, "", [])) {
+    return null;
+  }
+  const [own, rules] = OPERATIONS[request.op];
+  return (own === command || request.op === "probe") && is.shape(rules)(request, "", [])
+    ? request
+    : null;
+}
+
+/** `next offset + 1 or 0 · count`, then for each job its fields as JSON and its batch */
+export function encodeJobList(writer: ByteWriter, { jobs, nextOffset }: JobList): void {
+  writer.varint(nextOffset === null ? 0 : nextOffset + 1);
+  writer.varint(jobs.length);
+  for (const { batch, ...fields } of jobs) {
+    writer.lenUtf8(JSON.stringify(fields));
+    writer.lenBytes(batch);
+  }
+}
+
+export function decodeJobList(body: Buffer, start: number, end: number): JobList {
+  return decodeWhole(body, start, end, (input) => {
+    const next = input.varint();
+    const jobs = readList(input, () => ({
+      ...(JSON.parse(input.utf8(input.varint())) as Omit<ListedJob, "batch">),
+      batch: Buffer.from(input.view(input.varint())),
+    }));
+    return { jobs, nextOffset: next === 0 ? null : next - 1 };
+  });
+}

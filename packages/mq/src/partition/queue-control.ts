@@ -1,0 +1,130 @@
+import type { ByteReader, ByteWriter } from "@dt/codec";
+import { DEFAULT_SETTINGS, type StoredSettings } from "../command/queue.ts";
+import { JobNotes, type JobNote } from "./job-notes.ts";
+import { OffsetSet, readWords, writeWords, type OffsetWords } from "./offset-set.ts";
+
+/** The feature level at which a queue may have a `QueueControl`. */
+export const CONTROL_LEVEL = 3;
+
+/** Their positions are stored. */
+const NOTE_KINDS = ["error", "progress", "result", "duplicate"] as const;
+export type NoteKind = (typeof NOTE_KINDS)[number];
+
+/** How long a sender can ask whether its job was a duplicate. */
+const DUPLICATE_MS = 600_000;
+
+/** The current period of a rate limit. */
+export interface RateWindow {
+  readonly startMs: number;
+  /** The number of attempts that have started in it. */
+  readonly count: number;
+}
+
+export const NO_WINDOW: RateWindow = { startMs: 0, count: 0 };
+
+export interface NoteChange extends JobNote {
+  readonly kind: NoteKind;
+  readonly offset: number;
+}
+
+/** The part of a change that requires `CONTROL_LEVEL`. */
+export interface ControlChange {
+  /** The leader's time, which expires notes. It is 0 in a snapshot. */
+  readonly nowMs: number;
+  /** Null if they are unchanged. */
+  readonly settings: StoredSettings | null;
+  readonly window: RateWindow;
+  readonly waiting: OffsetWords;
+  readonly notes: readonly NoteChange[];
+  /** The `floor` of each kind of note. Empty except in a snapshot. */
+  readonly floors: readonly number[];
+}
+
+/** The settings of a queue, its waiting jobs if it is indexed, and its notes about jobs. The limits are part of the feature level. */
+export class QueueControl {
+  settings: StoredSettings = DEFAULT_SETTINGS;
+  window: RateWindow = NO_WINDOW;
+  /** The due jobs before `nextOffset` that were never delivered. Only an indexed queue has any. */
+  readonly waiting: OffsetSet = new OffsetSet();
+  readonly notes: Readonly<Record<NoteKind, JobNotes>> = {
+    /** The last error of an unfinished job. */
+    error: new JobNotes(8 << 20),
+    /** The last progress of an unfinished job, as JSON. */
+    progress: new JobNotes(4 << 20),
+    /** The `{ value }` or `{ error }` of a finished job, as JSON. */
+    result: new JobNotes(16 << 20),
+    /** For a message with the id of an unfinished job: the offset of that job if the message was ignored, or "" if it has replaced it. */
+    duplicate: new JobNotes(4 << 20),
+  };
+
+  apply(change: ControlChange, startOffset: number): void {
+    const { nowMs, settings, window, waiting, notes, floors } = change;
+    this.settings = settings ?? this.settings;
+    this.window = window;
+    this.waiting.assign(waiting, startOffset);
+    for (const { kind, offset, timeMs, text } of notes) {
+      this.notes[kind].set(offset, { timeMs, text });
+    }
+    floors.forEach((floor, at) => (this.notes[NOTE_KINDS[at] as NoteKind].floor = floor));
+    this.notes.error.evict(0);
+    this.notes.progress.evict(0);
+    this.notes.result.evict(nowMs - this.settings.resultRetentionMs);
+    this.notes.duplicate.evict(nowMs - DUPLICATE_MS);
+  }
+
+  /** Call when an open job is finished or trimmed. */
+  forget(offset: number): void {
+    this.notes.error.delete(offset);
+    this.notes.progress.delete(offset);
+  }
+
+  /** The change that creates this state. */
+  toChange(): ControlChange {
+    const notes = NOTE_KINDS.flatMap((kind) =>
+      Array.from(this.notes[kind].all, ([offset, note]) => ({ kind, offset, ...note })),
+    );
+    const floors = NOTE_KINDS.map((kind) => this.notes[kind].floor);
+    const { settings, window } = this;
+    return { nowMs: 0, settings, window, waiting: this.waiting.words, notes, floors };
+  }
+}
+
+/** `time · settings as JSON · window start · window count · waiting`, then `kind · offset · time · text` for each note, then the floors. */
+export function writeControl(out: ByteWriter, change: ControlChange): void {
+  out.varint(change.nowMs);
+  out.lenUtf8(change.settings === null ? "" : JSON.stringify(change.settings));
+  out.varint(change.window.startMs);
+  out.varint(change.window.count);
+  writeWords(out, change.waiting);
+  out.varint(change.notes.length);
+  for (const { kind, offset, timeMs, text } of change.notes) {
+    out.varint(NOTE_KINDS.indexOf(kind));
+    out.varint(offset);
+    out.varint(timeMs);
+    out.lenUtf8(text);
+  }
+  out.varint(change.floors.length);
+  change.floors.forEach((floor) => out.varint(floor));
+}
+
+export function readControl(input: ByteReader): ControlChange {
+  const nowMs = input.varint();
+  const json = input.utf8(input.varint());
+  const settings = json === "" ? null : (JSON.parse(json) as StoredSettings);
+  const window = { startMs: input.varint(), count: input.varint() };
+  const waiting = readWords(input);
+  const notes: NoteChange[] = [];
+  for (let left = input.varint(); left > 0; left--) {
+    notes.push({
+      kind: NOTE_KINDS[input.varint()] as NoteKind,
+      offset: input.varint(),
+      timeMs: input.varint(),
+      text: input.utf8(input.varint()),
+    });
+  }
+  const floors: number[] = [];
+  for (let left = input.varint(); left > 0; left--) {
+    floors.push(input.varint());
+  }
+  return { nowMs, settings, window, waiting, notes, floors };
+}

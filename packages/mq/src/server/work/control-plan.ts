@@ -1,0 +1,129 @@
+import { DEFAULT_SETTINGS, type StoredSettings } from "../../command/queue.ts";
+import { bitOf, wordOf } from "../../partition/offset-set.ts";
+import {
+  NO_WINDOW,
+  type ControlChange,
+  type NoteChange,
+  type NoteKind,
+  type QueueControl,
+  type RateWindow,
+} from "../../partition/queue-control.ts";
+
+/** A note counts as one change for each time that it has this many characters. */
+const CHANGE_CHARS = 16;
+
+/** The pending changes to a queue's `QueueControl`. */
+export class ControlPlan {
+  /** False below `CONTROL_LEVEL`, where nothing may change. */
+  readonly isEnabled: boolean;
+  readonly #stored: QueueControl | null;
+  readonly #nowMs: number;
+  readonly #waiting = new Map<number, number>();
+  readonly #notes: NoteChange[] = [];
+  #settings: StoredSettings;
+  #window: RateWindow;
+  #isConfigured = false;
+  #noteChanges = 0;
+
+  constructor(stored: QueueControl | null, nowMs: number, hasLevel: boolean) {
+    // A restored backup can have a control before its group reaches the level.
+    this.isEnabled = hasLevel || stored !== null;
+    this.#stored = stored;
+    this.#nowMs = nowMs;
+    this.#settings = stored?.settings ?? DEFAULT_SETTINGS;
+    this.#window = stored?.window ?? NO_WINDOW;
+  }
+
+  get settings(): StoredSettings {
+    return this.#settings;
+  }
+
+  /** The number of changes, weighted by their size. */
+  get size(): number {
+    return this.#waiting.size + this.#noteChanges + Number(this.#isConfigured);
+  }
+
+  /** Creates the control if there is none. */
+  configure(change: Partial<StoredSettings>): void {
+    const settings = { ...this.#settings, ...change };
+    this.#isConfigured ||=
+      this.#stored === null || JSON.stringify(settings) !== JSON.stringify(this.#settings);
+    this.#settings = settings;
+  }
+
+  isWaiting(offset: number): boolean {
+    return (this.#wordAt(offset) & bitOf(offset)) !== 0;
+  }
+
+  setWaiting(offset: number, isWaiting: boolean): void {
+    const word = this.#wordAt(offset);
+    this.#waiting.set(wordOf(offset), isWaiting ? word | bitOf(offset) : word & ~bitOf(offset));
+  }
+
+  /** Does nothing without a text, or below the feature level. */
+  note(kind: NoteKind, offset: number, text: string | undefined): void {
+    if (text !== undefined && this.isEnabled) {
+      this.#notes.push({ kind, offset, timeMs: this.#nowMs, text });
+      this.#noteChanges += 1 + Math.floor(text.length / CHANGE_CHARS);
+    }
+  }
+
+  /** Whether the queue's concurrency allows another lease beside `leased`. */
+  hasSlot(leased: number): boolean {
+    const { concurrency } = this.#settings;
+    return concurrency === null || leased < this.#shareOf(concurrency);
+  }
+
+  /** The time until the pause and the rate limit allow another attempt. It is 0 if they allow one now. */
+  get msUntilStart(): number {
+    const { isPaused, rate } = this.#settings;
+    if (isPaused || rate === null) {
+      return isPaused ? Infinity : 0;
+    }
+    return this.#window.count < this.#shareOf(rate.max) ? 0 : this.#msLeft(rate.perMs);
+  }
+
+  /** Counts an attempt against the rate limit. The first attempt after a period starts the next one. */
+  started(): void {
+    const { rate } = this.#settings;
+    if (rate !== null) {
+      const { startMs, count } = this.#window;
+      this.#window =
+        this.#msLeft(rate.perMs) === 0
+          ? { startMs: this.#nowMs, count: 1 }
+          : { startMs, count: count + 1 };
+    }
+  }
+
+  /** Undefined for a queue that needs no control. */
+  change(): ControlChange | undefined {
+    if (this.#stored === null && this.size === 0) {
+      return undefined;
+    }
+    return {
+      nowMs: this.#nowMs,
+      settings: this.#isConfigured ? this.#settings : null,
+      window: this.#window,
+      waiting: this.#waiting,
+      notes: this.#notes,
+      floors: [],
+    };
+  }
+
+  /** A period that starts more than its length ahead is over, because the clock was set back. */
+  #msLeft(perMs: number): number {
+    const elapsedMs = this.#nowMs - this.#window.startMs;
+    return Math.abs(elapsedMs) < perMs ? perMs - elapsedMs : 0;
+  }
+
+  /** The shares of all partitions add up to the limit, unless the topic has more partitions than that. */
+  #shareOf(limit: number): number {
+    const { partition, partitions } = this.#settings;
+    return Math.max(1, Math.floor(limit / partitions) + Number(partition < limit % partitions));
+  }
+
+  #wordAt(offset: number): number {
+    const index = wordOf(offset);
+    return this.#waiting.get(index) ?? this.#stored?.waiting.words.get(index) ?? 0;
+  }
+}

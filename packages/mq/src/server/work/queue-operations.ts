@@ -1,0 +1,285 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { IncomingRequest } from "@dt/rpc";
+import {
+  DEFAULT_SETTINGS,
+  encodeJobList,
+  type JobList,
+  type JobSpan,
+  type ListedJob,
+  type QueueReply,
+  type QueueRequest,
+} from "../../command/queue.ts";
+import { JOB_STATES, type JobStatus } from "../../command/work.ts";
+import { encodeJson } from "../../group/group-request.ts";
+import { CONTROL_LEVEL } from "../../partition/queue-control.ts";
+import { isReserved, newQueue, type WorkQueue } from "../../partition/work-queues.ts";
+import { rejectRequest } from "../../rejection.ts";
+import type { PartitionGroup } from "../partition-group.ts";
+import { pace, reserve } from "../resources.ts";
+import type { ServedPartition } from "../served-partition.ts";
+import type { JobIndex } from "./job-index.ts";
+import { NO_KEY } from "./job-lanes.ts";
+import type { OpenBatch } from "./open-batch.ts";
+import type { ChangeRequest } from "./queue-dispatcher.ts";
+import { RangePlan } from "./range-plan.ts";
+import { candidates, stateOf } from "./unfinished-jobs.ts";
+import { WorkPlan, type JobMessage } from "./work-plan.ts";
+
+/** The number of messages that one request reads. Their removal fits into one log entry. */
+const MAX_SCANNED = 5000;
+/** No more batches are opened for a request after this many bytes. */
+const MAX_OPENED_BYTES = 32 << 20;
+/** No more jobs are added to a list of this size. */
+const LIST_BYTES = 1 << 20;
+/** The work of checking one message, for `pace`. */
+const MESSAGE_BYTES = 256;
+const RESULT_WAIT_MS = 5000;
+/** A new partition reaches its feature level after its first heartbeats, so a change waits for that. */
+const LEVEL_POLLS = 200;
+const LEVEL_POLL_MS = 20;
+
+/** Receives a job, and returns whether to continue. */
+type Visit = (message: JobMessage, status: JobStatus, batch: OpenBatch) => boolean;
+
+/** Serves the requests of queue handles on a leader that has confirmed its state. */
+export class QueueOperations {
+  readonly #partition: ServedPartition;
+  readonly #group: PartitionGroup;
+  readonly #index: JobIndex;
+  readonly #dispatch: (request: IncomingRequest, change: ChangeRequest) => void;
+
+  constructor(
+    partition: ServedPartition,
+    group: PartitionGroup,
+    index: JobIndex,
+    dispatch: (request: IncomingRequest, change: ChangeRequest) => void,
+  ) {
+    this.#partition = partition;
+    this.#group = group;
+    this.#index = index;
+    this.#dispatch = dispatch;
+  }
+
+  readonly serve = async (request: IncomingRequest, wanted: QueueRequest): Promise<void> => {
+    switch (wanted.op) {
+      case "probe":
+        return request.reply(encodeJson, this.#probe(wanted.queue));
+      case "status":
+        return request.reply(encodeJson, this.#status(wanted.queue));
+      case "result":
+        return request.reply(encodeJson, await this.#awaitResult(wanted));
+      case "list": {
+        using _memory = await reserve(LIST_BYTES);
+        return request.reply(encodeJobList, await this.#list(wanted));
+      }
+      default:
+        return (await this.#hasLevel())
+          ? this.#dispatch(request, { queue: wanted.queue, ...(await this.#changeOf(wanted)) })
+          : rejectRequest(request, "DT_MQ_LEVEL");
+    }
+  };
+
+  /** A plan that is only read. */
+  viewOf(queue: string): WorkPlan {
+    const { startOffset, marks } = this.#partition.state;
+    const address = { groupId: this.#group.groupId, queue };
+    const hasLevel = (this.#group.status().level ?? 0) >= CONTROL_LEVEL;
+    return new WorkPlan(this.#stored(queue), startOffset, Date.now(), marks, address, hasLevel);
+  }
+
+  #stored(name: string): WorkQueue | undefined {
+    return this.#partition.state.queues.all.get(name);
+  }
+
+  async #hasLevel(): Promise<boolean> {
+    for (let left = LEVEL_POLLS; (this.#group.status().level ?? 0) < CONTROL_LEVEL; left--) {
+      if (left === 0) {
+        return false;
+      }
+      await sleep(LEVEL_POLL_MS, null, { ref: false });
+    }
+    return true;
+  }
+
+  async #changeOf(
+    wanted: QueueRequest<"prepare" | "duplicates" | "runNow" | "remove" | "configure" | "drain">,
+  ): Promise<Omit<ChangeRequest, "queue">> {
+    const { queue } = wanted;
+    switch (wanted.op) {
+      case "prepare":
+      case "configure":
+        return {
+          needsIndex: wanted.op === "prepare" && wanted.isIndexed,
+          change(plan) {
+            plan.configure(wanted.op === "prepare" ? {} : wanted.settings);
+            return () => plan.control.settings;
+          },
+        };
+      case "duplicates":
+        return { needsIndex: true, change: () => () => this.#duplicates(wanted) };
+      case "drain":
+        return this.#drain(wanted);
+      default: {
+        const { offset } = wanted;
+        const found: { message: JobMessage; key: number }[] = [];
+        const span = { states: JOB_STATES, offset, endOffset: offset + 1 };
+        await this.#scan(queue, span, (message, _, batch) => {
+          found.push({ message, key: batch.keyOf(offset) });
+          return false;
+        });
+        // Only an indexed queue can pass its unread messages.
+        const needsIndex =
+          wanted.op === "runNow" && found.length > 0 && offset >= this.viewOf(queue).nextOffset;
+        const change: ChangeRequest["change"] = (plan) => {
+          const usesKeys = plan.lanes?.usesKeys === true;
+          const count =
+            wanted.op === "remove"
+              ? plan.cancel(found.map(({ message }) => message))
+              : found.filter(({ message, key }) => plan.runNow(message, usesKeys ? key : NO_KEY))
+                  .length;
+          return count === null ? null : () => ({ count });
+        };
+        return { needsIndex, change };
+      }
+    }
+  }
+
+  async #drain(wanted: QueueRequest<"drain">): Promise<Omit<ChangeRequest, "queue">> {
+    const { queue, states } = wanted;
+    const endOffset = wanted.endOffset ?? this.#partition.state.nextOffset;
+    const found: JobMessage[] = [];
+    const nextOffset = await this.#scan(queue, { ...wanted, endOffset }, (message) => {
+      found.push(message);
+      return true;
+    });
+    return {
+      // There is a limit for canceled messages that are unread.
+      needsIndex: (found.at(-1)?.offset ?? -1) >= this.viewOf(queue).nextOffset,
+      change(plan) {
+        const jobs = found.filter((job) => states.includes(plan.statusOf(job)?.state ?? "running"));
+        const count = plan.cancel(jobs);
+        return count === null ? null : () => ({ count, nextOffset, endOffset });
+      },
+    };
+  }
+
+  #probe(name: string): QueueReply<"probe"> {
+    const names = [...this.#partition.state.queues.all.keys()];
+    const hasOthers = names.some((other) => other !== name && !isReserved(other));
+    return { exists: names.includes(name), hasOthers };
+  }
+
+  #status(name: string): QueueReply<"status"> {
+    const { startOffset, nextOffset } = this.#partition.state;
+    const queue = this.#stored(name) ?? newQueue([]);
+    const unread = nextOffset - Math.max(queue.nextOffset, startOffset) - queue.canceled.size;
+    const waiting = unread + (queue.control?.waiting.size ?? 0);
+    const counts = { waiting, delayed: 0, running: 0, retrying: 0 };
+    const nowMs = Date.now();
+    queue.open.forEach((job) => counts[stateOf(job, nowMs)]++);
+    queue.ranges.forEach(({ count }) => (counts.delayed += count));
+    return { settings: queue.control?.settings ?? DEFAULT_SETTINGS, counts };
+  }
+
+  #duplicates({ queue, offsets }: QueueRequest<"duplicates">): QueueReply<"duplicates"> {
+    const stored = this.#stored(queue)?.control?.notes.duplicate;
+    const notes = offsets.flatMap((offset) => {
+      const note = stored?.all.get(offset);
+      return note === undefined ? [] : [[offset, note.text] as const];
+    });
+    return { notes, floor: stored?.floor ?? Number.MAX_SAFE_INTEGER };
+  }
+
+  async #list(wanted: QueueRequest<"list">): Promise<JobList> {
+    const jobs: ListedJob[] = [];
+    let bytes = 0;
+    const nextOffset = await this.#scan(wanted.queue, wanted, ({ offset }, status, open) => {
+      const notes = this.#stored(wanted.queue)?.control?.notes;
+      const lastError = notes?.error.all.get(offset)?.text ?? null;
+      const progress = notes?.progress.all.get(offset)?.text ?? null;
+      const batch = open.pick([offset]);
+      jobs.push({ ...status, offset, lastError, progress, batch });
+      bytes += batch.length + (lastError?.length ?? 0) + (progress?.length ?? 0);
+      return jobs.length < wanted.limit && bytes < LIST_BYTES;
+    });
+    return { jobs, nextOffset };
+  }
+
+  /** Visits some of the span's jobs in order. Resolves with the offset at which to continue, or null at the end. */
+  #scan(name: string, span: JobSpan, visit: Visit): Promise<number | null> {
+    return this.#index.read(async (finder) => {
+      const { startOffset, nextOffset } = this.#partition.state;
+      const endOffset = Math.min(span.endOffset ?? Infinity, nextOffset);
+      const from = Math.max(span.offset, startOffset);
+      const queue = this.#stored(name) ?? newQueue([]);
+      let view = this.viewOf(name);
+      const page = candidates(queue, span.states, from, endOffset, MAX_SCANNED, view.nowMs);
+      let next = page.nextOffset;
+      let batch = null as OpenBatch | null;
+      let openedBytes = 0;
+      for (const [at, offset] of page.offsets.entries()) {
+        if (batch?.has(offset) !== true) {
+          if (openedBytes >= MAX_OPENED_BYTES) {
+            return offset;
+          }
+          batch = await finder.find(offset);
+          openedBytes += batch?.cost ?? 0;
+          const count = Math.min(page.offsets.length - at, (batch?.endOffset ?? offset) - offset);
+          await pace(count * MESSAGE_BYTES);
+          // The queue may have advanced meanwhile.
+          view = view.nextOffset < (this.#stored(name)?.nextOffset ?? 0) ? this.viewOf(name) : view;
+        }
+        if (batch !== null) {
+          const message = { offset, headers: batch.headersOf(offset) };
+          const status = view.statusOf(message);
+          if (
+            status !== null &&
+            span.states.includes(status.state) &&
+            !visit(message, status, batch)
+          ) {
+            next = offset + 1;
+            break;
+          }
+        }
+      }
+      return next < endOffset ? next : null;
+    });
+  }
+
+  #awaitResult(wanted: QueueRequest<"result">): Promise<QueueReply<"result">> {
+    const { waiters } = this.#partition;
+    return new Promise((resolve) => {
+      const check = (isOver = false): void => {
+        const reply = this.#resultOf(wanted);
+        if (isOver || reply.isFinished || reply.progress !== wanted.progress) {
+          clearTimeout(timer);
+          waiters.delete(check);
+          resolve(reply);
+        } else {
+          waiters.add(check);
+        }
+      };
+      const timer = setTimeout(check, RESULT_WAIT_MS, true).unref();
+      check();
+    });
+  }
+
+  #resultOf({ queue: name, offset }: QueueRequest<"result">): QueueReply<"result"> {
+    const { startOffset, nextOffset } = this.#partition.state;
+    const queue = this.#stored(name) ?? newQueue([]);
+    const { open, canceled, control } = queue;
+    const note = control?.notes.result.all.get(offset);
+    if (control !== null && note !== undefined) {
+      const isExpired = note.timeMs + control.settings.resultRetentionMs < Date.now();
+      return { isFinished: true, result: isExpired ? null : note.text, progress: null };
+    }
+    const isUnfinished =
+      offset >= queue.nextOffset
+        ? offset >= startOffset && offset < nextOffset && !canceled.has(offset)
+        : open.has(offset) ||
+          control?.waiting.has(offset) === true ||
+          new RangePlan(queue, null).idOf(offset) !== null;
+    const progress = control?.notes.progress.all.get(offset)?.text ?? null;
+    return { isFinished: !isUnfinished, result: null, progress };
+  }
+}

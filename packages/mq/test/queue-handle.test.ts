@@ -1,0 +1,407 @@
+import { RaftError } from "@dt/raft";
+import { describe, expect, it, vi } from "vitest";
+import { encodeJson } from "../src/group/group-request.ts";
+import {
+  asJob,
+  MqClient,
+  MqCommand,
+  type JobQueue,
+  type JobState,
+  type MqChannel,
+} from "../src/index.ts";
+import { encodePartition } from "../src/partition/partition-snapshot.ts";
+import { DEFAULT_PARTITION_OPTIONS } from "../src/server/partition-options.ts";
+import { isBacklogFull, retainedOffset } from "../src/server/retention.ts";
+import { encodeOffset, decodeOffset } from "../src/command/offset.ts";
+import { GROUP, HOUR_MS, LEASE_MS, pass, startQueue, type QueueKit } from "./queue-kit.ts";
+
+vi.setConfig({ testTimeout: 120_000 });
+
+function times<T>(count: number, make: (at: number) => T): T[] {
+  return Array.from({ length: count }, (_, at) => make(at));
+}
+
+async function listAll(queue: JobQueue, state: JobState, limit = 1000): Promise<string[]> {
+  const positions: string[] = [];
+  let cursor: string | null = null;
+  do {
+    const page = await queue.list(state, { limit, cursor });
+    expect(page.jobs.length).toBeLessThanOrEqual(limit);
+    positions.push(...page.jobs.map(({ partition, offset }) => `${partition}/${offset}`));
+    ({ cursor } = page);
+  } while (cursor !== null);
+  return positions;
+}
+
+async function sendPlain({ mq }: QueueKit, count: number, key?: string): Promise<void> {
+  await using producer = mq.producer();
+  await producer.sendBatch(
+    "orders",
+    times(count, () => ({ key, value: '"plain"', partition: 0 })),
+  );
+}
+
+describe("a queue handle", () => {
+  it("lists jobs by state, with their attempts, last error and progress", async () => {
+    const { queue, take, settle, moveLeader } = await startQueue(3);
+    const ids = ["done", "retrying", "running", "delayed", "waiting"];
+    await queue.sendBatch(
+      ids.map((id) => ({ id, value: id, delayMs: id === "delayed" ? HOUR_MS : 0 })),
+    );
+    await settle(await take(1));
+    await settle(await take(1), { pauseMs: 5000, error: "no paper" });
+    await settle(await take(1), { pauseMs: LEASE_MS, kind: "renewal", progress: '{"pages":3}' });
+    await moveLeader();
+    const jobsOf = async (state: JobState) => (await queue.list(state)).jobs;
+    expect(await jobsOf("retrying")).toMatchObject([
+      {
+        id: "retrying",
+        value: "retrying",
+        tries: 1,
+        lastError: "no paper",
+        dueMs: Date.now() + 5000,
+      },
+    ]);
+    expect(await jobsOf("running")).toMatchObject([
+      { offset: 2, lastError: null, progress: { pages: 3 } },
+    ]);
+    expect(await jobsOf("delayed")).toMatchObject([
+      { id: "delayed", tries: 0, priority: "normal" },
+    ]);
+    expect(await jobsOf("waiting")).toMatchObject([{ id: "waiting" }]);
+    expect(await jobsOf("dead")).toEqual([]);
+    expect(await queue.get("running")).toEqual(await queue.get({ partition: 0, offset: 2 }));
+    expect([await queue.get("done"), await queue.get({ partition: 0, offset: 99 })]).toEqual([
+      null,
+      null,
+    ]);
+    await take();
+    expect(await queue.status()).toMatchObject({ waiting: 0, delayed: 1, running: 2, retrying: 1 });
+  });
+
+  it("pages through the unread, delayed and indexed jobs of all partitions", async () => {
+    const { queue, take } = await startQueue(1, [GROUP, 8]);
+    const jobs = times(12_000, (at) => ({ value: "", partition: 0, delayMs: (at % 2) * HOUR_MS }));
+    await queue.sendBatch([...jobs, { value: "", partition: 1 }]);
+    const check = async (): Promise<void> => {
+      expect(await listAll(queue, "waiting", 777)).toEqual([
+        ...times(6000, (at) => `0/${2 * at}`),
+        "1/0",
+      ]);
+      expect(await listAll(queue, "delayed")).toEqual(times(6000, (at) => `0/${2 * at + 1}`));
+    };
+    await check();
+    await queue.configure({ keyConcurrency: 5 });
+    await take(0);
+    await check();
+    expect(await queue.drain()).toBe(6001);
+    expect(await queue.status()).toMatchObject({ waiting: 0, delayed: 6000 });
+    expect(await queue.drain(["delayed"])).toBe(6000);
+    pass(HOUR_MS);
+    expect(await take()).toEqual([]);
+  });
+
+  it("runs or removes a job in every state but running", async () => {
+    const kit = await startQueue();
+    const { queue, take, settle, finish } = kit;
+    const [running, retrying, delayed] = await queue.sendBatch([
+      { value: "" },
+      { value: "" },
+      { value: "", delayMs: HOUR_MS },
+    ]);
+    await take(1);
+    await settle(await take(), { pauseMs: HOUR_MS });
+    await sendPlain(kit, 100);
+    expect([await queue.runNow(running!), await queue.remove(running!)]).toEqual([false, false]);
+    expect([await queue.retry(retrying!), await queue.runNow(delayed!)]).toEqual([true, true]);
+    expect(await finish(2)).toEqual([1, 2]);
+    expect([await queue.runNow(delayed!), await queue.remove("none")]).toEqual([false, false]);
+    expect(await queue.remove({ partition: 0, offset: 3 })).toBe(true);
+    expect(await queue.runNow({ partition: 0, offset: 50 })).toBe(true);
+    expect(await queue.remove({ partition: 0, offset: 4 })).toBe(true);
+    expect(await finish(2)).toEqual([50, 5]);
+    expect(await finish()).toHaveLength(96);
+  });
+
+  it("pauses a queue across a failover, and lets running jobs end", async () => {
+    const kit = await startQueue(3);
+    await sendPlain(kit, 3);
+    const [first, second] = await kit.take(2);
+    await kit.queue.pause();
+    await kit.moveLeader();
+    expect(await kit.settle([first!])).toEqual([]);
+    pass(LEASE_MS);
+    expect(await kit.take()).toEqual([]);
+    expect(await kit.queue.status()).toMatchObject({ isPaused: true, waiting: 2 });
+    await kit.queue.resume();
+    expect(await kit.finish()).toEqual([second!.offset, 2]);
+  });
+
+  it("rejects bad arguments and malformed requests", async () => {
+    const { mq, queue } = await startQueue(1, [GROUP, 8]);
+    for (const call of [
+      () => queue.list("done" as never),
+      () => queue.list("waiting", { cursor: "first" }),
+      () => queue.remove({ partition: 0 } as never),
+      () => queue.drain(["running" as never]),
+      () => queue.configure({ concurrency: 1 }),
+      () => queue.configure({ rate: { max: 10 } as never }),
+      () => queue.configure({ limit: 5 } as never),
+      () => queue.send("", { unique: "ignore" }),
+      () => queue.send("", { priority: 1 as never }),
+    ]) {
+      await expect(call()).rejects.toMatchObject({ code: "DT_MQ_OPTIONS" });
+    }
+    const settings = { partition: 0, partitions: 1 };
+    for (const [command, body] of [
+      [MqCommand.inspectQueue, null],
+      [MqCommand.inspectQueue, { op: "configure", queue: "mail", settings }],
+      [MqCommand.manageQueue, { op: "configure", queue: "mail", settings: { ...settings, a: 1 } }],
+      [MqCommand.changeJobs, { op: "prepare", queue: "(no worker yet)", isIndexed: true }],
+      [MqCommand.changeJobs, { op: "remove", queue: "mail", offset: -1 }],
+    ] as const) {
+      await expect(
+        mq.raft.call(command, GROUP, encodeJson, body, () => null),
+      ).rejects.toMatchObject({
+        remoteCode: "DT_MQ_REQUEST_MALFORMED",
+      });
+    }
+    expect(await mq.queues("orders")).toEqual([]);
+  });
+
+  it("changes nothing below feature level 3, where the headers have no effect", async () => {
+    const { mq, queue, take, settle, states } = await startQueue(1, [GROUP], { maxLevel: 2 });
+    const headers = { "dt-priority": "urgent", "dt-unique": "replace" };
+    await queue.sendBatch([{ value: "" }, ...times(2, () => ({ value: "", id: "a", headers }))]);
+    const jobs = await take();
+    expect(jobs.map(({ offset }) => offset)).toEqual([0, 1]);
+    await settle(jobs, { pauseMs: 1000, kind: "postponed", error: "no paper" });
+    const level = { code: "DT_MQ_LEVEL", mayHaveExecuted: false };
+    await Promise.all([
+      expect(queue.pause()).rejects.toMatchObject(level),
+      expect(queue.send("", { priority: "high" })).rejects.toMatchObject(level),
+    ]);
+    expect(await listAll(queue, "retrying")).toEqual(["0/0", "0/1"]);
+    expect(await mq.describe("orders")).toMatchObject([{ nextOffset: 3 }]);
+    expect(states()[0]?.queues.all.get("mail")?.control).toBeNull();
+  });
+});
+
+describe("a call that changes a job", () => {
+  it("does not succeed in a misspelt queue, and does not create it", async () => {
+    const { mq, queue, take } = await startQueue(1, [GROUP, 8]);
+    await take();
+    const job = await queue.send("", { id: "a", partition: 1 });
+    const typo = mq.queue("orders", "male");
+    expect(await mq.cancelJob("orders", "male", "a")).toBe(false);
+    for (const call of [
+      () => typo.remove(job),
+      () => typo.remove("a"),
+      () => typo.runNow(job),
+      () => typo.pause(),
+      () => typo.drain(),
+    ]) {
+      await expect(call()).rejects.toMatchObject({ code: "DT_MQ_QUEUE_UNKNOWN" });
+    }
+    // The worker has not reached this partition yet.
+    expect(await mq.cancelJob("orders", "mail", "a")).toBe(true);
+    expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
+  });
+
+  it.each([
+    ["cancelJob", (mq: MqClient) => mq.cancelJob("orders", "mail", "a")],
+    ["remove", (mq: MqClient) => mq.queue("orders", "mail").remove({ partition: 0, offset: 0 })],
+    ["deleteQueue", (mq: MqClient) => mq.deleteQueue("orders", "mail")],
+  ])("%s is true after a lost request, and unknown after a lost response", async (_, change) => {
+    const kit = await startQueue();
+    const losing = (isExecuted: boolean): MqClient => {
+      const channel: MqChannel = {
+        async call(command, ...rest) {
+          if (rest[4]?.idempotent === true) {
+            return kit.mq.raft.call(command, ...rest);
+          }
+          if (isExecuted) {
+            await kit.mq.raft.call(command, ...rest);
+          }
+          throw new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command });
+        },
+      };
+      return new MqClient(channel, { groupId: GROUP });
+    };
+    await kit.queue.send("", { id: "a", delayMs: HOUR_MS });
+    await kit.take();
+    await expect(change(losing(true))).rejects.toMatchObject({ mayHaveExecuted: true });
+    await kit.mq.deleteQueue("orders", "mail");
+    await kit.take();
+    expect(await change(losing(false))).toBe(true);
+  });
+});
+
+describe("a unique job", () => {
+  it("keeps its id however long it is unfinished, and frees it afterwards", async () => {
+    const { queue, take, settle, moveLeader } = await startQueue(3);
+    const send = () => queue.send("", { id: "a", unique: "ignore" });
+    const ignored = { partition: 0, offset: 0, outcome: "ignored" };
+    expect(await Promise.all([send(), send()])).toEqual([
+      { ...ignored, outcome: "added" },
+      ignored,
+    ]);
+    await settle(await take(), { pauseMs: 100 * HOUR_MS });
+    pass(100 * HOUR_MS);
+    await moveLeader();
+    const jobs = await take();
+    expect(await send()).toEqual(ignored);
+    await settle(jobs);
+    expect(await send()).toEqual({ partition: 0, offset: 3, outcome: "added" });
+    expect(await queue.remove("a")).toBe(true);
+    expect(await send()).toMatchObject({ outcome: "added" });
+  });
+
+  it("replaces a job that is not running, with its value and delay", async () => {
+    const { queue, take } = await startQueue();
+    const send = async (value: string) =>
+      (await queue.send(value, { id: "a", unique: "replace", delayMs: HOUR_MS })).outcome;
+    expect(await send("first")).toBe("added");
+    pass(HOUR_MS - 1);
+    expect(await send("second")).toBe("replaced");
+    pass(HOUR_MS - 1000);
+    expect(await take()).toEqual([]);
+    pass(1000);
+    expect(await take()).toMatchObject([{ offset: 1 }]);
+    expect(await send("third")).toBe("ignored");
+    expect(await queue.get("a")).toMatchObject({ value: "second", state: "running" });
+  });
+});
+
+describe("an indexed queue", () => {
+  it("starts an urgent job before 200,000 waiting ones, which take little space in a snapshot", async () => {
+    const kit = await startQueue();
+    await sendPlain(kit, 200_000);
+    await kit.queue.sendBatch(
+      (["low", "high", "urgent"] as const).map((priority) => ({ value: "", priority })),
+    );
+    expect(await kit.finish(3)).toEqual([200_002, 200_001, 0]);
+    const state = kit.states()[0]!;
+    expect(encodePartition(state).length).toBeLessThan(50_000);
+    expect(await kit.mq.queues("orders")).toEqual([{ queue: "mail", left: 200_000, open: 0 }]);
+    const options = { ...DEFAULT_PARTITION_OPTIONS, retentionMs: 1000, retentionBytes: 1 << 20 };
+    expect(retainedOffset(state, options, Date.now() + HOUR_MS)).toBe(1);
+    expect(isBacklogFull(state, options)).toBe(true);
+  });
+
+  it("gives a delayed job its priority when it is due, also in another queue of the topic", async () => {
+    const kit = await startQueue();
+    const other = kit.mq.topic("orders").queue("other");
+    await other.sendBatch(
+      [5000, HOUR_MS].map((delayMs) => ({ value: "", priority: "high", delayMs })),
+    );
+    await sendPlain(kit, 3);
+    expect([...(await kit.finish(1)), ...(await kit.finish(1))]).toEqual([2]);
+    pass(HOUR_MS);
+    expect(await kit.finish()).toEqual([0, 1, 3, 4]);
+  });
+
+  it("lets keys take turns, and keeps a key's order through retries and failovers", async () => {
+    const kit = await startQueue(3);
+    const { queue, take, settle, finish } = kit;
+    await queue.configure({ keyConcurrency: 1 });
+    await sendPlain(kit, 20_000, "large");
+    await sendPlain(kit, 2, "small");
+    await sendPlain(kit, 2);
+    const [large, ...others] = await take();
+    expect([large, ...others].map((job) => job?.offset)).toEqual([0, 20_000, 20_002, 20_003]);
+    await settle([large!], { pauseMs: 1000 });
+    await settle(others);
+    await kit.moveLeader();
+    expect([await finish(), await finish()]).toEqual([[20_001], []]);
+    pass(1000);
+    expect([await finish(), await finish()]).toEqual([[0], [1]]);
+    await queue.configure({ keyConcurrency: 3 });
+    expect(await finish()).toEqual([2, 3, 4]);
+  });
+
+  it("frees the key and the id of a job that a trim has deleted", async () => {
+    const { mq, queue, take } = await startQueue();
+    await queue.configure({ keyConcurrency: 1 });
+    await queue.sendBatch(
+      ["a", "b", "c"].map((id) => ({ value: "", key: "k", id, unique: "ignore" })),
+    );
+    await take();
+    await mq.raft.call(MqCommand.trim, GROUP, encodeOffset, 2, decodeOffset);
+    expect(await take()).toMatchObject([{ offset: 2 }]);
+    expect(await queue.send("", { id: "b", unique: "ignore" })).toMatchObject({ outcome: "added" });
+  });
+
+  it("skips the jobs of other tags that it has admitted before its first worker", async () => {
+    const { mq, queue, take } = await startQueue();
+    await using producer = mq.producer();
+    await producer.send("orders", asJob("0", { tag: "us" }));
+    await queue.send("", { tag: "eu", priority: "low" });
+    await queue.send("", { id: "a", unique: "ignore" });
+    expect(await take(10, GROUP, ["eu"])).toMatchObject([{ offset: 1 }]);
+    expect(await queue.status()).toMatchObject({ waiting: 0, running: 1 });
+  });
+});
+
+describe("the limits of a queue", () => {
+  it("bound the running jobs of all partitions, across a failover", async () => {
+    const { queue, take, settle, moveLeader } = await startQueue(3, [GROUP, 8]);
+    await queue.configure({ concurrency: 3 });
+    await queue.sendBatch(times(20, (at) => ({ value: "", partition: at % 2 })));
+    const jobs = await take();
+    expect([jobs.length, (await take(1000, 8)).length]).toEqual([2, 1]);
+    await moveLeader();
+    expect(await take()).toEqual([]);
+    await settle(jobs.slice(1), { pauseMs: HOUR_MS });
+    expect(await take()).toMatchObject([{ offset: 2 }]);
+    pass(LEASE_MS);
+    expect(await take(1000, 8)).toMatchObject([{ offset: 0, tries: 2 }]);
+    await queue.configure({ concurrency: null });
+    expect(await take(1000, 8)).toHaveLength(9);
+  });
+
+  it("bound the attempts of a period, across a failover and a clock correction", async () => {
+    const kit = await startQueue(3);
+    await kit.queue.configure({ rate: { max: 3, perMs: 1000 } });
+    await sendPlain(kit, 20);
+    await kit.settle(await kit.take(1), { pauseMs: 0 });
+    await kit.moveLeader();
+    expect(await kit.finish()).toEqual([0, 1]);
+    pass(999);
+    expect(await kit.finish()).toEqual([]);
+    pass(1);
+    expect(await kit.finish()).toEqual([2, 3, 4]);
+    pass(-HOUR_MS);
+    expect(await kit.finish()).toEqual([5, 6, 7]);
+  });
+});
+
+it("counts a postponement once if its request is retried, and not as an attempt", async () => {
+  const { mq, queue, take, settle } = await startQueue();
+  const job = await queue.send("");
+  const jobs = await take();
+  await settle(jobs, { pauseMs: 1000, kind: "postponed" });
+  await settle(jobs, { pauseMs: LEASE_MS, kind: "renewal" });
+  await settle(jobs, { pauseMs: 1000, kind: "postponed" });
+  expect(await queue.get(job)).toMatchObject({ state: "delayed", tries: 0 });
+  pass(1000);
+  expect(await take()).toEqual([{ offset: 0, tries: 2, postponed: 1 }]);
+  expect(await settle(jobs, { pauseMs: 0, kind: "postponed" })).toEqual([0]);
+  expect(await mq.describeQueues("orders")).toMatchObject([{ running: 1, retries: 0 }]);
+});
+
+it("keeps results across a failover, until their retention or their size limit", async () => {
+  const { queue, take, settle, moveLeader, states } = await startQueue(3);
+  const sent = await queue.sendBatch(times(300, () => ({ value: "", keepResult: true })));
+  const value = "x".repeat(60_000);
+  for (const job of await take()) {
+    await settle([job], { result: JSON.stringify({ value }) });
+  }
+  await moveLeader();
+  const gone = { code: "DT_MQ_JOB_GONE" };
+  await expect(queue.result(sent[0]!)).rejects.toMatchObject(gone);
+  expect(await queue.result(sent[299]!)).toBe(value);
+  expect(encodePartition(states()[0]!).length).toBeLessThan(17 << 20);
+  pass(HOUR_MS + 1);
+  await expect(queue.result(sent[299]!)).rejects.toMatchObject(gone);
+});
