@@ -1,7 +1,9 @@
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { NEEDS_LINUX } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { footprintLoad, kafkaLoad, tailLoad } from "../src/loads/queue-loads.ts";
+import { roundsLoad } from "../src/loads/rounds-load.ts";
 import { connectionsLoad, etcdLoad, groupsLoad } from "../src/loads/store-loads.ts";
 
 const OPTIONS = {
@@ -21,6 +23,7 @@ test.for([
   ["Redis", connectionsLoad, "/usr/bin/redis-server"],
   ["groups", groupsLoad, "/"],
   ["tail", tailLoad, "/"],
+  ["rounds", roundsLoad, "/"],
   ["footprint", footprintLoad, "/"],
   ["kafka", kafkaLoad, "/usr/include/librdkafka"],
   ["etcd", etcdLoad, "/usr/share/gocode/src/go.etcd.io/etcd/clientv3"],
@@ -37,5 +40,15 @@ test.for([
     });
     expect(errors).toBe(0);
     expect(opsPerSec).toBeGreaterThan(0);
+  },
+);
+
+test(
+  "a round on three nodes counts at least two appends and their responses",
+  NEEDS_LINUX,
+  async () => {
+    const { extra } = await roundsLoad({ ...OPTIONS, nodes: 3, partitions: 20, counts: true });
+    expect(extra["raftMessages"]).toBeGreaterThan(2);
+    expect(extra["coreSteps"]).toBeGreaterThan(Number(extra["raftMessages"]));
   },
 );

@@ -2,10 +2,12 @@ import { Command, Option } from "commander";
 import { common, MissingError, type Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { ETCD_MISSING } from "../peers/etcd-target.ts";
+import { NATS_MISSING } from "../peers/nats-target.ts";
 import { isInstalled } from "../peers/peer-servers.ts";
 import { REDIS_PROGRAM } from "../peers/redis-target.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
 import { footprintLoad, kafkaLoad, tailLoad } from "./queue-loads.ts";
+import { roundsLoad } from "./rounds-load.ts";
 import { connectionsLoad, etcdLoad, groupsLoad } from "./store-loads.ts";
 
 /** The server that `--peer` starts, and the message if it is not installed. */
@@ -15,6 +17,7 @@ interface Peer {
 }
 
 const ETCD: Peer = { program: "etcd", missing: ETCD_MISSING };
+const NATS: Peer = { program: "nats-server", missing: NATS_MISSING };
 const REDIS: Peer = {
   program: REDIS_PROGRAM,
   missing: `${REDIS_PROGRAM} is not installed. On Debian: apt-get install redis-server`,
@@ -44,6 +47,26 @@ export function loadCommand(): Command {
       common("tail", "many partitions, from the send to a tailing consumer", 2000),
       tailLoad,
     ).count(...partitions, 100),
+    withLoad(
+      common(
+        "rounds",
+        "one raft round for each message; serverUs is the servers' CPU time for it",
+        "one per partition, always",
+      ),
+      roundsLoad,
+      NATS,
+    )
+      .count(...partitions, 100)
+      .option(
+        "--counts",
+        "also count the servers' work for a round, which slows them; needs Linux and Node 26",
+        false,
+      )
+      .option(
+        "--peer",
+        "start NATS JetStream instead of dt, with one stream for each partition",
+        false,
+      ),
     withLoad(
       common("footprint", "disk space of slowly written partitions", "one per partition, always"),
       footprintLoad,

@@ -16,11 +16,11 @@ export interface QueueLoadOptions extends LoadOptions {
   readonly partitions: number;
 }
 
-const TOPIC = "bench";
+export const TOPIC = "bench";
 const FOOTPRINT_ROUND_MS = 100;
 
 /** Resolves with the milliseconds that it took. */
-async function createTopic(target: KvTarget, partitions: number): Promise<number> {
+export async function createTopic(target: KvTarget, partitions: number): Promise<number> {
   await using raft = new RaftClient({ endpoints: target.raft.endpoints(), timeoutMs: 120_000 });
   const startMs = performance.now();
   await new TopicAdmin(raft, { timeoutMs: 120_000 }).create({ name: TOPIC, partitions });

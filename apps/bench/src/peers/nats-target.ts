@@ -47,6 +47,26 @@ export class NatsTarget extends PeerServers {
     });
   }
 
+  /** Creates the streams for `publishTo`. */
+  async addStreams(count: number, replicas: number): Promise<void> {
+    for (let stream = 0; stream < count; stream++) {
+      await poll(READY_TIMEOUT_MS, 200, () =>
+        this.#createStream(0, replicas, String(stream)).catch(
+          (cause: unknown) => new Error(`cannot create stream ${stream}`, { cause }),
+        ),
+      );
+    }
+  }
+
+  /** Sends one message to a stream that has no other in flight. */
+  publishTo(stream: number, value: Buffer): Promise<void> {
+    const head = `PUB ${SUBJECT}${stream} ${INBOX}.${stream} ${value.length}\r\n`;
+    return new Promise((resolve) => {
+      this.#waiting.set(`${INBOX}.${stream}`, { left: 1, resolve });
+      this.#connection?.write(Buffer.concat([Buffer.from(head), value, Buffer.from("\r\n")]));
+    });
+  }
+
   /**
    * Reads all messages of the stream in batches. With `all`, the last message of a batch
    * acknowledges the earlier ones. With `explicit`, each is acknowledged individually.
@@ -114,10 +134,15 @@ export class NatsTarget extends PeerServers {
     );
   }
 
-  async #createStream(port: number, replicas: number): Promise<void> {
+  async #createStream(port: number, replicas: number, suffix = ""): Promise<void> {
     this.#connection ??= await this.#connect(port);
-    const config = { name: STREAM, subjects: [SUBJECT], storage: "file", num_replicas: replicas };
-    const response = await this.#request(`$JS.API.STREAM.CREATE.${STREAM}`, config);
+    const config = {
+      name: STREAM + suffix,
+      subjects: [SUBJECT + suffix],
+      storage: "file",
+      num_replicas: replicas,
+    };
+    const response = await this.#request(`$JS.API.STREAM.CREATE.${config.name}`, config);
     if (response.includes('"error"')) {
       throw new Error(response);
     }
