@@ -38,6 +38,8 @@ export function sequenceAfter({
 export class ProducerTable {
   /** Least recently active first. */
   #producers = new Map<number, KnownProducer>();
+  /** The time of the first producer when it was last checked. No producer expires before that one would. */
+  #oldestMs = -Infinity;
 
   get all(): ReadonlyMap<number, KnownProducer> {
     return this.#producers;
@@ -45,6 +47,7 @@ export class ProducerTable {
 
   restore(producers: Map<number, KnownProducer>): void {
     this.#producers = producers;
+    this.#oldestMs = -Infinity;
   }
 
   get(id: number): KnownProducer | null {
@@ -67,12 +70,16 @@ export class ProducerTable {
         this.#producers.set(id, producer);
       }
     }
-    this.#forget(stampMs);
+    this.#oldestMs = Math.min(this.#oldestMs, stampMs);
+    if (this.#producers.size > MAX_PRODUCERS || stampMs - this.#oldestMs > MAX_IDLE_MS) {
+      this.#forget(stampMs);
+    }
   }
 
   #forget(nowMs: number): void {
     for (const [id, { stampMs }] of this.#producers) {
       if (this.#producers.size <= MAX_PRODUCERS && nowMs - stampMs <= MAX_IDLE_MS) {
+        this.#oldestMs = stampMs;
         return;
       }
       this.#producers.delete(id);

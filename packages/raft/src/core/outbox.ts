@@ -1,3 +1,4 @@
+import { added, NONE } from "../entry/short-lists.ts";
 import type { AdminResponse } from "./membership/config-request.ts";
 import type { Message } from "./message.ts";
 import type { LogReadRequest, ProposeDrop, ReadDrop, ReadGrant, SnapshotWork } from "./output.ts";
@@ -42,11 +43,7 @@ export class Outbox {
   }
 
   send(message: Message): void {
-    if (this.messages === null) {
-      this.messages = [message];
-    } else {
-      this.messages.push(message);
-    }
+    this.messages = added(this.messages, message);
   }
 
   /** Returns the pending snapshot work, creating it if necessary. */
@@ -58,7 +55,7 @@ export class Outbox {
   takeMessages(): readonly Message[] {
     const { messages } = this;
     this.messages = null;
-    return messages ?? [];
+    return messages ?? NONE;
   }
 
   takeNewestMessage(): Message | null {
@@ -72,7 +69,7 @@ export class Outbox {
   takeReadGrants(): readonly ReadGrant[] {
     const { readGrants } = this;
     this.readGrants = null;
-    return readGrants ?? [];
+    return readGrants ?? NONE;
   }
 
   /** Only a leader sends snapshots. */

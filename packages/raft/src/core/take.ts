@@ -1,3 +1,4 @@
+import { NONE } from "../entry/short-lists.ts";
 import type { CoreState } from "./core-state.ts";
 import { flushHeartbeats } from "./replication/leader.ts";
 import { type Output, Role, type Write } from "./output.ts";
@@ -34,15 +35,15 @@ export function takeOutput(s: CoreState): Output {
   }
   const out = s.out;
   const output: Output = {
-    messages: out.messages ?? [],
+    messages: out.messages ?? NONE,
     write: hasUnwritten(s) ? takeWrite(s) : null,
-    readGrants: out.readGrants ?? [],
-    readDrops: out.readDrops ?? [],
-    proposeDrops: out.proposeDrops ?? [],
-    logReads: out.logReads ?? [],
-    witnessCalls: out.witnessCalls ?? [],
+    readGrants: out.readGrants ?? NONE,
+    readDrops: out.readDrops ?? NONE,
+    proposeDrops: out.proposeDrops ?? NONE,
+    logReads: out.logReads ?? NONE,
+    witnessCalls: out.witnessCalls ?? NONE,
     snapshots: out.snapshotWork,
-    answers: out.answers ?? [],
+    answers: out.answers ?? NONE,
     roleChange: out.hasRoleChange ? { role: s.role, term: s.term, leaderId: s.leaderId } : null,
     leadershipLost: out.hasLostLeadership,
     configuration: out.hasConfigurationChange ? s.configs.active : null,

@@ -1,4 +1,5 @@
 // Hot path: per proposed entry. Bench: apps/bench raft. No closures, no promises.
+import { added } from "./short-lists.ts";
 import { crc32 } from "@dt/codec";
 import { BatchMemory } from "./batch-memory.ts";
 import { cutBatch, type EntryBatch } from "./entry-batch.ts";
@@ -86,16 +87,20 @@ export class BatchBuilder {
   seal(firstIndex: number, term: number, timestampMs: number, prevChain: number): EntryBatch[] {
     let first = firstIndex;
     let chain = prevChain;
-    return this.#takeParts().map(({ slab, memory, start, end }) => {
+    let batches: EntryBatch[] | null = null;
+    for (const { slab, memory, start, end } of this.#takeParts()) {
       const before = chain;
       let index = first;
       for (let at = start; at < end; at += storedBytes(recordLength(slab, at))) {
         chain = sealDraft(slab, at, term, index++, timestampMs, chain);
       }
-      const batch = cutBatch(slab, start, end, first, index - 1, term, before, chain, memory);
+      batches = added(
+        batches,
+        cutBatch(slab, start, end, first, index - 1, term, before, chain, memory),
+      );
       first = index;
-      return batch;
-    });
+    }
+    return batches ?? [];
   }
 
   /** Discards the pending entries. */

@@ -1,3 +1,4 @@
+import { added } from "./short-lists.ts";
 import {
   chainAfter,
   RECORD_HEADER_BYTES,
@@ -77,7 +78,7 @@ export function scanRecords(
   prevChain: number,
   memory?: BatchMemory,
 ): RecordRun {
-  const batches: EntryBatch[] = [];
+  let batches: EntryBatch[] | null = null;
   let index = prevIndex;
   let term = prevTerm;
   let chain = prevChain;
@@ -98,7 +99,8 @@ export function scanRecords(
     const recordsTerm = recordTerm(buf, at);
     if (recordsTerm !== term) {
       if (at > batchStart) {
-        batches.push(
+        batches = added(
+          batches,
           cutBatch(buf, batchStart, at, batchFirst, index, term, batchPrevChain, chain, memory),
         );
       }
@@ -112,12 +114,13 @@ export function scanRecords(
     at += storedBytes(recordLength(buf, at));
   }
   if (at > batchStart) {
-    batches.push(
+    batches = added(
+      batches,
       cutBatch(buf, batchStart, at, batchFirst, index, term, batchPrevChain, chain, memory),
     );
   }
-  memory?.shareBetween(batches.length);
-  return { batches, end: at, fault };
+  memory?.shareBetween(batches?.length ?? 0);
+  return { batches: batches ?? [], end: at, fault };
 }
 
 function checkRecord(

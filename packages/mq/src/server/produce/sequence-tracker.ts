@@ -109,14 +109,12 @@ export class SequenceTracker {
       }
       return this.#propose(waiter, { id, epoch, batches: [] }, sequence, count);
     }
-    const isSame = (batch: Pick<StoredBatch, "sequence" | "count">): boolean =>
-      batch.sequence === sequence && batch.count === count;
-    const before = stored?.epoch === epoch ? stored.batches.find(isSame) : undefined;
+    const before = stored?.epoch === epoch ? findBatch(stored.batches, sequence, count) : undefined;
     if (before !== undefined) {
       waiter.succeed(before.offset);
       return null;
     }
-    const pending = active?.batches.find(isSame);
+    const pending = active === null ? undefined : findBatch(active.batches, sequence, count);
     if (pending !== undefined) {
       this.#retry(pending, waiter);
       return null;
@@ -185,4 +183,17 @@ export class SequenceTracker {
       this.#active.delete(producer.id);
     }
   }
+}
+
+function findBatch<Batch extends Pick<StoredBatch, "sequence" | "count">>(
+  batches: readonly Batch[],
+  sequence: number,
+  count: number,
+): Batch | undefined {
+  for (const batch of batches) {
+    if (batch.sequence === sequence && batch.count === count) {
+      return batch;
+    }
+  }
+  return undefined;
 }

@@ -9,8 +9,7 @@ import { type Peer, ProgressState } from "./progress.ts";
 import { sendHeartbeat } from "../read/remote-reads.ts";
 import { advanceTransfer } from "../election/transfer.ts";
 import { byteLength, type EntryBatch } from "../../entry/entry-batch.ts";
-
-const NO_BATCHES: readonly EntryBatch[] = Object.freeze([]);
+import { NONE } from "../../entry/short-lists.ts";
 
 /** Leader: sends each follower what it can after the steps since the last `take`, batched into few messages. */
 export function flushAppends(s: CoreState): void {
@@ -172,7 +171,7 @@ function probe(s: CoreState, peer: Peer): void {
   const batches = peer.isProbeBare
     ? null
     : s.log.slice(peer.nextIndex, s.log.lastIndex, s.options.maxAppendBytes);
-  if (sendAppend(s, peer, batches ?? NO_BATCHES)) {
+  if (sendAppend(s, peer, batches ?? NONE)) {
     peer.isProbeSent = true;
   } else {
     needsSnapshot(s, peer);
@@ -206,7 +205,7 @@ function replicate(s: CoreState, peer: Peer): void {
     sendEntries(s, peer, batches);
   }
   const isProbeLost =
-    peer.isProbeWanted && peer.nextIndex === firstSent && !sendAppend(s, peer, NO_BATCHES);
+    peer.isProbeWanted && peer.nextIndex === firstSent && !sendAppend(s, peer, NONE);
   peer.isProbeWanted = false;
   if (isProbeLost) {
     needsSnapshot(s, peer);

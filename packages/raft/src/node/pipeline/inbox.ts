@@ -3,6 +3,7 @@ import { type Input, InputKind } from "../../core/input.ts";
 import type { IoId } from "../../core/log/log-state.ts";
 import type { Message } from "../../core/message.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
+import { added } from "../../entry/short-lists.ts";
 
 /** The inputs that arrived since the group's last turn. An empty list is null. */
 export class Inbox {
@@ -37,11 +38,6 @@ export class Inbox {
     }
     stepAll(core, inputs, nowMs, wallMs);
   }
-}
-
-function added(inputs: Input[] | null, input: Input): Input[] {
-  inputs?.push(input);
-  return inputs ?? [input];
 }
 
 function stepAll(core: RaftCore, inputs: Input[] | null, nowMs: number, wallMs: number): void {

@@ -88,9 +88,13 @@ export class ReadQueue {
 
   /** Serves every granted round whose index is applied, or as many reads as the turn has time for. */
   serve(appliedIndex: number): void {
-    if (this.#count === 0 || this.#isPaused) {
-      return;
+    // The rest is a separate method, because its closures would allocate a context on every call.
+    if (this.#count > 0 && !this.#isPaused) {
+      this.#serveReady(appliedIndex);
     }
+  }
+
+  #serveReady(appliedIndex: number): void {
     const ready = this.#rounds.filter((round) => round.index <= appliedIndex);
     if (ready.length === 0) {
       return;
