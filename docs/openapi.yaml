@@ -401,6 +401,10 @@ paths:
           in: query
           description: Why the instance rejects the release in `If-None-Match`.
           schema: { type: string }
+        - name: allowStale
+          in: query
+          description: Without a quorum, accept the last known release. The response then has the header `Dt-Stale`.
+          schema: { type: boolean, default: false }
         - name: If-None-Match
           in: header
           description: The `ETag` of the last response.
@@ -411,6 +415,7 @@ paths:
           headers:
             ETag: { schema: { type: string } }
             Dt-Release: { schema: { type: integer } }
+            Dt-Stale: { schema: { type: boolean } }
           content:
             application/json: {}
             application/yaml: {}
@@ -437,7 +442,7 @@ paths:
           schema: { type: string }
         - name: Dt-Instance
           in: header
-          description: The `id`, `address` and `label` of the instance, as a query string.
+          description: The parameters `id`, `address`, `label` and `allowStale`, as a query string.
           schema: { type: string }
       responses:
         "200":

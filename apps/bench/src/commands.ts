@@ -23,6 +23,7 @@ import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
 import { serviceCommand } from "./service/service-bench.ts";
 import { turnsCommand } from "./suites/turns-bench.ts";
 import { upgradeCommand } from "./suites/upgrade-bench.ts";
+import { pollsCommand } from "./kv/polls-bench.ts";
 import { watchCommand } from "./kv/watch-bench.ts";
 import { storeCommand } from "./raft/store-bench.ts";
 import { workersCommand } from "./raft/workers-bench.ts";
@@ -42,6 +43,7 @@ export function registerBenchCommands(program: Command): void {
     mqCommand(),
     delayedCommand(),
     watchCommand(),
+    pollsCommand(),
     keysCommand(),
     groupsCommand(),
     storeCommand(),

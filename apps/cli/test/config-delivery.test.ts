@@ -1,8 +1,17 @@
-import { existsSync, lstatSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import {
+  chownSync,
+  existsSync,
+  lstatSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { startCluster } from "@dt/server";
-import { until } from "@dt/test-kit";
-import { afterAll, expect, it } from "vitest";
+import { needs, until } from "@dt/test-kit";
+import { afterAll, expect, it, onTestFinished } from "vitest";
 import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
@@ -82,6 +91,11 @@ it.each([
   "export a --out a.env -- true",
   "export a --release 1 --label a=b",
   "exec a",
+  "exec a --once --signal HUP -- true",
+  "exec a --key b -- true",
+  "publish a --rolling --percent 5",
+  "publish a --waves 50,10",
+  "publish a --detach",
   "exec a --signal NOPE -- true",
   "publish a --format env",
 ])("rejects %s", async (line) => {
@@ -131,6 +145,119 @@ it("signals a command after it has replaced the file", async () => {
   await printed(runner, "ready");
   await publish("signal", { n: 2 });
   expect(await runner.finished()).toMatchObject({ stdout: "ready\nN=2\n" });
+});
+
+it("retries a failed reload", async () => {
+  await publish("retry", { n: 1 });
+  const watcher = start(
+    "export retry --watch --out retry.env --reload-retry 50ms",
+    "grep N=1 retry.env || cat retry.up",
+  );
+  await listed("retry");
+  expect((await publish("retry --wait", { n: 2 })).code).toBe(1);
+  writeFileSync(join(cwd, "retry.up"), "");
+  await printed(watcher, "has release 2");
+  await listed("retry");
+  expect(read("retry.env")).toBe("N=2\n");
+});
+
+it("does not run a rejected release again, after another change or a restart", async () => {
+  await publish("again", { n: 1 });
+  const run = (): DtProcess =>
+    start("exec again --min-uptime 2s", 'echo "$N"; [ "$N" = bad ] && exit 9; exec sleep 600');
+  const first = run();
+  await listed("again");
+  expect((await publish("again --wait", { n: "bad" })).code).toBe(1);
+  expect((await config("canary again 2 --percent 100 --wait")).code).toBe(1);
+  await printed(first, "1\nbad\n1\n");
+  first.kill("SIGTERM");
+  expect((await first.finished()).stdout).toBe("1\nbad\n1\n");
+  const second = run();
+  await printed(second, "using the settings saved at");
+  await publish("again", { n: 3 });
+  await printed(second, "3\n");
+  expect(second.stdout).toBe("1\n3\n");
+});
+
+it("keeps the good copy if a release fails at the first start", async () => {
+  await publish("first", { n: 1 });
+  const script = 'echo "$N"; [ "$N" = 1 ]';
+  await start("exec first", script).exit;
+  await publish("first", { n: 2 });
+  expect(await start("exec first", script).finished()).toMatchObject({ code: 1, stdout: "2\n" });
+  expect(await start("exec first --min-uptime 1m", script).finished()).toMatchObject({
+    code: 0,
+    stdout: "2\n1\n",
+  });
+});
+
+it("runs a job once, whatever is published", async () => {
+  await publish("job", { n: 1 });
+  const job = start(
+    "exec job --once",
+    'echo "$N"; until [ -e job.env ]; do sleep 0.1; done; exit 3',
+  );
+  await printed(job, "1\n");
+  expect((await publish("job --wait", { n: 2 })).stderr).toContain("no instance runs");
+  await config("export job --out job.env");
+  expect(await job.finished()).toMatchObject({ code: 3, stdout: "1\n" });
+});
+
+it("combines namespaces, and follows each of them", async () => {
+  await publish("shared", { db: { host: "a", pool: 1 }, hosts: ["a", "b"] });
+  await publish("own", { DB_POOL: 2, hosts: ["c"] });
+  const runner = start(
+    "exec own --base shared",
+    'echo "$DB_HOST $DB_POOL $HOSTS_0$HOSTS_1"; exec sleep 600',
+  );
+  await printed(runner, "a 2 c\n");
+  await publish("shared", { db: { host: "b" } });
+  await printed(runner, "b 2 c\n");
+  expect((await config("export own --base shared --format properties")).stdout).toBe(
+    "db.host=b\nDB_POOL=2\nhosts[0]=c\n",
+  );
+});
+
+it("passes the user signals to the command", async () => {
+  await publish("signals", { n: 1 });
+  const runner = start(
+    "exec signals",
+    'trap "echo one" USR1; trap "echo two" USR2; echo ready; while :; do sleep 0.1; done',
+  );
+  await printed(runner, "ready");
+  runner.kill("SIGUSR1");
+  await printed(runner, "one");
+  runner.kill("SIGUSR2");
+  await printed(runner, "two");
+  expect(runner.stderr).toBe("");
+});
+
+it("writes one value as a file", async () => {
+  await publish("key", { tls: { cert: "a\nb\n", pin: "42" } });
+  await config("secret key tls/pin");
+  expect((await config("export key --key tls/cert")).stdout).toBe("a\nb\n");
+  expect((await config("export key --key tls/pin")).code).toBe(2);
+  await config("export key --key tls/pin --out pin");
+  expect((await config("export key --key tls --out pin")).code).toBe(3);
+  expect(read("pin")).toBe("42");
+});
+
+it("keeps the owner of a file", needs("root", process.getuid?.() === 0), async () => {
+  await publish("owner", { n: 1 });
+  writeFileSync(join(cwd, "owned.env"), "");
+  chownSync(join(cwd, "owned.env"), 4321, 4322);
+  await config("export owner --out owned.env");
+  expect(statSync(join(cwd, "owned.env"))).toMatchObject({ uid: 4321, gid: 4322, size: 4 });
+});
+
+it("writes to a bind mount", async ({ skip }) => {
+  const [source = "", target = ""] = ["source.env", "mounted.env"].map((name) => join(cwd, name));
+  [source, target].forEach((file) => writeFileSync(file, "a longer text"));
+  skip(spawnSync("mount", ["--bind", source, target]).status !== 0, "needs permission to mount");
+  onTestFinished(() => void execFileSync("umount", [target]));
+  await publish("mounted", { n: 1 });
+  expect((await config("export mounted --out mounted.env")).code).toBe(0);
+  expect(read("source.env")).toBe("N=1\n");
 });
 
 it("fails without a release or without the program", async () => {

@@ -5,7 +5,7 @@ import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Authority } from "./certificates.kit.ts";
-import { dt } from "./run-dt.kit.ts";
+import { dt, DtProcess } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
 const TOKEN = "a-token-that-is-long-enough-for-the-test";
@@ -120,4 +120,42 @@ it("opens settings with one call, and removes the instance when they are closed"
   await expect(connectSettings(cluster.endpoints, { ...options, user: "ann" })).rejects.toThrow(
     "DT_KV_OPTIONS: user, password: pass both or neither",
   );
+});
+
+it("grants a namespace without the namespaces below it", async () => {
+  for (const namespace of ["solo", "solo/prod"]) {
+    await run("root", `config draft ${namespace} n=1`);
+    await run("root", `config publish ${namespace}`);
+  }
+  await run("root", "auth grant editor write solo --namespace");
+  await run("ann", "config draft solo n=2");
+  expect(await run("ann", "config publish solo")).toContain("published release 2");
+  expect(await run("ann", "config get solo/prod")).toContain("DT_KV_DENIED");
+  expect(await run("ann", "config delete solo --yes")).toBe("deleted solo\n");
+  await run("root", "auth revoke editor solo --namespace");
+  expect(await run("ann", "config draft solo n=3")).toContain("DT_KV_DENIED");
+});
+
+it("rereads the CA and the token while it runs", async () => {
+  await run("ci", "config draft team/renewed n=1");
+  await run("ci", "config publish team/renewed");
+  const env = {
+    DT_ENDPOINTS: cluster.endpoints,
+    DT_TLS_CA: file("own.crt", authority.cert),
+    DT_TOKEN_FILE: file("own.token", TOKEN),
+  };
+  const start = (line: string): DtProcess =>
+    new DtProcess(`config ${line}`.split(" "), { cwd: directory, env });
+  expect(await start("exec team/renewed --cache copy -- true").exit).toBe(0);
+  await run("ci", "config draft team/renewed n=2");
+  await run("ci", "config publish team/renewed");
+  file("own.crt", (await Authority.create()).cert);
+  file("own.token", `old-${TOKEN}`);
+  const watcher = start("export team/renewed --cache copy --timeout 1000 --watch --out a.env");
+  await expect.poll(() => watcher.stderr).toContain("has release 1");
+  file("own.crt", "-----BEGIN CERT");
+  await expect.poll(() => watcher.stderr).toContain("keeping the previous credentials");
+  file("own.crt", authority.cert);
+  file("own.token", TOKEN);
+  await expect.poll(() => watcher.stderr).toContain("has release 2");
 });

@@ -12,6 +12,7 @@ import { Endpoints } from "./endpoints/endpoints.ts";
 import { findConsole } from "./http/console/console-files.ts";
 import { NodeHttp } from "./http/node-http.ts";
 import { registeredKinds } from "./registered-kinds.ts";
+import { RolloutController } from "./releases/rollout-controller.ts";
 import { CertificateWatch } from "./security/certificate-watch.ts";
 import { FileWatch } from "./security/file-watch.ts";
 import { Security } from "./security/security.ts";
@@ -66,7 +67,9 @@ export async function startServer(
   const config = http?.monitor.measured(given) ?? given;
   const endpoints = new Endpoints();
   let node: RunningNode<Broker & { readonly stores: LocalStores }> | null = null;
+  let rollouts: RolloutController | null = null;
   const close = async (): Promise<void> => {
+    rollouts?.close();
     http?.monitor.stopping();
     await endpoints.close();
     try {
@@ -92,7 +95,10 @@ export async function startServer(
           const broker = addBroker(open);
           open.addKinds(registeredKinds(broker));
           const stores = new LocalStores(open);
-          http?.open(new FreshAcl(open.guard, open.configGroup), open, stores);
+          const controller = new RolloutController(open, logger);
+          rollouts = controller;
+          const acl = new FreshAcl(open.guard, open.configGroup);
+          http?.open(acl, open, stores, () => controller.metrics());
           return { ...broker, stores };
         },
       },

@@ -3,6 +3,7 @@ import { Agent } from "node:https";
 import { join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
 import { KvClient, Releases, type CanaryTarget } from "@dt/kv";
+import { ReleaseKeys } from "@dt/kv/internal";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
@@ -179,6 +180,8 @@ it("limits the waiting polls, and frees their slots", async () => {
     get("config/many?waitMs=60000", { after }),
   );
   expect((await Promise.race(polls)).body).toContain("DT_HTTP_BUSY");
+  // An outdated instance needs no slot.
+  expect((await get("config/many?waitMs=60000&format=env", { after })).status).toBe(200);
   await publish("many", { n: "2" });
   expect((await Promise.all(polls)).filter(({ status }) => status === 200)).toHaveLength(MAX_POLLS);
   expect((await get("config/many?waitMs=1", { after })).status).toBe(200);
@@ -210,7 +213,13 @@ it("serves a Spring Cloud Config client", async () => {
     level: "labelled",
   });
   expect((await get("spring/shop/default/team(_)next")).status).toBe(200);
-  expect((await get("spring/shpo/default")).status).toBe(404);
+  expect((await load({ ...options, name: "unknown", label: "main" })).properties).toEqual({
+    shared: "yes",
+    level: "application",
+  });
+  expect((await get("spring/shpo/default/team")).status).toBe(404);
+  await publish("main/shop", { level: "main" });
+  expect((await load({ ...options, label: "main" })).properties).toEqual({ level: "main" });
 });
 
 it("enforces logins and permissions, also during a poll", async () => {
@@ -236,9 +245,78 @@ it("enforces logins and permissions, also during a poll", async () => {
   expect((await poll).status).toBe(403);
 });
 
-it("does not confirm a release without a quorum", async () => {
+it("serves a namespace to a caller that may not read its profiles", async () => {
+  await publish("split", { n: "1" });
+  await publish("split/prod", { password: "hunter2" });
+  for (const own of new ReleaseKeys("split").own) {
+    await acl.grant("app", "read", own);
+  }
+  const paths = [
+    "config/split",
+    "spring/split/default",
+    "spring/split/dev/main",
+    "spring/split/prod",
+    "config/split/prod",
+  ];
+  const responses = await Promise.all(paths.map((path) => get(path, { user: "ann" })));
+  expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 403, 403]);
+});
+
+it("counts requests, waiting polls and outdated instances", async () => {
+  await publish("counted", { n: "1" });
+  const old = await get("config/counted");
+  await publish("counted", { n: "2" });
+  const after = await get("config/counted?id=a", { after: old });
+  const poll = get("config/counted?waitMs=60000", { after });
+  await get("config/counted?format=xml");
+  const headers = { Authorization: `Basic ${btoa("root:root")}` };
+  const scrape = async (): Promise<string[]> =>
+    (
+      await Promise.all(nodes.map(({ httpPort }) => ask(httpPort, "/metrics", { ca, headers })))
+    ).flatMap(({ body }) => body.split("\n"));
+  await expect
+    .poll(scrape)
+    .toEqual(
+      expect.arrayContaining([
+        "dt_config_waiting_polls 1",
+        'dt_config_instances{namespace="counted",status="pending"} 1',
+        expect.stringMatching(/^dt_http_requests_total\{route="\/v1\/config\/",status="400"\}/u),
+        expect.stringMatching(/^dt_http_rejections_total\{code="DT_HTTP_REQUEST"\}/u),
+      ]),
+    );
+  await publish("counted", { n: "3" });
+  await poll;
+});
+
+it("does not confirm a release without a quorum, and marks a stale one", async () => {
   await publish("outage", { n: "1" });
-  const after = await get("config/outage");
+  const after = await get("config/outage?allowStale");
+  expect(after.headers["dt-stale"]).toBeUndefined();
+  await until(
+    "the local replica",
+    async () => (await get("kv/config/outage/current?stale")).status === 200,
+  );
   await Promise.all(nodes.slice(1).map(({ server }) => server.close()));
   expect((await get("config/outage?waitMs=1000", { after })).status).toBeGreaterThanOrEqual(503);
+  const stale = { headers: { "dt-stale": "true" } };
+  expect(await get("config/outage?allowStale&id=a")).toMatchObject({ ...stale, body: after.body });
+  expect(await get("config/outage?allowStale&waitMs=10", { after })).toMatchObject({
+    ...stale,
+    status: 304,
+  });
+  // Another ETag may be that of a newer release.
+  expect((await get("config/outage?allowStale&format=env", { after })).body).toContain(
+    "DT_HTTP_NO_QUORUM",
+  );
+  expect((await get("config/unknown?allowStale")).status).toBe(503);
+  expect((await get("config/outage?allowStale", { user: "ann" })).status).toBe(403);
+  const headers = { Authorization: `Basic ${btoa("root:root")}`, "Dt-Instance": "allowStale" };
+  const spring = await ask(nodes[0]?.httpPort ?? 0, "/v1/spring/outage/prod/master", {
+    ca,
+    headers,
+  });
+  expect(JSON.parse(spring.body)).toMatchObject({
+    state: "stale",
+    propertySources: [{ source: { n: 1 } }, {}],
+  });
 });

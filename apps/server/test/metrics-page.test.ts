@@ -176,7 +176,14 @@ it("exports the metrics and labels that docs/reference/metrics.md lists", () => 
   const page = readFileSync(new URL("reference/metrics.md", DOCS), "utf8");
   const listed = page.split("\n").filter((line) => /^\| `(?:dt|process)_/u.test(line));
   // Only the state machines of applications have a digest.
-  const withDigest = texts.map((text) => `${text}dt_raft_replica_diverged{group="7"} 0\n`);
+  const absent = [
+    'dt_raft_replica_diverged{group="7"} 0',
+    // http-config.test.ts checks these.
+    'dt_http_requests_total{route="/metrics",status="200"} 0',
+    'dt_http_rejections_total{code="DT_HTTP_BUSY"} 0',
+    'dt_config_instances{namespace="web",status="current"} 0',
+  ];
+  const withDigest = texts.map((text) => `${text}${absent.join("\n")}\n`);
   const shown = Array.from(readSeries(withDigest), ([name, { help, labels }]) => {
     const names = [...labels].filter((label) => label !== "le").map((label) => `\`${label}\``);
     return `| \`${name}\` | ${names.join(", ")} | ${help} |`;

@@ -29,7 +29,9 @@ export { resolveRelease } from "./releases/canary-rule.ts";
 export type { Assignment, CanaryRule, CanaryTarget, Instance } from "./releases/canary-rule.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { Releases } from "./releases/releases.ts";
+export type { RollingOptions, Rollout } from "./releases/rollout.ts";
 export type {
+  AssignNote,
   PublishNote,
   ReleaseNote,
   ReleaseState,

@@ -8,11 +8,22 @@ export { canaryAssignment } from "./releases/assignment.ts";
 export { thisInstance } from "./releases/canary-rule.ts";
 export { toDocument } from "./releases/json-schema.ts";
 export { diffLines } from "./releases/line-diff.ts";
-export { PollingInstance, type DueRelease } from "./releases/polling-instance.ts";
+export { localNamespaces, type LocalNamespace } from "./releases/local-releases.ts";
+export * from "./releases/polling-instance.ts";
+export { ReleaseKeys, RELEASES_ROOT } from "./releases/release-keys.ts";
+export { RolloutDriver } from "./releases/rollout-driver.ts";
 export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
 export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./server/denial.ts";
 export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/spelled-number.ts";
-export type { SettingsContent } from "./settings/settings.ts";
+export { typedValue, typeOf } from "./releases/value-type.ts";
+export { replaceFile } from "./settings/replace-file.ts";
+export { mergeValues } from "./settings/settings-document.ts";
+export {
+  LastingRejection,
+  type Loading,
+  type SettingsContent,
+  type SettingsLoader,
+} from "./settings/settings-loader.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
 export { changedValuesIn, valueAt } from "./store/query/values-in.ts";
 export { Slice, sortInSlices } from "./store/work.ts";

@@ -33,6 +33,13 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     releases: ["2cc2ba62"],
+    file: "apps/server/test/http-config.test.ts",
+    tests: ["serves a Spring Cloud Config client"],
+    kind: "corrected",
+    reason: "an application with only shared settings got 404, and could not start",
+  },
+  {
+    releases: ["2cc2ba62"],
     file: "apps/cli/test/backup-stopped.test.ts",
     tests: ["a kind that it cannot replay"],
     kind: "corrected",

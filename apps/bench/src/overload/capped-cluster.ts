@@ -17,9 +17,12 @@ export interface CappedClusterOptions {
   readonly memoryMib: number;
   readonly directory: string;
   readonly nodeFlags: readonly string[];
+  /** Default 3. */
+  readonly nodes?: number;
+  readonly httpConnections?: number;
 }
 
-/** Three server processes that are sized for a memory cap, and killed if they exceed it. */
+/** Server processes that are sized for a memory cap, and killed if they exceed it. */
 export class CappedCluster {
   readonly ports: Ports[] = [];
   /** Describes each process that has exited. */
@@ -35,7 +38,7 @@ export class CappedCluster {
 
   /** Configures the nodes. Call `start` next. */
   static async prepare(options: CappedClusterOptions): Promise<CappedCluster> {
-    const { memoryMib, directory, nodeFlags } = options;
+    const { memoryMib, directory, nodeFlags, nodes = 3, httpConnections = 1000 } = options;
     const stallFile = join(directory, "stalls");
     const query = new URLSearchParams({ stallFile, memoryBytes: String(memoryMib * 2 ** 20) });
     // The servers inherit what they would set in a container of this size.
@@ -43,7 +46,8 @@ export class CappedCluster {
     const cluster = await prepareCluster({
       directory,
       http: true,
-      settings: { log: { level: "warn" } },
+      nodeCount: nodes,
+      settings: { log: { level: "warn" }, http: { maxConnections: httpConnections } },
       readyTimeoutMs: 60_000,
       nodeFlags: [
         // The heap that Node.js and the server choose in a container of this size.

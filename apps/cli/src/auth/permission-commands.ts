@@ -5,7 +5,8 @@ import {
   type Permission,
   type AclRules,
 } from "@dt/cluster";
-import { Argument, type Command } from "commander";
+import { ReleaseKeys } from "@dt/kv/internal";
+import { Argument, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { withCluster } from "../client/connect.ts";
@@ -21,6 +22,7 @@ interface GroupOptions extends AdminCommandOptions {
 
 interface SpaceOptions extends GroupOptions {
   readonly topic: boolean;
+  readonly namespace?: boolean;
 }
 
 interface QuotaOptions extends GroupOptions {
@@ -42,6 +44,11 @@ const PERMISSION = new Argument(
   "<permission>",
   "write includes read; admin and create include write",
 ).choices([...PERMISSIONS]);
+
+const NAMESPACE = new Option(
+  "--namespace",
+  "treat the prefix as a config namespace, without the namespaces below it",
+).conflicts(["topic", "group"]);
 
 export function registerPermissionCommands(auth: Command, context: CliContext): void {
   adminCommand(auth, "enable")
@@ -75,15 +82,19 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .addArgument(ROLE)
     .addArgument(PERMISSION)
     .addArgument(PREFIX)
+    .addOption(NAMESPACE)
     .action((role: string, right: Permission, prefix: string, options: SpaceOptions) =>
-      change(context, options, (acl) => acl.grant(role, right, trimKey(prefix), spaceOf(options))),
+      changeEach(context, prefix, options, (acl, key) =>
+        acl.grant(role, right, key, spaceOf(options)),
+      ),
     );
   spaceCommand(auth, "revoke")
     .description("revoke a role's permission on a prefix")
     .addArgument(ROLE)
     .addArgument(PREFIX)
+    .addOption(NAMESPACE)
     .action((role: string, prefix: string, options: SpaceOptions) =>
-      change(context, options, (acl) => acl.revoke(role, trimKey(prefix), spaceOf(options))),
+      changeEach(context, prefix, options, (acl, key) => acl.revoke(role, key, spaceOf(options))),
     );
   groupCommand(auth, "quota")
     .description("set a quota on a prefix; without limits, list all quotas")
@@ -100,6 +111,24 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .action((right: Permission, key: string, options: SpaceOptions & { readonly as?: string }) =>
       canI(context, right, key, options),
     );
+}
+
+/** Changes the permission on a prefix, or on each key of a namespace. */
+function changeEach(
+  context: CliContext,
+  prefix: string,
+  options: SpaceOptions,
+  apply: (acl: ClusterAcl, key: string) => Promise<number>,
+): Promise<void> {
+  const keys =
+    options.namespace === true ? new ReleaseKeys(trimKey(prefix)).own : [trimKey(prefix)];
+  return change(context, options, async (acl) => {
+    let revision = 0;
+    for (const key of keys) {
+      revision = await apply(acl, key);
+    }
+    return revision;
+  });
 }
 
 function groupCommand(auth: Command, name: string): Command {

@@ -9,7 +9,8 @@ import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
 import { CallFailure } from "./call-failure.ts";
 import { ConnectionProbe } from "./connection-probe.ts";
-import { resolveSecurity, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
+import { RenewedSecurity } from "./renewed-security.ts";
+import { withSecurityOptions, type SecurityFlags } from "./security-options.ts";
 import { openStore, openTree, type Open } from "./open-store.ts";
 import { positiveInteger } from "../arguments.ts";
 
@@ -81,17 +82,19 @@ export async function withClient<T>(
   { isRead = false, failsOnRejection = false }: CallStyle = {},
 ): Promise<T> {
   const endpoints = resolveEndpoints(options.endpoints, context.terminal);
+  const security = new RenewedSecurity(options, context.terminal);
   const rpc = {
     connectTimeoutMs: Math.min(options.timeout, CONNECT_TIMEOUT_MS),
     handshakeTimeoutMs: Math.min(options.timeout, HANDSHAKE_TIMEOUT_MS),
     reconnectMaxMs: RECONNECT_MAX_MS,
-    ...resolveSecurity(options, context.terminal),
+    ...security.options,
   };
   const client = new RaftClient({
     endpoints: endpoints.addresses,
     timeoutMs: options.timeout,
     rpc,
   });
+  security.follow(client);
   const time = new TimeLimit(options.timeout);
   const probe = new ConnectionProbe(client, endpoints.addresses, rpc);
   const rejection = probe.rejection(options.timeout);
@@ -126,6 +129,7 @@ export async function withClient<T>(
     }
     throw error;
   } finally {
+    security.close();
     await within(client.close(), CLOSE_TIMEOUT_MS, null);
   }
 }

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import {
   RpcClient,
@@ -61,6 +61,24 @@ export function resolveSecurity(
   const tls = resolveTls(flags, terminal);
   const auth = resolveCredentials(flags, terminal);
   return { ...(tls === null ? {} : { tls }), ...(auth === null ? {} : { auth }) };
+}
+
+/** Identifies the current version of each file that the flags name. The result is "" for anything but a regular file. */
+export function securityFiles(given: SecurityFlags, { cwd, env }: Terminal): string[] {
+  const { tlsCa, tlsCert, tlsKey, passwordFile, tokenFile } = withVariables(given, env);
+  return [tlsCa, tlsCert, tlsKey, passwordFile, tokenFile].flatMap((file) => {
+    try {
+      const found = file === undefined ? null : statSync(resolve(cwd, file));
+      return found === null
+        ? []
+        : found.isFile()
+          ? `${found.ino} ${found.size} ${found.ctimeMs}`
+          : "";
+    } catch {
+      // Reading the file reports the reason.
+      return "";
+    }
+  });
 }
 
 /** An empty variable counts as unset. An empty flag is an error, because it would silently disable TLS or the login. */

@@ -15,6 +15,7 @@ import { audiencesJson, printPreview } from "./preview-text.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
 import { authorOf } from "./author.ts";
 import { describeAssignment, describeTarget } from "./release-text.ts";
+import { followRollout, rollingOf } from "./rolling-command.ts";
 import { awaitRollout } from "./rollout.ts";
 import { changeReleases, readReleases } from "./with-releases.ts";
 import { usageError } from "../cli-error.ts";
@@ -77,6 +78,9 @@ export async function assignCanary(
   const only = targetOf(options);
   if (options.all && only !== undefined) {
     throw usageError("--all cannot be used with --label, --address or --percent");
+  }
+  if (options.rolling === true && !options.all) {
+    throw usageError("--rolling needs --all");
   }
   const seen = await readReleases(context, namespace, options, (_, state) => state);
   const { current } = seen;
@@ -144,12 +148,17 @@ async function assign(
     return;
   }
   await confirm(terminal, `release ${describeAssignment(next)} in ${namespace}`, options.yes);
-  const note = { ...(await authorOf(context, options)), comment: options.comment };
-  const { change } = await changeReleases(context, namespace, options, (releases) =>
+  const rolling = rollingOf(options);
+  const note = { ...(await authorOf(context, options)), comment: options.comment, rolling };
+  const made = await changeReleases(context, namespace, options, (releases) =>
     releases.assign(seen, next, note),
   );
-  await printAssignment(terminal, "release ", next, options.output, details);
-  await awaitRollout(context, { namespace, change, only }, options);
+  await printAssignment(terminal, "release ", made, options.output, details);
+  if (rolling === undefined) {
+    await awaitRollout(context, { namespace, change: made.change, only }, options);
+  } else if (options.detach !== true) {
+    await followRollout(context, namespace, next.release, options);
+  }
 }
 
 function printAssignment(

@@ -14,6 +14,7 @@ import { publishRelease } from "./publish-command.ts";
 import { deleteNamespace, showNamespaces, showValues } from "./namespace-commands.ts";
 import { changeSchema, changeSecrets } from "./policy-commands.ts";
 import { promoteRelease } from "./promote-command.ts";
+import { showRollout } from "./rolling-command.ts";
 import { parsePause } from "../amount.ts";
 import { positiveInteger, appendPair } from "../arguments.ts";
 import { GRACE_MS } from "../running-command.ts";
@@ -21,9 +22,10 @@ import { SOURCE_FORMATS } from "../tree/source-format.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");
 const REVEAL = new Option("--reveal", "show secret values").default(false);
+const SELECTORS = ["label", "address", "percent"];
 const WAIT_MS = 60_000;
 const RELOAD_MS = 30_000;
-const MIN_UPTIME_MS = 1000;
+const RELOAD_RETRY_MS = 5000;
 
 /** Registers the commands for settings that are edited as a draft and published together. */
 export function registerConfigCommands(program: Command, context: CliContext): void {
@@ -57,6 +59,13 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .option("--watch", "keep the file at --out up to date")
     .addOption(timeOption("--reload-timeout", "time limit of the reload command", RELOAD_MS))
     .addOption(
+      timeOption(
+        "--reload-retry",
+        "time until a failed reload is retried; it doubles each time",
+        RELOAD_RETRY_MS,
+      ),
+    )
+    .addOption(
       new Option("--release <n>", "release number; default: the release outside any canary")
         .argParser(positiveInteger)
         .conflicts(["watch", "id", "label", "address"]),
@@ -72,12 +81,16 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .argument("[command...]", "the command and its arguments, after --")
     .option("--signal <name>", "send this signal, such as HUP, instead of restarting", signalName)
     .addOption(timeOption("--kill-timeout", "time from SIGTERM to SIGKILL in a restart", GRACE_MS))
+    .option(
+      "--min-uptime <time>",
+      "reject a release if the restarted command fails within this time (default: 1s); if given, also at the first start",
+      parsePause,
+    )
     .addOption(
-      timeOption(
-        "--min-uptime",
-        "reject a release if the restarted command fails within this time",
-        MIN_UPTIME_MS,
-      ),
+      new Option(
+        "--once",
+        "run a job: never restart it, list no instance, and keep no local copy without --cache",
+      ).conflicts(["signal", "minUptime"]),
     )
     .action((namespace, command, options) => execWithRelease(context, namespace, command, options));
 
@@ -101,7 +114,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addOption(outputOption())
     .action((namespace, from, to, options) => diffReleases(context, namespace, from, to, options));
 
-  withTarget(withNote(withConnectOptions(config.command("publish"))))
+  withPublishing(withConnectOptions(config.command("publish")))
     .description("publish the draft as a release, to all instances or to some")
     .addArgument(NAMESPACE)
     .option("--from <path>", "publish this document, or all documents in this directory")
@@ -117,9 +130,14 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     )
     .option("--include-hidden", "also read the hidden env files of a directory, such as .env")
     .option("--normalize-numbers", "store numbers in their shortest form, such as 1.1 for 1.10")
+    .option(
+      "--profiles",
+      "treat NAME-PROFILE files as Spring profiles, even without other signs of Spring",
+    )
+    .option("--no-profiles", "merge the documents of all Spring profiles")
     .action((namespace, options) => publishRelease(context, namespace, options));
 
-  withTarget(withNote(withConnectOptions(config.command("promote"))))
+  withPublishing(withConnectOptions(config.command("promote")))
     .description("publish the release of one namespace in another")
     .argument("<from>", "the source namespace, such as staging/web")
     .argument("<to>", "the target namespace, such as prod/web")
@@ -137,7 +155,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .argument("[release]", "release number; default: the previous release", positiveInteger)
     .action((namespace, release, options) => rollBackRelease(context, namespace, release, options));
 
-  withTarget(withNote(withConnectOptions(config.command("canary"))))
+  withRolling(withTarget(withNote(withConnectOptions(config.command("canary")))))
     .description("give a canary release to more instances, or promote it to all")
     .addArgument(NAMESPACE)
     .argument("[release]", "release number; default: the current canary release", positiveInteger)
@@ -153,6 +171,13 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .option("--no-replace", "keep the release on the instances that have it, as canary does")
     .option("--all", "promote the release to all instances", false)
     .action((namespace, release, options) => assignCanary(context, namespace, release, options));
+
+  withConnectOptions(config.command("rollout"))
+    .description("show the progress of a rolling release")
+    .addArgument(NAMESPACE)
+    .option("--wait", "follow the rollout to its end; fail if it is rolled back", false)
+    .addOption(outputOption())
+    .action((namespace, options) => showRollout(context, namespace, options));
 
   withConnectOptions(config.command("history"))
     .description("show who published what, newest first")
@@ -201,6 +226,12 @@ function withDelivery(command: Command): Command {
         "default: by the name of the file, or yaml without one",
       ).choices(RELEASE_FORMATS),
     )
+    .addOption(
+      new Option("--key <key>", "write only the value of this key, such as a certificate")
+        .argParser(nonEmpty)
+        .conflicts("format"),
+    )
+    .option("--base <namespace>", "also use this namespace, with lower precedence", append, [])
     .addOption(
       new Option("--mode <octal>", "permissions of the file")
         .argParser(fileMode)
@@ -257,6 +288,50 @@ function withNote(command: Command): Command {
     .addOption(outputOption());
 }
 
+function withPublishing(command: Command): Command {
+  return withRolling(withTarget(withNote(command))).addOption(
+    new Option(
+      "--format-check <level>",
+      "reject a release that loses a format of its predecessor: if two keys get one name, always, or never",
+    )
+      .choices(["collisions", "strict", "warn"])
+      .default("collisions"),
+  );
+}
+
+function withRolling(command: Command): Command {
+  const implying = (flags: string, text: string, parse: (text: string) => unknown): Option =>
+    new Option(flags, text).argParser(parse).implies({ rolling: true }).conflicts(SELECTORS);
+  return command
+    .addOption(
+      new Option(
+        "--rolling",
+        "release in waves, and restore the previous release if a wave fails",
+      ).conflicts(SELECTORS),
+    )
+    .addOption(
+      implying("--waves <percentages>", "the waves before the last one (default: 10,50)", waves),
+    )
+    .addOption(
+      implying(
+        "--healthy-for <time>",
+        "how long a wave must stay healthy (default: 30s)",
+        parsePause,
+      ),
+    )
+    .addOption(
+      implying(
+        "--wave-timeout <time>",
+        "time limit for a wave to load the release (default: 2m)",
+        parsePause,
+      ),
+    )
+    .addOption(
+      implying("--max-failures <n>", "instances that may fail in a wave (default: 0)", count),
+    )
+    .option("--detach", "start the rolling release, and exit without following it");
+}
+
 function withTarget(command: Command): Command {
   return command
     .option("--label <name=value>", "only instances with this label", appendPair, {})
@@ -303,6 +378,18 @@ function percent(text: string): number {
     throw new InvalidArgumentError("Expected a number above 0 and at most 100.");
   }
   return value;
+}
+
+function waves(text: string): number[] {
+  const shares = text.split(",").map((each) => percent(each.replace(/%$/u, "")));
+  if (shares.some((share, i) => share <= (shares[i - 1] ?? 0))) {
+    throw new InvalidArgumentError("Expected rising percentages, such as 10,50.");
+  }
+  return shares;
+}
+
+function count(text: string): number {
+  return text === "0" ? 0 : positiveInteger(text);
 }
 
 function version(text: string): number | "draft" {

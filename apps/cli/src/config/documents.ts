@@ -1,26 +1,55 @@
 import type { StoredValues } from "@dt/kv";
+import { typedValue } from "@dt/kv/internal";
 import { CliError } from "../cli-error.ts";
 import type { Terminal } from "../terminal.ts";
-import { readNodes, type SourceOptions } from "../tree/read-documents.ts";
+import type { StoredNode } from "../tree/flatten-tree.ts";
+import { readGroups, type SourceOptions } from "../tree/read-documents.ts";
+import { byProfile } from "./spring-profiles.ts";
+
+/** The values for all profiles, and those of each Spring profile. */
+export interface Documents {
+  readonly values: StoredValues;
+  readonly profiles: ReadonlyMap<string, StoredValues>;
+}
 
 /** Reads the values of a release as `dt kv import` reads them. Throws DT_CLI_TREE with all problems. */
 export async function readDocuments(
   terminal: Terminal,
   path: string,
-  options: SourceOptions = {},
-): Promise<StoredValues> {
+  namespace: string,
+  options: SourceOptions & { readonly profiles?: boolean },
+): Promise<Documents> {
   const subject = `${path} cannot be published`;
-  const nodes = await readNodes(terminal, path, "", subject, { ...options, keepsTypes: true });
-  if (nodes === null) {
+  const grouping =
+    options.profiles === false ? null : byProfile(path, namespace, options.profiles === true);
+  const groups = await readGroups(
+    terminal,
+    path,
+    "",
+    subject,
+    { ...options, keepsTypes: true },
+    grouping,
+  );
+  if (groups.size === 0) {
     const problems = [{ path: "", message: "no documents found" }];
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
+  const profiles = new Map(Array.from(groups, ([name, nodes]) => [name, toValues(nodes)]));
+  const values = profiles.get("") ?? new Map();
+  profiles.delete("");
+  return { values, profiles };
+}
+
+function toValues(nodes: readonly StoredNode[]): StoredValues {
   return new Map(
     nodes.map((node) => [node.key, node.kind === "value" ? toBytes(node.value) : null]),
   );
 }
 
-/** A copy of a `spelledNumber` would lose its type. */
+/** A copy of a buffer would lose its type. The string "null" is a buffer or has quotes. */
 function toBytes(value: string | Buffer): Buffer {
-  return typeof value === "string" ? Buffer.from(value) : value;
+  if (typeof value !== "string") {
+    return value;
+  }
+  return value === "null" ? typedValue(value, "null") : Buffer.from(value);
 }

@@ -1,22 +1,36 @@
 import { isDeepStrictEqual } from "node:util";
 import { within } from "@dt/cluster/internal";
+import { ignore } from "@dt/codec/internal";
+import { LastingRejection, type Loading } from "@dt/kv/internal";
 import { releaseVariables } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { RunningCommand } from "../running-command.ts";
 import { warn, type Terminal } from "../terminal.ts";
-import { followRelease, type FollowOptions, type LoadedRelease } from "./follow-release.ts";
+import {
+  followRelease,
+  type Follower,
+  type FollowOptions,
+  type LoadedRelease,
+} from "./follow-release.ts";
 import { ReleaseFile, type FileOptions } from "./release-file.ts";
+import { SignalRelay } from "./signal-relay.ts";
 
 /** SIGHUP is only forwarded, because many programs reload on it. */
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
+const MIN_UPTIME_MS = 1000;
+/** A release that failed for another reason than the command, such as a full disk, is tried again after this time. */
+const RETRY_MS = 5000;
 
 interface ExecOptions extends FollowOptions, FileOptions {
   readonly signal?: NodeJS.Signals;
   readonly killTimeout: number;
-  readonly minUptime: number;
+  readonly minUptime?: number;
+  readonly once?: boolean;
 }
+
+type Restore = (() => Promise<void>) | null;
 
 /** Runs a command with the settings in its environment, and exits with the command's exit code. */
 export async function execWithRelease(
@@ -29,8 +43,8 @@ export async function execWithRelease(
   if (command.length === 0) {
     throw usageError("a command is required: dt config exec NAMESPACE -- CMD");
   }
-  if (options.out === undefined && options.format !== undefined) {
-    throw usageError("--format needs --out FILE");
+  if (options.out === undefined && (options.format ?? options.key) !== undefined) {
+    throw usageError(`${options.key === undefined ? "--format" : "--key"} needs --out FILE`);
   }
   if (options.out === undefined && options.signal !== undefined) {
     warn(
@@ -39,10 +53,16 @@ export async function execWithRelease(
     );
   }
   const supervisor = new Supervisor(terminal, command, options);
-  const apply = (loaded: LoadedRelease): Promise<void> => supervisor.apply(loaded);
-  await followRelease(context, namespace, options, apply, supervisor.exit).finally(() =>
-    supervisor.close(),
-  );
+  const { once = false, cache = once ? false : undefined } = options;
+  const follower: Follower = {
+    apply: (...given) => supervisor.apply(...given),
+    done: supervisor.exit,
+    program: JSON.stringify(command),
+    retryMs: RETRY_MS,
+    isHidden: once,
+  };
+  const following = cache === undefined ? options : { ...options, cache };
+  await followRelease(context, namespace, following, follower).finally(() => supervisor.close());
   context.exitCode = await supervisor.exit;
 }
 
@@ -53,10 +73,17 @@ class Supervisor {
   readonly #options: ExecOptions;
   readonly #file: ReleaseFile | null;
   readonly #exit = Promise.withResolvers<number>();
+  readonly #signals = new SignalRelay();
   #isStopping = false;
-  /** The run whose exit ends dt. Null before the first release and during a restart. */
+  #isInterrupted = false;
+  /** The run whose exit ends dt. Null before the first release, during a restart and after a crash. */
   #running: RunningCommand | null = null;
   #variables: NodeJS.ProcessEnv = {};
+  /** Rejects the running release. Set while that release is rolling out, if the command has run an earlier one. */
+  #reject: ((reason: string) => void) | null = null;
+  #hasChanged = false;
+  /** The exit code of a crash that has rejected its release, until the command runs again. */
+  #crashCode: number | null = null;
 
   constructor(terminal: Terminal, command: readonly string[], options: ExecOptions) {
     this.#terminal = terminal;
@@ -65,6 +92,8 @@ class Supervisor {
     this.#file =
       options.out === undefined ? null : new ReleaseFile(terminal.cwd, options.out, options);
     STOP_SIGNALS.forEach((signal) => process.on(signal, this.#onStop));
+    // Between two runs, nothing else handles SIGHUP.
+    process.on("SIGHUP", ignore);
   }
 
   get exit(): Promise<number> {
@@ -72,36 +101,71 @@ class Supervisor {
   }
 
   /** Rejects if the command cannot run with the release. It then runs with the previous one. */
-  async apply(loaded: LoadedRelease): Promise<void> {
+  async apply(
+    loaded: LoadedRelease,
+    loading: Loading,
+    reject: (reason: string) => void,
+  ): Promise<void> {
+    if (this.#options.once === true && this.#running !== null) {
+      return;
+    }
+    try {
+      await this.#load(loaded, loading);
+    } catch (error) {
+      if (this.#crashCode !== null) {
+        this.#end(this.#crashCode);
+      }
+      throw error;
+    }
+    this.#reject = loading.isRolling && this.#hasChanged ? reject : null;
+  }
+
+  close(): void {
+    STOP_SIGNALS.forEach((signal) => process.off(signal, this.#onStop));
+    process.off("SIGHUP", ignore);
+    this.#signals.close();
+  }
+
+  async #load(loaded: LoadedRelease, { isTrial }: Loading): Promise<void> {
     const { prefix, signal } = this.#options;
-    const { stderr } = this.#terminal;
-    const variables = Object.fromEntries(
-      await releaseVariables(loaded.values, prefix, loaded.schema),
-    );
+    const variables = await variablesOf(loaded, prefix);
+    this.#checkNotStopping();
     const restore = (await this.#file?.write(loaded)) ?? null;
     const running = this.#running;
     if (running === null) {
-      this.#adopt(this.#start(variables));
+      await this.#launch(variables, restore, isTrial && this.#options.once !== true);
     } else if (restore !== null || !isDeepStrictEqual(variables, this.#variables)) {
       const action = signal === undefined ? "restarting" : `sending ${signal} to`;
-      warn(stderr, `dt: release ${loaded.release}: ${action} the command\n`);
+      warn(this.#terminal.stderr, `dt: release ${loaded.release}: ${action} the command\n`);
       if (signal === undefined) {
         await this.#restart(running, variables, restore);
       } else {
         running.signal(signal);
       }
+      this.#hasChanged = true;
     }
     this.#variables = variables;
   }
 
-  close(): void {
-    STOP_SIGNALS.forEach((signal) => process.off(signal, this.#onStop));
+  /** A failed trial runs the command again only with --min-uptime. Without it, the command may be a job that must run once. */
+  async #launch(variables: NodeJS.ProcessEnv, restore: Restore, isTrial: boolean): Promise<void> {
+    const first = this.#start(variables);
+    if (!isTrial || this.#options.minUptime === undefined) {
+      this.#adopt(first);
+    }
+    if (isTrial) {
+      await this.#awaitUptime(first, "its start").catch(async (error: unknown) => {
+        await restore?.();
+        throw error;
+      });
+      this.#adopt(first);
+    }
   }
 
   async #restart(
     old: RunningCommand,
     variables: NodeJS.ProcessEnv,
-    restore: (() => Promise<void>) | null,
+    restore: Restore,
   ): Promise<void> {
     this.#checkNotStopping();
     this.#running = null;
@@ -109,10 +173,8 @@ class Supervisor {
     await old.exit;
     try {
       const next = this.#start(variables);
-      const code = await within(next.exit, this.#options.minUptime, 0);
-      if (code !== 0) {
-        throw new Error(`the command exited with code ${code} after its restart`);
-      }
+      await this.#awaitUptime(next, "its restart");
+      this.#reject = null;
       this.#adopt(next);
       await (this.#isStopping ? next.exit : null);
     } catch (error) {
@@ -121,14 +183,23 @@ class Supervisor {
     }
   }
 
-  async #revert(restore: (() => Promise<void>) | null): Promise<void> {
+  async #awaitUptime(running: RunningCommand, since: string): Promise<void> {
+    const code = await within(running.exit, this.#options.minUptime ?? MIN_UPTIME_MS, 0);
+    if (code !== 0) {
+      // A command that was told to stop has not failed.
+      const Failure = this.#isInterrupted ? Error : LastingRejection;
+      throw new Failure(`the command exited with code ${code} after ${since}`);
+    }
+  }
+
+  async #revert(restore: Restore): Promise<void> {
     await restore?.();
     this.#adopt(this.#start(this.#variables));
   }
 
   #start(variables: NodeJS.ProcessEnv): RunningCommand {
     this.#checkNotStopping();
-    return new RunningCommand(this.#command, variables, this.#terminal);
+    return this.#signals.to(new RunningCommand(this.#command, variables, this.#terminal));
   }
 
   #checkNotStopping(): void {
@@ -139,19 +210,47 @@ class Supervisor {
 
   #adopt(running: RunningCommand): void {
     this.#running = running;
+    this.#crashCode = null;
     running.exit.then((code) => {
-      if (this.#running === running) {
-        this.#isStopping = true;
-        this.#exit.resolve(code);
+      if (this.#running !== running) {
+        return;
+      }
+      if (code === 0 || this.#isStopping || this.#reject === null) {
+        this.#end(code);
+      } else {
+        this.#running = null;
+        this.#crashCode = code;
+        this.#reject(`the command exited with code ${code} during the rollout`);
+        this.#reject = null;
       }
     }, this.#exit.reject);
+  }
+
+  #end(code: number): void {
+    this.#isStopping = true;
+    this.#exit.resolve(code);
   }
 
   /** A running command also receives the signal, and dt waits for its exit. */
   readonly #onStop = (): void => {
     this.#isStopping = true;
+    this.#isInterrupted = true;
     if (this.#running === null) {
       this.#exit.resolve(CliExit.interrupted);
     }
   };
+}
+
+/** A later namespace also wins if it spells a variable differently, as `DB_HOST` and `db/host` do. */
+async function variablesOf(
+  { layers, values, schema }: LoadedRelease,
+  prefix: string,
+): Promise<NodeJS.ProcessEnv> {
+  const variables: [string, string][] = [];
+  for (const layer of layers) {
+    const kept = new Map([...layer].filter(([key, value]) => values.get(key) === value));
+    const own = await releaseVariables(kept, prefix, layer === layers.at(-1) ? schema : null);
+    own.forEach((variable) => variables.push(variable));
+  }
+  return Object.fromEntries(variables);
 }

@@ -1,20 +1,22 @@
 import { resolveRelease } from "@dt/kv";
 import { isSecret, thisInstance } from "@dt/kv/internal";
-import { writeRelease } from "@dt/server/internal";
 import { formatTime } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
+import { trimKey } from "../kv/trim-key.ts";
 import { RunningCommand } from "../running-command.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
 import {
   followRelease,
   instanceOf,
+  loadedFrom,
   type FollowOptions,
   type LoadedRelease,
 } from "./follow-release.ts";
 import { readRelease } from "./namespace-commands.ts";
-import { ReleaseFile, type FileOptions } from "./release-file.ts";
+import { contentOf, ReleaseFile, type FileOptions } from "./release-file.ts";
+import { SignalRelay } from "./signal-relay.ts";
 import { checkExists, readReleases } from "./with-releases.ts";
 
 interface ExportOptions extends FollowOptions, FileOptions {
@@ -22,6 +24,7 @@ interface ExportOptions extends FollowOptions, FileOptions {
   readonly reveal: boolean;
   readonly watch?: boolean;
   readonly reloadTimeout: number;
+  readonly reloadRetry: number;
 }
 
 /** Prints a release or writes it to a file. With `--watch`, keeps the file current and runs `reload` after each change. */
@@ -49,17 +52,25 @@ export async function exportRelease(
   if (reload.length > 0 || typeof options.cache === "string") {
     throw usageError("a reload command and --cache need --watch");
   }
-  const { secrets, ...loaded } = await readOnce(context, namespace, options);
+  const bases = await Promise.all(
+    options.base.map((base) => readOnce(context, base, options, undefined)),
+  );
+  const main = await readOnce(context, namespace, options, options.release);
+  const all = [...bases, main];
+  const loaded = loadedFrom(
+    all.map(({ values }) => values),
+    main.release,
+    main.schema,
+  );
+  const printed = options.key === undefined ? [...loaded.values.keys()] : [trimKey(options.key)];
+  const secrets = options.reveal ? [] : all.flatMap((each) => each.secrets);
   if (file !== null) {
     await file.write(loaded);
     noteWritten(terminal, loaded, options);
-  } else if (!options.reveal && [...loaded.values.keys()].some((key) => isSecret(key, secrets))) {
+  } else if (printed.some((key) => isSecret(key, secrets))) {
     throw usageError("the release has secret values: pass --out FILE, or --reveal to print them");
   } else {
-    await print(
-      terminal.stdout,
-      await writeRelease(loaded.values, loaded.schema, { format, prefix }),
-    );
+    await print(terminal.stdout, await contentOf(loaded, options));
   }
 }
 
@@ -67,7 +78,8 @@ function readOnce(
   context: CliContext,
   namespace: string,
   options: ExportOptions,
-): Promise<LoadedRelease & { readonly secrets: readonly string[] }> {
+  release: number | undefined,
+): Promise<Omit<LoadedRelease, "layers"> & { readonly secrets: readonly string[] }> {
   const instance = instanceOf(options);
   return readReleases(context, namespace, options, async (releases, seen) => {
     checkExists(namespace, seen);
@@ -77,7 +89,7 @@ function readOnce(
         : resolveRelease(releases.namespace, seen.current, thisInstance(instance));
     return {
       ...seen.policy,
-      ...(await readRelease(context.terminal, releases, seen, due || options.release)),
+      ...(await readRelease(context.terminal, releases, seen, due || release)),
     };
   });
 }
@@ -90,11 +102,15 @@ async function watch(
   options: ExportOptions,
 ): Promise<void> {
   const { terminal } = context;
+  const signals = new SignalRelay();
   const apply = async (loaded: LoadedRelease): Promise<void> => {
     const restore = await file.write(loaded);
     if (restore !== null && reload.length > 0) {
       try {
-        await runReload(terminal, reload, options.reloadTimeout);
+        await runReload(
+          signals.to(new RunningCommand(reload, {}, terminal)),
+          options.reloadTimeout,
+        );
       } catch (error) {
         await restore();
         throw error;
@@ -103,17 +119,14 @@ async function watch(
     noteWritten(terminal, loaded, options);
   };
   const stop = new StopSignal();
-  await followRelease(context, namespace, options, apply, stop.requested).finally(() =>
-    stop.release(),
-  );
+  const follower = { apply, done: stop.requested, retryMs: options.reloadRetry };
+  await followRelease(context, namespace, options, follower).finally(() => {
+    stop.release();
+    signals.close();
+  });
 }
 
-async function runReload(
-  terminal: Terminal,
-  command: readonly string[],
-  timeoutMs: number,
-): Promise<void> {
-  const running = new RunningCommand(command, {}, terminal);
+async function runReload(running: RunningCommand, timeoutMs: number): Promise<void> {
   let isLate = false;
   const timer = setTimeout(() => {
     isLate = true;

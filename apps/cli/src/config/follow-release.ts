@@ -4,7 +4,12 @@ import { dirname, join, resolve } from "node:path";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { ignore } from "@dt/codec/internal";
 import { KvClient, KvError, Settings, type Instance, type StoredValues } from "@dt/kv";
-import type { SettingsContent } from "@dt/kv/internal";
+import {
+  mergeValues,
+  type Loading,
+  type SettingsContent,
+  type SettingsLoader,
+} from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { messageOf } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
@@ -21,10 +26,23 @@ export interface InstanceOptions {
 export interface FollowOptions extends ConnectOptions, InstanceOptions {
   /** False with --no-cache. */
   readonly cache?: string | false;
+  /** Namespaces whose settings the main one overrides. The last one wins. */
+  readonly base: readonly string[];
+}
+
+/** A program that runs releases. */
+export interface Follower extends Omit<SettingsLoader<void>, "load"> {
+  /** Rejects the release if it fails. `reject` does so afterwards, and `apply` then gets the previous release. */
+  apply(release: LoadedRelease, loading: Loading, reject: (reason: string) => void): Promise<void>;
+  /** Resolves when the program has ended. */
+  readonly done: Promise<unknown>;
 }
 
 export interface LoadedRelease {
+  /** The release of the main namespace. */
   readonly release: number;
+  /** The values of each namespace, and the result of merging them. */
+  readonly layers: readonly StoredValues[];
   readonly values: StoredValues;
   readonly schema: object | null;
 }
@@ -36,34 +54,34 @@ const ANY = {
 
 /**
  * Calls `apply` with each release of this instance, one at a time, until `done` resolves. The instance reports a release
- * once `apply` has resolved, and rejects the release if `apply` fails. Without the cluster, the first release comes
- * from the local copy.
+ * once `apply` has resolved. Without the cluster, the first release comes from the local copy.
  */
 export async function followRelease(
   context: CliContext,
   namespace: string,
   options: FollowOptions,
-  apply: (release: LoadedRelease) => Promise<void>,
-  done: Promise<unknown>,
+  follower: Follower,
 ): Promise<void> {
   const { terminal } = context;
+  const { done } = follower;
   const file = await cacheFile(terminal, namespace, options);
-  let applying = Promise.resolve();
+  let settings: Settings<void>;
+  let applying: Promise<void> | null = null;
   let isStarted = false;
   let isDone = false;
-  const load = async ({
-    layers: [values],
-    releases: [release = 0],
-    schemas: [schema = null],
-  }: SettingsContent): Promise<void> => {
-    if (values === undefined || release === 0) {
+  const load = async (
+    { layers, releases, schemas }: SettingsContent,
+    loading: Loading,
+  ): Promise<void> => {
+    if (layers.length === 0 || releases.includes(0)) {
       throw rejection(new Error("there is no release to load"));
     }
-    const applied = applying.then(() => {
+    const loaded = loadedFrom(layers, releases.at(-1) ?? 0, schemas.at(-1) ?? null);
+    const applied = Promise.resolve(applying).then(() => {
       if (isDone) {
         throw new Error("the instance is stopping");
       }
-      return apply({ release, values, schema });
+      return follower.apply(loaded, loading, (reason) => settings.reject(reason));
     });
     applying = applied.catch(ignore);
     await applied.catch((error: unknown) => Promise.reject(rejection(error)));
@@ -77,7 +95,7 @@ export async function followRelease(
   };
   const settingsOptions = {
     schema: ANY,
-    namespace,
+    namespace: [...options.base, namespace],
     releases: true,
     instance: instanceOf(options),
     file,
@@ -85,18 +103,16 @@ export async function followRelease(
     onProblem,
   };
   await withClient(context, options, async (client) => {
-    const settings = new Settings(
-      new KvClient(client, { groupId: CONFIG_GROUP_ID }),
-      settingsOptions,
-      load,
-    );
+    const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
+    settings = new Settings(tree, settingsOptions, { ...follower, load });
     // During an outage, no socket keeps the process alive.
     const timer = setInterval(ignore, KEEP_ALIVE_MS);
     const starting = settings.start();
     try {
       await Promise.race([done, starting.then(() => done)]);
-      // A short command can exit before the local copy is saved.
-      await (isStarted ? starting : null);
+      isDone = true;
+      // A short command can exit before the local copy is saved. Its own failure is the result.
+      await (applying === null ? null : starting.catch(ignore));
     } finally {
       isDone = true;
       await settings.leave();
@@ -104,6 +120,16 @@ export async function followRelease(
       clearInterval(timer);
     }
   });
+}
+
+export function loadedFrom(
+  layers: readonly StoredValues[],
+  release: number,
+  schema: object | null,
+): LoadedRelease {
+  const [only, ...others] = layers;
+  const values = only !== undefined && others.length === 0 ? only : mergeValues(layers);
+  return { release, layers, values, schema };
 }
 
 export function instanceOf({ id, label, address }: InstanceOptions): Partial<Instance> {
@@ -132,7 +158,7 @@ async function cacheFile(
   }
   const state = env["XDG_STATE_HOME"] || (env["HOME"] && join(env["HOME"], ".local", "state"));
   const hash = createHash("sha256").update(
-    JSON.stringify([endpoints, namespace, instanceOf(options)]),
+    JSON.stringify([endpoints, namespace, instanceOf(options), ...options.base]),
   );
   const path = cache ?? (state && join(state, "dt", `config-${hash.digest("hex").slice(0, 32)}`));
   if (!path) {

@@ -1,19 +1,31 @@
-import type { CanaryTarget, Preview, PublishProposal, Releases, ReleaseState } from "@dt/kv";
+import {
+  diffValues,
+  KvError,
+  listNamespaces,
+  type CanaryTarget,
+  type Preview,
+  type PublishProposal,
+  type Releases,
+  type ReleaseState,
+} from "@dt/kv";
+import { findLostFormats, type LostFormat } from "@dt/server/internal";
 import { CliError, usageError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
+import { withTreeToRead } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
-import { print, printable, type Terminal } from "../terminal.ts";
+import { print, printable, warn, type Terminal } from "../terminal.ts";
 import type { SourceOptions } from "../tree/read-documents.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
 import { readDocuments } from "./documents.ts";
-import { audiencesJson, printPreview } from "./preview-text.ts";
+import { audiencesJson, listNames, printPreview } from "./preview-text.ts";
 import { changeJson, describeTarget } from "./release-text.ts";
+import { followRollout, rollingOf, type RollingFlags } from "./rolling-command.ts";
 import { awaitRollout, type WaitOptions } from "./rollout.ts";
 import { changeReleases, readReleases } from "./with-releases.ts";
 
 /** The options of every command that changes what instances run. */
-export interface NoteOptions extends AuthorOptions, WaitOptions {
+export interface NoteOptions extends AuthorOptions, WaitOptions, RollingFlags {
   readonly comment: string;
   readonly yes: boolean;
   readonly reveal: boolean;
@@ -26,13 +38,29 @@ export interface TargetOptions {
   readonly percent?: number;
 }
 
-export interface PublishOptions extends NoteOptions, TargetOptions {}
+export interface PublishOptions extends NoteOptions, TargetOptions {
+  readonly formatCheck: "collisions" | "strict" | "warn";
+}
+
+type Propose = (releases: Releases, seen: ReleaseState) => Promise<PublishProposal>;
+
+/** What a publish would do in one namespace. */
+interface Plan extends PublishProposal {
+  readonly namespace: string;
+  readonly seen: ReleaseState;
+  readonly preview: Preview;
+  /** Empty if there is nothing to publish. */
+  readonly changes: Preview["audiences"][number]["changes"];
+  readonly lost: readonly LostFormat[];
+  /** The release that already rolls these values out. */
+  readonly rollingRelease: number | null;
+}
 
 /** Publishes the draft, or the documents at `--from`. */
 export async function publishRelease(
   context: CliContext,
   namespace: string,
-  options: PublishOptions & SourceOptions & { readonly from?: string },
+  options: PublishOptions & SourceOptions & { readonly from?: string; readonly profiles?: boolean },
 ): Promise<void> {
   const { from } = options;
   if (from === undefined && (options.format ?? options.keySeparator) !== undefined) {
@@ -41,9 +69,26 @@ export async function publishRelease(
   if (from === undefined && (options.includeHidden ?? options.normalizeNumbers) !== undefined) {
     throw usageError("--include-hidden and --normalize-numbers need --from");
   }
-  const values =
-    from === undefined ? undefined : await readDocuments(context.terminal, from, options);
-  await publishValues(context, namespace, options, () => Promise.resolve({ values }));
+  if (from === undefined) {
+    if (options.profiles !== undefined) {
+      throw usageError("--profiles and --no-profiles need --from");
+    }
+    await publishValues(context, namespace, options, () => Promise.resolve({}));
+    return;
+  }
+  const { values, profiles } = await readDocuments(context.terminal, from, namespace, options);
+  const main = await plan(context, namespace, options, () => Promise.resolve({ values }));
+  const { secrets } = main.seen.policy;
+  const plans = [];
+  for (const [profile, own] of profiles) {
+    // A key that is secret in the application is secret in its profiles.
+    const proposal = Promise.resolve({ values: own, secrets });
+    plans.push(await plan(context, `${namespace}/${profile}`, options, () => proposal));
+  }
+  if (plans.length > 0) {
+    await warnOfOthers(context, namespace, plans, options);
+  }
+  await publishPlans(context, main, plans, options);
 }
 
 /** Shows the changes and publishes exactly those. Never overwrites a concurrent change. */
@@ -51,50 +96,161 @@ export async function publishValues(
   context: CliContext,
   namespace: string,
   options: PublishOptions,
-  propose: (releases: Releases, seen: ReleaseState) => Promise<PublishProposal>,
+  propose: Propose,
+): Promise<void> {
+  await publishPlans(context, await plan(context, namespace, options, propose), [], options);
+}
+
+function plan(
+  context: CliContext,
+  namespace: string,
+  options: PublishOptions,
+  propose: Propose,
+): Promise<Plan> {
+  const only = targetOf(options);
+  const isRolling = rollingOf(options) !== undefined;
+  return readReleases(context, namespace, options, async (releases, seen) => {
+    const proposal = { ...(await propose(releases, seen)), only };
+    const values = proposal.values ?? seen.values;
+    const preview = await releases.preview(seen, proposal, options);
+    const { rollout } = seen.current ?? {};
+    const isResumed =
+      isRolling &&
+      rollout?.state === "running" &&
+      diffValues(seen.base?.values ?? new Map(), values).length === 0;
+    const changed = isResumed
+      ? undefined
+      : preview.audiences.find((each) => each.changes.length > 0);
+    return {
+      ...proposal,
+      namespace,
+      seen,
+      preview,
+      changes: changed?.changes ?? [],
+      lost: changed === undefined ? [] : await findLostFormats(releases, preview, values),
+      rollingRelease: isResumed ? rollout.release : null,
+    };
+  });
+}
+
+/** Checks all plans before it publishes one. The profiles go first, so that a setting that moves into one is never missing. */
+async function publishPlans(
+  context: CliContext,
+  main: Plan,
+  profiles: readonly Plan[],
+  options: PublishOptions,
 ): Promise<void> {
   const { terminal } = context;
-  const only = targetOf(options);
-  const { seen, preview, values, secrets } = await readReleases(
-    context,
-    namespace,
-    options,
-    async (releases, state) => {
-      const proposal = { ...(await propose(releases, state)), only };
-      return {
-        ...proposal,
-        seen: state,
-        preview: await releases.preview(state, proposal, options),
-      };
-    },
-  );
-  const changes = preview.audiences.find((each) => each.changes.length > 0)?.changes ?? [];
+  const { only } = main;
   const isJson = options.output === "json";
-  const report = (text: string, release: number | null): Promise<void> => {
-    const audiences = changes.length === 0 ? [] : audiencesJson(preview);
-    const json = { release, changes: changes.map(changeJson), audiences };
-    return print(terminal.stdout, isJson ? formatJson(json) : text);
-  };
-  const change = seen.current?.change ?? 0;
-  if (changes.length === 0) {
-    await report(`nothing to publish: ${describeLast(seen, preview)}\n`, null);
-    // A pipeline that is run again must fail again while the instances reject the release.
-    await awaitRollout(context, { namespace, change, only }, options);
-    return;
+  const rolling = rollingOf(options);
+  const plans = [...profiles, main];
+  const changed = plans.filter(({ changes }) => changes.length > 0);
+  for (const { namespace, preview, lost } of changed) {
+    const stream = isJson ? terminal.stderr : terminal.stdout;
+    await print(stream, profiles.length === 0 ? "" : `${printable(namespace)}:\n`);
+    await printPreview(terminal, stream, preview);
+    checkFormats(terminal, lost, options);
   }
-  await printPreview(terminal, isJson ? terminal.stderr : terminal.stdout, preview);
-  if (options.dryRun) {
-    await report("nothing was published\n", null);
-    return;
+  const whom =
+    only === undefined
+      ? `all instances${rolling === undefined ? "" : ", in waves"}`
+      : describeTarget(only);
+  const isPublishing = changed.length > 0 && !options.dryRun;
+  if (isPublishing) {
+    const names = changed.map(({ namespace }) => namespace).join(", ");
+    await confirm(terminal, `publish this in ${names} for ${whom}`, options.yes);
   }
-  const whom = only === undefined ? "all instances" : describeTarget(only);
-  await confirm(terminal, `publish this in ${namespace} for ${whom}`, options.yes);
-  const note = { ...(await authorOf(context, options)), comment: options.comment, only, secrets };
-  const { release } = await changeReleases(context, namespace, options, (releases) =>
-    values === undefined ? releases.publish(seen, note) : releases.replace(seen, values, note),
+  const author = isPublishing ? await authorOf(context, options) : null;
+  const published = new Map<Plan, number>();
+  for (const each of plans) {
+    const { namespace, seen, values, secrets, changes, rollingRelease } = each;
+    let text = "nothing was published";
+    if (changes.length === 0) {
+      const why =
+        rollingRelease === null
+          ? describeLast(seen, each.preview)
+          : `release ${rollingRelease} is rolling out these values`;
+      text = `nothing to publish: ${why}`;
+    } else if (author !== null) {
+      const note = { ...author, comment: options.comment, only, secrets, rolling };
+      const { release } = await changeReleases(context, namespace, options, (releases) =>
+        values === undefined ? releases.publish(seen, note) : releases.replace(seen, values, note),
+      );
+      published.set(each, release);
+      text = `published release ${release} for ${whom}`;
+    }
+    await print(
+      terminal.stdout,
+      isJson ? "" : `${profiles.length === 0 ? "" : `${printable(namespace)}: `}${text}\n`,
+    );
+  }
+  if (isJson) {
+    const toJson = (each: Plan): object => ({
+      release: published.get(each) ?? null,
+      changes: each.changes.map(changeJson),
+      audiences: each.changes.length === 0 ? [] : audiencesJson(each.preview),
+    });
+    const more = profiles.map((each) => ({ namespace: each.namespace, ...toJson(each) }));
+    await print(
+      terminal.stdout,
+      formatJson({ ...toJson(main), ...(more.length > 0 && { profiles: more }) }),
+    );
+  }
+  for (const each of plans) {
+    const { namespace, seen } = each;
+    const release = published.get(each) ?? each.rollingRelease;
+    if (rolling === undefined || release === null) {
+      // A pipeline that is run again must fail again while the instances reject the release.
+      const change = (seen.current?.change ?? 0) + Number(published.has(each));
+      await awaitRollout(context, { namespace, change, only }, options);
+    } else if (options.detach !== true && !options.dryRun) {
+      await followRollout(context, namespace, release, options);
+    }
+  }
+}
+
+/** Throws DT_KV_RELEASE_INVALID for the lost formats that `--format-check` rejects, and warns of the others. */
+function checkFormats(
+  { stderr }: Terminal,
+  lost: readonly LostFormat[],
+  { formatCheck }: PublishOptions,
+): void {
+  const rejected = lost.filter(
+    ({ isFirst, isCollision }) =>
+      !isFirst && (formatCheck === "strict" || (formatCheck === "collisions" && isCollision)),
   );
-  await report(`published release ${release} for ${whom}\n`, release);
-  await awaitRollout(context, { namespace, change: change + 1, only }, options);
+  if (rejected.length > 0) {
+    const problems = [
+      ...rejected.map(({ message }) => message),
+      "to publish it anyway, pass --format-check warn",
+    ];
+    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
+  }
+  lost.forEach(({ message }) => warn(stderr, `dt: warning: ${printable(message)}\n`));
+}
+
+/** A profile that was removed from the files is still served. */
+async function warnOfOthers(
+  context: CliContext,
+  namespace: string,
+  plans: readonly Plan[],
+  options: PublishOptions,
+): Promise<void> {
+  const stored = await withTreeToRead(context, options, (tree) =>
+    listNamespaces(tree, namespace).catch((error: unknown) =>
+      error instanceof KvError && error.code === "DT_KV_DENIED" ? [] : Promise.reject(error),
+    ),
+  );
+  const others = stored.filter(
+    (name) => name !== namespace && !plans.some((each) => each.namespace === name),
+  );
+  if (others.length > 0) {
+    warn(
+      context.terminal.stderr,
+      `dt: warning: these namespaces are not in the files, and keep their releases: ${listNames(others)}\n`,
+    );
+  }
 }
 
 function describeLast({ base }: ReleaseState, { audiences }: Preview): string {

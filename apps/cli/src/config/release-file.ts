@@ -1,27 +1,48 @@
-import { randomBytes } from "node:crypto";
-import { chmod, readFile, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
+import { chmod, readFile, realpath, rm, stat } from "node:fs/promises";
+import { resolve } from "node:path";
 import { errorCodeOf } from "@dt/codec/internal";
+import { replaceFile, toDocument } from "@dt/kv/internal";
 import { RELEASE_FORMATS, writeRelease, type ReleaseFormat } from "@dt/server/internal";
-import { fileError, usageError } from "../cli-error.ts";
+import { CliError, fileError, usageError } from "../cli-error.ts";
+import { trimKey } from "../kv/trim-key.ts";
 import { formatOfFile } from "../tree/source-format.ts";
 import type { LoadedRelease } from "./follow-release.ts";
 
 export interface FileOptions {
   readonly out?: string;
   readonly format?: ReleaseFormat;
+  /** Writes only the value of this key. */
+  readonly key?: string;
   readonly prefix: string;
   readonly mode: number;
 }
 
-/** The file at `--out`. Readers see either its old or its new content. */
+/** Returns the value of `--key`, or else the release in a format. */
+export async function contentOf(
+  { release, values, schema }: LoadedRelease,
+  { key, format = "yaml", prefix }: FileOptions,
+): Promise<Buffer> {
+  if (key === undefined) {
+    return Buffer.from(await writeRelease(values, schema, { format, prefix }));
+  }
+  const stored = values.get(trimKey(key));
+  if (!(stored instanceof Buffer)) {
+    throw new CliError({ code: "DT_CLI_NOT_FOUND", key: `${key} in release ${release}` });
+  }
+  // A string that looks like another type is stored with quotes.
+  const { value } = (await toDocument(new Map([["value", stored]]))) as { value: unknown };
+  return typeof value === "string" ? Buffer.from(value) : stored;
+}
+
+/** The file at `--out`. */
 export class ReleaseFile {
   readonly format: ReleaseFormat;
   readonly #path: string;
   readonly #options: FileOptions;
 
   constructor(cwd: string, out: string, options: FileOptions) {
-    const format = options.format ?? formatOfFile(out);
+    const format =
+      options.format ?? formatOfFile(out) ?? (options.key === undefined ? null : "yaml");
     if (format === null) {
       throw usageError(
         `the name ${out} implies no format: pass --format ${RELEASE_FORMATS.join("|")}`,
@@ -33,21 +54,22 @@ export class ReleaseFile {
   }
 
   /** Returns a function that restores the previous content, or null if the content is unchanged. */
-  async write({ values, schema }: LoadedRelease): Promise<(() => Promise<void>) | null> {
-    const { prefix, mode } = this.#options;
-    const content = Buffer.from(
-      await writeRelease(values, schema, { format: this.format, prefix }),
-    );
+  async write(loaded: LoadedRelease): Promise<(() => Promise<void>) | null> {
+    const { mode } = this.#options;
+    const content = await contentOf(loaded, { ...this.#options, format: this.format });
     try {
       const found = await findFile(this.#path);
       const path = found ?? this.#path;
       const before = found === null ? null : await readFile(path);
       if (before?.equals(content) === true) {
-        await chmod(path, mode);
+        // Only the owner of a file may set its mode.
+        await chmod(path, mode).catch((error: unknown) =>
+          errorCodeOf(error) === "EPERM" ? null : Promise.reject(error),
+        );
         return null;
       }
-      await replace(path, content, mode);
-      return () => (before === null ? rm(path, { force: true }) : replace(path, before, mode));
+      await replaceFile(path, content, mode);
+      return () => (before === null ? rm(path, { force: true }) : replaceFile(path, before, mode));
     } catch (error) {
       throw fileError(this.#path, error);
     }
@@ -66,17 +88,5 @@ async function findFile(path: string): Promise<string | null> {
       return null;
     }
     throw error;
-  }
-}
-
-async function replace(path: string, content: Buffer, mode: number): Promise<void> {
-  // The name is hidden from programs that load a whole directory.
-  const next = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString("hex")}`);
-  try {
-    await writeFile(next, content, { flag: "wx", mode: 0o600, flush: true });
-    await chmod(next, mode);
-    await rename(next, path);
-  } finally {
-    await rm(next, { force: true });
   }
 }

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { CanaryRule, CanaryTarget, ReleaseChange, ValueChange } from "@dt/kv";
-import { canonicalOf, diffLines } from "@dt/kv/internal";
+import { canonicalOf, diffLines, typeOf } from "@dt/kv/internal";
 import { keyName } from "../kv/node-text.ts";
 import { valueJson } from "../kv/value-json.ts";
 import { printable } from "../terminal.ts";
@@ -25,9 +25,13 @@ function describeChange({ key, before, after }: ValueChange): string[] {
   }
   const isRetyped = isText(before) && isText(after) && before.equals(after);
   const type = (value: Buffer | null = null): string =>
-    isRetyped && (canonicalOf(before) ?? canonicalOf(after)) !== undefined
-      ? ` (${canonicalOf(value) === undefined ? "string" : "number"})`
-      : "";
+    !isRetyped
+      ? ""
+      : (canonicalOf(before) ?? canonicalOf(after)) !== undefined
+        ? ` (${canonicalOf(value) === undefined ? "string" : "number"})`
+        : (typeOf(before) ?? typeOf(after)) === undefined
+          ? ""
+          : ` (${typeOf(value) ?? "untyped"})`;
   return [
     ...describeValue(key, before).map((line) => `- ${line}${type(before)}`),
     ...describeValue(key, after).map((line) => `+ ${line}${type(after)}`),

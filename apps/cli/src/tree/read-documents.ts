@@ -5,8 +5,8 @@ import { readInput } from "../input.ts";
 import { printable, warn, type Terminal } from "../terminal.ts";
 import { flattenTree, type StoredNode } from "./flatten-tree.ts";
 import { overlay } from "./overlay.ts";
-import { readTree } from "./read-tree.ts";
-import { startReading } from "./reading.ts";
+import { joinDocuments, readTrees } from "./read-tree.ts";
+import { startReading, type Reading } from "./reading.ts";
 import {
   formatOfFile,
   isSettingsFile,
@@ -26,6 +26,15 @@ export interface SourceOptions {
   readonly includeHidden?: boolean;
 }
 
+/** Assigns the documents of the files to groups. */
+export type Grouping = (
+  files: readonly string[],
+) => (
+  file: string,
+  documents: readonly Tree[],
+  reading: Reading,
+) => [group: string, document: Tree][];
+
 const SPREADSHEET = /\.(?:csv|tsv|xlsx?|ods)$/iu;
 
 /**
@@ -40,6 +49,18 @@ export async function readNodes(
   subject: string,
   options: SourceOptions,
 ): Promise<StoredNode[] | null> {
+  return (await readGroups(terminal, path, prefix, subject, options, null)).get("") ?? null;
+}
+
+/** Like `readNodes`, but merges each group of documents separately. Without `grouping`, all are in the group "". */
+export async function readGroups(
+  terminal: Terminal,
+  path: string,
+  prefix: string,
+  subject: string,
+  options: SourceOptions,
+  grouping: Grouping | null,
+): Promise<Map<string, StoredNode[]>> {
   const note = (text: string): void => warn(terminal.stderr, `dt: ${printable(text)}\n`);
   const skipped: string[] = [];
   const found = path === "-" ? [path] : await listFiles(terminal.cwd, path, skipped);
@@ -57,25 +78,43 @@ export async function readNodes(
   }
   const problems: TreeProblem[] = [];
   const replaced: string[] = [];
-  let joined: Tree | undefined;
+  const joined = new Map<string, Tree>();
+  const assign = grouping?.(files);
   for (const file of files) {
     const reading = startReading([], options);
     const format = options.format ?? formatOfFile(file);
-    const tree = readTree(await readInput(terminal, file), format ?? "yaml", reading);
+    const documents = readTrees(
+      await readInput(terminal, file),
+      format ?? "yaml",
+      reading,
+      assign !== undefined,
+    );
     if (format === null && reading.problems.length > 0) {
       reading.problems.unshift({ path: "", message: adviceFor(file) });
+    }
+    const assigned =
+      assign?.(file, documents, reading) ?? documents.map((tree) => ["", tree] as const);
+    for (const [group, members] of Map.groupBy(assigned, ([name]) => name)) {
+      const tree =
+        joinDocuments(
+          members.map(([, each]) => each),
+          reading,
+        ) ?? null;
+      const lower = joined.get(group);
+      const onReplaced = (key: string): number => replaced.push(`${key} (${file})`);
+      joined.set(group, lower === undefined ? tree : overlay(lower, tree, onReplaced));
     }
     for (const problem of reading.problems) {
       problems.push(file === path ? problem : { ...problem, path: join(file, problem.path) });
     }
     reading.notes.forEach((text) => note(`${file}: ${text}`));
-    if (tree !== undefined) {
-      const onReplaced = (key: string): number => replaced.push(`${key} (${file})`);
-      joined = joined === undefined ? tree : overlay(joined, tree, onReplaced);
-    }
   }
-  const nodes =
-    joined === undefined || problems.length > 0 ? null : flattenTree(joined, prefix, problems);
+  const nodes = new Map(
+    [...(problems.length > 0 ? [] : joined)].map(([group, tree]) => [
+      group,
+      flattenTree(tree, prefix, problems),
+    ]),
+  );
   if (problems.length > 0) {
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }

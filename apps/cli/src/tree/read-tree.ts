@@ -1,4 +1,4 @@
-import { keyOfText, leafOf, type Scalar } from "@dt/kv/internal";
+import { keyOfText, leafOf, typedValue, type Scalar } from "@dt/kv/internal";
 import { decodeText } from "./decode-text.ts";
 import { overlay } from "./overlay.ts";
 import type { Reading } from "./reading.ts";
@@ -14,12 +14,14 @@ import { parseLines } from "dot-properties";
 import { parseEnvLines } from "./env-lines.ts";
 
 const LINE_BREAK = /\r\n?/gu;
+/** Spring Boot separates the documents of a properties file with this line, unless it is part of a longer comment. */
+const SEPARATOR = /^([#!])---\s*$/u;
 const COMMENT = /^\s*[#!]/u;
 /** Java rejects this, as in `C:\users`, while the library drops the backslash. */
 const BAD_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![\da-fA-F]{4})/u;
 
 /** Reads `.properties` as Java does. For a duplicate key, the last value wins. */
-function readProperties(text: string, reading: Reading): TreeMap {
+function readProperties(text: string, reading: Reading, isSplit: boolean): TreeMap[] {
   const lines = text.replace(LINE_BREAK, "\n");
   for (const [index, line] of lines.split("\n").entries()) {
     if (!COMMENT.test(line) && BAD_ESCAPE.test(line)) {
@@ -27,26 +29,49 @@ function readProperties(text: string, reading: Reading): TreeMap {
       reading.problems.push({ path: "", message });
     }
   }
-  const pairs = parseLines(lines).flatMap((line): [string, string][] => {
+  const documents: [string, string][][] = [[]];
+  const parsed = parseLines(lines);
+  for (const [i, line] of parsed.entries()) {
     // A comment is a string.
-    const [name = "", value = ""] = typeof line === "string" ? [] : line;
-    return typeof line === "string" ? [] : [[name, value]];
-  });
-  return treeOfPairs(pairs, reading);
+    if (typeof line !== "string") {
+      documents.at(-1)?.push([line[0] ?? "", line[1] ?? ""]);
+    } else if (isSplit && SEPARATOR.test(line)) {
+      const before = parsed[i - 1];
+      if (!(typeof before === "string" && before.startsWith(line.charAt(0)))) {
+        documents.push([]);
+      }
+    }
+  }
+  return documents.map((pairs) =>
+    treeOfPairs(pairs, reading, (_name, value) => (isPlainText(value) ? null : "text")),
+  );
+}
+
+/** Whether every reader takes the stored text for this string. */
+function isPlainText(text: string): boolean {
+  return !text.startsWith('"') && leafOf(Buffer.from(text)) === text;
 }
 
 /** Reads `.env` as a shell does, without expanding variables. For a duplicate name, the last value wins. */
 function readEnv(text: string, reading: Reading): TreeMap {
-  return treeOfPairs(parseEnvLines(text, reading), reading);
+  return treeOfPairs(parseEnvLines(text, reading), reading, (name, value) =>
+    /^[A-Z_][A-Z\d_]*$/u.test(name) && !/^(?:"|null$)/u.test(value) ? null : "variable",
+  );
 }
 
 /** These formats only have strings, and each is stored verbatim, as by `dt kv put`. */
-function treeOfPairs(pairs: readonly (readonly [string, string])[], reading: Reading): TreeMap {
+function treeOfPairs(
+  pairs: readonly (readonly [string, string])[],
+  reading: Reading,
+  typeOf: (name: string, text: string) => "text" | "variable" | null,
+): TreeMap {
   const root = new Map<Scalar, Tree>();
   for (const [name, text] of new Map(pairs)) {
     const { keySeparator } = reading;
     const path = keySeparator === null ? [name] : name.split(keySeparator);
-    if (!insert(root, path.map(keyOfText), leafOf(Buffer.from(text)))) {
+    const type = reading.keepsTypes ? typeOf(name, text) : null;
+    const leaf = type === null ? leafOf(Buffer.from(text)) : typedValue(text, type);
+    if (!insert(root, path.map(keyOfText), leaf)) {
       const message = "the key is both a value and the parent of another key";
       reading.problems.push({ path: name, message });
     }
@@ -82,31 +107,46 @@ export function readTree(
   format: SourceFormat,
   reading: Reading,
 ): Tree | undefined {
+  return joinDocuments(readTrees(bytes, format, reading, false), reading);
+}
+
+/** Returns the documents of a file. With `isSplit`, a properties file can have several, as in Spring Boot. */
+export function readTrees(
+  bytes: Uint8Array,
+  format: SourceFormat,
+  reading: Reading,
+  isSplit: boolean,
+): Tree[] {
   // Properties files were Latin-1 before UTF-8, and many still are.
   const text = decodeText(bytes, reading, format === "properties");
   if (text === null || text.trim() === "") {
-    return undefined;
+    return [];
   }
-  const tree = readText(text, format, reading);
+  const trees = readText(text, format, reading, isSplit);
   const note = describeRespelled(reading);
   if (note !== null) {
     reading.notes.push(note);
   }
-  return tree;
+  return trees.filter((tree) => tree !== undefined);
 }
 
-function readText(text: string, format: SourceFormat, reading: Reading): Tree | undefined {
+function readText(
+  text: string,
+  format: SourceFormat,
+  reading: Reading,
+  isSplit: boolean,
+): (Tree | undefined)[] {
   switch (format) {
     case "toml":
-      return readToml(text, reading);
+      return [readToml(text, reading)];
     case "json":
-      return readJson(text, reading);
+      return [readJson(text, reading)];
     case "properties":
-      return orNothing(readProperties(text, reading));
+      return readProperties(text, reading, isSplit).map(orNothing);
     case "env":
-      return orNothing(readEnv(text, reading));
+      return [orNothing(readEnv(text, reading))];
     case "yaml":
-      return join(readYaml(text, reading), reading);
+      return readYaml(text, reading);
   }
 }
 
@@ -115,7 +155,8 @@ function orNothing(tree: TreeMap): Tree | undefined {
   return tree.size === 0 ? undefined : tree;
 }
 
-function join(documents: readonly Tree[], reading: Reading): Tree | undefined {
+/** Merges the documents of one file, and notes the values that they replace. */
+export function joinDocuments(documents: readonly Tree[], reading: Reading): Tree | undefined {
   if (documents.length <= 1) {
     return documents[0];
   }

@@ -6,7 +6,7 @@ export interface Reading {
   readonly keySeparator: string | null;
   /** Stores each number in its shortest form, and not as it is spelled. */
   readonly normalizeNumbers: boolean;
-  /** Whether the destination records the type of a number beside its spelling, as a release does. */
+  /** Whether the destination records the type of a value beside its text, as a release does. */
   readonly keepsTypes: boolean;
   /** Errors that make the document unusable. */
   readonly problems: TreeProblem[];

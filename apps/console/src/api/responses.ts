@@ -350,6 +350,8 @@ export interface Preview {
   readonly canaryKeys: readonly string[];
   readonly unmatched: readonly Target[];
   readonly violations: readonly string[];
+  /** The formats in which the release can no longer be read. */
+  readonly warnings: readonly string[];
 }
 
 export interface Differences {

@@ -128,7 +128,7 @@ export function Rollout({
 }
 
 function Effects({
-  preview: { audiences, canaryKeys, unmatched, violations },
+  preview: { audiences, canaryKeys, unmatched, violations, warnings },
 }: {
   readonly preview: Preview;
 }) {
@@ -158,9 +158,14 @@ function Effects({
           The target {targetText(rule)} selects none of the running instances.
         </p>
       ))}
+      {warnings.map((warning) => (
+        <p key={warning} class="banner warning">
+          Warning: {warning}.
+        </p>
+      ))}
       {violations.length === 0 ? null : (
         <div class="notice" role="alert">
-          <strong>The namespace's schema rejects these settings.</strong>
+          <strong>These settings cannot be published.</strong>
           {violations.map((violation) => (
             <div key={violation}>{violation}</div>
           ))}

@@ -23,6 +23,7 @@ export const HTTP_REJECTIONS = {
   DT_HTTP_HEADERS_TOO_LARGE: 431,
   DT_HTTP_BUSY: 503,
   DT_HTTP_STARTING: 503,
+  DT_HTTP_NO_QUORUM: 503,
 } as const;
 
 export type HttpRejection = keyof typeof HTTP_REJECTIONS;

@@ -15,6 +15,8 @@ import type { HostPort } from "@dt/cluster";
 import { memoryBudget, type ServerTls } from "@dt/rpc";
 import { RepeatLog } from "@dt/rpc/internal";
 import type { Logger } from "pino";
+import { gauge, type Family } from "../metrics/family.ts";
+import { HttpMetrics } from "../metrics/http-metrics.ts";
 import { tlsMaterial, tlsOptions } from "../security/tls-options.ts";
 import { failureOf } from "./error-response.ts";
 import type { HostGuard } from "./host-guard.ts";
@@ -87,6 +89,7 @@ export class HttpPort {
   readonly #routes: Routes;
   readonly #parts: HttpPortParts;
   readonly #server: Server;
+  readonly #metrics = new HttpMetrics();
   readonly #failures = new RepeatLog((facts, message) => this.#parts.logger.error(facts, message), {
     message: "an HTTP request failed",
   });
@@ -117,6 +120,11 @@ export class HttpPort {
       }
     });
     this.#server.setTimeout(IDLE_MS);
+  }
+
+  get metrics(): Family[] {
+    const connections = gauge("dt_http_connections", "Open HTTP connections.", this.#sockets.size);
+    return [...this.#metrics.collect(), connections];
   }
 
   /** Rejects with the system error. */
@@ -189,6 +197,7 @@ export class HttpPort {
     socket.setTimeout(IDLE_MS);
     const result = withinBudget(found, request, memory);
     const { status, body, contentType = "text/plain; charset=utf-8", headers } = result;
+    this.#metrics.count(this.#routes.nameOf(request.url ?? ""), status, result.code);
     response.writeHead(status, {
       "Content-Type": contentType,
       "Cache-Control": "no-store",

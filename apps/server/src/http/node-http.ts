@@ -3,6 +3,7 @@ import { CONFIG_GROUP_ID, type StartingNode } from "@dt/cluster";
 import type { FreshAcl, NodeClient } from "@dt/cluster/internal";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
+import type { Family } from "../metrics/family.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
 import { isCertified } from "../security/certified-name.ts";
 import type { Security } from "../security/security.ts";
@@ -41,6 +42,7 @@ export class NodeHttp {
   #releases: ReleaseRoutes | null = null;
   #tree: TreeRoutes | null = null;
   #stores: LocalStores | null = null;
+  #releaseMetrics: () => Family[] = () => [];
   readonly #admission: Admission;
   /** Empty until the config group is open. */
   #cluster: Pick<MetricSources, "underReplicated" | "failureDomains"> | null = null;
@@ -87,6 +89,11 @@ export class NodeHttp {
       check,
       underReplicated: () => this.#cluster?.underReplicated() ?? [],
       failureDomains: () => this.#cluster?.failureDomains() ?? [],
+      others: () => [
+        ...(this.#port?.metrics ?? []),
+        ...(this.#releases?.metrics ?? []),
+        ...this.#releaseMetrics(),
+      ],
     });
     if (this.#http.console) {
       this.monitor.copies = new LoadCopies(raft.nodeId, client, raft);
@@ -99,7 +106,9 @@ export class NodeHttp {
     acl: FreshAcl,
     cluster: Pick<MetricSources, "underReplicated" | "failureDomains">,
     stores: LocalStores,
+    releaseMetrics: () => Family[],
   ): void {
+    this.#releaseMetrics = releaseMetrics;
     this.#cluster = cluster;
     this.#stores = stores;
     this.#tree?.open(acl, stores);

@@ -7,6 +7,8 @@ export interface HttpResponse {
   readonly headers?: Readonly<Record<string, string>>;
   /** Sent even if the memory budget is exhausted. */
   readonly isEssential?: boolean;
+  /** The code of an error response. */
+  readonly code?: string;
 }
 
 export interface JsonResponse extends HttpResponse {
@@ -28,5 +30,6 @@ export function jsonResponse(
   headers: Readonly<Record<string, string>> = {},
 ): JsonResponse {
   const contentType = "application/json; charset=utf-8";
-  return { status, body: `${JSON.stringify(value)}\n`, contentType, headers };
+  const code = status >= 400 && "code" in value ? { code: String(value.code) } : {};
+  return { status, body: `${JSON.stringify(value)}\n`, contentType, headers, ...code };
 }

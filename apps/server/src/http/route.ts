@@ -36,12 +36,22 @@ export class Routes {
     return [...this.#routes.keys()];
   }
 
+  /** Returns the path in the table that serves a URL, or `other`. */
+  nameOf(url: string): string {
+    const [path = ""] = url.split("?", 1);
+    return this.#routes.has(path) ? path : (this.#prefixOf(path) ?? "other");
+  }
+
+  #prefixOf(path: string): string | undefined {
+    return this.#open.find((start) => path.startsWith(start) || `${path}/` === start);
+  }
+
   find(path: string): { readonly route: Route; readonly rest: string } | null {
     const route = this.#routes.get(path);
     if (route !== undefined) {
       return { route, rest: "" };
     }
-    const open = this.#open.find((start) => path.startsWith(start) || `${path}/` === start);
+    const open = this.#prefixOf(path);
     const found = open === undefined ? undefined : this.#routes.get(open);
     return open === undefined || found === undefined
       ? null

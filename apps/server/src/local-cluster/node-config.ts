@@ -12,6 +12,8 @@ export interface NodeSettings {
   readonly compare?: { readonly everySeconds: number };
   readonly limits?: Readonly<Record<string, number>>;
   readonly log?: { readonly level: string };
+  /** Applies to nodes with an HTTP port. */
+  readonly http?: { readonly maxConnections: number };
   readonly stop?: { readonly timeoutMs: number };
   /** `listen` is only for a single node. With the `kafka` and `etcd` options, each node gets its own port. */
   readonly kafka?: { readonly listen?: { readonly port: number }; readonly [key: string]: unknown };
@@ -38,9 +40,11 @@ export function writeNodeConfig(
       : { cluster: { id: clusterId, join: true }, listen: { host: node.host, port: node.port } }),
     node: { id: node.nodeId, zone: node.zone ?? undefined },
     dataDir: "./data",
-    http:
-      node.httpPort === null ? undefined : listenOn(node.httpPort, { api: true, console: true }),
     ...settings,
+    http:
+      node.httpPort === null
+        ? undefined
+        : listenOn(node.httpPort, { api: true, console: true, ...settings.http }),
     kafka: listenOn(node.kafkaPort, settings.kafka),
     etcd: listenOn(node.etcdPort, settings.etcd),
   };

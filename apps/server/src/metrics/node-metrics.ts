@@ -79,6 +79,8 @@ export interface MetricSources {
   readonly check: Pick<ReplicaCheck, "differences">;
   readonly underReplicated: () => readonly UnderReplicatedGroup[];
   readonly failureDomains: () => readonly FailureDomain[];
+  /** The metrics of the HTTP port and of releases. */
+  readonly others?: () => readonly Family[];
 }
 
 /**
@@ -115,6 +117,7 @@ export class NodeMetrics {
       ...this.#queue.collect(groups),
       ...log,
       ...rpc,
+      ...(sources.others?.() ?? []),
       internalErrors(raft, groups, meter),
       ...processMetrics(validities(), this.#loop),
     ];

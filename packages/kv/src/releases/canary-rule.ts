@@ -48,7 +48,7 @@ export function resolveRelease(
 
 /** Whether a target selects an instance. */
 export function matches(namespace: string, target: CanaryTarget, instance: Instance): boolean {
-  return matchesTraits(target, instance, shareOf(namespace, instance.id) * 100);
+  return matchesTraits(target, instance, positionOf(namespace, instance.id));
 }
 
 /** `position` is in [0, 100). A percentage selects the positions below it. */
@@ -65,10 +65,10 @@ export function matchesTraits(
   );
 }
 
-/** Returns a number in [0, 1). The hash includes the namespace, so each namespace has different canary instances. */
-function shareOf(namespace: string, id: string): number {
+/** Returns a number in [0, 100). The hash includes the namespace, so each namespace has different canary instances. */
+export function positionOf(namespace: string, id: string): number {
   const hash = createHash("sha256").update(`${namespace}\u0000${id}`).digest();
-  return hash.readUInt32BE(0) / 0x1_0000_0000;
+  return (hash.readUInt32BE(0) / 0x1_0000_0000) * 100;
 }
 
 /** Throws if the target is empty or invalid, because it would select unintended instances. */

@@ -2,6 +2,7 @@ import type { ValueInput } from "../command/key-field.ts";
 import { badValue, malformed, rejection } from "../client/client-check.ts";
 import { checkKey } from "../store/byte-key.ts";
 import { fromValueJson, toValueJson, type StoredValues, type ValueJson } from "./stored-values.ts";
+import { typedValue, typeOf } from "./value-type.ts";
 
 /** An edit of the next release. Each edit replaces the key and everything below it. */
 export type DraftEdit =
@@ -79,7 +80,12 @@ export function applyDraft(base: StoredValues, entries: readonly DraftEntry[]): 
       }
     }
     if (value !== undefined) {
-      values.set(key, value);
+      // An edited variable keeps the spelling of its name, and an edited property remains text.
+      const type = typeOf(base.get(key));
+      values.set(
+        key,
+        value === null || type === undefined || type === "null" ? value : typedValue(value, type),
+      );
     }
   }
   return values;

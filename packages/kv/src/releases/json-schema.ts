@@ -11,12 +11,17 @@ export async function violationsOf(values: StoredValues, schema: object): Promis
 
 /**
  * Converts the values of a release to a document, with a bigint for each large integer. If the values satisfy the JSON Schema,
- * it decides whether a value such as `8080` is a number or a string.
+ * it decides whether a value such as `8080` is a number or a string. `convert` replaces values after that decision.
  */
 export async function toDocument(
   values: StoredValues,
   schema: object | null = null,
+  convert?: (value: Buffer | null) => Buffer | null,
 ): Promise<unknown> {
   const others = schema === null ? [] : (await thread.check(values, schema, true)).others;
-  return (await SettingsDocument.exact(values)).toObject(others);
+  if (convert === undefined) {
+    return (await SettingsDocument.exact(values)).toObject(others);
+  }
+  const converted = new Map(Array.from(values, ([key, value]) => [key, convert(value)]));
+  return (await SettingsDocument.exact(converted)).toObject(others);
 }

@@ -1,81 +1,85 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { KvClient } from "../client/kv-client.ts";
+import type { KvNode } from "../command/node-record.ts";
 import { KvError } from "../errors.ts";
-import { resolveRelease, thisInstance, type Instance } from "./canary-rule.ts";
+import { UNASSIGNED } from "./assignment.ts";
+import type { Assignment, Instance } from "./canary-rule.ts";
 import { RECORD_TTL_MS } from "./instance-record.ts";
-import { ReleaseKeys } from "./release-keys.ts";
+import type { ReleaseKeys } from "./release-keys.ts";
 import { orDamage, readChange, readInstance, toRecord } from "./release-records.ts";
 
-/** The release that an instance should run. */
-export interface DueRelease {
-  /** 0 for none. */
-  readonly release: number;
+/** The assignment of a namespace, and the revisions on which its formatted releases depend. */
+export interface StoredAssignment {
+  readonly assignment: Assignment;
   /** The mod revision of the assignment, or 0 if there is none. */
   readonly revision: number;
   /** The mod revision of the policy, or 0 if there is none. */
   readonly policyRevision: number;
 }
 
-/** An instance without a connection of its own. All its state is in the tree, so any node can serve its next request. */
-export class PollingInstance {
-  readonly keys: ReleaseKeys;
-  readonly #instance: Instance;
+export async function readAssignment(
+  kv: KvClient,
+  { current, policy }: ReleaseKeys,
+): Promise<StoredAssignment> {
+  const [node, rules] = await Promise.all([kv.get(current), kv.get(policy)]);
+  return {
+    assignment: node === null ? UNASSIGNED : readChange(current, node),
+    revision: node?.modRevision ?? 0,
+    policyRevision: rules?.modRevision ?? 0,
+  };
+}
 
-  /** Throws if the namespace is invalid. Omitted fields describe this process. */
-  constructor(namespace: string, instance: Partial<Instance>) {
-    this.keys = new ReleaseKeys(namespace);
-    this.#instance = thisInstance(instance);
-  }
+/** The status of an instance without a connection of its own. All its state is in the tree, so any node can serve its next request. */
+export interface PollReport {
+  /** The result of `pollRecordKey`. */
+  readonly key: string;
+  readonly instance: Instance;
+  /** The release that the instance runs, or has rejected because of `problem`. */
+  readonly release: number;
+  readonly problem: string | null;
+  /** See `InstanceReport`. */
+  readonly isUnconfirmed: boolean;
+}
 
-  /** Reads the assignment linearizably. */
-  async due(kv: KvClient): Promise<DueRelease> {
-    const { namespace, current, policy } = this.keys;
-    const [node, rules] = await Promise.all([kv.get(current), kv.get(policy)]);
-    return {
-      release:
-        node === null ? 0 : resolveRelease(namespace, readChange(current, node), this.#instance),
-      revision: node?.modRevision ?? 0,
-      policyRevision: rules?.modRevision ?? 0,
-    };
-  }
+/** Equal IDs of different users have separate records. */
+export function pollRecordKey({ instances }: ReleaseKeys, user: string, id: string): string {
+  return `${instances}/${createHash("sha256").update(`${user}\0${id}`).digest("hex").slice(0, 32)}`;
+}
 
-  /** Resolves when the assignment no longer has this revision, or when the signal is aborted. */
-  async changed(kv: KvClient, revision: number, signal: AbortSignal): Promise<void> {
-    try {
-      for await (const { events } of await kv.watch(this.keys.current, { latest: true, signal })) {
-        if ((events.at(-1)?.node?.modRevision ?? 0) !== revision) {
-          return;
-        }
-      }
-    } catch (error) {
-      if (!signal.aborted) {
-        throw error;
-      }
-    }
-  }
+/**
+ * Records the reports, which must have different keys. A record expires unless this is repeated. An unchanged report only
+ * renews its lease. Rejects with the first failure, after all reports have been tried.
+ */
+export async function recordPolls(kv: KvClient, reports: readonly PollReport[]): Promise<void> {
+  const nodes = await Promise.all(reports.map(({ key }) => kv.get(key)));
+  const leases = nodes.flatMap((node) => node?.lease ?? []);
+  const remaining = leases.length === 0 ? [] : await kv.leases.renew(leases);
+  const alive = new Set(leases.filter((_, i) => remaining[i] !== 0));
+  const writes = reports.map((report, i) => write(kv, report, nodes[i] ?? null, alive));
+  await Promise.allSettled(writes);
+  await Promise.all(writes);
+}
 
-  /**
-   * Records that the instance runs `release`, or has rejected it because of `problem`. The record expires unless this
-   * is repeated. An unchanged report only renews the lease. Equal IDs of different users have separate records.
-   */
-  async report(kv: KvClient, user: string, release: number, problem: string | null): Promise<void> {
-    const hash = createHash("sha256").update(`${user}\0${this.#instance.id}`).digest("hex");
-    const key = `${this.keys.instances}/${hash.slice(0, 32)}`;
-    const node = await kv.get(key);
-    const stored = node === null ? null : orDamage(() => readInstance(key, node));
-    const last = stored instanceof KvError ? null : stored;
-    const kept = last === null || last.release === release ? 0 : last.release;
-    const record = {
-      ...this.#instance,
-      ...(problem === null ? { release, rejected: 0 } : { release: kept, rejected: release }),
-      problem,
-    };
-    const held = node?.lease;
-    const isAlive = held !== undefined && (await kv.leases.renew([held]))[0] !== 0;
-    if (!isAlive || !isDeepStrictEqual(last, { ...record, timeMs: last?.timeMs })) {
-      const lease = isAlive ? held : await kv.leases.grant(RECORD_TTL_MS);
-      await kv.put(key, toRecord({ ...record, timeMs: Date.now() }), { lease });
-    }
+async function write(
+  kv: KvClient,
+  { key, instance, release, problem, isUnconfirmed }: PollReport,
+  node: KvNode | null,
+  alive: ReadonlySet<bigint>,
+): Promise<void> {
+  const stored = node === null ? null : orDamage(() => readInstance(key, node));
+  const last = stored instanceof KvError ? null : stored;
+  const kept = last === null || last.release === release ? 0 : last.release;
+  const record = {
+    ...instance,
+    ...(problem === null ? { release, rejected: 0 } : { release: kept, rejected: release }),
+    problem,
+    ...(isUnconfirmed && { isUnconfirmed }),
+  };
+  const held = node?.lease;
+  const isAlive = held !== undefined && alive.has(held);
+  if (!isAlive || !isDeepStrictEqual(last, { ...record, timeMs: last?.timeMs })) {
+    const lease = isAlive ? held : await kv.leases.grant(RECORD_TTL_MS);
+    await kv.put(key, toRecord({ ...record, timeMs: Date.now() }), { lease });
   }
 }

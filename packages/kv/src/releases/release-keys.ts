@@ -48,6 +48,11 @@ export class ReleaseKeys {
     return `${this.releases}/policy`;
   }
 
+  /** The keys that hold all data of this namespace, and none of a nested one. */
+  get own(): string[] {
+    return [this.current, this.draft, this.history, this.instances, this.releases];
+  }
+
   change(number: number): string {
     return `${this.history}/${inOrder(number)}`;
   }

@@ -3,6 +3,7 @@ import type { KvNode } from "../command/node-record.ts";
 import { KvError } from "../errors.ts";
 import type { DraftEntryJson } from "./draft.ts";
 import type { Assignment, CanaryRule, Instance } from "./canary-rule.ts";
+import type { Rollout } from "./rollout.ts";
 import {
   fromEntries,
   hashEntries,
@@ -73,6 +74,8 @@ export interface ReleaseChange extends Assignment {
   readonly onBehalfOf?: string | undefined;
   readonly comment: string;
   readonly timeMs: number;
+  /** Set if the change is a step of a rolling release. Any other change ends that release's rollout. */
+  readonly rollout?: Rollout | undefined;
 }
 
 /** The status that a running instance reports. */
@@ -83,6 +86,8 @@ export interface InstanceReport extends Instance {
   readonly problem: string | null;
   /** The release that the instance failed to load, or 0. Earlier versions omit it. */
   readonly rejected?: number | undefined;
+  /** Set for an HTTP client that sent no ETag, and so may never ask again. A rolling release does not wait for it. */
+  readonly isUnconfirmed?: boolean | undefined;
   /** When this status began, in milliseconds since the epoch. */
   readonly timeMs: number;
 }
@@ -110,6 +115,17 @@ const RULE: Shape<CanaryRule> = {
   addresses: optional(isTexts),
   percent: optional((value) => typeof value === "number"),
 };
+const ROLLOUT: Shape<Rollout> = {
+  release: isCount,
+  state: isText,
+  waves: (value) => Array.isArray(value) && value.every((each) => typeof each === "number"),
+  wave: isCount,
+  instances: isCount,
+  healthyMs: isCount,
+  timeoutMs: isCount,
+  maxFailures: isCount,
+  problems: isTexts,
+};
 const CHANGE: Shape<ReleaseChange> = {
   ...NOTE,
   onBehalfOf: optional(isText),
@@ -118,6 +134,7 @@ const CHANGE: Shape<ReleaseChange> = {
   newest: isCount,
   release: isCount,
   rules: (value) => Array.isArray(value) && value.every((rule) => hasShape(rule, RULE)),
+  rollout: optional((value) => hasShape(value, ROLLOUT)),
 };
 const INSTANCE: Shape<InstanceReport> = {
   id: isText,
@@ -126,6 +143,7 @@ const INSTANCE: Shape<InstanceReport> = {
   release: isCount,
   problem: (value) => value === null || isText(value),
   rejected: optional(isCount),
+  isUnconfirmed: optional((value) => typeof value === "boolean"),
   timeMs: isTime,
 };
 const POLICY: Shape<Policy> = {

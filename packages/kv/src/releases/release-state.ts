@@ -1,6 +1,7 @@
 import type { DraftEntry } from "./draft.ts";
 import type { CanaryTarget } from "./canary-rule.ts";
 import type { InstanceReport, Policy, Release, ReleaseChange } from "./release-records.ts";
+import type { RollingOptions } from "./rollout.ts";
 import type { StoredValues } from "./stored-values.ts";
 
 /** The author and reason of a change. The cluster does not verify the name; key permissions control access. */
@@ -11,8 +12,17 @@ export interface ReleaseNote {
   readonly comment?: string | undefined;
 }
 
+/** Options of `Releases.assign`. */
+export interface AssignNote extends ReleaseNote {
+  /**
+   * Gives the release to all instances in waves, and restores the previous release if a wave fails. The cluster's leader
+   * advances the waves. A first release has nothing to restore, and goes to all instances at once. Default: no waves.
+   */
+  readonly rolling?: RollingOptions | undefined;
+}
+
 /** Options of `Releases.publish` and `Releases.replace`. */
-export interface PublishNote extends ReleaseNote {
+export interface PublishNote extends AssignNote {
   /**
    * Publishes a canary release to these instances only. The others keep their release. Default: all
    * instances get the release, and all canary rules are removed.

@@ -19,7 +19,8 @@ import {
 import { conflictBetween } from "./conflict.ts";
 import { violationsOf } from "./json-schema.ts";
 import { movesBetween, UNASSIGNED, withRule } from "./assignment.ts";
-import { checkTarget, resolveRelease, type Assignment, type CanaryTarget } from "./canary-rule.ts";
+import { checkTarget, type Assignment, type CanaryTarget } from "./canary-rule.ts";
+import { followersOf, listInstances } from "./listed-instances.ts";
 import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import {
@@ -28,16 +29,21 @@ import {
   orDamage,
   readChange,
   readDraft,
-  readInstance,
   readPolicy,
   toRecord,
   toReleaseRecord,
-  type InstanceReport,
   type Policy,
   type Release,
   type ReleaseChange,
 } from "./release-records.ts";
-import type { PublishNote, ReleaseNote, ReleaseState, RunningInstance } from "./release-state.ts";
+import type {
+  AssignNote,
+  PublishNote,
+  ReleaseNote,
+  ReleaseState,
+  RunningInstance,
+} from "./release-state.ts";
+import { nextWave, planRollout, type RollingAssignment, type RollingOptions } from "./rollout.ts";
 import type { StoredValues } from "./stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
@@ -196,7 +202,7 @@ export class Releases {
   async assign(
     seen: ReleaseState,
     { release, rules }: Assignment,
-    note: ReleaseNote,
+    note: AssignNote,
   ): Promise<ReleaseChange> {
     rules.forEach(checkTarget);
     const valuesOf = this.#reader(seen);
@@ -207,9 +213,10 @@ export class Releases {
       await this.#violations(seen.policy.schema, seen.current, { release, rules }, valuesOf),
     );
     const isBack = release < (seen.base?.release ?? 0);
-    const kind = rules.length > 0 ? "gray" : isBack ? "rollback" : "promote";
+    const next = await this.#inWaves(seen, { release, rules }, note.rolling);
+    const kind = next.rules.length > 0 ? "gray" : isBack ? "rollback" : "promote";
     const { newest = 0 } = seen.current ?? {};
-    const change = this.#next(seen, { kind, release, rules, newest }, note);
+    const change = this.#next(seen, { kind, ...next, newest }, note);
     await this.#commit(seen, ["current", "policy"], this.#writesOf(change));
     return change;
   }
@@ -222,8 +229,14 @@ export class Releases {
       ["current", "draft", "policy"],
       [current, draft, history, releases].map((key) => ({ op: "delete", key, recursive: true })),
     );
-    // Each of these deletes is rejected if its directory is still in use.
-    await this.#kv.batch([instances, root].map((key) => ({ success: [{ op: "delete", key }] })));
+    // Each of these deletes is rejected if its directory is still in use. A grant on the namespace alone omits its root.
+    await this.#kv
+      .batch([instances, root].map((key) => ({ success: [{ op: "delete", key }] })))
+      .catch((error: unknown) => {
+        if (!(error instanceof KvError && error.code === "DT_KV_DENIED")) {
+          throw error;
+        }
+      });
   }
 
   /** Returns the changes, newest first. A corrupt record is returned as a DT_KV_RELEASE_DAMAGED error. */
@@ -238,27 +251,37 @@ export class Releases {
    */
   async instances(): Promise<(RunningInstance | KvError)[]> {
     const current = await this.#kv.get(this.#keys.current);
-    const assignment: Assignment =
-      current === null ? UNASSIGNED : readChange(this.#keys.current, current);
-    const running: (RunningInstance | KvError)[] = [];
-    for (let startAfter = ""; ;) {
-      const { entries, hasMore } = await this.#kv.list(this.#keys.instances, { startAfter });
-      for (const { key, node } of entries) {
-        const instance = orDamage(() => readInstance(key, node));
-        if (instance instanceof KvError) {
-          running.push(instance);
-        } else {
-          const due = resolveRelease(this.namespace, assignment, instance);
-          const isRecent = node.modRevision > (current?.modRevision ?? 0);
-          running.push({ ...instance, due, status: statusOf(instance, due, isRecent) });
-        }
-      }
-      const last = entries.at(-1);
-      if (!hasMore || last === undefined) {
-        return running;
-      }
-      startAfter = last.key;
+    return (await listInstances(this.#kv, this.#keys, current)).map(({ instance }) => instance);
+  }
+
+  /** With `rolling`, returns the first wave toward `goal`. Rejects with DT_KV_RELEASE_INVALID if no wave can be checked. */
+  async #inWaves(
+    { current }: ReleaseState,
+    goal: Assignment,
+    rolling: RollingOptions | undefined,
+  ): Promise<RollingAssignment> {
+    if (rolling === undefined) {
+      return goal;
     }
+    if (goal.rules.length > 0) {
+      throw malformed("a rolling release goes to all instances, and cannot have selectors");
+    }
+    const rollout = planRollout(goal.release, rolling);
+    if (current === null || current.release === 0 || current.release === goal.release) {
+      return goal;
+    }
+    if (current.rollout?.state === "running") {
+      rejectViolations([
+        `release ${current.rollout.release} is still rolling out; wait for it, or roll it back`,
+      ]);
+    }
+    const running = followersOf(await this.instances());
+    if (running.length === 0) {
+      rejectViolations([
+        `a rolling release needs instances that report their health, and ${this.namespace} has none`,
+      ]);
+    }
+    return nextWave(this.namespace, current, rollout, running);
   }
 
   async #release(
@@ -269,7 +292,8 @@ export class Releases {
   ): Promise<Release> {
     const number = nextRelease(seen);
     const assignment = assignNext(seen, note.only);
-    const change = this.#next(seen, { kind: "publish", ...assignment, newest: number }, note);
+    const first = await this.#inWaves(seen, assignment, note.rolling);
+    const change = this.#next(seen, { kind: "publish", ...first, newest: number }, note);
     const { schema, secrets } = seen.policy;
     rejectViolations(
       await this.#violations(schema, seen.current, assignment, this.#reader(seen, values)),
@@ -338,7 +362,7 @@ export class Releases {
 
   #next(
     { current }: ReleaseState,
-    what: Pick<ReleaseChange, "kind" | "release" | "rules" | "newest">,
+    what: Pick<ReleaseChange, "kind" | "release" | "rules" | "newest" | "rollout">,
     { author, onBehalfOf, comment = "" }: ReleaseNote,
   ): ReleaseChange {
     const note = { author, ...(onBehalfOf === undefined ? {} : { onBehalfOf }), comment };
@@ -385,17 +409,6 @@ function rejectViolations(problems: readonly string[]): void {
   if (problems.length > 0) {
     throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
   }
-}
-
-/** `isRecent`: the record was written after the assignment. It decides for a record that does not name the rejected release. */
-function statusOf(
-  { release, problem, rejected }: InstanceReport,
-  due: number,
-  isRecent: boolean,
-): RunningInstance["status"] {
-  const isRejected =
-    rejected === undefined ? release !== due && isRecent : rejected === due && due !== 0;
-  return problem !== null && isRejected ? "rejected" : release === due ? "current" : "pending";
 }
 
 function nextRelease({ current }: ReleaseState): number {

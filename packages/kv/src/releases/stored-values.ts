@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { pace } from "@dt/rpc/internal";
 import { canonicalOf, spelledNumber } from "./spelled-number.ts";
+import { typedValue, typeOf, type ValueType } from "./value-type.ts";
 
 const KEYS_PER_STEP = 8192;
 
@@ -34,23 +35,32 @@ export function fromValueJson(value: ValueJson): Buffer | null {
   return typeof value === "string" ? Buffer.from(value) : Buffer.from(value.base64, "base64");
 }
 
-/** A key and its value in JSON. A `spelledNumber` also has its shortest form, which earlier versions ignore. */
-export type EntryJson = readonly [key: string, value: ValueJson, canonical?: string];
+/** The shortest form of a `spelledNumber`, or the type of a `typedValue`. Earlier versions ignore what they do not know. */
+export type MarkJson = string | { readonly type: ValueType };
+
+/** A key and its value in JSON. */
+export type EntryJson = readonly [key: string, value: ValueJson, mark?: MarkJson];
+
+export function markOf(value: Buffer | null): [] | [MarkJson] {
+  const [canonical, type] = [canonicalOf(value), typeOf(value)];
+  return canonical === undefined ? (type === undefined ? [] : [{ type }]) : [canonical];
+}
+
+export function withMark(value: Buffer | null, mark: MarkJson | undefined): Buffer | null {
+  if (value === null || !mark) {
+    return value;
+  }
+  return typeof mark === "string"
+    ? spelledNumber(String(value), mark)
+    : typedValue(value, mark.type);
+}
 
 function toJsonEntry([key, value]: readonly [string, Buffer | null]): EntryJson {
-  const canonical = canonicalOf(value);
-  return canonical === undefined ? [key, toValueJson(value)] : [key, toValueJson(value), canonical];
+  return [key, toValueJson(value), ...markOf(value)];
 }
 
 export function fromEntries(entries: readonly EntryJson[]): StoredValues {
-  return new Map(
-    entries.map(([key, value, canonical]) => [
-      key,
-      typeof value === "string" && typeof canonical === "string"
-        ? spelledNumber(value, canonical)
-        : fromValueJson(value),
-    ]),
-  );
+  return new Map(entries.map(([key, value, mark]) => [key, withMark(fromValueJson(value), mark)]));
 }
 
 /** Returns the values in the canonical form for storing and hashing, sorted in tree order. */
@@ -90,7 +100,9 @@ export function diffValues(before: StoredValues, after: StoredValues): ValueChan
 
 function isSame({ before, after }: ValueChange): boolean {
   return before instanceof Buffer && after instanceof Buffer
-    ? before.equals(after) && canonicalOf(before) === canonicalOf(after)
+    ? before.equals(after) &&
+        canonicalOf(before) === canonicalOf(after) &&
+        typeOf(before) === typeOf(after)
     : before === after;
 }
 

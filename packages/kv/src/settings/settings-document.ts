@@ -6,6 +6,7 @@ import { decodeLeaf, unquote } from "../document/leaf-text.ts";
 import { parsePlain } from "../document/scalar-text.ts";
 import { canonicalOf } from "../releases/spelled-number.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
+import { typeOf } from "../releases/value-type.ts";
 
 /** A value with two possible interpretations. The schema decides between them. */
 interface Leaf {
@@ -32,10 +33,7 @@ export class SettingsDocument {
   /** With `prefersSpelling`, a `spelledNumber` is a string unless the schema rejects that. */
   constructor(layers: readonly StoredValues[], prefersSpelling: boolean = false) {
     const read = prefersSpelling ? readLeaf : typed(readLeaf);
-    this.#root = layers
-      .filter(({ size }) => size > 0)
-      .map((values) => addValues(new Map(), values, read))
-      .reduce<Part>(overlay, new Map());
+    this.#root = mergeLayers(layers, read);
   }
 
   /** Reads one namespace with `readExactLeaf`. A node calls this, so a large namespace takes several turns. */
@@ -77,6 +75,32 @@ function overlay(lower: Part | undefined, upper: Part): Part {
     lower.set(name, overlay(lower.get(name), child));
   }
   return lower;
+}
+
+/** Merges the values of several namespaces by the rules of `SettingsDocument`. */
+export function mergeValues(layers: readonly StoredValues[]): StoredValues {
+  const merged = new Map<string, Buffer | null>();
+  const collect = (part: Part, key: string): void => {
+    if (!(part instanceof Map)) {
+      merged.set(key, part.value as Buffer);
+    } else if (part.size === 0 && key !== "") {
+      merged.set(key, null);
+    } else {
+      part.forEach((child, name) => collect(child, key === "" ? name : `${key}/${name}`));
+    }
+  };
+  collect(
+    mergeLayers(layers, (value) => ({ value, other: value })),
+    "",
+  );
+  return merged;
+}
+
+function mergeLayers(layers: readonly StoredValues[], read: (bytes: Buffer) => Leaf): Part {
+  return layers
+    .filter(({ size }) => size > 0)
+    .map((values) => addValues(new Map(), values, read))
+    .reduce<Part>(overlay, new Map());
 }
 
 function toPlain(node: Part, path: string, others: ReadonlySet<string>): unknown {
@@ -137,7 +161,11 @@ function readLeaf(bytes: Buffer): Leaf {
   }
   const leaf = decodeLeaf(text);
   const isText = typeof leaf === "string" || typeof leaf === "number";
-  return { value: isText ? unquote(text) : leaf, other: text };
+  const value = isText ? unquote(text) : leaf;
+  // A text is a number or a boolean if the application's schema allows that, because the conversion loses nothing.
+  return typeOf(bytes) === "text" && typeof value !== "boolean"
+    ? { value: text, other: value }
+    : { value, other: text };
 }
 
 /** Like `readLeaf`, but large integers and infinities are numbers, and quotes that an import did not add are kept. */
@@ -148,6 +176,9 @@ function readExactLeaf(bytes: Buffer): Leaf {
   }
   const text = bytes.toString("utf8");
   const plain = KEPT_AS_TEXT.test(text) ? undefined : parsePlain(text);
+  if (typeOf(bytes) === "text") {
+    return { value: text, other: plain ?? (leaf.value === text ? leaf.other : leaf.value) };
+  }
   if (plain !== undefined) {
     return { value: plain, other: text };
   }

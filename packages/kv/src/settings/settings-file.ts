@@ -1,9 +1,14 @@
-import { createHash, randomBytes } from "node:crypto";
-import { open, readFile, rename, rm } from "node:fs/promises";
-import { ignore } from "@dt/codec/internal";
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
 import { KvError } from "../errors.ts";
-import { canonicalOf, spelledNumber } from "../releases/spelled-number.ts";
-import type { StoredValues } from "../releases/stored-values.ts";
+import { markOf, withMark, type MarkJson, type StoredValues } from "../releases/stored-values.ts";
+import { replaceFile } from "./replace-file.ts";
+
+/** Content that the application has rejected, and that it does not load again. */
+export interface Rejection {
+  readonly hash: string;
+  readonly reason: string;
+}
 
 /** A saved copy of the namespaces' state on the server. */
 export interface KeptSettings {
@@ -17,6 +22,7 @@ export interface KeptSettings {
   readonly secrets: readonly string[];
   /** The JSON Schema of each namespace, or null. */
   readonly schemas: readonly (object | null)[];
+  readonly rejection?: Rejection | null;
 }
 
 interface FileContent {
@@ -24,16 +30,17 @@ interface FileContent {
   readonly namespaces: readonly string[];
   readonly revision: number;
   readonly savedMs: number;
-  /** Keys with their values in base64, and the shortest form of a `spelledNumber`. */
+  /** Keys with their values in base64. */
   readonly layers: readonly (readonly (readonly [
     key: string,
     value: string | null,
-    canonical?: string,
+    mark?: MarkJson,
   ])[])[];
   readonly releases: readonly number[];
-  /** Earlier versions omit these two. */
+  /** Earlier versions omit these. */
   readonly secrets?: readonly string[];
   readonly schemas?: readonly (object | null)[];
+  readonly rejection?: Rejection | null;
 }
 
 /**
@@ -75,8 +82,24 @@ export class SettingsFile {
       this.isForeign = true;
       throw this.#failure("the file belongs to other namespaces or was written by a newer version");
     }
-    const { revision, savedMs, layers, releases, secrets = [], schemas = [] } = content;
-    return { revision, savedMs, releases, secrets, schemas, layers: layers.map(decodeLayer) };
+    const {
+      revision,
+      savedMs,
+      layers,
+      releases,
+      secrets = [],
+      schemas = [],
+      rejection = null,
+    } = content;
+    return {
+      revision,
+      savedMs,
+      releases,
+      secrets,
+      schemas,
+      rejection,
+      layers: layers.map(decodeLayer),
+    };
   }
 
   /** Replaces the file atomically. Only its owner can read it. */
@@ -87,6 +110,7 @@ export class SettingsFile {
     releases,
     secrets,
     schemas,
+    rejection = null,
   }: KeptSettings): Promise<void> {
     const content: FileContent = {
       format: 1,
@@ -97,22 +121,13 @@ export class SettingsFile {
       releases,
       secrets,
       schemas,
+      rejection,
     };
     const body = JSON.stringify(content);
-    const next = `${this.#path}.${randomBytes(6).toString("hex")}`;
     try {
-      const file = await open(next, "wx", 0o600);
-      try {
-        await file.writeFile(`${hashOf(body)}\n${body}`);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-      await rename(next, this.#path);
+      await replaceFile(this.#path, Buffer.from(`${hashOf(body)}\n${body}`), 0o600);
       this.isForeign = false;
     } catch (cause) {
-      // The cleanup can fail for the same reason, which is reported below.
-      await rm(next, { force: true }).catch(ignore);
       throw this.#failure("the file cannot be written", cause);
     }
   }
@@ -128,17 +143,18 @@ function hashOf(body: string): string {
 }
 
 function encodeLayer(values: StoredValues): FileContent["layers"][number] {
-  return [...values].map(([key, value]) => {
-    const [text, canonical] = [value?.toString("base64") ?? null, canonicalOf(value)];
-    return canonical === undefined ? [key, text] : [key, text, canonical];
-  });
+  return [...values].map(([key, value]) => [
+    key,
+    value?.toString("base64") ?? null,
+    ...markOf(value),
+  ]);
 }
 
 function decodeLayer(layer: FileContent["layers"][number]): StoredValues {
   return new Map(
-    layer.map(([key, text, canonical]) => {
-      const value = text === null ? null : Buffer.from(text, "base64");
-      return [key, canonical === undefined ? value : spelledNumber(String(value), canonical)];
-    }),
+    layer.map(([key, text, mark]) => [
+      key,
+      withMark(text === null ? null : Buffer.from(text, "base64"), mark),
+    ]),
   );
 }

@@ -22,6 +22,8 @@ export interface LayerState {
   readonly schema: object | null;
   /** The namespace does not exist. An empty directory exists, and so does a namespace with a release for other instances. */
   readonly isMissing: boolean;
+  /** The release is in a rollout that has not finished. */
+  readonly isRolling?: boolean;
 }
 
 export type FollowLayer = () => AsyncIterable<LayerState>;
@@ -110,8 +112,9 @@ export async function* followPublished(
   let createRevision = 0;
   for await (const { events, revision } of await kv.watch(current, { latest: true, signal })) {
     const node = events.at(-1)?.node ?? null;
-    const number =
-      node === null ? 0 : resolveRelease(releases.namespace, readChange(current, node), instance);
+    const change = node === null ? null : readChange(current, node);
+    const number = change === null ? 0 : resolveRelease(releases.namespace, change, instance);
+    const isRolling = change?.rollout?.state === "running" && change.rollout.release === number;
     // Releases are immutable, so any replica that has reached the revision can serve the read.
     const anywhere = { stale: true, minRevision: revision };
     // A namespace that was deleted and created again reuses its release numbers.
@@ -127,6 +130,14 @@ export async function* followPublished(
       // An unreadable policy must not stop releases. Treat every key as secret.
       return { secrets: [...values.keys()], schema: null };
     });
-    yield { revision, values, release: number, secrets, schema, isMissing: node === null };
+    yield {
+      revision,
+      values,
+      release: number,
+      secrets,
+      schema,
+      isMissing: node === null,
+      isRolling,
+    };
   }
 }

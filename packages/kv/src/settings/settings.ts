@@ -7,8 +7,14 @@ import { thisInstance } from "../releases/canary-rule.ts";
 import { InstanceRecord } from "../releases/instance-record.ts";
 import { ReleaseKeys } from "../releases/release-keys.ts";
 import { checkSettings } from "./check-settings.ts";
-import { SettingsFile, type KeptSettings } from "./settings-file.ts";
+import { SettingsFile, type KeptSettings, type Rejection } from "./settings-file.ts";
 import { followKeys, followPublished, SettingsLayer, type LayerState } from "./settings-layer.ts";
+import {
+  hashContent,
+  LastingRejection,
+  type SettingsContent,
+  type SettingsLoader,
+} from "./settings-loader.ts";
 import type { SettingsOptions } from "./settings-options.ts";
 import type { SettingsSchema } from "./settings-schema.ts";
 
@@ -19,6 +25,7 @@ const STALE_MS = 10_000;
 const KEEPING = "keeping the current settings";
 /** How long `leave` waits for the cluster. */
 const LEAVE_MS = 1000;
+const MAX_RETRY_MS = 300_000;
 const RULES = {
   schema: is.matching(
     "a Standard Schema, such as a zod schema",
@@ -30,9 +37,6 @@ const RULES = {
   ),
   staleMs: is.optional(is.integer(2, MAX_TIMER_MS)),
 };
-
-/** The values of each namespace, and the releases that they come from. */
-export type SettingsContent = Pick<KeptSettings, "layers" | "releases" | "secrets" | "schemas">;
 
 const NO_CONTENT: SettingsContent = { layers: [], releases: [], secrets: [], schemas: [] };
 
@@ -59,7 +63,7 @@ export async function openSettings<T>(
 export class Settings<T> {
   readonly #kv: KvClient;
   readonly #options: SettingsOptions<T>;
-  readonly #check: (content: SettingsContent) => Promise<T>;
+  readonly #loader: SettingsLoader<T>;
   readonly #namespaces: readonly string[];
   readonly #layers: readonly SettingsLayer[];
   /** Report the running release of each namespace. Empty without `releases`. */
@@ -73,8 +77,16 @@ export class Settings<T> {
   #source: SettingsSource = "defaults";
   /** The input of `current`. */
   #content = NO_CONTENT;
-  /** The content of the file at startup. It is read only if it is needed. */
-  #kept: Promise<KeptSettings | null> | null = null;
+  /** The content to which `reject` returns. */
+  #previous: SettingsContent | null = null;
+  #rejection: Rejection | null = null;
+  /** The content of the file at startup. A failure to read it is reported only if the content is needed. */
+  #kept: KeptSettings | null = null;
+  #fileProblem: KvError | null = null;
+  #hasSaved = false;
+  #retry: NodeJS.Timeout | undefined;
+  /** The failed loads since the last successful one. */
+  #failures = 0;
   /** The release of each namespace that failed to load, or 0. */
   #rejected: readonly number[] = [];
   #isLoading = false;
@@ -86,12 +98,8 @@ export class Settings<T> {
   /** The last message that `onProblem` received. It is not repeated while the problem lasts. */
   #reported = "";
 
-  /** `check` replaces the validation. It is for `dt config`, and can change in any release. */
-  constructor(
-    kv: KvClient,
-    options: SettingsOptions<T>,
-    check?: (content: SettingsContent) => Promise<T>,
-  ) {
+  /** `loader` is for `dt config`, and can change in any release. */
+  constructor(kv: KvClient, options: SettingsOptions<T>, loader?: SettingsLoader<T>) {
     checker.check(options, RULES);
     const { file, namespace, releases = false } = options;
     const namespaces = typeof namespace === "string" ? [namespace] : namespace;
@@ -99,8 +107,9 @@ export class Settings<T> {
     const instance = thisInstance(options.instance);
     const { signal } = this.#closing;
     this.#kv = kv;
-    this.#check =
-      check ?? (({ layers, secrets }) => checkSettings(options.schema, layers, secrets));
+    this.#loader = loader ?? {
+      load: ({ layers, secrets }) => checkSettings(options.schema, layers, secrets),
+    };
     this.#options = options;
     this.#namespaces = namespaces;
     this.#file = file === undefined ? null : new SettingsFile(file, namespaces);
@@ -109,9 +118,10 @@ export class Settings<T> {
         releases ? followPublished(kv, name, instance, signal) : followKeys(kv, name, signal);
       return new SettingsLayer(follow, events);
     });
-    this.#records = releases
-      ? namespaces.map((name) => new InstanceRecord(kv, name, instance, signal))
-      : [];
+    this.#records =
+      releases && loader?.isHidden !== true
+        ? namespaces.map((name) => new InstanceRecord(kv, name, instance, signal))
+        : [];
   }
 
   /** The validated settings. The whole object is replaced on each change. */
@@ -151,6 +161,17 @@ export class Settings<T> {
     return this;
   }
 
+  /**
+   * Rejects the current settings, for example after a failed health check. The instance returns to its previous settings,
+   * if it has any, and reports `reason`, which fails a rolling release. With `file`, the rejection survives a restart.
+   * It ends when the instance loads other settings from the cluster, such as after a rollback.
+   */
+  reject(reason: string): void {
+    checker.check({ reason }, { reason: is.string });
+    this.#rejection = { hash: this.#hash(this.#content), reason };
+    void this.#load();
+  }
+
   /** Stops following the server. `current` keeps its value. */
   close(): void {
     this.#closing.abort();
@@ -169,6 +190,12 @@ export class Settings<T> {
 
   /** Loads the initial settings. `openSettings` calls this. */
   async start(): Promise<void> {
+    try {
+      this.#kept = (await this.#file?.read()) ?? null;
+      this.#rejection = this.#kept?.rejection ?? null;
+    } catch (error) {
+      this.#fileProblem = asProblem(error);
+    }
     for (const layer of this.#layers) {
       void layer.follow(this.#closing.signal);
     }
@@ -244,7 +271,7 @@ export class Settings<T> {
   async #apply(live: readonly LayerState[]): Promise<void> {
     const states = live.map((state) => ({ ...state, values: new Map(state.values) }));
     const missing = this.#namespaces.filter((_, i) => states[i]?.isMissing);
-    const kept = missing.length > 0 && this.#current === null ? await this.#readFile() : null;
+    const kept = missing.length > 0 && this.#current === null ? this.#useFile() : null;
     const last = kept ?? this.#content;
     const content: SettingsContent = {
       layers: states.map(({ isMissing, values }, i) => (isMissing && last.layers[i]) || values),
@@ -259,30 +286,94 @@ export class Settings<T> {
       ],
     };
     this.#endOutage();
+    clearTimeout(this.#retry);
+    const isRolling = states.some((state) => state.isRolling === true);
+    const rejection = this.#rejection;
     let value: T;
     try {
-      value = await this.#check(content);
+      if (rejection !== null && rejection.hash === this.#hash(content)) {
+        throw new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: [rejection.reason] });
+      }
+      const isTrial = this.#current === null && this.#kept !== null && !isSame(this.#kept, content);
+      value = await this.#loader.load(content, { isRolling, isTrial });
     } catch (error) {
-      // Only a namespace whose values have changed can be the cause.
-      this.#rejected = states.map(({ release, values }, i) =>
-        isDeepStrictEqual(values, this.#content.layers[i]) && release === this.#content.releases[i]
-          ? 0
-          : release,
-      );
-      this.#setProblem(this.#withUnpublished(asProblem(error), content.releases));
+      await this.#onFailure(asProblem(error), content);
       return;
     }
+    // A rejection that was made during the load remains.
+    this.#rejection = this.#rejection === rejection ? null : this.#rejection;
     this.#rejected = [];
+    this.#failures = 0;
     const isAllMissing = missing.length === states.length;
     this.#take(value, isAllMissing ? (kept === null ? this.#source : "file") : "server", content);
     this.#setProblem(missing.length === 0 ? null : this.#missingError(missing));
     // A mistyped name must not replace the copy of the correct namespaces.
-    if (!isAllMissing && !(missing.length > 0 && this.#file?.isForeign === true)) {
-      const revision = Math.max(...states.map((state) => state.revision));
-      await this.#file
-        ?.write({ revision, savedMs: Date.now(), ...content })
-        .catch((error: unknown) => this.#report(asProblem(error)));
+    const isMistyped = isAllMissing || (missing.length > 0 && this.#file?.isForeign === true);
+    // A release replaces the copy only after it has passed all its waves.
+    if (!isMistyped && !(isRolling && (this.#kept !== null || this.#hasSaved))) {
+      await this.#save(this.#content);
     }
+  }
+
+  async #onFailure(problem: KvError, content: SettingsContent): Promise<void> {
+    const hash = this.#hash(content);
+    if (problem.cause instanceof LastingRejection) {
+      this.#rejection = { hash, reason: problem.cause.message };
+    }
+    let mustRetry = this.#rejection?.hash !== hash;
+    if (!mustRetry && this.#current !== null) {
+      const good = isSame(this.#content, content) ? this.#previous : this.#content;
+      if (good !== null) {
+        await this.#save(good);
+        mustRetry = !(await this.#revert(good));
+      }
+    }
+    this.#findRejected();
+    this.#setProblem(this.#withUnpublished(problem, content.releases));
+    const { retryMs } = this.#loader;
+    if (mustRetry && retryMs !== undefined) {
+      const delayMs = Math.min(retryMs * 2 ** this.#failures++, Math.max(retryMs, MAX_RETRY_MS));
+      const retry = (): void => void (this.#closing.signal.aborted || this.#load());
+      this.#retry = setTimeout(retry, delayMs).unref();
+    }
+  }
+
+  /** Returns false if the content no longer loads. */
+  async #revert(content: SettingsContent): Promise<boolean> {
+    try {
+      if (content !== this.#content) {
+        const value = await this.#loader.load(content, { isRolling: false, isTrial: false });
+        this.#take(value, this.#source, content);
+        this.#previous = null;
+      }
+      return true;
+    } catch (error) {
+      this.#report(asProblem(error));
+      return false;
+    }
+  }
+
+  /** Only a namespace whose values have changed can be the cause of a failure, unless the current settings were rejected. */
+  #findRejected(): void {
+    const { layers, releases } = this.#content;
+    const isCurrent = this.#rejection?.hash === this.#hash(this.#content);
+    this.#rejected = this.#layers.map(({ state }, i) =>
+      !isCurrent && isDeepStrictEqual(state?.values, layers[i]) && state?.release === releases[i]
+        ? 0
+        : (state?.release ?? 0),
+    );
+  }
+
+  #hash(content: SettingsContent): string {
+    return hashContent(content, this.#loader.program);
+  }
+
+  async #save(content: SettingsContent): Promise<void> {
+    const revision = Math.max(...this.#layers.map(({ state }) => state?.revision ?? 0));
+    this.#hasSaved = true;
+    await this.#file
+      ?.write({ revision, savedMs: Date.now(), ...content, rejection: this.#rejection })
+      .catch((error: unknown) => this.#report(asProblem(error)));
   }
 
   #missingError(names: readonly string[]): KvError {
@@ -310,7 +401,7 @@ export class Settings<T> {
 
   /** Falls back when the server's settings are invalid or unavailable. */
   async #useLocal(outage: KvError | null): Promise<void> {
-    const kept = await this.#readFile();
+    const kept = this.#useFile();
     if (this.#isLoading) {
       // The server has responded in time, and only the validation is slow.
       await this.#seen.promise;
@@ -326,12 +417,20 @@ export class Settings<T> {
       kept === null
         ? "the defaults"
         : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
-    const value = await this.#check(kept ?? NO_CONTENT).catch((error: unknown) => {
-      throw fallbackError(
-        `cannot use ${from} either, because of these problems: ${reasonOf(error)}`,
-        cause,
-      );
-    });
+    const loading = { isRolling: false, isTrial: this.#rejection !== null };
+    const value = await this.#loader
+      .load(kept ?? NO_CONTENT, loading)
+      .catch(async (error: unknown) => {
+        if (kept !== null && asProblem(error).cause instanceof LastingRejection) {
+          // The copy is no better, so the next start tries the assigned release again.
+          this.#rejection = null;
+          await this.#save(kept);
+        }
+        throw fallbackError(
+          `cannot use ${from} either, because of these problems: ${reasonOf(error)}`,
+          cause,
+        );
+      });
     if (this.#current !== null) {
       // The server has responded in the meantime.
       return;
@@ -339,23 +438,30 @@ export class Settings<T> {
     this.#take(value, kept === null ? "defaults" : "file", kept ?? NO_CONTENT);
     const problem = fallbackError(`using ${from}`, cause);
     if (cause?.code === "DT_KV_SETTINGS_INVALID") {
+      this.#findRejected();
       this.#reportStatus(cause.message);
     }
     this.#problem = problem;
     this.#outage = outage && problem;
     this.#report(problem);
+    if (kept !== null && this.#rejection !== (kept.rejection ?? null)) {
+      await this.#save(kept);
+    }
   }
 
-  #readFile(): Promise<KeptSettings | null> {
-    this.#kept ??= Promise.resolve(this.#file?.read() ?? null).catch((error: unknown) => {
-      this.#report(asProblem(error));
-      return null;
-    });
+  #useFile(): KeptSettings | null {
+    if (this.#fileProblem !== null) {
+      this.#report(this.#fileProblem);
+      this.#fileProblem = null;
+    }
     return this.#kept;
   }
 
   #take(value: T, source: SettingsSource, content: SettingsContent): void {
     const before = this.#current;
+    const last = before === null ? this.#kept : this.#content;
+    this.#previous =
+      last === null || last === NO_CONTENT || isSame(last, content) ? this.#previous : last;
     this.#current = { value };
     this.#source = source;
     this.#content = content;
@@ -404,6 +510,10 @@ export class Settings<T> {
       onProblem(problem);
     }
   }
+}
+
+function isSame(a: SettingsContent, b: SettingsContent): boolean {
+  return isDeepStrictEqual([a.releases, a.layers], [b.releases, b.layers]);
 }
 
 function fallbackError(use: string, given: unknown): KvError {

@@ -1,5 +1,5 @@
 import { is, encodeNothing, parseAddresses } from "@dt/codec/internal";
-import type { Channel, Decode, Encode, Responses, ServiceDefinition } from "@dt/rpc";
+import type { ClientTls, Channel, Decode, Encode, Responses, ServiceDefinition } from "@dt/rpc";
 import { checker, RaftError } from "../errors.ts";
 import type { SnapshotTaken, StatusReply } from "../gen/raft.ts";
 import {
@@ -312,6 +312,14 @@ export class RaftClient {
   /** Returns the known nodes, both configured and discovered. */
   endpoints(): Endpoint[] {
     return this.#links.all().map((link) => link.endpoint);
+  }
+
+  /**
+   * Replaces the keys and certificates for future connections. `serverName` is not changed. Throws DT_RPC_OPTIONS, in
+   * which case nothing has changed.
+   */
+  reloadTls(tls: ClientTls): void {
+    this.#links.reloadTls(tls);
   }
 
   /** True once `close` was called. */

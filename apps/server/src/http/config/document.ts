@@ -33,8 +33,11 @@ export function leavesOf(value: Document, path: Path = [], leaves: Leaf[] = []):
   return leaves;
 }
 
+/** The error for two keys that get the same name. */
+export class NameCollision extends KvError {}
+
 /** The error for a release that a format cannot represent. It names keys, never values. */
-export function unwritable(path: Path, problem: string): KvError {
+export function unwritable(path: Path, problem: string, Kind: typeof KvError = KvError): KvError {
   const problems = [path.length === 0 ? problem : `${path.join("/")}: ${problem}`];
-  return new KvError({ code: "DT_KV_SETTINGS_INVALID", problems });
+  return new Kind({ code: "DT_KV_SETTINGS_INVALID", problems });
 }

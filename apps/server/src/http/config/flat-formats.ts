@@ -1,6 +1,14 @@
 import { unicodeEscape } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
-import { isScalar, leavesOf, unwritable, type Document, type Leaf, type Path } from "./document.ts";
+import {
+  isScalar,
+  leavesOf,
+  NameCollision,
+  unwritable,
+  type Document,
+  type Leaf,
+  type Path,
+} from "./document.ts";
 
 const LEAVES_PER_STEP = 4096;
 
@@ -17,9 +25,29 @@ const PROPERTY_ESCAPES: Readonly<Record<string, string>> = {
   "\t": "\\t",
 };
 
-/** Returns the environment variables of a document: `db/host` is `DB_HOST`. Throws DT_KV_SETTINGS_INVALID. */
-export async function variablesOf(document: Document, prefix: string): Promise<[string, string][]> {
-  const leaves = await flatten(document, (path) => variableName(path, prefix));
+/**
+ * Returns the environment variables of a document: `db/host` is `DB_HOST`. The keys in `spelled` keep their spelling, and
+ * also get their uppercase name if it is free. Throws DT_KV_SETTINGS_INVALID.
+ */
+export async function variablesOf(
+  document: Document,
+  prefix: string,
+  spelled: ReadonlySet<string>,
+): Promise<[string, string][]> {
+  const isSpelled = (path: Path): boolean => path.length === 1 && spelled.has(String(path[0]));
+  const named = await flatten(document, (path) => variableName(path, prefix, isSpelled(path)));
+  const taken = new Set(named.map(([name]) => name));
+  const leaves = named.flatMap(([name, leaf]): [string, Leaf][] => {
+    const upper = isSpelled(leaf.path) ? upperName(String(leaf.path[0]), prefix) : name;
+    const isFree = !taken.has(upper) && !RESERVED.test(upper);
+    taken.add(upper);
+    return isFree
+      ? [
+          [upper, leaf],
+          [name, leaf],
+        ]
+      : [[name, leaf]];
+  });
   return leaves.map(([name, { path, value }]) => {
     const text = textOf(value);
     if (text.includes("\0")) {
@@ -29,21 +57,26 @@ export async function variablesOf(document: Document, prefix: string): Promise<[
   });
 }
 
-function variableName(path: Path, prefix: string): string {
+function upperName(name: string, prefix: string): string {
+  return (prefix + name.toUpperCase().replace(/\W/gu, "_")).replace(/^\d/u, "_$&");
+}
+
+function variableName(path: Path, prefix: string, isSpelled: boolean): string {
   const joined = path.join("_");
   if (!/^\p{ASCII}+$/u.test(joined)) {
     throw unwritable(path, "an environment variable needs a non-empty ASCII name");
   }
-  const name = (prefix + joined.toUpperCase().replace(/\W/gu, "_")).replace(/^\d/u, "_$&");
+  const name = isSpelled && /^[\w.-]+$/u.test(joined) ? prefix + joined : upperName(joined, prefix);
   if (RESERVED.test(name)) {
     throw unwritable(path, `the variable ${name} is reserved; rename the key, or set a prefix`);
   }
   return name;
 }
 
-/** Writes assignments that a POSIX shell reads without expanding anything. */
-export async function writeEnv(document: Document, prefix: string): Promise<string> {
-  return (await variablesOf(document, prefix))
+/** Writes assignments that a POSIX shell reads without expanding anything. A shell cannot assign a name such as `a.b`. */
+export function writeEnv(variables: readonly (readonly [string, string])[]): string {
+  return variables
+    .filter(([name]) => /^[A-Za-z_]\w*$/u.test(name))
     .map(([name, text]) => `${name}=${shellQuote(text)}\n`)
     .join("");
 }
@@ -102,7 +135,11 @@ async function flatten(
       const name = nameOf(leaf.path);
       const other = named.get(name);
       if (other !== undefined) {
-        throw unwritable(leaf.path, `this key and ${other.path.join("/")} both become ${name}`);
+        throw unwritable(
+          leaf.path,
+          `this key and ${other.path.join("/")} both become ${name}`,
+          NameCollision,
+        );
       }
       named.set(name, leaf);
     }

@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { ignore } from "@dt/codec/internal";
 import { KvError, Releases, type KvClient } from "@dt/kv";
-import type { DueRelease } from "@dt/kv/internal";
 import { memoryBudget } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
 import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
@@ -9,6 +8,13 @@ import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
 const MAX_BYTES = 16 << 20;
 /** The estimated size of an entry without its key and body. */
 const ENTRY_BYTES = 4096;
+
+/** The release that an instance should run, or 0 for none, and the mod revisions of the assignment and the policy. */
+export interface DueRelease {
+  readonly release: number;
+  readonly revision: number;
+  readonly policyRevision: number;
+}
 
 /** A release in one format. The ETag starts with the release number, and is equal on all nodes. */
 export interface WrittenRelease {

@@ -1,5 +1,5 @@
 import type { StoredValues } from "@dt/kv";
-import { hasSpelledNumbers, toDocument } from "@dt/kv/internal";
+import { hasSpelledNumbers, toDocument, typedValue, typeOf } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
 import { unwritable, type Document } from "./document.ts";
 import { propertiesOf, variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
@@ -35,7 +35,7 @@ export async function writeRelease(
     case "toml":
       return writeToml(await documentOf(values, schema));
     case "env":
-      return writeEnv(await untypedDocumentOf(values, schema), prefix);
+      return writeEnv(await releaseVariables(values, prefix, schema));
     case "properties":
       return writeProperties(await untypedDocumentOf(values, schema));
     case "spring":
@@ -51,23 +51,38 @@ export async function releaseVariables(
   prefix: string,
   schema: object | null = null,
 ): Promise<[string, string][]> {
-  return variablesOf(await untypedDocumentOf(values, schema), prefix);
+  const spelled = new Set(
+    [...values].flatMap(([key, value]) => (typeOf(value) === "variable" ? key : [])),
+  );
+  return variablesOf(await untypedDocumentOf(values, schema), prefix, spelled);
 }
 
 /** A format without types needs the schema only to choose between the string `1.10` and the number 1.1. */
 function untypedDocumentOf(values: StoredValues, schema: object | null): Promise<Document> {
-  return documentOf(values, hasSpelledNumbers(values) ? schema : null);
+  return documentOf(values, hasSpelledNumbers(values) ? schema : null, asText);
+}
+
+/** A null is empty, and a variable is verbatim. */
+function asText(value: Buffer | null): Buffer | null {
+  const type = typeOf(value);
+  return value === null || type === undefined
+    ? value
+    : typedValue(type === "null" ? "" : value, "text");
 }
 
 /** Decoding, converting and writing a release are separate steps of the scheduler. */
-async function documentOf(values: StoredValues, schema: object | null): Promise<Document> {
+async function documentOf(
+  values: StoredValues,
+  schema: object | null,
+  convert?: typeof asText,
+): Promise<Document> {
   await pace(2 * values.size);
   for (const key of values.keys()) {
     if (key.length > 2 * MAX_DEPTH && key.split("/").length > MAX_DEPTH) {
       throw unwritable([key], `the key has more than ${MAX_DEPTH} levels`);
     }
   }
-  const document = await toDocument(values, schema);
+  const document = await toDocument(values, schema, convert);
   await pace(2 * values.size);
   return document as Document;
 }

@@ -1,56 +1,94 @@
-import { CONFIG_GROUP_ID } from "@dt/cluster";
+import type { IncomingMessage } from "node:http";
 import type { NodeClient } from "@dt/cluster/internal";
-import type { KvPermission } from "@dt/kv";
-import type { DueRelease, PollingInstance } from "@dt/kv/internal";
+import { resolveRelease, type KvClient } from "@dt/kv";
+import {
+  pollRecordKey,
+  readAssignment,
+  type ReleaseKeys,
+  type StoredAssignment,
+} from "@dt/kv/internal";
 import type { Logger } from "pino";
-import type { Admitted } from "../console/admission.ts";
+import type { Admission, Admitted } from "../console/admission.ts";
+import { TreeReader } from "../console/config/tree-reader.ts";
 import { HttpError } from "../http-error.ts";
-import { ReleaseCache, type WrittenRelease } from "./release-cache.ts";
+import { Assignments } from "./assignments.ts";
+import { PollRecords } from "./poll-records.ts";
+import { ReleaseCache, type DueRelease, type WrittenRelease } from "./release-cache.ts";
 import type { ReleaseRequest } from "./release-request.ts";
-
-const WARNING_INTERVAL_MS = 60_000;
 
 export interface ServedRelease extends DueRelease, WrittenRelease {}
 
+/** A caller, and the tree that it reads. A stale tree is the last known state of a cluster without a quorum. */
+export interface Access {
+  readonly admitted: Admitted;
+  readonly tree: KvClient;
+  readonly isStale: boolean;
+}
+
 /** Reads the releases of HTTP clients, and records those clients as instances. */
 export class ReleaseReader {
+  readonly assignments: Assignments;
+  readonly #admission: Admission;
   readonly #client: NodeClient;
-  readonly #logger: Logger;
+  readonly #trees: TreeReader;
+  readonly #records: PollRecords;
   readonly #cache = new ReleaseCache();
-  #warnedMs = -Infinity;
 
-  constructor(client: NodeClient, logger: Logger) {
+  constructor(admission: Admission, client: NodeClient, logger: Logger) {
+    this.assignments = new Assignments(client);
+    this.#admission = admission;
     this.#client = client;
-    this.#logger = logger;
+    this.#trees = new TreeReader(client);
+    this.#records = new PollRecords(client, logger);
   }
 
-  /** Returns null if the instance has no release. Rejects with DT_KV_DENIED or DT_HTTP_FORMAT. */
+  async admit(message: IncomingMessage, { allowsStale }: ReleaseRequest): Promise<Access> {
+    if (!allowsStale) {
+      const admitted = await this.#admission.admit(message);
+      return { admitted, tree: this.#client.tree, isStale: false };
+    }
+    const admitted = await this.#admission.admitStale(message);
+    return { admitted, ...(await this.#trees.open(admitted)) };
+  }
+
+  /** Checks no permission. */
+  assignment({ tree, isStale }: Access, keys: ReleaseKeys): Promise<StoredAssignment> {
+    return isStale ? readAssignment(tree, keys) : this.assignments.read(keys);
+  }
+
+  /**
+   * Returns null if the instance has no release. Rejects with DT_KV_DENIED or DT_HTTP_FORMAT. The instance is recorded
+   * before this resolves, unless the request is a long poll.
+   */
   async read(
-    admitted: Admitted,
-    polling: PollingInstance,
+    access: Access,
+    keys: ReleaseKeys,
     request: ReleaseRequest,
+    isLongPoll: boolean = false,
   ): Promise<ServedRelease | null> {
+    const { admitted, isStale } = access;
     const { caller, acl } = admitted;
-    const { keys } = polling;
+    const { instance, known, style } = request;
     acl.check(caller, "read", keys.current);
     acl.check(caller, "read", keys.releases);
-    const { tree } = this.#client;
-    const due = await polling.due(tree);
-    if (due.revision === 0) {
+    const { assignment, revision, policyRevision } = await this.assignment(access, keys);
+    if (revision === 0) {
       return null;
     }
+    const release = resolveRelease(keys.namespace, assignment, instance);
+    const due = { release, revision, policyRevision };
     const written =
-      due.release === 0 ? null : await this.#cache.get(tree, keys.namespace, due, request.style);
-    if (request.hasId && permits(admitted, "write", keys.instances)) {
-      const [release, problem] =
-        written instanceof HttpError
-          ? [due.release, written.message]
-          : [request.known[0]?.release ?? due.release, request.problem];
-      const user = `${caller.identity.kind}:${caller.identity.name}`;
-      // A full disk or quota must not keep the settings from an application.
-      await polling
-        .report(tree, user, release, problem)
-        .catch((error: unknown) => this.#warn(error, keys.namespace, caller.address));
+      release === 0 ? null : await this.#cache.get(this.#client.tree, keys.namespace, due, style);
+    if (request.hasId && !isStale && admitted.may("write", keys.instances)) {
+      const isUnwritable = written instanceof HttpError;
+      const recorded = this.#records.add({
+        key: pollRecordKey(keys, `${caller.identity.kind}:${caller.identity.name}`, instance.id),
+        instance,
+        release: isUnwritable ? release : (known[0]?.release ?? release),
+        problem: isUnwritable ? written.message : request.problem,
+        isUnconfirmed: known.length === 0,
+      });
+      await (isLongPoll ? null : recorded);
     }
     if (written instanceof HttpError) {
       throw written;
@@ -60,28 +98,15 @@ export class ReleaseReader {
 
   close(): void {
     this.#cache.close();
+    this.#records.close();
   }
-
-  #warn(error: unknown, namespace: string, address: string): void {
-    if (performance.now() - this.#warnedMs >= WARNING_INTERVAL_MS) {
-      this.#warnedMs = performance.now();
-      this.#logger.warn(
-        { error, namespace, address },
-        "cannot record an HTTP client as an instance",
-      );
-    }
-  }
-}
-
-/** Checks an optional permission, without logging a denial. */
-export function permits(
-  { caller, acl: { guard } }: Admitted,
-  permission: KvPermission,
-  key: string,
-): boolean {
-  return !guard.isOn || guard.permits(caller.identity, permission, CONFIG_GROUP_ID, key, false);
 }
 
 export function noRelease(namespace: string): HttpError {
   return new HttpError("DT_HTTP_NO_RELEASE", `${namespace} has no release for this instance`);
+}
+
+export function noQuorum(): HttpError {
+  const message = "the cluster has no quorum, and this node may not have the latest release";
+  return new HttpError("DT_HTTP_NO_QUORUM", message, { "Retry-After": "1" });
 }

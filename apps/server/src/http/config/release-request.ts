@@ -17,6 +17,8 @@ export interface ReleaseRequest {
   readonly instance: Instance;
   /** Only a client that sends an ID is recorded as an instance. */
   readonly hasId: boolean;
+  /** Without a quorum, the client accepts the last known release. */
+  readonly allowsStale: boolean;
   readonly style: ReleaseStyle;
   /** The responses that the client has. The first is the one that it reports on. */
   readonly known: readonly { readonly etag: string; readonly release: number }[];
@@ -56,11 +58,11 @@ export function parsePoll({ request, parameters: given }: Query): PollRequest {
   return { ...client, style: { format, prefix }, known, problem, waitMs };
 }
 
-/** Reads `id`, `address` and `label`. Throws DT_HTTP_REQUEST. */
+/** Reads `id`, `address`, `label` and `allowStale`. Throws DT_HTTP_REQUEST. */
 export function parseInstance(
   { socket }: IncomingMessage,
   parameters: Parameters,
-): Pick<ReleaseRequest, "instance" | "hasId"> {
+): Pick<ReleaseRequest, "instance" | "hasId" | "allowsStale"> {
   const id = parameters.text("id");
   const given = parameters.texts("address");
   if (id === "" || given.includes("")) {
@@ -83,7 +85,7 @@ export function parseInstance(
   if (JSON.stringify(instance).length > MAX_INSTANCE_CHARACTERS) {
     throw badRequest(`id, address and label exceed ${MAX_INSTANCE_CHARACTERS} characters`);
   }
-  return { instance, hasId: id !== null };
+  return { instance, hasId: id !== null, allowsStale: parameters.flag("allowStale") };
 }
 
 export function badRequest(message: string): HttpError {

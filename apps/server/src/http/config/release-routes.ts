@@ -1,6 +1,8 @@
+import { setTimeout as pause } from "node:timers/promises";
 import type { NodeClient } from "@dt/cluster/internal";
-import { PollingInstance } from "@dt/kv/internal";
+import { ReleaseKeys } from "@dt/kv/internal";
 import type { Logger } from "pino";
+import { counter, gauge, type Family } from "../../metrics/family.ts";
 import type { Admission } from "../console/admission.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpResponse } from "../response.ts";
@@ -8,12 +10,14 @@ import type { Query, Route } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import type { OpenWatches } from "../tree/open-watches.ts";
 import type { ReleaseFormat } from "./release-formats.ts";
-import { noRelease, ReleaseReader } from "./release-reader.ts";
+import { noQuorum, noRelease, ReleaseReader } from "./release-reader.ts";
 import { parsePoll, type PollRequest } from "./release-request.ts";
 import { springEnvironment } from "./spring-environment.ts";
 
 /** A waiting request is checked this often. That renews its instance record, and detects an outage or a revoked login. */
 const RECHECK_MS = 10_000;
+/** A waiting request that has a stale release checks this often whether the quorum is back. */
+const STALE_RECHECK_MS = 1000;
 /** The most requests in flight, apart from long polls. */
 const MAX_REQUESTS = 256;
 /** The estimated memory of a waiting request. */
@@ -28,31 +32,43 @@ const MEDIA_TYPES: Readonly<Record<ReleaseFormat, string>> = {
   properties: "text/plain",
 };
 
+const STALE = { "Dt-Stale": "true" };
+
 /** A response, and the revision of the assignment that it reflects. */
 interface Checked extends HttpResponse {
   readonly revision: number;
+  readonly isStale: boolean;
 }
 
 /** Serves releases to applications without a dt client. */
 export class ReleaseRoutes {
-  readonly #admission: Admission;
-  readonly #client: NodeClient;
   readonly #watches: OpenWatches;
   readonly #reader: ReleaseReader;
   #requests = 0;
+  #staleResponses = 0;
 
   /** A long poll occupies one slot of `watches`. */
   constructor(admission: Admission, client: NodeClient, watches: OpenWatches, logger: Logger) {
-    this.#admission = admission;
-    this.#client = client;
     this.#watches = watches;
-    this.#reader = new ReleaseReader(client, logger);
+    this.#reader = new ReleaseReader(admission, client, logger);
   }
 
   get routes(): [string, Route][] {
     return [
-      ["/v1/config/", { GET: (query) => this.#poll(query) }],
+      ["/v1/config/", { GET: async (query) => this.#mark(await this.#poll(query)) }],
       ["/v1/spring/", { GET: (query) => this.#limit(() => this.#spring(query)) }],
+    ];
+  }
+
+  get metrics(): Family[] {
+    const { waiting } = this.#reader.assignments;
+    return [
+      gauge("dt_config_waiting_polls", "Long polls that wait for a release.", waiting),
+      counter(
+        "dt_config_stale_responses_total",
+        "Responses with the last known release, served without a quorum.",
+        this.#staleResponses,
+      ),
     ];
   }
 
@@ -61,65 +77,76 @@ export class ReleaseRoutes {
   }
 
   async #spring(query: Query): Promise<HttpResponse> {
-    const admitted = await this.#admission.admit(query.request);
-    return springEnvironment(this.#client.tree, this.#reader, admitted, query);
+    return this.#mark(await springEnvironment(this.#reader, query));
   }
 
-  /** Every response follows a linearizable read, so a 304 never hides an outage. */
-  async #poll(query: Query): Promise<HttpResponse> {
+  #mark(response: HttpResponse & { readonly isStale: boolean }): HttpResponse {
+    this.#staleResponses += Number(response.isStale);
+    return response.isStale
+      ? { ...response, headers: { ...response.headers, ...STALE } }
+      : response;
+  }
+
+  /** Every response follows a linearizable read or is marked as stale, so a 304 never hides an outage. */
+  async #poll(query: Query): Promise<Checked> {
+    const { signal } = query;
     const request = parsePoll(query);
-    const polling = new PollingInstance(keyOf(query.rest), request.instance);
-    const check = (): Promise<Checked> => this.#check(query, polling, request);
+    const keys = new ReleaseKeys(keyOf(query.rest));
     if (request.waitMs === 0 || request.known.length === 0) {
-      return this.#limit(check);
+      return this.#limit(() => this.#check(query, keys, request, false));
     }
     const endMs = performance.now() + request.waitMs;
-    this.#watches.take(query.signal);
-    await query.memory.reserve("watches", POLL_BYTES);
-    for (;;) {
-      const checked = await check();
+    for (let hasSlot = false; ; hasSlot = true) {
+      const checked = await this.#check(query, keys, request, true);
       const leftMs = Math.ceil(endMs - performance.now());
       if (checked.status !== NOT_MODIFIED || leftMs <= 0) {
         return checked;
       }
-      await this.#wait(polling, checked.revision, Math.min(leftMs, RECHECK_MS), query.signal);
-      query.signal.throwIfAborted();
+      // Only a request that must wait takes a slot, so an outdated instance gets its release from a full node.
+      if (!hasSlot) {
+        this.#watches.take(signal);
+        await query.memory.reserve("watches", POLL_BYTES);
+      }
+      const { revision, isStale } = checked;
+      const ms = Math.min(leftMs, isStale ? STALE_RECHECK_MS : RECHECK_MS);
+      await (isStale
+        ? pause(ms, null, { signal })
+        : this.#reader.assignments.changed(keys, revision, ms, signal).catch((error: unknown) =>
+            // The next check shows whether the cluster is unavailable.
+            request.allowsStale ? pause(STALE_RECHECK_MS, null, { signal }) : Promise.reject(error),
+          ));
+      signal.throwIfAborted();
     }
   }
 
-  async #check(query: Query, polling: PollingInstance, request: PollRequest): Promise<Checked> {
-    const admitted = await this.#admission.admit(query.request);
-    const served = await this.#reader.read(admitted, polling, request);
-    if (served === null) {
-      throw noRelease(polling.keys.namespace);
+  async #check(
+    query: Query,
+    keys: ReleaseKeys,
+    request: PollRequest,
+    isLongPoll: boolean,
+  ): Promise<Checked> {
+    const access = await this.#reader.admit(query.request, request);
+    const { isStale } = access;
+    const served = await this.#reader.read(access, keys, request, isLongPoll);
+    const isKnown = request.known.some((each) => each.etag === served?.etag);
+    // The client may have a newer release than this node.
+    if (isStale && (served === null || (request.known.length > 0 && !isKnown))) {
+      throw noQuorum();
     }
-    const { body, etag, release, revision } = served;
-    const isKnown = request.known.some((each) => each.etag === etag);
+    if (served === null) {
+      throw noRelease(keys.namespace);
+    }
     return {
-      ...(isKnown ? { status: NOT_MODIFIED, body: "" } : { status: 200, body }),
+      status: isKnown ? NOT_MODIFIED : 200,
+      body: isKnown ? "" : served.body,
       contentType: `${MEDIA_TYPES[request.style.format]}; charset=utf-8`,
-      headers: { ETag: etag, "Dt-Release": String(release) },
-      revision,
+      headers: { ETag: served.etag, "Dt-Release": String(served.release) },
+      revision: served.revision,
+      isStale,
     };
   }
 
-  async #wait(
-    polling: PollingInstance,
-    revision: number,
-    ms: number,
-    gone: AbortSignal,
-  ): Promise<void> {
-    const { tree } = this.#client;
-    const elapsed = new AbortController();
-    const timer = setTimeout(() => elapsed.abort(), ms);
-    try {
-      await polling.changed(tree, revision, AbortSignal.any([gone, elapsed.signal]));
-    } finally {
-      clearTimeout(timer);
-    }
-  }
-
-  async #limit(run: () => Promise<HttpResponse>): Promise<HttpResponse> {
+  async #limit<T>(run: () => Promise<T>): Promise<T> {
     if (this.#requests >= MAX_REQUESTS) {
       throw new HttpError("DT_HTTP_BUSY", "too many requests", { "Retry-After": "1" });
     }

@@ -1,32 +1,51 @@
-import { listNamespaces, type KvClient } from "@dt/kv";
-import { PollingInstance } from "@dt/kv/internal";
-import type { Admitted } from "../console/admission.ts";
+import { ReleaseKeys } from "@dt/kv/internal";
 import { Parameters } from "../parameters.ts";
 import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
-import { noRelease, permits, type ReleaseReader } from "./release-reader.ts";
+import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
+import {
+  noQuorum,
+  noRelease,
+  type Access,
+  type ReleaseReader,
+  type ServedRelease,
+} from "./release-reader.ts";
 import { badRequest, parseInstance, type ReleaseRequest } from "./release-request.ts";
 
 /** Spring's name for the settings that all applications share. */
 const SHARED = "application";
+/** The default branches of a Spring Cloud Config repository. Without a directory of that name, they mean no label. */
+const DEFAULT_LABELS = new Set(["main", "master"]);
+const OWN_NAMES = new Set(["history", "instances", "releases"]);
 const MAX_SOURCES = 64;
+
+/** The names in the path of a request. */
+interface Selection {
+  readonly directory: string;
+  readonly names: readonly string[];
+  readonly profiles: readonly string[];
+}
 
 interface Source {
   /** Spring's client treats a source as profile-specific if its name contains `-PROFILE`. */
   readonly name: string;
-  readonly namespace: string;
+  readonly keys: ReleaseKeys;
   /** The shared settings were not requested by name. */
   readonly isImplied: boolean;
 }
 
+interface Found {
+  readonly sources: readonly (Source & ServedRelease)[];
+  /** The application has no source for this request, but it has other profiles. */
+  readonly hasProfiles: boolean;
+}
+
 /** Serves Spring Cloud Config's `/APPLICATION/PROFILES[/LABEL]` from the namespaces `[LABEL/]APPLICATION[/PROFILE]`. */
 export async function springEnvironment(
-  tree: KvClient,
   reader: ReleaseReader,
-  admitted: Admitted,
   query: Query,
-): Promise<HttpResponse> {
+): Promise<HttpResponse & { readonly isStale: boolean }> {
   const [name = "", profileList = "", label = "", ...more] = query.rest
     .split("/")
     .map((part) => keyOf(part).replaceAll("(_)", "/"));
@@ -35,49 +54,79 @@ export async function springEnvironment(
     throw badRequest("the path must be /v1/spring/APPLICATION/PROFILES, with an optional /LABEL");
   }
   const request = parseRequest(query);
-  const directory = label === "" ? "" : `${label}/`;
-  const parts: Buffer[] = [];
-  const versions: string[] = [];
-  let isFound = false;
-  for (const source of sourcesOf(names, profiles)) {
-    const polling = new PollingInstance(directory + source.namespace, request.instance);
-    const isSkipped = source.isImplied && !permits(admitted, "read", polling.keys.current);
-    const served = isSkipped ? null : await reader.read(admitted, polling, request);
-    if (served !== null) {
-      await query.memory.reserve("responses", served.body.length);
-      const start = `${parts.length === 0 ? "" : ","}{"name":${JSON.stringify(source.name)},"source":`;
-      parts.push(Buffer.from(start), served.body, Buffer.from("}"));
-      versions.push(`${polling.keys.namespace}@${served.release}`);
-      isFound ||= !source.isImplied;
-    }
-  }
+  const access = await reader.admit(query.request, request);
+  const { admitted, isStale } = access;
+  const isUnlabeled =
+    label === "" ||
+    (DEFAULT_LABELS.has(label) && !(await hasAny(access, label, [...names, SHARED])));
+  const directory = isUnlabeled ? "" : `${label}/`;
+  const { sources, hasProfiles } = await find(reader, access, request, {
+    directory,
+    names,
+    profiles,
+  });
   // Spring Boot requests the default profile before the active ones, and a 404 would stop it.
-  if (
-    !isFound &&
-    !(
-      profileList === "default" &&
-      (await hasProfiles(
-        tree,
-        admitted,
-        names.map((each) => directory + each),
-      ))
-    )
-  ) {
-    throw noRelease(directory + name);
+  if (sources.length === 0 && !(profileList === "default" && hasProfiles)) {
+    for (const each of names) {
+      admitted.acl.check(admitted.caller, "read", new ReleaseKeys(directory + each).current);
+    }
+    throw isStale ? noQuorum() : noRelease(directory + name);
   }
+  await query.memory.reserve(
+    "responses",
+    sources.reduce((bytes, { body }) => bytes + body.length, 0),
+  );
   const head = JSON.stringify({
     name,
     profiles,
     label: label || null,
-    version: versions.join(),
-    state: null,
+    version: sources.map(({ keys, release }) => `${keys.namespace}@${release}`).join(),
+    state: isStale ? "stale" : null,
   });
   const body = Buffer.concat([
     Buffer.from(`${head.slice(0, -1)},"propertySources":[`),
-    ...parts,
+    ...sources.flatMap((source, i) => [
+      Buffer.from(`${i === 0 ? "" : ","}{"name":${JSON.stringify(source.name)},"source":`),
+      source.body,
+      Buffer.from("}"),
+    ]),
     Buffer.from("]}\n"),
   ]);
-  return { status: 200, body, contentType: "application/json; charset=utf-8" };
+  return { status: 200, body, contentType: "application/json; charset=utf-8", isStale };
+}
+
+/** Rejects with DT_KV_DENIED if the caller may not read one of the application's sources that exist. */
+async function find(
+  reader: ReleaseReader,
+  access: Access,
+  request: ReleaseRequest,
+  selection: Selection,
+): Promise<Found> {
+  const { admitted } = access;
+  const { directory, names } = selection;
+  const all = [...new Set([SHARED, ...names])];
+  checkCount(all.length * (selection.profiles.length + 1));
+  const stored = new Map(
+    await Promise.all(
+      all.map(async (name) => [name, await profilesOf(access, directory + name)] as const),
+    ),
+  );
+  const sources: (Source & ServedRelease)[] = [];
+  for (const source of sourcesOf(selection, stored)) {
+    const { keys, isImplied } = source;
+    // A grant on one namespace must be enough, although Spring also asks for profiles that have no settings.
+    const isSkipped =
+      !admitted.may("read", keys.current) &&
+      (isImplied || (await reader.assignment(access, keys)).revision === 0);
+    const served = isSkipped ? null : await reader.read(access, keys, request);
+    if (served !== null) {
+      sources.push({ ...source, ...served });
+    }
+  }
+  const hasProfiles = [...stored].some(([name, profiles]) =>
+    profiles.some((each) => admitted.may("read", `config/${directory}${name}/${each}/current`)),
+  );
+  return { sources, hasProfiles };
 }
 
 /** Spring's client can send headers, but no query parameters. */
@@ -91,33 +140,50 @@ function parseRequest({ request, parameters }: Query): ReleaseRequest {
   return { ...client, style: { format: "spring", prefix: "" }, known: [], problem: null };
 }
 
-/** Returns the sources with the highest precedence first. A later profile wins, and then a later name. */
-function sourcesOf(names: readonly string[], profiles: readonly string[]): Source[] {
-  const all = [...new Set([SHARED, ...names])];
-  if (all.length * (profiles.length + 1) > MAX_SOURCES) {
-    throw badRequest(`the applications and profiles select more than ${MAX_SOURCES} namespaces`);
-  }
-  return [[], ...profiles.map((profile) => [profile])]
-    .flatMap((profile) =>
-      all.map((name) => ({
-        name: `dt:${[name, ...profile].join("-")}`,
-        namespace: [name, ...profile].join("/"),
-        isImplied: !names.includes(name),
-      })),
-    )
+/** Returns the sources with the highest precedence first. A later profile wins, then an expression, and then a later name. */
+function sourcesOf(
+  { directory, names, profiles }: Selection,
+  stored: ReadonlyMap<string, readonly string[]>,
+): Source[] {
+  const all = [...stored.keys()];
+  const paths = [
+    ...all.map((name) => [name]),
+    ...[...stored].flatMap(([name, found]) =>
+      found
+        .filter((each) => PROFILE_OPERATOR.test(each) && matchesProfiles(each, profiles) === true)
+        .map((expression) => [name, expression]),
+    ),
+    ...profiles.flatMap((profile) => all.map((name) => [name, profile])),
+  ];
+  checkCount(paths.length);
+  return paths
+    .map((path) => ({
+      name: `dt:${path.join("-")}`,
+      keys: new ReleaseKeys(directory + path.join("/")),
+      isImplied: !names.includes(path[0] ?? ""),
+    }))
     .toReversed();
 }
 
-async function hasProfiles(
-  tree: KvClient,
-  admitted: Admitted,
-  namespaces: readonly string[],
-): Promise<boolean> {
-  const readable = namespaces.filter((namespace) =>
-    permits(admitted, "read", `config/${namespace}`),
-  );
-  const found = await Promise.all(readable.map((namespace) => listNamespaces(tree, namespace)));
-  return found.flat().some((namespace) => !namespaces.includes(namespace));
+function checkCount(count: number): void {
+  if (count > MAX_SOURCES) {
+    throw badRequest(`the applications and profiles select more than ${MAX_SOURCES} namespaces`);
+  }
+}
+
+/** Returns the names of the directories directly below a namespace. */
+async function profilesOf({ tree }: Access, namespace: string): Promise<string[]> {
+  const { root } = new ReleaseKeys(namespace);
+  const { entries } = await tree.listKeys(root);
+  return entries
+    .flatMap(({ key, kind }) => (kind === "directory" ? key.slice(root.length + 1) : []))
+    .filter((name) => !OWN_NAMES.has(name));
+}
+
+async function hasAny({ tree }: Access, label: string, names: readonly string[]): Promise<boolean> {
+  checkCount(names.length);
+  const nodes = names.map((name) => tree.get(new ReleaseKeys(`${label}/${name}`).root));
+  return (await Promise.all(nodes)).some((node) => node !== null);
 }
 
 function split(list: string): string[] {

@@ -1,4 +1,4 @@
-import type { RpcClient } from "@dt/rpc";
+import type { ClientTls, RpcClient } from "@dt/rpc";
 import { Capability } from "@dt/rpc/internal";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
@@ -8,7 +8,7 @@ const LEAVE_MS = 10_000;
 
 /** The nodes known to a client, both configured and discovered. */
 export class Links {
-  readonly #options: LinkOptions;
+  #options: LinkOptions;
   readonly #links = new Map<string, Link>();
   /** Names of the configured endpoints and of the addresses that they resolve to. */
   readonly #configured = new Set<string>();
@@ -170,6 +170,16 @@ export class Links {
       this.#leaving.add(link);
       void link.client.close({ drainMs: LEAVE_MS }).then(() => this.#leaving.delete(link));
     }
+  }
+
+  reloadTls(tls: ClientTls): void {
+    this.#links.forEach(({ client }) => client.reloadTls(tls));
+    const { serverName } = this.#options.tls ?? {};
+    const { serverName: _ignored, ...material } = tls;
+    this.#options = {
+      ...this.#options,
+      tls: { ...material, ...(serverName !== undefined && { serverName }) },
+    };
   }
 
   async close(): Promise<void> {

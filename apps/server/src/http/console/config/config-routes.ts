@@ -1,14 +1,22 @@
 import type { NodeClient } from "@dt/cluster/internal";
 import type { Difference, Namespace, Namespaces, Preview } from "@dt/console/answers";
-import { Releases, resolveRelease, diffValues, type Assignment, type ReleaseState } from "@dt/kv";
+import {
+  KvError,
+  Releases,
+  resolveRelease,
+  diffValues,
+  type Assignment,
+  type ReleaseState,
+} from "@dt/kv";
 import { canaryAssignment } from "@dt/kv/internal";
+import { findLostFormats, type LostFormat } from "../../config/lost-formats.ts";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
 import { keyOf } from "../../tree/key-path.ts";
-import type { Admission } from "../admission.ts";
+import type { Admission, Admitted } from "../admission.ts";
 import { Reveals } from "../audit-routes.ts";
 import { parseBody } from "../parse-body.ts";
 import {
@@ -20,6 +28,7 @@ import {
 } from "./config-action.ts";
 import {
   isRead,
+  mayUse,
   nameOf,
   ROOT,
   valuesOf,
@@ -64,7 +73,7 @@ export class ConfigRoutes {
       return jsonResponse(200, { ...list, isStale } satisfies Namespaces);
     }
     const releases = new Releases(tree, namespace);
-    user.acl.check(user.caller, "read", `${ROOT}/${releases.namespace}`);
+    checkUse(user, "read", releases);
     const [only, preview, reveal] = [
       given.text("only"),
       given.text("preview"),
@@ -91,11 +100,14 @@ export class ConfigRoutes {
 
   async #preview(releases: Releases, proposal: Proposal, reveal: boolean): Promise<Preview> {
     const seen = await this.#recall(releases, proposal.seen);
-    const { audiences, canaryKeys, unmatched, violations } = await releases.preview(
+    const preview = await releases.preview(
       seen,
       proposal.release === undefined ? { only: proposal.only } : assignmentOf(seen, proposal),
       { reveal },
     );
+    const { audiences, canaryKeys, unmatched, violations } = preview;
+    const lost =
+      proposal.release === undefined ? await findLostFormats(releases, preview, seen.values) : [];
     const secrets = reveal ? [] : seen.policy.secrets;
     return {
       audiences: await readEach(audiences, async (audience) => ({
@@ -104,7 +116,8 @@ export class ConfigRoutes {
       })),
       canaryKeys,
       unmatched,
-      violations,
+      violations: [...violations, ...lost.filter(isRejected).map(({ message }) => message)],
+      warnings: lost.filter((each) => !isRejected(each)).map(({ message }) => message),
     };
   }
 
@@ -114,12 +127,15 @@ export class ConfigRoutes {
     const releases = new Releases(this.#client.onBehalfOf(caller).tree, keyOf(query.rest));
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
     const action = parseBody(CONFIG_ACTION, await readBody(query, MAX_BODY_BYTES, tooLarge));
-    const root = `${ROOT}/${releases.namespace}`;
     const isDraftOnly =
       action.action === "discard" || (action.action === "edit" && action.secrets.length === 0);
-    acl.check(caller, "write", isDraftOnly ? `${root}/draft` : root);
+    if (isDraftOnly) {
+      acl.check(caller, "write", `${ROOT}/${releases.namespace}/draft`);
+    } else {
+      checkUse(user, "write", releases);
+    }
     // The response shows the whole namespace.
-    acl.check(caller, "read", root);
+    checkUse(user, "read", releases);
     const author = caller.identity.name === "" ? "console" : caller.identity.name;
     await this.#apply(releases, action, author);
     const view = await viewNamespace(releases, await this.#read(releases), user, false);
@@ -141,6 +157,15 @@ export class ConfigRoutes {
       await releases.discard(seen);
     } else if (action.action === "publish") {
       const { comment, only } = action;
+      const lost = await findLostFormats(
+        releases,
+        await releases.preview(seen, { only }),
+        seen.values,
+      );
+      const problems = lost.filter(isRejected).map(({ message }) => message);
+      if (problems.length > 0) {
+        throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
+      }
       await releases.publish(seen, { author, comment, only });
     } else {
       await releases.assign(seen, assignmentOf(seen, action), { author, comment: action.comment });
@@ -161,6 +186,18 @@ export class ConfigRoutes {
     this.#states.add(releases.namespace, state);
     return state;
   }
+}
+
+/** Throws DT_KV_DENIED. */
+function checkUse(user: Admitted, right: "read" | "write", { namespace }: Releases): void {
+  if (!mayUse(user, right, namespace)) {
+    user.acl.check(user.caller, right, `${ROOT}/${namespace}`);
+  }
+}
+
+/** The default of `dt config publish --format-check`. */
+function isRejected({ isCollision, isFirst }: LostFormat): boolean {
+  return isCollision && !isFirst;
 }
 
 function assignmentOf({ current }: ReleaseState, proposal: Proposal): Assignment {

@@ -8,6 +8,7 @@ import {
   type ReleaseState,
   type StoredValues,
 } from "@dt/kv";
+import { ReleaseKeys } from "@dt/kv/internal";
 import type { Admitted } from "../admission.ts";
 import { showChanges, showValues } from "./shown-values.ts";
 import { readEach } from "./tree-reader.ts";
@@ -27,18 +28,25 @@ export async function viewNamespaces(
   limit: number,
 ): Promise<Omit<Namespaces, "isStale">> {
   const mayReadAll = user.may("read", ROOT);
-  const prefixes = mayReadAll
-    ? [""]
-    : user
-        .roots()
-        .filter((root) => root.startsWith(`${ROOT}/`))
-        .map((root) => root.slice(ROOT.length + 1))
-        .filter((prefix) => !RECORDS.test(prefix));
-  const namespaces = (await readEach(prefixes, (prefix) => listNamespaces(tree, prefix)))
-    .flat()
-    .filter((name) => name.toLowerCase().includes(find.toLowerCase()));
+  const granted = user
+    .roots()
+    .filter((root) => root.startsWith(`${ROOT}/`))
+    .map((root) => root.slice(ROOT.length + 1));
+  const prefixes = mayReadAll ? [""] : granted.filter((prefix) => !RECORDS.test(prefix));
+  const single = granted
+    .flatMap((prefix) => /^(.+)\/current$/u.exec(prefix)?.[1] ?? [])
+    .filter((name) => !RECORDS.test(name) && mayUse(user, "read", name));
+  const namespaces = [
+    ...(await readEach(prefixes, (prefix) => listNamespaces(tree, prefix))).flat(),
+    ...single,
+  ].filter((name) => name.toLowerCase().includes(find.toLowerCase()));
   const rows = await readEach(namespaces.slice(0, limit), (name) => viewRow(tree, name));
   return { namespaces, rows, mayWatch: mayReadAll };
+}
+
+/** Whether the user has a permission on all of a namespace. The namespaces below it do not count. */
+export function mayUse(user: Admitted, right: "read" | "write", namespace: string): boolean {
+  return new ReleaseKeys(namespace).own.every((key) => user.may(right, key));
 }
 
 async function viewRow(tree: KvClient, name: string): Promise<NamespaceRow> {
@@ -110,7 +118,7 @@ export async function viewNamespace(
     editors: [...new Set(draft.map(({ author }) => author))],
     hasSecrets: policy.secrets.length > 0,
     mayEdit: user.may("write", `${ROOT}/${namespace}/draft`),
-    mayPublish: user.may("write", `${ROOT}/${namespace}`),
+    mayPublish: mayUse(user, "write", namespace),
     history: history.filter(isRead),
     instances: instances.filter(isRead).toSorted((a, b) => (a.id < b.id ? -1 : 1)),
     damaged: [

@@ -40,6 +40,8 @@ export class TreeReader {
   readonly #client: NodeClient;
   /** The groups whose last probe failed. */
   readonly #leaderless = new Set<number>();
+  /** The probes in flight, which concurrent requests share. */
+  readonly #probes = new Map<number, Promise<boolean>>();
 
   constructor(client: NodeClient) {
     this.#client = client;
@@ -61,7 +63,15 @@ export class TreeReader {
     return { tree: new Client(this.#client.raft, { groupId, flat }), isStale };
   }
 
-  async #hasLeader(groupId: number, flat: boolean): Promise<boolean> {
+  #hasLeader(groupId: number, flat: boolean): Promise<boolean> {
+    const probe =
+      this.#probes.get(groupId) ??
+      this.#probe(groupId, flat).finally(() => this.#probes.delete(groupId));
+    this.#probes.set(groupId, probe);
+    return probe;
+  }
+
+  async #probe(groupId: number, flat: boolean): Promise<boolean> {
     const timeoutMs = this.#leaderless.has(groupId) ? OUTAGE_MS : LEADER_MS;
     try {
       await new KvClient(this.#client.raft, { groupId, flat, timeoutMs }).listKeys("", {

@@ -1,0 +1,119 @@
+import { basename } from "node:path";
+import { matchesProfiles, PROFILE_OPERATOR } from "@dt/server/internal";
+import type { Grouping } from "../tree/read-documents.ts";
+import type { Reading } from "../tree/reading.ts";
+import { isTreeList, isTreeMap, type MapKey, type Tree } from "../tree/tree.ts";
+
+const ON_PROFILE = "spring.config.activate.on-profile";
+/** Matches that key, and `spring.profiles` of Spring Boot before 2.4, in the form that `relaxed` returns. */
+const CONDITION = /^spring\.(?:config\.activate\.onprofile|profiles)(?:\[\d+\])?$/u;
+const PLATFORM = "spring.config.activate.oncloudplatform";
+const SPRING_FILE = /^(.+)\.(?:ya?ml|properties)$/iu;
+const SPRING_NAMES = ["application", "bootstrap"];
+/** A profile becomes the last segment of a namespace. */
+const INVALID = /[/\p{Cc}]|^(?:current|draft|history|instances|releases)$/u;
+
+/**
+ * Groups documents by Spring profile, with "" for those of all profiles. An expression such as `!prod` is a profile of its
+ * own. In a directory, `application-PROFILE.yml` belongs to a profile. So does `NAME-PROFILE.yml` for the namespace's last
+ * segment, if `isSpring` is set or the directory has a file such as `application.yml`.
+ */
+export function byProfile(path: string, namespace: string, isSpring: boolean): Grouping {
+  const own = basename(namespace);
+  return (files) => {
+    const stemOf = (file: string): string => SPRING_FILE.exec(basename(file))?.[1] ?? "";
+    const hasSpringFile = files.some((file) =>
+      SPRING_NAMES.includes(stemOf(file).split("-")[0] ?? ""),
+    );
+    const names = [...(isSpring || hasSpringFile ? [own] : []), ...SPRING_NAMES];
+    return (file, documents, reading) => {
+      const stem = file === path && !isSpring ? "" : stemOf(file);
+      const name = stem === own ? undefined : names.find((each) => stem.startsWith(`${each}-`));
+      const ofFile = name === undefined ? "" : stem.slice(name.length + 1);
+      return documents.flatMap((document) => {
+        const conditions: string[] = [];
+        const tree = withoutConditions(document, "", conditions, reading) ?? new Map();
+        return profilesOf(ofFile, conditions, reading).map((profile): [string, Tree] => {
+          // Spring Boot also requests the default profile, and must then be able to drop this source.
+          const isExpression = PROFILE_OPERATOR.test(profile) && isTreeMap(tree);
+          // The files of a profile may be published in that profile's namespace.
+          return [
+            profile === own && namespace !== own ? "" : profile,
+            isExpression ? new Map([...tree, [ON_PROFILE, profile]]) : tree,
+          ];
+        });
+      });
+    };
+  };
+}
+
+/** Returns the profiles to which a document applies. */
+function profilesOf(ofFile: string, conditions: readonly string[], reading: Reading): string[] {
+  const listed = conditions
+    .flatMap((text) => text.split(","))
+    .map((text) => text.trim())
+    .filter(Boolean);
+  if (listed.some((text) => matchesProfiles(text, []) === null)) {
+    reading.problems.push({ path: "", message: `${ON_PROFILE} is not a valid profile expression` });
+    return [];
+  }
+  const alternatives = listed
+    .map((text) => text.replace(/\s/gu, ""))
+    .flatMap((text) => (/[!&()]/u.test(text) ? text : text.split("|")));
+  const profiles = alternatives.map((each) =>
+    ofFile === "" || each === ofFile ? each : `${ofFile}&(${each})`,
+  );
+  const invalid = [ofFile, ...profiles].find((profile) => INVALID.test(profile));
+  if (invalid !== undefined) {
+    reading.problems.push({
+      path: "",
+      message: `the profile ${invalid} cannot be part of a namespace's name`,
+    });
+  }
+  return profiles.length === 0 ? [ofFile] : [...new Set(profiles)];
+}
+
+/** Moves the profile conditions, nested or with dots, to `found`. Returns undefined if nothing else remains. */
+function withoutConditions(
+  tree: Tree,
+  name: string,
+  found: string[],
+  reading: Reading,
+): Tree | undefined {
+  if (!isTreeMap(tree)) {
+    if (name === PLATFORM) {
+      const message =
+        "a document for one cloud platform cannot be served; give it a profile, or pass --no-profiles";
+      reading.problems.push({ path: "", message });
+    }
+    if (!CONDITION.test(name)) {
+      return tree;
+    }
+    for (const each of isTreeList(tree) ? tree : [tree]) {
+      // A nested collection becomes an invalid expression.
+      found.push(isTreeList(each) || isTreeMap(each) ? "(" : String(each ?? ""));
+    }
+    return undefined;
+  }
+  if (tree.size === 0 || !(name === "" || name.startsWith("spring"))) {
+    return tree;
+  }
+  const rest = new Map<MapKey, Tree>();
+  for (const [key, child] of tree) {
+    const kept = withoutConditions(
+      child,
+      `${name}${name === "" ? "" : "."}${relaxed(key)}`,
+      found,
+      reading,
+    );
+    if (kept !== undefined) {
+      rest.set(key, kept);
+    }
+  }
+  return rest.size === 0 ? undefined : rest;
+}
+
+/** Spring ignores the case, dashes and underscores of a name. */
+function relaxed(key: MapKey): string {
+  return String(key).toLowerCase().replace(/[-_]/gu, "");
+}

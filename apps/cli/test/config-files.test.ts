@@ -1,0 +1,170 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { startCluster } from "@dt/server";
+import { afterAll, describe, expect, it } from "vitest";
+import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
+
+const cwd = sharedDirectory();
+const cluster = await startCluster({ directory: join(cwd, "data"), nodeCount: 1, http: true });
+afterAll(() => cluster.close());
+const env = { DT_ENDPOINTS: cluster.endpoints };
+
+function config(line: string, stdin = ""): Promise<Finished> {
+  return dt(["config", ...line.split(" ")], { cwd, env, stdin });
+}
+
+/** Publishes a directory with these files. */
+function publish(line: string, files: Record<string, string>): Promise<Finished> {
+  const [namespace = ""] = line.split(" ");
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(cwd, namespace, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+  }
+  return config(`publish ${line} --from ${namespace}`);
+}
+
+/** Returns the properties of a Spring application, for which the first source wins. */
+async function spring(path: string): Promise<object> {
+  const response = await fetch(`http://127.0.0.1:${cluster.nodes[0]?.httpPort}/v1/spring/${path}`);
+  const { propertySources } = (await response.json()) as { propertySources: { source: object }[] };
+  return Object.assign({}, ...propertySources.map(({ source }) => source).toReversed()) as object;
+}
+
+describe("Spring profiles", () => {
+  const SHOP = `db: {url: memory}
+---
+spring.config.activate.on-profile: prod
+db: {url: prod, password: hunter2}
+---
+spring: {profiles: "test, ci", main: {banner: off}}
+db: {wipe: true}
+---
+spring: {config: {activate: {onProfile: "!prod & !test"}}}
+debug: true
+---
+pool: 5
+`;
+
+  it("serves each document only to its profiles", async () => {
+    await config("secret shop db/password");
+    const { stdout } = await publish("shop", { "shop.yml": SHOP });
+    expect(stdout).toContain("shop/prod: published release 1");
+    expect(stdout).not.toContain("hunter2");
+    expect(await spring("shop/prod/main")).toEqual({
+      "db.url": "prod",
+      "db.password": "hunter2",
+      pool: 5,
+    });
+    expect(await spring("shop/test")).toEqual({
+      "db.url": "memory",
+      "db.wipe": true,
+      "spring.main.banner": "off",
+      pool: 5,
+    });
+    expect(await spring("shop/ci")).toMatchObject({ "db.wipe": true, debug: true });
+    expect(JSON.parse((await config("publish shop --from shop -o json")).stdout)).toMatchObject({
+      release: null,
+      profiles: ["prod", "test", "ci", "!prod&!test"].map((name) => ({
+        namespace: `shop/${name}`,
+        release: null,
+      })),
+    });
+    const { stderr } = await publish("shop", { "shop.yml": SHOP.replace("test, ci", "test") });
+    expect(stderr).toContain("keep their releases: shop/ci");
+  });
+
+  it("splits properties documents and profile files", async () => {
+    await publish("cart", {
+      "application.properties":
+        "a=base\r\n#---\r\nspring.config.activate.on-profile=prod\r\na=prod\r\n",
+      "application-test.yml": "a: test\n---\nspring.config.activate.on-profile: eu\nb: both",
+      "cart-eu.properties": "c=eu",
+    });
+    expect(await spring("cart/default")).toEqual({ a: "base" });
+    expect(await spring("cart/prod,eu")).toEqual({ a: "prod", c: "eu" });
+    expect(await spring("cart/test,eu")).toMatchObject({ a: "test", b: "both" });
+  });
+
+  it("merges other files, and everything with --no-profiles", async () => {
+    await publish("plain", { "plain.yml": "a: 1", "plain-db.yml": "b: 2" });
+    expect(await spring("plain/default")).toEqual({ a: 1, b: 2 });
+    await publish("merged --no-profiles", {
+      "application.yml": "a: 1",
+      "application-db.yml": "b: 2",
+    });
+    expect(await spring("merged/default")).toEqual({ a: 1, b: 2 });
+    await config("publish own/prod --from -", "spring.profiles: prod\na: 1");
+    expect(await spring("own/prod")).toEqual({ a: 1 });
+  });
+
+  it.each([
+    "on-profile: a & b | c",
+    "on-profile: draft",
+    "on-profile: a/b",
+    "on-cloud-platform: kubernetes",
+  ])("publishes nothing for %s", async (condition) => {
+    const { code } = await config(
+      "publish wrong --from -",
+      `a: 1\n---\nspring.config.activate.${condition}\na: 2`,
+    );
+    expect([code === 0, (await config("get wrong")).code]).toEqual([false, 3]);
+  });
+});
+
+it("rejects two keys with one name, and warns of other formats that a release loses", async () => {
+  await publish("formats", { "a.properties": "db.pool=10" });
+  await config("draft formats db/pool=20");
+  expect(await config("publish formats")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("both become db.pool"),
+  });
+  expect(await spring("formats/default")).toEqual({ "db.pool": "10" });
+  await config("draft formats --discard");
+  await config("draft formats path=/x");
+  expect((await config("publish formats --format-check strict")).code).toBe(1);
+  expect(await config("publish formats")).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("PATH is reserved"),
+  });
+  await config("draft formats db/pool=20");
+  expect((await config("publish formats --format-check warn")).code).toBe(0);
+});
+
+it("keeps a property as text, unless the schema requires another type", async () => {
+  const text = 'a=null\nb=[]\nc="1"\nd=80\ne=true\n';
+  await publish("text", { "a.properties": text });
+  expect((await config("export text --format properties")).stdout).toBe(text);
+  const json = async (): Promise<unknown> =>
+    JSON.parse((await config("export text --format json")).stdout);
+  expect(await json()).toEqual({ a: "null", b: "[]", c: '"1"', d: "80", e: "true" });
+  await config(
+    "schema text -",
+    '{"properties": {"d": {"type": "integer"}, "e": {"type": "boolean"}}}',
+  );
+  expect(await json()).toMatchObject({ a: "null", d: 80, e: true });
+});
+
+it("gives a command the variables as its files spell them", async () => {
+  await publish("vars", {
+    "a.env": "TF_VAR_region=eu\nno_proxy=a\nNO_PROXY=b\npath=/x\nDRIVER=null\nnode.name=n",
+    "b.yaml": 'blank:\nword: "null"',
+  });
+  await config("draft vars TF_VAR_region=us");
+  await config("publish vars");
+  expect((await config("export vars --format env")).stdout.split("\n").toSorted()).toEqual([
+    "",
+    "BLANK=",
+    "DRIVER=null",
+    "NODE_NAME=n",
+    "NO_PROXY=b",
+    "TF_VAR_REGION=us",
+    "TF_VAR_region=us",
+    "WORD=null",
+    "no_proxy=a",
+    "path=/x",
+  ]);
+  const words = "config exec vars --once -- printenv node.name TF_VAR_region".split(" ");
+  expect((await new DtProcess(words, { cwd, env }).finished()).stdout).toBe("n\nus\n");
+});

@@ -1,0 +1,148 @@
+import { join } from "node:path";
+import { connect, connectSettings, Releases, type Rollout, type SettingsSchema } from "@dt/kv";
+import { startCluster } from "@dt/server";
+import { until } from "@dt/test-kit";
+import { afterAll, expect, it, onTestFinished } from "vitest";
+import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
+
+const TEST_MS = 300_000;
+const ANY: SettingsSchema<unknown> = {
+  "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) },
+};
+
+const cwd = sharedDirectory();
+const cluster = await startCluster({ directory: join(cwd, "data"), http: true });
+const kv = await connect(cluster.endpoints);
+afterAll(async () => {
+  await kv.close();
+  await cluster.close();
+});
+const env = { DT_ENDPOINTS: cluster.endpoints, XDG_STATE_HOME: join(cwd, "state") };
+
+function config(line: string, stdin = ""): Promise<Finished> {
+  return dt(["config", ...line.split(" ")], { cwd, env, stdin });
+}
+
+function publish(line: string, n: number | string): Promise<Finished> {
+  return config(`publish ${line} --from -`, `n: ${n}`);
+}
+
+function exec(line: string, script: string): DtProcess {
+  const words = ["config", "exec", ...line.split(" "), "--timeout", "60000"];
+  return new DtProcess([...words, "--", "sh", "-c", script], { cwd, env });
+}
+
+function listed(namespace: string, count: number): Promise<boolean> {
+  return until(`${count} current instances`, async () => {
+    const instances = await new Releases(kv, namespace).instances();
+    const current = instances.filter(
+      (each) => "status" in each && each.status === "current" && each.isUnconfirmed !== true,
+    );
+    return current.length === count;
+  });
+}
+
+async function rolloutOf(namespace: string): Promise<Rollout | undefined> {
+  return (await new Releases(kv, namespace).state()).current?.rollout;
+}
+
+it(
+  "restarts only the first wave of twenty instances for a bad release",
+  async () => {
+    await publish("web", 1);
+    const script = 'echo "$N"; [ "$N" = bad ] && exit 9; exec sleep 600';
+    const instances: DtProcess[] = [];
+    // Twenty simultaneous starts would starve the cluster on a small machine.
+    while (instances.length < 20) {
+      for (let i = 0; i < 4; i++) {
+        instances.push(exec(`web --id web-${instances.length} --min-uptime 1m`, script));
+      }
+      await listed("web", instances.length);
+    }
+    const { code, stderr } = await publish("web --rolling", "bad");
+    expect(stderr).toContain(
+      "release 2 failed in wave 1 of 3, and the previous release was restored",
+    );
+    expect(stderr).toContain("exited with code 9");
+    expect(code).toBe(1);
+    await listed("web", 20);
+    const restarted = () =>
+      instances.map(({ stdout }) => stdout).filter((output) => output !== "1\n");
+    await expect.poll(() => new Set(restarted())).toEqual(new Set(["1\nbad\n1\n"]));
+    // The rollback may reach the wave's second instance before the release does.
+    expect(restarted().length).toBeLessThanOrEqual(2);
+    expect(await rolloutOf("web")).toMatchObject({ wave: 1, instances: 2 });
+    expect((await config("get web n")).stdout).toBe("1");
+  },
+  TEST_MS,
+);
+
+it(
+  "rolls back without the publisher when a command crashes after its minimum uptime",
+  async () => {
+    await publish("late", 1);
+    const script =
+      'echo "$N"; [ "$N" = 1 ] && exec sleep 600; until [ -e crash ]; do sleep 0.1; done; exit 9';
+    const instance = exec("late --id a --min-uptime 10ms", script);
+    await listed("late", 1);
+    expect((await publish("late --healthy-for 1h --detach", 2)).code).toBe(0);
+    await listed("late", 1);
+    expect((await config("rollout late")).stdout).toContain("1 instance must run release 2");
+    await config("export late --out crash --format env");
+    await expect.poll(() => rolloutOf("late")).toMatchObject({ state: "failed" });
+    await expect.poll(() => instance.stdout).toBe("1\n2\n1\n");
+    expect(await config("rollout late --wait")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("exited with code 9 during the rollout"),
+    });
+  },
+  TEST_MS,
+);
+
+it(
+  "finishes a rollout to every kind of instance after the publisher and the leader are lost",
+  async () => {
+    await publish("mixed", 1);
+    const command = exec("mixed --id exec", 'echo "$N"; exec sleep 600');
+    const options = {
+      schema: ANY,
+      namespace: "mixed",
+      instance: { id: "library" },
+      timeoutMs: 60_000,
+      onProblem() {},
+    };
+    await using settings = await connectSettings(cluster.endpoints, options);
+    let leaderId = 0;
+    await kv.get("config", { onHeader: ({ memberId }) => (leaderId = memberId) });
+    const port = cluster.nodes.find(({ nodeId }) => nodeId !== leaderId)?.httpPort;
+    const closing = new AbortController();
+    onTestFinished(() => closing.abort());
+    let polled: unknown = null;
+    void (async () => {
+      for (let etag = ""; !closing.signal.aborted;) {
+        const init = { headers: { "If-None-Match": etag }, signal: closing.signal };
+        const response = await fetch(
+          `http://127.0.0.1:${port}/v1/config/mixed?id=http&waitMs=1000`,
+          init,
+        ).catch(() => null);
+        if (response?.status === 200) {
+          etag = response.headers.get("ETag") ?? "";
+          polled = await response.json();
+        }
+      }
+    })();
+    await listed("mixed", 3);
+
+    const words = "config publish mixed --from - --waves 10 --healthy-for 1s".split(" ");
+    const publisher = new DtProcess(words, { cwd, env, stdin: "n: 2" });
+    await until("the first wave", () => publisher.stderr.includes("wave 1 of 2"));
+    publisher.kill("SIGKILL");
+    await cluster.nodes.find(({ nodeId }) => nodeId === leaderId)?.kill();
+    await expect
+      .poll(() => rolloutOf("mixed"), { timeout: 200_000 })
+      .toMatchObject({ state: "done" });
+    expect([command.stdout, settings.current, polled]).toEqual(["1\n2\n", { n: 2 }, { n: 2 }]);
+  },
+  TEST_MS,
+);

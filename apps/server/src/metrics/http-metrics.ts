@@ -1,0 +1,34 @@
+import { counter, type Family } from "./family.ts";
+
+/** Counts the responses of the HTTP port. */
+export class HttpMetrics {
+  /** By route, and then by status. */
+  readonly #requests = new Map<string, Map<number, number>>();
+  readonly #rejections = new Map<string, number>();
+
+  /** `route` is the path in the route table, so the number of series is bounded. */
+  count(route: string, status: number, code: string | undefined): void {
+    const byStatus = this.#requests.get(route) ?? new Map<number, number>();
+    this.#requests.set(route, byStatus.set(status, (byStatus.get(status) ?? 0) + 1));
+    if (code !== undefined) {
+      this.#rejections.set(code, (this.#rejections.get(code) ?? 0) + 1);
+    }
+  }
+
+  collect(): Family[] {
+    return [
+      counter(
+        "dt_http_requests_total",
+        "HTTP requests that received a response, by route and status.",
+        [...this.#requests].flatMap(([route, byStatus]) =>
+          Array.from(byStatus, ([status, value]) => ({ labels: { route, status }, value })),
+        ),
+      ),
+      counter(
+        "dt_http_rejections_total",
+        "HTTP requests that received an error response, by code.",
+        Array.from(this.#rejections, ([code, value]) => ({ labels: { code }, value })),
+      ),
+    ];
+  }
+}

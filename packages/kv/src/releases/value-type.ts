@@ -1,0 +1,18 @@
+/**
+ * What the source of a value says beyond its bytes. `text` is a string, whatever it looks like. `null` is a null, and not the
+ * word. `variable` is a variable of an env file, whose name keeps its spelling. Earlier versions ignore the type.
+ */
+export type ValueType = "text" | "null" | "variable";
+
+const TYPES = new WeakMap<Buffer, ValueType>();
+
+/** Returns the bytes of `text`, marked with a type. A copy of them has no mark. */
+export function typedValue(text: string | Buffer, type: ValueType): Buffer {
+  const value = Buffer.from(text);
+  TYPES.set(value, type);
+  return value;
+}
+
+export function typeOf(value: Buffer | null | undefined): ValueType | undefined {
+  return value instanceof Buffer ? TYPES.get(value) : undefined;
+}

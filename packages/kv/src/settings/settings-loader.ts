@@ -1,0 +1,36 @@
+import { createHash } from "node:crypto";
+import { toEntries } from "../releases/stored-values.ts";
+import type { KeptSettings } from "./settings-file.ts";
+
+/** The values of each namespace, and the releases that they come from. */
+export type SettingsContent = Pick<KeptSettings, "layers" | "releases" | "secrets" | "schemas">;
+
+/** The circumstances in which content is loaded. */
+export interface Loading {
+  /** One of the releases is still rolling out. */
+  readonly isRolling: boolean;
+  /** This is the start, and the local file has other content or a rejection. Success or failure changes the file. */
+  readonly isTrial: boolean;
+}
+
+/** Replaces the validation of `Settings`. It is for `dt config`, and can change in any release. */
+export interface SettingsLoader<T> {
+  load(content: SettingsContent, loading: Loading): Promise<T>;
+  /** Identifies the program. A rejection in the local file applies only to the program that made it. */
+  readonly program?: string;
+  /** Loads the content again this long after a failure, and then at growing intervals. Default: never. */
+  readonly retryMs?: number;
+  /** The process is not listed as an instance. */
+  readonly isHidden?: boolean;
+}
+
+/** The cause of a loader's error if the content must not be loaded again, as after `Settings.reject`. */
+export class LastingRejection extends Error {
+  override readonly name = "LastingRejection" as const;
+}
+
+/** Identifies content in a rejection. */
+export function hashContent({ layers, releases }: SettingsContent, program: string = ""): string {
+  const text = JSON.stringify([program, releases, layers.map(toEntries)]);
+  return createHash("sha256").update(text).digest("hex");
+}

@@ -1,0 +1,222 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { until } from "@dt/test-kit";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import {
+  KvClient,
+  openSettings,
+  Releases,
+  resolveRelease,
+  type RollingOptions,
+  type Rollout,
+  type SettingsSchema,
+} from "../src/index.ts";
+import { pollRecordKey, recordPolls, ReleaseKeys, RolloutDriver } from "../src/internal.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
+import { whenKnown } from "./when-known.ts";
+
+const HOUR_MS = 3_600_000;
+const ANY: SettingsSchema<unknown> = {
+  "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) },
+};
+
+let cluster: KvCluster;
+let kv: KvClient;
+let failures = 0;
+
+beforeAll(async () => {
+  cluster = await startKvCluster(1);
+  kv = new KvClient(cluster.client, { groupId: GROUP_ID });
+  await whenKnown(() => kv.txn({}));
+}, 60_000);
+
+afterAll(() => cluster?.close());
+
+/** Instances that report as HTTP clients do, and a driver on a clock that the test advances. */
+class Fleet {
+  readonly releases: Releases;
+  readonly ids: readonly string[];
+  readonly #keys: ReleaseKeys;
+  readonly #driver: RolloutDriver;
+  nowMs = 0;
+
+  constructor(namespace: string, size: number) {
+    this.releases = new Releases(kv, namespace);
+    this.ids = Array.from({ length: size }, (_, i) => `i${i}`);
+    this.#keys = new ReleaseKeys(namespace);
+    this.#driver = new RolloutDriver(kv, namespace, () => this.nowMs);
+  }
+
+  async publish(n: number, rolling?: RollingOptions): Promise<void> {
+    const values = new Map([["n", Buffer.from(String(n))]]);
+    await this.releases.replace(await this.releases.state(), values, { author: "test", rolling });
+  }
+
+  /** Starts to roll release 2 out, and returns the instances of the first wave. */
+  async roll(rolling: RollingOptions): Promise<string[]> {
+    await this.publish(1);
+    await this.report(this.ids, 1);
+    await this.publish(2, rolling);
+    return this.members();
+  }
+
+  async members(): Promise<string[]> {
+    const { current } = await this.releases.state();
+    return this.ids.filter(
+      (id) =>
+        current !== null && resolveRelease(this.#keys.namespace, current, instanceOf(id)) === 2,
+    );
+  }
+
+  report(
+    ids: readonly string[],
+    release: number,
+    problem: string | null = null,
+    isUnconfirmed = false,
+  ): Promise<void> {
+    return recordPolls(
+      kv,
+      ids.map((id) => ({
+        key: this.keyOf(id),
+        instance: instanceOf(id),
+        release,
+        problem,
+        isUnconfirmed,
+      })),
+    );
+  }
+
+  keyOf(id: string): string {
+    return pollRecordKey(this.#keys, "", id);
+  }
+
+  async step(ms = 0): Promise<Rollout | undefined> {
+    this.nowMs += ms;
+    return (await this.#driver.step())?.rollout;
+  }
+}
+
+function instanceOf(id: string) {
+  return { id, addresses: [], labels: {} };
+}
+
+it.each([
+  [20, [2, 10, 20]],
+  [3, [1, 2, 3]],
+  [2, [1, 2]],
+  [1, [1]],
+])(
+  "gives %i instances a release in waves of exactly %j, and then promotes it",
+  async (size, expected) => {
+    const fleet = new Fleet(`waves-${size}`, size);
+    await fleet.roll({ healthyMs: HOUR_MS, timeoutMs: HOUR_MS });
+    let before: string[] = [];
+    for (const instances of expected) {
+      const members = await fleet.members();
+      expect(members).toHaveLength(instances);
+      expect(members).toEqual(expect.arrayContaining(before));
+      before = members;
+      await fleet.report(members, 2);
+      await fleet.step();
+      expect(await fleet.step(HOUR_MS - 1)).toMatchObject({ state: "running", instances });
+      await fleet.step(60_000);
+    }
+    const { current } = await fleet.releases.state();
+    expect(current).toMatchObject({
+      kind: "promote",
+      release: 2,
+      rules: [],
+      rollout: { state: "done" },
+    });
+  },
+);
+
+it("does not count an instance that has not renewed its record since the healthy time", async () => {
+  const fleet = new Fleet("silent", 4);
+  const wave = await fleet.roll({ healthyMs: 1000 });
+  await fleet.report(wave, 2);
+  await fleet.step();
+  const [lease = 0n] = [(await kv.get(fleet.keyOf(wave[0] ?? "")))?.lease];
+  await until("an old renewal", async () =>
+    (await kv.leases.list([lease])).every(({ ttlMs, remainingMs }) => ttlMs - remainingMs > 1),
+  );
+  expect(await fleet.step(1001)).toMatchObject({ wave: 1 });
+});
+
+it.each<[string, (fleet: Fleet, id: string) => Promise<unknown>]>([
+  ["rejected the release: too large", (fleet, id) => fleet.report([id], 2, "too large")],
+  ["stopped or restarted", (fleet, id) => kv.delete(fleet.keyOf(id))],
+  ["stopped or restarted", (fleet, id) => fleet.report([id], 2, null, true)],
+  ["did not load the release in time", async (fleet) => (fleet.nowMs += 120_001)],
+])("restores the previous release if an instance %s (%#)", async (problem, fail) => {
+  const fleet = new Fleet(`failed-${failures++}`, 20);
+  const [first = "", second = ""] = await fleet.roll({ healthyMs: HOUR_MS });
+  await fleet.report([second], 2);
+  await fleet.step();
+  await fail(fleet, first);
+  expect((await fleet.step())?.problems[0]).toBe(`${first} ${problem}`);
+  const { current, base } = await fleet.releases.state();
+  expect(current).toMatchObject({ kind: "rollback", release: 1, rules: [] });
+  expect(base?.release).toBe(1);
+});
+
+it("tolerates maxFailures instances, but needs a healthy one", async () => {
+  const fleet = new Fleet("tolerant", 20);
+  const [first = "", second = ""] = await fleet.roll({ healthyMs: HOUR_MS, maxFailures: 5 });
+  await fleet.report([first], 2, "no");
+  expect(await fleet.step()).toMatchObject({ state: "running" });
+  await fleet.report([second], 2, "no");
+  expect(await fleet.step()).toMatchObject({ state: "failed" });
+});
+
+it("rejects a rollout that it cannot check, and ends one at any other change", async () => {
+  const fleet = new Fleet("guards", 2);
+  await fleet.publish(1, {});
+  await fleet.report(fleet.ids, 1, null, true);
+  await expect(fleet.publish(2, {})).rejects.toThrow("needs instances that report");
+  await fleet.report(fleet.ids, 1);
+  await expect(fleet.publish(2, { waves: [50, 10] })).rejects.toThrow("rising percentages");
+  await fleet.publish(2, {});
+  await expect(fleet.publish(3, {})).rejects.toThrow("release 2 is still rolling out");
+  await fleet.publish(3);
+  expect(await fleet.step(HOUR_MS)).toBeUndefined();
+});
+
+it("lets an application reject its release, also across a restart", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "dt-rollout-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const fleet = new Fleet("library", 0);
+  await fleet.publish(1);
+  const options = {
+    schema: ANY,
+    namespace: "library",
+    releases: true,
+    file: join(directory, "copy"),
+    onProblem() {},
+  };
+  const first = await openSettings(kv, options);
+  onTestFinished(() => first.close());
+  await expect.poll(() => fleet.releases.instances()).toHaveLength(1);
+  await fleet.publish(2, {});
+  await expect.poll(() => first.current).toEqual({ n: 2 });
+  first.reject("too many errors");
+  await expect
+    .poll(() => fleet.releases.instances())
+    .toMatchObject([{ status: "rejected", release: 1 }]);
+  expect(first.current).toEqual({ n: 1 });
+  await first.leave();
+
+  const second = await openSettings(kv, options);
+  onTestFinished(() => second.close());
+  expect(second.current).toEqual({ n: 1 });
+  await expect.poll(() => fleet.releases.instances()).toMatchObject([{ status: "rejected" }]);
+  expect((await fleet.step())?.problems[0]).toContain("too many errors");
+  await expect.poll(() => second.problem).toBeNull();
+  await fleet.releases.assign(
+    await fleet.releases.state(),
+    { release: 2, rules: [] },
+    { author: "test" },
+  );
+  await expect.poll(() => second.current).toEqual({ n: 2 });
+});
