@@ -49,7 +49,9 @@ export async function roundsLoad(options: RoundsOptions): Promise<LoadResult> {
     }),
   );
   const counting =
-    options.counts === true ? count(target.pids, file, options.seconds, () => sent) : {};
+    options.counts === true
+      ? count(target.pids, file, options.seconds, () => sent)
+      : Promise.resolve({});
   const [result, counts] = await Promise.all([measureLoad(target.pids, load, send), counting]);
   return withCpu({ ...result, extra: { ...result.extra, ...counts } });
 }
