@@ -1,3 +1,5 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it, vi } from "vitest";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { dt as run, DtProcess, type Finished, type RunOptions } from "./run-dt.kit.ts";
@@ -87,4 +89,65 @@ it("sets, lists, pauses and removes a schedule", async () => {
   ]);
   expect((await schedule("remove", "ticks", "tick")).stdout).toBe("removed tick\n");
   expect((await schedule("remove", "ticks", "tick")).stderr).toContain("DT_CLI_NO_JOB");
+});
+
+/** Runs `dt mq` for the queue `q` of a topic, and returns the output. */
+function queueOf(topic: string) {
+  const done = async (argv: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await dt(argv);
+    return code === 0 ? stdout : stderr;
+  };
+  return {
+    job: (verb: string, ...argv: string[]) => done(["job", verb, topic, ...argv, "--queue", "q"]),
+    queue: (verb: string, ...argv: string[]) => done(["queue", verb, topic, "q", ...argv]),
+  };
+}
+
+it("adds, lists, promotes and removes jobs, and limits, pauses and drains a queue", async () => {
+  await dt(["topic", "create", "steer"]);
+  const { job, queue } = queueOf("steer");
+  expect(
+    await queue("set", "--concurrency", "4", "--rate", "100/1m", "--key-concurrency", "1"),
+  ).toMatch(/^active +0 +0 +0 +0 +4 +1 +100\/1m +1h +none$/mu);
+  expect(await queue("set", "--concurrency", "none")).toMatch(/ none +1 +100\/1m /u);
+  expect(await queue("pause")).toMatch(/^paused /mu);
+  const unique = (policy: string) => ["--id", "a", "--unique", policy, "--delay", "1h"];
+  expect(await job("add", "first", ...unique("ignore"))).toBe("added 0/0\n");
+  expect(await job("add", "second", ...unique("ignore"))).toBe("ignored 0/0\n");
+  expect(await job("add", "\u001B[2Jthird", ...unique("replace"))).toBe("replaced 0/2\n");
+  expect(await job("list", "--state", "delayed")).toMatch(
+    /^0\/2 +a +normal +0 +\S+Z +- +- +[!-~]+third$/mu,
+  );
+  expect(await job("run", "a")).toBe("promoted a\n");
+  await job("add", "fourth", "--priority", "urgent");
+  const page = JSON.parse(await job("list", "--count", "1", "-o", "json")) as { cursor: string };
+  expect(page).toMatchObject({ jobs: [{ position: "0/2", state: "waiting" }] });
+  expect(await job("list", "--cursor", page.cursor)).toMatch(
+    /^POSITION.*\n0\/3 +- +urgent .* fourth\n$/u,
+  );
+  expect(await job("remove", "--at", "0/3")).toBe("removed 0/3\n");
+  expect(await job("remove", "--at", "0/3")).toContain("DT_CLI_NO_JOB");
+  expect(await job("remove")).toContain("either an id or --at");
+  expect(await queue("drain", "--state", "waiting", "delayed")).toBe("removed 1 job\n");
+  expect(await queue("resume")).toMatch(/^active +0 +0 /mu);
+  expect((await dt(["queue", "status", "steer", "typo"])).stderr).toContain("only q");
+  expect((await dt(["job", "add", "steer", "a", "--queue", "typo"])).stderr).toContain("only q");
+});
+
+it("postpones a job, returns its result, and retries a dead one", async () => {
+  await Promise.all(["sums", "sums-dead"].map((topic) => dt(["topic", "create", topic])));
+  const { job } = queueOf("sums");
+  const flags = ["--results", "--postpone", "1ms", "--tries", "1", "--dead-letters", "sums-dead"];
+  const script =
+    'test -e seen || { touch seen; exit 75; }; v=$(cat); test -e "$v" && echo "$v $DT_MQ_TRIES"';
+  const worker = work("sums", flags, script);
+  expect(await job("add", "seen", "--wait")).toBe("seen 1\n");
+  expect(await job("add", "fixed", "--keep-result")).toBe("added 0/1\n");
+  expect(await job("result", "0/1")).toContain("DT_MQ_JOB_FAILED");
+  expect(await job("list", "--state", "dead")).toMatch(/^0\/1@0\/0 .* sh exited with 1 /mu);
+  writeFileSync(join(directory, "fixed"), "");
+  expect(await job("retry", "--at", "0/1@0/0")).toBe("retried 0/1@0/0\n");
+  expect(await job("result", "0/2", "-o", "json")).toBe('"fixed 1"\n');
+  worker.kill("SIGINT");
+  expect(await worker.finished()).toMatchObject({ code: 0, stdout: "" });
 });

@@ -3,3 +3,4 @@ export { findMessageTime } from "./server/find-message-time.ts";
 export { describeQueues, sumQueues } from "./partition/queue-description.ts";
 export { reservedBytes } from "./broker/reserved-bytes.ts";
 export { MqConnection } from "./client/mq-connection.ts";
+export { formatJobRef, parseJobRef } from "./client/queue/job-ref-text.ts";

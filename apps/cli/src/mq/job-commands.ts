@@ -1,4 +1,4 @@
-import { type MqClient, type DeadLetter, type DeadLetterFilter } from "@dt/mq";
+import type { DeadLetter, DeadLetterFilter } from "@dt/mq";
 import type { Command } from "commander";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
@@ -8,7 +8,8 @@ import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print, printable, warn } from "../terminal.ts";
 import { messageJson, shorten } from "./format-message.ts";
-import { withMq } from "./with-mq.ts";
+import { registerJobControl } from "./job-control.ts";
+import { checkQueue, withMq } from "./with-mq.ts";
 
 interface JobOptions extends AdminCommandOptions {
   readonly queue: string;
@@ -19,7 +20,7 @@ interface LetterOptions extends AdminCommandOptions, DeadLetterFilter {
 }
 
 export function registerJobCommands(mq: Command, context: CliContext): void {
-  const job = mq.command("job").description("look up and cancel jobs by their id");
+  const job = mq.command("job").description("send, list and control the jobs of a work queue");
   const jobCommand = (name: string, run: typeof getJob): Command =>
     withConnectOptions(job.command(name))
       .argument("<topic>", "topic name")
@@ -29,6 +30,7 @@ export function registerJobCommands(mq: Command, context: CliContext): void {
       .action((topic: string, id: string, options: JobOptions) => run(context, topic, id, options));
   jobCommand("get", getJob).description("show an unfinished job");
   jobCommand("cancel", cancelJob).description("cancel a job that is not running");
+  registerJobControl(job, context);
 
   const letters = mq.command("dead-letters").description("list and retry failed jobs");
   const letterCommand = (name: string): Command =>
@@ -102,16 +104,6 @@ async function cancelJob(
       ? formatJson({ topic, queue, id, isCanceled })
       : `canceled ${printable(id)}\n`,
   );
-}
-
-/** Every message is a waiting job of a queue that does not exist yet, so a misspelled name would appear to work. */
-async function checkQueue(mq: MqClient, topic: string, queue: string): Promise<void> {
-  const names = (await mq.queues(topic))
-    .map((each) => each.queue)
-    .filter((name) => name !== "(no worker yet)");
-  if (names.length > 0 && !names.includes(queue)) {
-    throw noJob(`the topic has no queue ${JSON.stringify(queue)}, only ${names.join(", ")}`);
-  }
 }
 
 function noJob(message: string): CliError {

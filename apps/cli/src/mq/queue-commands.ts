@@ -5,6 +5,7 @@ import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parsePause } from "../amount.ts";
+import { registerQueueControl } from "./queue-control.ts";
 import { withMq } from "./with-mq.ts";
 import { work, type WorkOptions } from "./work.ts";
 import { positiveInteger } from "../arguments.ts";
@@ -29,10 +30,18 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
     .option("--job-timeout <time>", "fail an attempt and send SIGTERM after this long", parsePause)
     .option("--dead-letters <topic>", "topic for messages that fail all attempts")
     .option("--tries <n>", "maximum number of attempts", positiveInteger, 5)
+    .option(
+      "--postpone <time>",
+      "if the command exits with 75, repeat the job after this long without using an attempt",
+      parsePause,
+    )
+    .option("--results", "make the command's output the job's result instead of printing it", false)
     .action((topic: string, command: string[], options: WorkOptions) =>
       work(context, topic, command, options),
     );
-  const queue = mq.command("queue").description("inspect and delete the work queues of a topic");
+  const queue = mq
+    .command("queue")
+    .description("inspect, control and delete the work queues of a topic");
   const command = (name: string): Command =>
     withConnectOptions(queue.command(name))
       .argument("<topic>", "topic name")
@@ -46,6 +55,7 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
     .action((topic: string, name: string, options: AdminCommandOptions) =>
       deleteQueue(context, topic, name, options),
     );
+  registerQueueControl(command, context);
 }
 
 function collect(text: string, before: readonly string[] = []): readonly string[] {

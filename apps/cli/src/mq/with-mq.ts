@@ -1,5 +1,6 @@
 import { MqClient } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
+import { CliError } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
 
 /** Runs `use` with a queue client. See `withClient`. */
@@ -10,4 +11,15 @@ export function withMq<T>(
   use: (mq: MqClient) => Promise<T>,
 ): Promise<T> {
   return withClient(context, options, (raft) => use(new MqClient(raft)), { isRead });
+}
+
+/** Every message is a waiting job of a queue that does not exist yet, so a misspelled name would appear to work. */
+export async function checkQueue(mq: MqClient, topic: string, queue: string): Promise<void> {
+  const names = (await mq.queues(topic))
+    .map((each) => each.queue)
+    .filter((name) => name !== "(no worker yet)");
+  if (names.length > 0 && !names.includes(queue)) {
+    const message = `the topic has no queue ${JSON.stringify(queue)}, only ${names.join(", ")}`;
+    throw new CliError({ code: "DT_CLI_NO_JOB", message });
+  }
 }

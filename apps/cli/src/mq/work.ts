@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { constants, fstatSync } from "node:fs";
 import { access } from "node:fs/promises";
 import { delimiter, join } from "node:path";
+import type { Readable } from "node:stream";
 import type { Job, ReceivedMessage } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
@@ -15,12 +16,18 @@ import { withMq } from "./with-mq.ts";
 /** Linux limits a variable, with its name, to 128 KiB. */
 const MAX_VARIABLE_BYTES = 131_000;
 
+/** EX_TEMPFAIL of sysexits.h. */
+const EXIT_LATER = 75;
+const MAX_RESULT_LENGTH = 1 << 20;
+
 export interface WorkOptions extends ConnectOptions {
   readonly queue: string;
   readonly concurrency: number;
   readonly tries: number;
   readonly retry: number;
   readonly jobTimeout?: number;
+  readonly postpone?: number;
+  readonly results: boolean;
   readonly deadLetters?: string;
   readonly tag?: readonly string[];
 }
@@ -61,7 +68,7 @@ export async function work(
         (message, job) =>
           file === undefined
             ? print(stdout, `${message.text()}\n`)
-            : runCommand(command, message, job),
+            : runCommand(command, message, job, options),
         { concurrency },
       );
     } finally {
@@ -99,11 +106,13 @@ function notStarted(file: string, cause: NodeJS.ErrnoException): CliError {
 async function runCommand(
   [file = "", ...argv]: readonly string[],
   message: ReceivedMessage,
-  { tries, signal }: Job,
-): Promise<void> {
+  job: Job,
+  { postpone, results }: Pick<WorkOptions, "postpone" | "results">,
+): Promise<string | undefined> {
+  const { tries, signal } = job;
   const { topic, partition, offset, key } = message;
   const child = spawn(file, argv, {
-    stdio: ["pipe", "inherit", "inherit"],
+    stdio: ["pipe", results ? "pipe" : "inherit", "inherit"],
     env: {
       ...process.env,
       // A variable cannot hold NUL. Decoding replaces invalid UTF-8 with the same character.
@@ -120,18 +129,33 @@ async function runCommand(
     throw cause.code === "ENOENT" || cause.code === "EACCES" ? notStarted(file, cause) : cause;
   });
   // A command may exit without reading its input.
-  child.stdin.on("error", () => {});
-  child.stdin.end(message.value ?? "");
-  const [code, killedBy] = (await once(child, "exit")) as [number | null, string | null];
+  child.stdin?.on("error", () => {});
+  child.stdin?.end(message.value ?? "");
+  const [[code, killedBy], result] = await Promise.all([
+    once(child, "exit") as Promise<[number | null, string | null]>,
+    child.stdout === null ? undefined : readResult(child.stdout),
+  ]);
   // The SIGPIPE may have come from the command's own connection, and only a write could tell.
   // Checking `tries` ensures that a message stops at most one worker.
   if (killedBy === "SIGPIPE" && tries === 1 && [1, 2].some(isPipe)) {
     const reason = "its output pipe was closed";
     throw new CliError({ code: "DT_CLI_FILE", file, reason });
   }
-  if (code !== 0) {
+  if (code === EXIT_LATER && postpone !== undefined) {
+    job.postpone(postpone);
+  } else if (code !== 0) {
     throw new Error(`${file} exited with ${code ?? killedBy} at ${topic}/${partition}/${offset}`);
   }
+  return result;
+}
+
+/** Reads all output. What it keeps of a long one is still too large for a result, so that the worker reports it. */
+async function readResult(output: Readable): Promise<string> {
+  let text = "";
+  for await (const chunk of output.setEncoding("utf8")) {
+    text += text.length > MAX_RESULT_LENGTH ? "" : (chunk as string);
+  }
+  return text.replace(/\n$/u, "");
 }
 
 /** Returns undefined, which leaves the variable unset, if the command could not start with this value. */

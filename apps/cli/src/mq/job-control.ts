@@ -1,0 +1,228 @@
+import type { JobQueue, JobRef, JobState, QueueSendOptions } from "@dt/mq";
+import { formatJobRef, MqConnection, parseJobRef } from "@dt/mq/internal";
+import { InvalidArgumentError, Option, type Command } from "commander";
+import { parsePause } from "../amount.ts";
+import { appendPair, positiveInteger } from "../arguments.ts";
+import type { CliContext } from "../cli-context.ts";
+import { CliError, usageError } from "../cli-error.ts";
+import { withClient, withConnectOptions } from "../client/connect.ts";
+import type { AdminCommandOptions } from "../cluster/admin.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
+import { print, printable, printableLines, warn } from "../terminal.ts";
+import { messageJson, shorten } from "./format-message.ts";
+import { checkQueue, withMq } from "./with-mq.ts";
+
+interface JobOptions extends AdminCommandOptions {
+  readonly queue: string;
+}
+
+interface AddOptions
+  extends JobOptions, Pick<QueueSendOptions, "id" | "tag" | "priority" | "unique"> {
+  readonly key?: string;
+  readonly header?: Readonly<Record<string, string>>;
+  readonly delay?: number;
+  readonly keepResult: boolean;
+  readonly wait: boolean;
+}
+
+interface ListOptions extends JobOptions {
+  readonly state: JobState;
+  readonly count: number;
+  readonly cursor?: string;
+}
+
+const CHANGES = [
+  ["run", "runNow", "promoted", "make a waiting, delayed or retrying job the next one"],
+  ["retry", "retry", "retried", "send a dead job back to its queue, or run a failed one now"],
+  ["remove", "remove", "removed", "remove a job that is not running"],
+] as const;
+
+const TEXT = { encode: (text: string) => text, decode: (bytes: Buffer) => bytes.toString() };
+
+/** Adds the commands that use a queue handle to `dt mq job`. */
+export function registerJobControl(job: Command, context: CliContext): void {
+  const command = (name: string): Command =>
+    withConnectOptions(job.command(name))
+      .argument("<topic>", "topic name")
+      .requiredOption("--queue <name>", "queue name")
+      .addOption(outputOption());
+  command("add")
+    .description("send a job, and print its position")
+    .argument("<value>", "the job's data")
+    .option("--id <text>", "job id")
+    .addOption(
+      new Option("--unique <policy>", "what to do while a job with this id is unfinished").choices([
+        "ignore",
+        "replace",
+      ]),
+    )
+    .addOption(
+      new Option("--priority <level>", "priority").choices(["low", "normal", "high", "urgent"]),
+    )
+    .option("--delay <time>", "delay the job by this long, such as 10m", parsePause)
+    .option("--key <text>", "key, for the queue's limit per key")
+    .option("--header <name=value>", "header; repeatable", appendPair)
+    .option("--tag <text>", "tag that work queues can filter on")
+    .option("--keep-result", "store the result for dt mq job result", false)
+    .option("--wait", "wait for the result, and print it instead of the position", false)
+    .action((topic: string, value: string, options: AddOptions) =>
+      addJob(context, topic, value, options),
+    );
+  command("list")
+    .description("list the jobs in a state")
+    .addOption(
+      new Option("--state <state>", "state")
+        .choices(["waiting", "delayed", "running", "retrying", "dead"])
+        .default("waiting"),
+    )
+    .option("--count <n>", "maximum number of jobs, up to 1000", positiveInteger, 100)
+    .option("--cursor <cursor>", "continue an earlier list")
+    .action((topic: string, options: ListOptions) => listJobs(context, topic, options));
+  command("result")
+    .description("wait for a job that keeps its result, and print the result")
+    .argument("<position>", "the position that add or list has printed", parsePosition)
+    .action((topic: string, ref: JobRef, options: JobOptions) =>
+      withMq(context, options, true, async (mq) => {
+        await checkQueue(mq, topic, options.queue);
+        await printResult(context, mq.queue(topic, options.queue), ref, options);
+      }),
+    );
+  for (const [name, method, outcome, description] of CHANGES) {
+    command(name)
+      .description(description)
+      .argument("[id]", "the id that the job was sent with")
+      .option(
+        "--at <position>",
+        "instead of an id, the position that add or list has printed",
+        parsePosition,
+      )
+      .action(
+        async (
+          topic: string,
+          id: string | undefined,
+          options: JobOptions & { readonly at?: JobRef },
+        ) => {
+          const { queue, at } = options;
+          const wanted = id ?? at;
+          if (wanted === undefined || (id !== undefined && at !== undefined)) {
+            throw usageError("pass either an id or --at");
+          }
+          const text = typeof wanted === "string" ? wanted : formatJobRef(wanted);
+          if (
+            !(await withMq(context, options, false, (mq) => mq.queue(topic, queue)[method](wanted)))
+          ) {
+            throw new CliError({
+              code: "DT_CLI_NO_JOB",
+              message: `job ${JSON.stringify(text)} is running, finished or unknown`,
+            });
+          }
+          await print(
+            context.terminal.stdout,
+            options.output === "json"
+              ? formatJson({ topic, queue, job: text, outcome })
+              : `${outcome} ${printable(text)}\n`,
+          );
+        },
+      );
+  }
+}
+
+function parsePosition(text: string): JobRef {
+  const job = parseJobRef(text);
+  if (job === null) {
+    throw new InvalidArgumentError("Expected a position such as 0/17, or 0/17@0/3 for a dead job.");
+  }
+  return job;
+}
+
+function addJob(
+  context: CliContext,
+  topic: string,
+  value: string,
+  options: AddOptions,
+): Promise<void> {
+  const {
+    id,
+    unique,
+    priority,
+    delay: delayMs,
+    key,
+    header: headers,
+    tag,
+    keepResult,
+    wait,
+  } = options;
+  const job = { id, unique, priority, delayMs, key, headers, tag, keepResult: keepResult || wait };
+  return withClient(context, options, async (raft) => {
+    const mq = new MqConnection(raft, {});
+    await checkQueue(mq, topic, options.queue);
+    const queue = mq.topic(topic, { codec: TEXT }).queue<unknown>(options.queue);
+    const sent = await queue.send(value, job as QueueSendOptions);
+    const position = formatJobRef(sent);
+    if (wait) {
+      warn(context.terminal.stderr, `${sent.outcome} ${position}\n`);
+      await printResult(context, queue, sent, options);
+    } else {
+      await print(
+        context.terminal.stdout,
+        options.output === "json"
+          ? formatJson({ ...sent, position })
+          : `${sent.outcome} ${position}\n`,
+      );
+    }
+  });
+}
+
+async function printResult(
+  { terminal }: CliContext,
+  queue: Pick<JobQueue, "result">,
+  { partition, offset }: JobRef,
+  { output }: JobOptions,
+): Promise<void> {
+  const onProgress = (progress: unknown): void =>
+    warn(terminal.stderr, `progress: ${printable(JSON.stringify(progress))}\n`);
+  const result = (await queue.result({ partition, offset }, { onProgress })) ?? null;
+  await print(
+    terminal.stdout,
+    output === "table" && typeof result === "string"
+      ? printableLines(`${result}\n`)
+      : formatJson(result),
+  );
+}
+
+async function listJobs(context: CliContext, topic: string, options: ListOptions): Promise<void> {
+  const { stdout, stderr } = context.terminal;
+  const { jobs, cursor } = await withMq(context, options, true, async (mq) => {
+    await checkQueue(mq, topic, options.queue);
+    return mq
+      .queue(topic, options.queue)
+      .list(options.state, { limit: options.count, cursor: options.cursor });
+  });
+  if (options.output === "json") {
+    const listed = jobs.map((job) => ({
+      position: formatJobRef(job),
+      ...job,
+      message: messageJson(job.message),
+    }));
+    await print(stdout, formatJson({ jobs: listed, cursor }));
+    return;
+  }
+  const rows = jobs.map((job) => [
+    formatJobRef(job),
+    printable(job.id ?? "-"),
+    job.priority,
+    job.tries,
+    // A header can name a time that no date represents.
+    (new Date(job.dueMs).toJSON() as string | null) ?? job.dueMs,
+    job.progress === null ? "-" : shorten(JSON.stringify(job.progress)),
+    shorten(job.lastError ?? "-"),
+    shorten(job.message.text()),
+  ]);
+  await print(
+    stdout,
+    formatTable(["position", "id", "priority", "tries", "due", "progress", "error", "value"], rows),
+  );
+  if (cursor !== null) {
+    warn(stderr, `there may be more jobs; continue with --cursor ${cursor}\n`);
+  }
+}
