@@ -17,6 +17,7 @@ import { powerLossCommand } from "./log/power-loss-command.ts";
 import { runRaftBench } from "./raft/raft-bench.ts";
 import { formatResults, recordResults, type RecordOptions } from "./suites/record.ts";
 import { compareBullMqCommand } from "./peers/compare-bullmq.ts";
+import { backlogCommand } from "./mq/backlog-bench.ts";
 import { delayedCommand } from "./mq/delayed-bench.ts";
 import { compareRedisCommand } from "./peers/compare-redis.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
@@ -42,6 +43,7 @@ export function registerBenchCommands(program: Command): void {
     kvCommand(),
     mqCommand(),
     delayedCommand(),
+    backlogCommand(),
     watchCommand(),
     pollsCommand(),
     keysCommand(),

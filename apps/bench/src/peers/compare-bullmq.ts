@@ -15,6 +15,8 @@ import { REDIS_PROGRAM, redisMissing, RedisTarget, redisVersion } from "./redis-
 /** BullMQ is a development dependency. This keeps it out of the bundle. */
 const require = createRequire(import.meta.url);
 
+const PRIORITIES = ["urgent", "high", "normal", "low"] as const;
+
 export interface CompareBullMqOptions {
   readonly messageSize: number;
   /** The jobs that have been sent and have not started. */
@@ -22,6 +24,8 @@ export interface CompareBullMqOptions {
   /** The jobs per `sendBatch` or `addBulk`. */
   readonly batch: number;
   readonly concurrency: number;
+  /** Gives each job one of four priorities and an id that is unique while the job is unfinished. */
+  readonly priorities?: boolean;
   readonly seconds: number;
   readonly rounds: number;
   readonly redisServer: string;
@@ -36,12 +40,30 @@ interface Payload {
 
 /** Sends the same JSON jobs to one dt node and to BullMQ, and runs them in a worker of the same process. */
 export function compareWithBullMq(options: CompareBullMqOptions): Promise<Comparison> {
-  const { messageSize, inFlight, batch, concurrency, seconds, rounds } = options;
+  const {
+    messageSize,
+    inFlight,
+    batch,
+    concurrency,
+    seconds,
+    rounds,
+    priorities = false,
+  } = options;
   const { version } = require("bullmq/package.json") as { readonly version: string };
   const peer = `BullMQ ${version}, removeOnComplete, Redis ${redisVersion(options.redisServer)}, appendfsync always`;
   return compareRounds({
     workload: "mq jobs",
-    config: { nodes: 1, messageSize, inFlight, batch, concurrency, seconds, rounds, peer },
+    config: {
+      nodes: 1,
+      messageSize,
+      inFlight,
+      batch,
+      concurrency,
+      priorities,
+      seconds,
+      rounds,
+      peer,
+    },
     fsync: "fsync",
     rounds,
     ours: () => measureOurs(options),
@@ -58,8 +80,19 @@ async function measureOurs(options: CompareBullMqOptions): Promise<Run> {
   const load = new JobLoad(options);
   await using worker = topic.worker("bench");
   const running = worker.run(({ value }) => load.handle(value), { concurrency });
+  const queue = topic.queue("bench");
+  let sent = 0;
   return await load.measure(target.pids, running, (jobs) =>
-    topic.sendBatch(jobs.map((value) => ({ value }))),
+    options.priorities === true
+      ? queue.sendBatch(
+          jobs.map((value) => ({
+            value,
+            id: `job-${++sent}`,
+            unique: "ignore",
+            priority: PRIORITIES[sent % PRIORITIES.length],
+          })),
+        )
+      : topic.sendBatch(jobs.map((value) => ({ value }))),
   );
 }
 
@@ -77,9 +110,14 @@ async function measurePeer(options: CompareBullMqOptions): Promise<Run> {
     concurrency: options.concurrency,
     autorun: false,
   });
+  let sent = 0;
+  const optionsOfJob = (): BullMq.JobsOptions =>
+    options.priorities === true
+      ? { jobId: `job-${++sent}`, priority: 1 + (sent % PRIORITIES.length) }
+      : {};
   try {
     return await load.measure(redis.pids, worker.run(), (jobs) =>
-      queue.addBulk(jobs.map((data) => ({ name: "job", data }))),
+      queue.addBulk(jobs.map((data) => ({ name: "job", data, opts: optionsOfJob() }))),
     );
   } finally {
     await worker.close();
@@ -134,6 +172,7 @@ export function compareBullMqCommand(): Workload {
     .valueSize("message", "size of a job's text in bytes")
     .count("--batch <n>", "number of jobs per send", 100)
     .count("--concurrency <n>", "number of jobs that the worker runs at a time", 200)
+    .option("--priorities", "give each job a priority and a unique id", false)
     .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
     .option("--redis-server <path>", "path of the Redis executable", REDIS_PROGRAM)
     .runs((options: CompareBullMqOptions) => {
