@@ -9,6 +9,7 @@ import { FAULTS } from "./faults.ts";
 import { JobLoad } from "./job-load.ts";
 import { KafkaLoad } from "./kafka-load.ts";
 import { etcdPort, httpPort, KeyLoad, nativePort } from "./key-load.ts";
+import { ScheduleLoad } from "./schedule-load.ts";
 import { APP, SecuredCluster, VISITORS } from "./secured-cluster.ts";
 import { ROLE, Visitors, type LocalTopic } from "./visitors.ts";
 import { Loops, type Workload } from "./workload.ts";
@@ -67,6 +68,7 @@ async function startWorkloads(secured: SecuredCluster) {
   await topics.create({ name: "app.users", options: { cleanup: "compact" } });
   await topics.create({ name: "app.jobs", partitions: 2 });
   await topics.create({ name: "app.kafka" });
+  await topics.create({ name: "app.ticks" });
   const name = "app.local";
   const { groups } = await topics.create({ name, partitions: 3, replicas: 1 });
   const rows = (await admin.look()).groups.filter(({ groupId }) => groups.includes(groupId));
@@ -127,6 +129,7 @@ async function startWorkloads(secured: SecuredCluster) {
     "Kafka messages": new KafkaLoad(secured, "app.kafka"),
     jobs: new JobLoad(secured, "app.jobs"),
     "permitted reads": visitors,
+    occurrences: new ScheduleLoad(secured, "app.ticks"),
   };
   return { admin, workloads, visitors };
 }

@@ -1,0 +1,41 @@
+import { MqClient } from "@dt/mq";
+import { until } from "@dt/test-kit";
+import { expect, onTestFinished } from "vitest";
+import { APP, type SecuredCluster } from "./secured-cluster.ts";
+import type { Workload } from "./workload.ts";
+
+/** A stored schedule that sends every second, and makes up for all that it misses. Each occurrence must be stored once, in order. */
+export class ScheduleLoad implements Workload {
+  readonly #times: number[] = [];
+  readonly #stop: () => Promise<unknown>;
+
+  constructor(secured: SecuredCluster, topic: string) {
+    const mq = new MqClient(secured.connect(APP));
+    const schedules = mq.schedules(topic);
+    const consumer = mq.consumer(topic, { from: "earliest", onError: () => {} });
+    onTestFinished(() => consumer.close());
+    const options = { name: "tick", cron: "* * * * * *", missed: "all" } as const;
+    const running = until("the schedule", () =>
+      schedules.set("", options).then(
+        () => true,
+        () => null,
+      ),
+    ).then(() => consumer.run(({ timestampMs }) => void this.#times.push(timestampMs)));
+    this.#stop = async () => {
+      const nowMs = Date.now();
+      await until("the missed occurrences", () => (this.#times.at(-1) ?? 0) >= nowMs);
+      consumer.close();
+      await Promise.all([running, schedules.remove(options.name)]);
+    };
+  }
+
+  get acknowledged(): number {
+    return this.#times.length;
+  }
+
+  async check(): Promise<void> {
+    await this.#stop();
+    const [firstMs = 0] = this.#times;
+    expect(this.#times).toEqual(this.#times.map((_, at) => firstMs + 1000 * at));
+  }
+}
