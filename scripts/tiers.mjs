@@ -67,6 +67,7 @@ export const TIERS = {
     "apps/server/test/e2e/kubernetes",
     "apps/server/test/e2e/console",
     "apps/server/test/e2e/console-audit",
+    "apps/server/test/e2e/console-jobs",
     "apps/server/test/e2e/console-queue",
     "apps/server/test/e2e/console-secrets",
     "apps/server/test/console-login",

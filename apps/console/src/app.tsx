@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { ApiError, asApiError, findUser, LOGGED_OUT, logOut, type User } from "./api/client.ts";
 import { Audit } from "./audit/audit.tsx";
 import { Config } from "./config/config.tsx";
+import { Jobs } from "./jobs/jobs.tsx";
 import { Keys } from "./keys/keys.tsx";
 import { Leases } from "./leases/leases.tsx";
 import { LogIn } from "./log-in.tsx";
@@ -40,6 +41,7 @@ const PAGES: readonly PageEntry[] = [
   { title: "Configuration", start: "/config", Page: Config },
   { title: "Queue", start: "/queue", Page: Queue },
   { title: "Locks", start: "/locks", Page: Leases },
+  { title: "Jobs", start: "/jobs", Page: Jobs },
   { title: "Audit", start: "/audit", Page: Audit },
 ];
 
@@ -54,6 +56,17 @@ function findPage(route: string): (PageEntry & { readonly name: string }) | null
   } catch {
     return null;
   }
+}
+
+/** The jobs page alone. The application that serves it has its own login. */
+export function JobsApp() {
+  const route = useRoute();
+  const shown = findPage(route);
+  return (
+    <main>
+      <Jobs key={route} name={shown?.Page === Jobs ? shown.name : ""} />
+    </main>
+  );
 }
 
 type Admission = User | "asking" | "rejected" | ApiError;

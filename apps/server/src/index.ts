@@ -3,6 +3,9 @@ export type { ServerDeps } from "./start-server.ts";
 export { registerGroupKind } from "./registered-kinds.ts";
 export type { GroupKind } from "./registered-kinds.ts";
 
+// For applications with an embedded broker.
+export { jobsPage, type JobsPageOptions } from "./http/console/jobs/jobs-page.ts";
+
 // For applications that run a local cluster.
 export { prepareCluster, startCluster } from "./local-cluster/start-cluster.ts";
 export type { NodeSettings } from "./local-cluster/node-config.ts";

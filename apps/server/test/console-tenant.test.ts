@@ -143,6 +143,7 @@ test("a user with one prefix can open every page, and learns nothing about other
     ["Keys", "teams/shop/"],
     ["Configuration", "release 1"],
     ["Queue", "shop-readers"],
+    ["Jobs", "No work queues."],
     ["Locks", "teams/shop/host"],
   ] as const) {
     await page.getByRole("link", { name: title, exact: true }).click();
@@ -161,6 +162,7 @@ test("a user with one prefix can open every page, and learns nothing about other
     "queue/",
     "queue/shop?lag",
     "leases/",
+    "jobs.json",
   ]) {
     const { status, body } = await call(path);
     expect([path, status, body]).toEqual([path, 200, expect.not.stringContaining("foreign")]);
@@ -393,4 +395,49 @@ test("the etcd store is browsed, watched and edited, and its history limits are 
   await page.getByText("Saved.").waitFor();
   const store = new KvClient(raft, { groupId, flat: true });
   expect(await store.keepHistory()).toMatchObject({ ageMs: 77_000 });
+});
+
+test("the jobs page checks the permissions on a queue's topic and on its dead-letter topic", async () => {
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  const mq = new MqClient(raft);
+  for (const name of ["shop.jobs", "shared", "foreign-dead"]) {
+    await topics.create({ name });
+    await mq.schedules(name).set("a", { name: "leap-day", cron: "0 0 29 2 *" });
+  }
+  await acl.grant("shop", "read", "shared", "topics");
+  await mq.queue("shared", "q").configure({ concurrency: 1 });
+  await using producer = mq.producer();
+  await producer.send("shop.jobs", "a");
+  const worker = mq.worker("q", "shop.jobs", {
+    maxTries: 1,
+    deadLetterTopic: "foreign-dead",
+    onError: () => void worker.close(),
+  });
+  await worker.run(() => Promise.reject(new Error("no")));
+
+  expect((await call("jobs.json")).body).not.toContain("foreign");
+  for (const [method, query, status] of [
+    ["GET", "topic=shared&state=waiting", 200],
+    ["GET", "topic=foreign-dead&state=waiting", 403],
+    ["GET", "topic=shop.jobs&state=dead", 403],
+    ["GET", "topic=shop.jobs&state=gone", 400],
+    ["POST", "topic=shop.jobs&action=remove&job=0/0", 200],
+    ["POST", "topic=shared&action=remove&job=0/0", 403],
+    ["POST", "topic=shop.jobs&action=remove&job=0/0@0/0", 403],
+    ["POST", "topic=shop.jobs&action=retry&job=0/0@0/0", 403],
+    ["POST", "topic=shop.jobs&action=retryAll", 403],
+    ["POST", "topic=shop.jobs&action=pause", 403],
+    ["POST", "topic=shop.jobs&action=drain&state=waiting", 403],
+  ] as const) {
+    expect([query, (await call(`jobs.json?queue=q&${query}`, method)).status]).toEqual([
+      query,
+      status,
+    ]);
+  }
+  const pause = async (topic: string) =>
+    (await call(`jobs.json?topic=${topic}&schedule=leap-day&action=pause`, "POST")).status;
+  expect([await pause("shop.jobs"), await pause("shared")]).toEqual([200, 403]);
+  await open("/jobs/shop.jobs/q");
+  await button("Resume").waitFor();
+  expect(await button("Pause queue").count()).toBe(0);
 });

@@ -269,6 +269,61 @@ export interface WorkQueue {
   readonly deadLetters?: number;
 }
 
+/** The work queues and stored schedules of the topics that match a search. */
+export interface JobsOverview {
+  /** `isPaused` is missing if a partition does not respond. */
+  readonly queues: readonly (WorkQueue & { readonly isPaused?: boolean })[];
+  readonly schedules: readonly JobSchedule[];
+  readonly hasMoreTopics: boolean;
+}
+
+export interface JobSchedule {
+  readonly topic: string;
+  readonly name: string;
+  readonly cron: string;
+  readonly timeZone: string;
+  readonly missed: string;
+  readonly isPaused: boolean;
+  readonly nextMs: number | null;
+  readonly lastMs: number | null;
+  readonly lastError: string | null;
+  readonly value: string | null;
+  readonly mayChange: boolean;
+}
+
+export type JobState = "waiting" | "delayed" | "running" | "retrying" | "dead";
+
+/** A work queue with one page of its jobs. */
+export interface JobsPage {
+  readonly isPaused: boolean;
+  readonly counts: Readonly<Record<Exclude<JobState, "dead">, number>>;
+  readonly concurrency: number | null;
+  readonly keyConcurrency: number | null;
+  readonly rate: { readonly max: number; readonly perMs: number } | null;
+  readonly deadLetterTopic: string | null;
+  readonly jobs: readonly ShownJob[];
+  /** Null on the last page. */
+  readonly cursor: string | null;
+  readonly schedules: readonly JobSchedule[];
+  readonly mayChangeJobs: boolean;
+  readonly mayChangeQueue: boolean;
+}
+
+/** Long texts are cut. */
+export interface ShownJob extends Pick<Message, "key" | "value" | "headers" | "timestampMs"> {
+  /** Names the job in an action: `partition/offset`, and for a dead job also the position of its dead letter after `@`. */
+  readonly position: string;
+  readonly id: string | null;
+  readonly state: JobState;
+  readonly priority: string;
+  readonly tries: number;
+  readonly dueMs: number;
+  readonly lastError: string | null;
+  readonly stack: string | null;
+  /** In JSON. */
+  readonly progress: string | null;
+}
+
 /** The lag of consumer groups over time. Null where it is unknown. */
 export interface LagHistory {
   /** Seconds since the epoch. */

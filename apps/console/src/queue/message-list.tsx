@@ -2,6 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Message, Messages } from "../api/responses.ts";
 import { countText } from "../ui/count-text.ts";
 import { Notice } from "../ui/notice.tsx";
+import { readable } from "../ui/readable.ts";
 import { textField } from "../ui/text-field.ts";
 import { useTask } from "../hooks/use-task.ts";
 import { readMessages, sendBack, type Start } from "./topics.ts";
@@ -151,16 +152,4 @@ function Shown({ message, absent }: { readonly message: Message; readonly absent
 function clockOf(time: Date): string {
   const isToday = time.toDateString() === new Date().toDateString();
   return isToday ? time.toLocaleTimeString() : time.toLocaleString();
-}
-
-/** Pretty-prints JSON. */
-function readable(text: string): string {
-  if (!/^\s*[[{]/u.test(text)) {
-    return text;
-  }
-  try {
-    return JSON.stringify(JSON.parse(text), null, 2);
-  } catch {
-    return text;
-  }
 }

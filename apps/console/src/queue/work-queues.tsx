@@ -1,10 +1,10 @@
-import type { WorkQueue } from "../api/responses.ts";
+import type { JobsOverview } from "../api/responses.ts";
 import { durationText } from "../ui/count-text.ts";
 
 /** A due job that has waited longer is highlighted. */
 const LONG_WAIT_MS = 300_000;
 
-export function WorkQueues({ queues }: { readonly queues: readonly WorkQueue[] }) {
+export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
   return queues.length === 0 ? null : (
     <section class="wide work-queues">
       <h2>Work queues</h2>
@@ -33,7 +33,18 @@ export function WorkQueues({ queues }: { readonly queues: readonly WorkQueue[] }
           {queues.map(({ topic, queue, left, open, oldestDueAgeMs: ageMs, ...counts }) => (
             <tr key={`${topic} ${queue}`}>
               <td class="name">
-                {queue} <span class="quiet">on {topic}</span>
+                {queue.startsWith("(") ? (
+                  queue
+                ) : (
+                  <a href={`#/jobs/${topic}/${encodeURIComponent(queue)}`}>{queue}</a>
+                )}{" "}
+                <span class="quiet">on {topic}</span>
+                {counts.isPaused === true ? (
+                  <>
+                    {" "}
+                    <span class="tag drafted">paused</span>
+                  </>
+                ) : null}
               </td>
               <Count of={left + open} />
               <Count of={counts.delayed} style="extra" />

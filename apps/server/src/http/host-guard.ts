@@ -15,8 +15,15 @@ export class HostGuard {
   readonly #names: ReadonlySet<string>;
   /** Whether this port's certificate covers the name. */
   readonly #isCertified: (name: string) => boolean;
+  /** Where a user can allow another name. */
+  readonly #setting: string;
 
-  constructor(names: Iterable<string>, isCertified: (name: string) => boolean) {
+  constructor(
+    names: Iterable<string>,
+    isCertified: (name: string) => boolean,
+    setting: string = "http.allowedHosts in the node's configuration",
+  ) {
+    this.#setting = setting;
     this.#names = new Set(Array.from(names, (name) => name.toLowerCase()));
     this.#isCertified = isCertified;
   }
@@ -25,7 +32,7 @@ export class HostGuard {
   check({ headers: { host, origin } }: Pick<IncomingMessage, "headers">): void {
     // Browsers always send a host.
     if (host !== undefined && !this.#knows(host)) {
-      const advice = "add it to http.allowedHosts in the node's configuration";
+      const advice = `add it to ${this.#setting}`;
       throw new HttpError("DT_HTTP_HOST", `the host ${host} is not allowed: ${advice}`);
     }
     if (origin !== undefined && !isSameSite(origin, host ?? "")) {

@@ -17,6 +17,7 @@ import { ConfigRoutes } from "./console/config/config-routes.ts";
 import { keyRoute } from "./console/config/key-route.ts";
 import { leaseRoutes } from "./console/config/lease-routes.ts";
 import { consoleFiles, toConsole } from "./console/console-files.ts";
+import { jobRoute } from "./console/jobs/job-route.ts";
 import { LoadCopies } from "./console/load/load-copies.ts";
 import { LoadHistory } from "./console/load/load-history.ts";
 import { queueRoutes } from "./console/queue/queue-routes.ts";
@@ -141,6 +142,7 @@ export class NodeHttp {
       ["/console/audit", auditRoute(client, this.#admission)],
       ["/console/keys/", keyRoute(client, this.#admission)],
       ...queueRoutes(client, this.#admission),
+      ["/console/jobs.json", jobRoute(client, this.#admission)],
       ...leaseRoutes(client, this.#admission),
       ["/console/", consoleFiles(clusterId)],
     ];

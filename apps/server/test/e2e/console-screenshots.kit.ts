@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { acquireLock, KvClient, openSettings, Releases } from "@dt/kv";
-import { MqClient } from "@dt/mq";
+import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium, type Page } from "playwright-core";
@@ -48,6 +48,11 @@ try {
   await take(page, "queue", "/queue/orders", "Consumer group lag in messages");
   await take(page, "nodes", "/nodes", "Maintenance", async () => {
     await page.getByLabel("Node", { exact: true }).selectOption("2");
+  });
+  await failJobs();
+  await take(page, "jobs", "/jobs/mail/mailer", "Dead jobs go to mail-dead.", async () => {
+    await page.getByRole("button", { name: "dead", exact: true }).click();
+    await page.getByText("welcome-ben", { exact: true }).click();
   });
   if (review !== undefined) {
     await takeForReview(page, review);
@@ -125,6 +130,33 @@ async function work(): Promise<void> {
   await Promise.all(readers);
 }
 
+async function failJobs(): Promise<void> {
+  for (const name of ["mail", "mail-dead"]) {
+    await new TopicAdmin(raft).create({ name });
+  }
+  await using producer = mq.producer();
+  const jobs = ["ann", "ben", "cleo", "dora", "emil"].map((name) =>
+    asJob(JSON.stringify({ to: `${name}@example.com`, template: "welcome" }), {
+      id: `welcome-${name}`,
+    }),
+  );
+  await producer.sendBatch("mail", jobs);
+  await mq.schedules("mail").set('{"template":"digest"}', { name: "digest", cron: "0 9 * * MON" });
+  const error = new Error("550 mailbox unavailable");
+  error.stack = `${String(error)}\n    at sendMail (/app/smtp.js:41:11)\n    at async handle (/app/worker.js:12:3)`;
+  const worker = mq.worker("mailer", "mail", {
+    maxTries: 1,
+    deadLetterTopic: "mail-dead",
+    onError: () => {},
+  });
+  await worker.run(({ offset }) => {
+    if (offset === 2) {
+      void worker.close();
+    }
+    throw error;
+  });
+}
+
 async function take(
   page: Page,
   name: string,
@@ -155,6 +187,8 @@ async function takeForReview(page: Page, folder: string): Promise<void> {
     "config/web",
     "queue",
     "queue/orders",
+    "jobs",
+    "jobs/mail/mailer",
     "locks",
   ];
   for (const [at, place] of places.entries()) {

@@ -518,7 +518,14 @@ test("the selected node is replaced with a new one", async () => {
 test("every page fits a phone screen and is reachable by keyboard", async () => {
   await page.setViewportSize({ width: 360, height: 700 });
   await open("/");
-  const titles = ["Nodes and groups", "All keys", "Configuration", "Queue", "Locks and leases"];
+  const titles = [
+    "Nodes and groups",
+    "All keys",
+    "Configuration",
+    "Queue",
+    "Locks and leases",
+    "Jobs",
+  ];
   await page.getByRole("link", { name: "Overview" }).focus();
   for (const name of titles) {
     await page.keyboard.press("Tab");

@@ -1,7 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { CONFIG_GROUP_ID, type Permission } from "@dt/cluster";
 import { nameOf, TOPIC_SPACE, type FreshAcl, type Caller } from "@dt/cluster/internal";
-import type { KvRight } from "@dt/kv";
 import type { AuthIdentity } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
 import type { Login } from "./session-login.ts";
@@ -17,7 +16,7 @@ export class Admitted {
   }
 
   may(
-    right: KvRight,
+    right: Permission,
     key: string,
     groupId: number = CONFIG_GROUP_ID,
     isPrefix: boolean = false,

@@ -29,18 +29,32 @@ export function findConsole(): string {
   return fileURLToPath(import.meta.resolve("@dt/console/page"));
 }
 
-/** Serves the files of `@dt/console`, which are read once. The page takes the name of the cluster from its title. */
+/** Reads the files of `@dt/console`, by their path. The page takes the name of the cluster from its title. */
+export function readConsole(
+  name: string,
+  isJobsOnly: boolean = false,
+): ReadonlyMap<string, HttpResponse & { readonly body: string | Uint8Array }> {
+  const directory = dirname(findConsole());
+  const title = name.replaceAll(/[&<$]/gu, (sign) => `&#${sign.charCodeAt(0)};`);
+  const adapt = (page: string): string =>
+    page
+      .replace("<title>dt", `<title>${title}`)
+      .replace('id="console"', isJobsOnly ? "$& data-jobs" : "$&");
+  return new Map(
+    FILES.map((path) => {
+      const file = readFileSync(join(directory, path));
+      const body = path === "index.html" ? adapt(file.toString()) : file;
+      return [
+        path,
+        { status: 200, body, contentType: TYPES[extname(path)] ?? "", headers: HEADERS },
+      ];
+    }),
+  );
+}
+
+/** Serves the files of the console, which are read once. */
 export function consoleFiles(clusterId: string): Route {
-  const page = findConsole();
-  const title = clusterId.replaceAll(/[&<$]/gu, (sign) => `&#${sign.charCodeAt(0)};`);
-  const responses = new Map<string, HttpResponse>();
-  for (const name of FILES) {
-    const file = readFileSync(join(dirname(page), name));
-    const body =
-      name === "index.html" ? file.toString().replace("<title>dt", `<title>${title}`) : file;
-    const contentType = TYPES[extname(name)] ?? "";
-    responses.set(name, { status: 200, body, contentType, headers: HEADERS });
-  }
+  const responses = readConsole(clusterId);
   return {
     GET: ({ request, rest }) => {
       if (rest === "" && !(request.url ?? "").split("?")[0]?.endsWith("/")) {

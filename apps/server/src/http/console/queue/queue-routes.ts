@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import { nameOf, type NodeClient } from "@dt/cluster/internal";
 import type {
   Consumer,
@@ -34,10 +33,9 @@ import { originOf, sendBack } from "./dead-letters.ts";
 import { lagOverTime } from "./lag-over-time.ts";
 import { currentSample, SAMPLE_SECONDS } from "./offset-history.ts";
 import { readLatest, readMessages } from "./read-messages.ts";
+import { textOf } from "./shown-text.ts";
 
-/** Messages on one page, and characters shown of a long message. */
 const SHOWN_MESSAGES = 50;
-const SHOWN_CHARACTERS = 2000;
 const SHOWN_SECONDS = 3600;
 const SHOWN_PARTITIONS = 50;
 /** Default limit for topics and for consumer groups. */
@@ -53,7 +51,12 @@ export function queueRoutes(client: NodeClient, admission: Admission): [string, 
   return [["/console/queue/", route]];
 }
 
-function checkTopic({ acl, caller }: Admitted, right: "read" | "write", topic: string): void {
+/** Throws DT_HTTP_DENIED. */
+export function checkTopic(
+  { acl, caller }: Admitted,
+  right: "read" | "write" | "admin",
+  topic: string,
+): void {
   if (!acl.guard.allowsTopic(caller, right, topic)) {
     throw new HttpError(
       "DT_HTTP_DENIED",
@@ -264,16 +267,4 @@ function show(message: ReceivedMessage): Message {
     headers: Object.entries(headers).map(([name, header]) => [name, textOf(header)]),
     origin: originOf(message),
   };
-}
-
-function textOf(bytes: Buffer | null): string | null {
-  if (bytes === null) {
-    return null;
-  }
-  if (!isUtf8(bytes)) {
-    return `${bytes.length} bytes of binary data`;
-  }
-  const text = bytes.toString("utf8");
-  const rest = text.length - SHOWN_CHARACTERS;
-  return rest > 0 ? `${text.slice(0, SHOWN_CHARACTERS)}… and ${rest} more characters` : text;
 }

@@ -1,0 +1,43 @@
+import { useCallback, useState } from "preact/hooks";
+import type { JobsOverview } from "../api/responses.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
+import { usePolled } from "../hooks/use-polled.ts";
+import { WorkQueues } from "../queue/work-queues.tsx";
+import { Filter } from "../ui/filter.tsx";
+import { Notice } from "../ui/notice.tsx";
+import { QueuePage } from "./queue-page.tsx";
+import { loadJobs } from "./requests.ts";
+import { Schedules } from "./schedules.tsx";
+import "./jobs.css";
+
+const LIST_MS = 5000;
+
+/** `name` is empty or `topic/queue`. */
+export function Jobs({ name }: { readonly name: string }) {
+  const [topic = "", ...queue] = name.split("/");
+  return queue.length === 0 ? <Queues /> : <QueuePage topic={topic} queue={queue.join("/")} />;
+}
+
+function Queues() {
+  const [filter, setFilter] = useState("");
+  const find = useDebounced(filter);
+  const load = useCallback(() => loadJobs<JobsOverview>({ find }), [find]);
+  const { value, error, refresh } = usePolled(load, LIST_MS);
+  return (
+    <>
+      <div class="title">
+        <h1>Jobs</h1>
+        <Filter label="Search topics" value={filter} onInput={setFilter} />
+      </div>
+      <Notice error={error} />
+      {value?.queues.length === 0 ? (
+        <p>No work queues. The first worker of a queue creates it.</p>
+      ) : null}
+      <WorkQueues queues={value?.queues ?? []} />
+      <Schedules schedules={value?.schedules ?? []} onChange={refresh} />
+      {value?.hasMoreTopics === true ? (
+        <p class="quiet">There are more topics. Search for one to see its queues.</p>
+      ) : null}
+    </>
+  );
+}

@@ -1,0 +1,246 @@
+import { errorCode, within } from "@dt/cluster/internal";
+import type { JobSchedule, JobsOverview, JobsPage, ShownJob, WorkQueue } from "@dt/console/answers";
+import type { JobInfo, JobQueue, JobRef, MqClient } from "@dt/mq";
+import { formatJobRef, parseJobRef } from "@dt/mq/internal";
+import { RpcError } from "@dt/rpc";
+import { HttpError } from "../../http-error.ts";
+import { Parameters } from "../../parameters.ts";
+import { textOf } from "../queue/shown-text.ts";
+
+const SHOWN_TOPICS = 100;
+const SHOWN_JOBS = 25;
+const SHOWN_HEADERS = 50;
+const SHOWN_STACK = 10_000;
+/** An unavailable partition delays the overview by this long at most. */
+const STATUS_MS = 2000;
+const STATES = ["waiting", "delayed", "running", "retrying", "dead"] as const;
+/** The job's other fields show these. */
+const HIDDEN_HEADER = /^(?:dead-letter-.*|deliver-(?:at|to)|message-id|dt-priority)$/u;
+
+type TopicRight = "read" | "write" | "admin";
+
+/** What one user of the jobs page can reach. `mq` has more permissions than the user. */
+export interface JobAccess {
+  readonly mq: MqClient;
+  /** Filters what the page shows. */
+  may(right: TopicRight, topic: string): boolean;
+  /** Throws DT_HTTP_DENIED. */
+  check(right: TopicRight, topic: string): void;
+  workQueues(topics: readonly string[]): Promise<WorkQueue[]>;
+}
+
+/** Responds to a GET request of the jobs page. */
+export async function showJobs(
+  access: JobAccess,
+  parameters: URLSearchParams,
+): Promise<JobsOverview | JobsPage> {
+  const given = new Parameters(parameters);
+  const topic = given.text("topic");
+  if (topic === null) {
+    const find = given.text("find") ?? "";
+    given.finish();
+    return showOverview(access, find.trim().toLowerCase());
+  }
+  const name = required(given, "queue");
+  const state = choice(given, "state", STATES);
+  const [cursor, id] = [given.text("cursor"), given.text("id")];
+  given.finish();
+  access.check("read", topic);
+  const {
+    isPaused,
+    waiting,
+    delayed,
+    running,
+    retrying,
+    concurrency,
+    keyConcurrency,
+    rate,
+    deadLetterTopic,
+  } = await access.mq.queue(topic, name).status();
+  const isDead = state === "dead" && id === null;
+  const queue = isDead
+    ? withDeadLetters(access, topic, name, deadLetterTopic, "read")
+    : access.mq.queue(topic, name);
+  const page =
+    id === null
+      ? await queue?.list(state, { limit: SHOWN_JOBS, cursor })
+      : { jobs: [await queue?.get(id)].flatMap((job) => job ?? []), cursor: null };
+  return {
+    isPaused,
+    counts: { waiting, delayed, running, retrying },
+    concurrency,
+    keyConcurrency,
+    rate,
+    deadLetterTopic,
+    jobs: page?.jobs.map(show) ?? [],
+    cursor: page?.cursor ?? null,
+    schedules: await schedulesOf(access, topic),
+    mayChangeJobs:
+      access.may("write", topic) && (!isDead || access.may("write", deadLetterTopic ?? topic)),
+    mayChangeQueue: access.may("admin", topic),
+  };
+}
+
+async function showOverview(access: JobAccess, find: string): Promise<JobsOverview> {
+  const found = (await access.mq.topics()).filter(
+    (name) => name.toLowerCase().includes(find) && access.may("read", name),
+  );
+  const topics = found.slice(0, SHOWN_TOPICS);
+  const withPause = async (each: WorkQueue): Promise<JobsOverview["queues"][number]> => {
+    // The queue's own page reports the error.
+    const status = access.mq
+      .queue(each.topic, each.queue)
+      .status()
+      .catch(() => null);
+    const known = await within(status, STATUS_MS, null);
+    return known === null ? each : { ...each, isPaused: known.isPaused };
+  };
+  const [queues, schedules] = await Promise.all([
+    access.workQueues(topics).then((all) => Promise.all(all.map(withPause))),
+    Promise.all(topics.map((topic) => schedulesOf(access, topic))),
+  ]);
+  return { queues, schedules: schedules.flat(), hasMoreTopics: found.length > topics.length };
+}
+
+/** A list is empty if the leader has an earlier version, if the topic was just deleted, or if the client may not read it. */
+export function noneIfAbsent(error: unknown): never[] {
+  const code = error instanceof RpcError ? error.remoteCode : errorCode(error);
+  if (
+    code === "DT_MQ_LEVEL" ||
+    code === "DT_MQ_TOPIC_UNKNOWN" ||
+    code === "DT_SERVER_RIGHTS_DENIED"
+  ) {
+    return [];
+  }
+  throw error;
+}
+
+async function schedulesOf(access: JobAccess, topic: string): Promise<JobSchedule[]> {
+  const mayChange = access.may("write", topic);
+  const schedules = await access.mq.schedules(topic).list().catch(noneIfAbsent);
+  return schedules.map(({ message, ...status }) => ({
+    ...status,
+    topic,
+    value: textOf(message.value),
+    mayChange,
+  }));
+}
+
+/** Responds to a POST request of the jobs page, with the number of jobs, queues or schedules that it has changed. */
+export async function changeJobs(
+  access: JobAccess,
+  parameters: URLSearchParams,
+): Promise<{ readonly count: number }> {
+  const given = new Parameters(parameters);
+  const change = planChange(access, given);
+  given.finish();
+  return { count: Number((await change()) ?? 1) };
+}
+
+function planChange(access: JobAccess, given: Parameters): () => Promise<number | boolean | void> {
+  const { mq } = access;
+  const topic = required(given, "topic");
+  const schedule = given.text("schedule");
+  if (schedule !== null) {
+    const action = choice(given, "action", ["pause", "resume", "remove"] as const);
+    access.check("write", topic);
+    return () => mq.schedules(topic)[action](schedule);
+  }
+  const name = required(given, "queue");
+  const action = choice(given, "action", [
+    "pause",
+    "resume",
+    "drain",
+    "run",
+    "retry",
+    "remove",
+    "retryAll",
+  ] as const);
+  access.check(["pause", "resume", "drain"].includes(action) ? "admin" : "write", topic);
+  const queue = mq.queue(topic, name);
+  if (action === "pause" || action === "resume") {
+    return () => queue[action]();
+  }
+  if (action === "drain") {
+    const state = choice(given, "state", ["waiting", "delayed", "retrying"] as const);
+    return () => queue.drain([state]);
+  }
+  const job = action === "retryAll" ? null : jobOf(given);
+  return async () => {
+    const method = action === "run" ? "runNow" : action === "remove" ? action : "retry";
+    if (job !== null && job.deadLetter === undefined) {
+      return queue[method](job);
+    }
+    const { deadLetterTopic } = await queue.status();
+    const dead = withDeadLetters(access, topic, name, deadLetterTopic, "write");
+    if (dead === null || deadLetterTopic === null) {
+      return 0;
+    }
+    return job === null
+      ? mq.retryDeadLetters(deadLetterTopic, { fromTopic: topic, queue: name })
+      : dead[method](job);
+  };
+}
+
+/** Any worker can name any dead-letter topic, so a permission on the queue's topic does not cover it. */
+function withDeadLetters(
+  access: JobAccess,
+  topic: string,
+  name: string,
+  deadLetterTopic: string | null,
+  right: TopicRight,
+): JobQueue | null {
+  if (deadLetterTopic === null) {
+    return null;
+  }
+  access.check(right, deadLetterTopic);
+  return access.mq.queue(topic, name, { deadLetterTopic });
+}
+
+function required(given: Parameters, name: string): string {
+  const text = given.text(name);
+  if (text === null) {
+    throw new HttpError("DT_HTTP_REQUEST", `${name}: is missing`);
+  }
+  return text;
+}
+
+function choice<T extends string>(given: Parameters, name: string, choices: readonly T[]): T {
+  const text = given.text(name);
+  const found = choices.find((each) => each === text);
+  if (found === undefined) {
+    throw new HttpError("DT_HTTP_REQUEST", `${name}: must be one of ${choices.join(", ")}`);
+  }
+  return found;
+}
+
+function jobOf(given: Parameters): JobRef {
+  const job = parseJobRef(required(given, "job"));
+  if (job === null) {
+    throw new HttpError("DT_HTTP_REQUEST", "job: must be a position such as 0/17");
+  }
+  return job;
+}
+
+function show(job: JobInfo): ShownJob {
+  const { id, state, priority, tries, dueMs, lastError, progress, message } = job;
+  const { key, value, headers, timestampMs } = message;
+  return {
+    position: formatJobRef(job),
+    id: id === null ? null : textOf(Buffer.from(id)),
+    state,
+    priority,
+    tries,
+    dueMs,
+    timestampMs,
+    lastError,
+    stack: state === "dead" ? textOf(headers["dead-letter-stack"] ?? null, SHOWN_STACK) : null,
+    progress: progress === null ? null : JSON.stringify(progress),
+    key: textOf(key),
+    value: textOf(value),
+    headers: Object.entries(headers)
+      .filter(([name]) => !HIDDEN_HEADER.test(name))
+      .slice(0, SHOWN_HEADERS)
+      .map(([name, header]) => [name.slice(0, 200), textOf(header)]),
+  };
+}

@@ -1,0 +1,175 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { connect, UnrecoverableError, type MqConnection } from "@dt/mq";
+import { startBroker } from "@dt/mq/broker";
+import { needs, TIMEOUT_MS } from "@dt/test-kit";
+import type { Page } from "playwright-core";
+import { expect, onTestFinished, test } from "vitest";
+import { jobsPage, type JobsPageOptions } from "../../src/index.ts";
+import { ask } from "../monitored-nodes.ts";
+import { scratchCluster } from "./scratch.ts";
+import { CHROMIUM, consoleAddress, scratchPage } from "./scratch-page.ts";
+
+const SOON = { timeout: TIMEOUT_MS };
+const BROWSER = needs("Chromium", CHROMIUM !== null);
+const MARKUP = '<img src="x" onerror="document.title=1">';
+
+/** Gives the queue `mail/er` of the topic `mail` jobs in every state, and the topic a schedule. */
+async function fill(endpoints: string) {
+  const mq = await connect(endpoints, { timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => mq.close());
+  await mq.createTopic("mail");
+  await mq.createTopic("mail-dead");
+  const queue = mq.topic<{ to: string }>("mail").queue("mail/er", { deadLetterTopic: "mail-dead" });
+  await queue.configure({ concurrency: 5, rate: { max: 100, perMs: 60_000 } });
+  await queue.send({ to: "later" }, { id: "reminder", delayMs: 3_600_000 });
+  for (const id of ["dead-1", "dead-2", "dead-3", "flaky", "slow"]) {
+    await queue.send({ to: MARKUP }, { id });
+  }
+  const worker = queue.worker({ retryMs: 3_600_000, onError: () => {} });
+  onTestFinished(() => worker.close({ timeoutMs: 0 }));
+  void worker.run(async ({ headers }, job) => {
+    const id = String(headers["message-id"]);
+    if (id !== "slow") {
+      throw new (id === "flaky" ? Error : UnrecoverableError)(`no such address ${MARKUP}`, {
+        cause: new Error("550 unknown user"),
+      });
+    }
+    await job.progress(42);
+    await once(job.signal, "abort");
+  });
+  await expect.poll(() => queue.get("slow"), SOON).toMatchObject({ progress: 42 });
+  await queue.sendBatch(
+    Array.from({ length: 30 }, (_, at) => ({
+      value: { to: `user-${at}@example.com` },
+      id: `welcome-${at}`,
+      priority: at === 2 ? "urgent" : "normal",
+    })),
+  );
+  await mq.topic("mail").storeSchedule({ to: "team" }, { name: "leap-day", cron: "0 9 29 2 *" });
+  return { mq, queue };
+}
+
+async function open(address: string) {
+  const page = await scratchPage();
+  const errors: unknown[] = [];
+  page.on("pageerror", (error) => void errors.push(error));
+  onTestFinished(() => expect(errors).toEqual([]));
+  await page.goto(address);
+  return page;
+}
+
+const click = (page: Page, name: string | RegExp) =>
+  page.getByRole("button", { name, exact: true }).click();
+const showsIds = (page: Page, ...ids: string[]) =>
+  expect.poll(() => page.locator(".jobs .id").allInnerTexts(), SOON).toEqual(ids);
+
+async function confirm(page: Page, label: string, name: string, action: string): Promise<void> {
+  await page.getByLabel(label).fill(name);
+  await click(page, action);
+}
+
+test(
+  "the jobs page shows each state as text, and changes jobs, the queue and schedules",
+  BROWSER,
+  async () => {
+    const cluster = await scratchCluster({ nodeCount: 1, http: true });
+    const { mq, queue } = await fill(cluster.endpoints);
+    const page = await open(consoleAddress(cluster, "/jobs"));
+    await page.getByRole("row", { name: /^leap-day on mail/u }).waitFor();
+    await page.getByRole("link", { name: "mail/er" }).click();
+    await page
+      .getByText("At most 5 jobs at a time. At most 100 jobs in 60 s. Dead jobs go to mail-dead.")
+      .waitFor();
+    await click(page, "Next");
+    await showsIds(page, ...[25, 26, 27, 28, 29].map((at) => `welcome-${at}`));
+    await page.getByLabel("Find an unfinished job by its id").fill("welcome-3");
+    await showsIds(page, "welcome-3");
+    await page.locator(".jobs summary").click();
+    await click(page, "Remove job");
+    await page.getByText("No unfinished job has this id.").waitFor();
+
+    await click(page, "running 1");
+    await page.locator('progress[value="42"]').waitFor();
+    await click(page, "retrying 1");
+    await page.locator(".reason", { hasText: MARKUP }).waitFor();
+    await click(page, "delayed 1");
+    await showsIds(page, "reminder");
+    await page.locator(".jobs summary").click();
+    await click(page, "Run now");
+    await page.getByText("No delayed jobs.").waitFor();
+
+    await click(page, "dead");
+    await showsIds(page, "dead-1", "dead-2", "dead-3");
+    await page.getByText("dead-1", { exact: true }).click();
+    await page.locator("[open] pre", { hasText: "Caused by: Error: 550 unknown user" }).waitFor();
+    expect(await page.locator("main img").count()).toBe(0);
+    await click(page, "Retry");
+    await showsIds(page, "dead-2", "dead-3");
+    await page.getByText("dead-2", { exact: true }).click();
+    await click(page, "Remove job");
+    await showsIds(page, "dead-3");
+    await click(page, "Retry all dead jobs");
+    await confirm(page, "Queue name", "mail/er", "Retry all");
+    await page.getByText("No dead jobs.").waitFor();
+
+    await click(page, "Pause queue");
+    await click(page, "waiting 32");
+    await click(page, "Remove all waiting jobs");
+    await confirm(page, "Queue name", "mail/er", "Remove all");
+    await page.getByText("Removed 32 jobs.").waitFor();
+    expect(await queue.status()).toMatchObject({ isPaused: true, waiting: 0, retrying: 1 });
+
+    await page.getByRole("main").getByRole("link", { name: "Jobs" }).click();
+    await page.getByRole("row", { name: /^mail\/er on mail paused/u }).waitFor();
+    await click(page, "Pause");
+    await page.getByRole("button", { name: "Resume" }).waitFor();
+    expect(await mq.schedules("mail").list()).toMatchObject([{ isPaused: true }]);
+    await click(page, "Remove");
+    await confirm(page, "Schedule name", "leap-day", "Remove schedule");
+    await expect.poll(() => mq.schedules("mail").list(), SOON).toEqual([]);
+  },
+);
+
+async function serve(mq: MqConnection, options?: JobsPageOptions): Promise<number> {
+  const server = createServer(jobsPage(mq, options));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return (server.address() as AddressInfo).port;
+}
+
+test(
+  "an application with an embedded broker serves the page under a path of its own",
+  BROWSER,
+  async () => {
+    const broker = await startBroker({ temporary: true });
+    onTestFinished(() => broker.close());
+    const { mq, queue } = await fill(broker.endpoints);
+    const port = await serve(mq, { allowedHosts: ["admin.example"] });
+    const page = await open(`http://127.0.0.1:${port}/admin/jobs`);
+    await page.getByRole("link", { name: "mail/er" }).click();
+    await click(page, "Pause queue");
+    await page.getByRole("button", { name: "Resume queue" }).waitFor();
+
+    const readOnly = await serve(mq, { readOnly: true });
+    await page.goto(`http://127.0.0.1:${readOnly}/#/jobs/mail/mail%2Fer`);
+    await page.getByText("welcome-0", { exact: true }).click();
+    expect(await page.getByRole("button", { name: /Resume|Remove|Run|Pause/u }).count()).toBe(0);
+
+    const resume = async (to: number, headers: Record<string, string>) =>
+      (
+        await ask(to, "/jobs.json?topic=mail&queue=mail/er&action=resume", {
+          method: "POST",
+          headers,
+        })
+      ).status;
+    const own = { "Dt-Console": "1" };
+    expect(await resume(readOnly, own)).toBe(403);
+    expect(await resume(port, {})).toBe(403);
+    expect(await resume(port, { ...own, Origin: "https://other.example" })).toBe(403);
+    expect(await resume(port, { ...own, Host: "other.example" })).toBe(421);
+    expect(await queue.status()).toMatchObject({ isPaused: true });
+    expect(await resume(port, { ...own, Host: "admin.example" })).toBe(200);
+  },
+);
