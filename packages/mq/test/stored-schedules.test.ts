@@ -164,6 +164,9 @@ test("continues after a clock correction, and repeats no occurrence", async () =
     await untilNext(mq, next);
   }
   expect(await stored(mq)).toEqual(["03:00", "01:00", "02:00", "04:00"]);
+  setClock("03:30");
+  const lastError = expect.stringContaining("the clock went back");
+  expect(await mq.schedules("ticks").list()).toMatchObject([{ lastError }]);
 });
 
 test("a new leader does not repeat an occurrence that the old one sent and did not record", async () => {

@@ -57,7 +57,8 @@ export class Scheduler {
   }
 
   lastError(entry: ScheduleEntry): string | null {
-    return this.#failures.get(entry)?.error ?? null;
+    const early = "the clock went back, and the next occurrences were already sent";
+    return this.#failures.get(entry)?.error ?? (isAhead(entry.progress, Date.now()) ? early : null);
   }
 
   wakeIn(waitMs: number): void {
@@ -166,7 +167,7 @@ export class Scheduler {
 
   #fail(entry: ScheduleEntry, err: unknown): void {
     const error = messageOf(err);
-    if (this.#node.configGroup.stopped === null && error !== this.lastError(entry)) {
+    if (this.#node.configGroup.stopped === null && error !== this.#failures.get(entry)?.error) {
       this.#logger.warn(
         { topic: entry.topic, schedule: entry.name, err },
         "a schedule failed and will be retried",
