@@ -167,6 +167,40 @@ test("idle workers continue after a resume, a period of the rate limit and the e
   expect(most).toBeLessThanOrEqual(4);
 });
 
+test.each([
+  ["none", 1],
+  ["none", 100],
+  ["gzip", 100],
+])(
+  "keys that take turns get their own messages, with compression %s and batches of %i",
+  async (compression, count) => {
+    const queue = await newQueue();
+    await queue.configure({ keyConcurrency: 2 });
+    const valueOf = (offset: number): string =>
+      String(offset).padEnd(offset % 97 === 0 ? 40_000 : 700);
+    await using producer = mq.producer({ compression });
+    for (let first = 0; first < 300; first += count) {
+      const offsets = Array.from({ length: count }, (_, at) => first + at);
+      const messages = offsets.map((at) => ({ key: `${Math.floor(at / 30)}`, value: valueOf(at) }));
+      await producer.sendBatch(queue.topic, messages);
+    }
+    const correct: number[] = [];
+    const worker = mq.worker("q", queue.topic);
+    await worker.run(
+      (message) => {
+        if (
+          correct.push(message.text() === valueOf(message.offset) ? message.offset : -1) === 300
+        ) {
+          void worker.close();
+        }
+      },
+      { concurrency: 20 },
+    );
+    expect(correct.slice(0, 3)).toEqual([0, 30, 60]);
+    expect(correct.toSorted((a, b) => a - b)).toEqual([...correct.keys()]);
+  },
+);
+
 test("a worker omits the newer fields for a server that rejects them", async () => {
   const queue = await newQueue();
   await queue.send("");

@@ -33,9 +33,13 @@ const UNREADABLE: Unpacked = { records: Buffer.alloc(0), release: () => {} };
 
 /** A stored batch, indexed so that its messages can go to different workers. */
 export class OpenBatch {
+  /** The offset of its first message. */
   readonly offset: number;
   /** The offset after its last message. */
   readonly endOffset: number;
+  /** The offset that the records are relative to. */
+  readonly #baseOffset: number;
+  /** In a copy, only the header. */
   readonly #stored: Buffer;
   readonly #records: Buffer;
   /** The start of each record and the end of the last. Null if the batch can only be delivered whole. */
@@ -61,13 +65,15 @@ export class OpenBatch {
   }
 
   private constructor(
-    { offset, bytes }: FoundBatch,
+    { offset, bytes }: Pick<FoundBatch, "offset" | "bytes">,
     { records, release }: Unpacked,
     starts: Uint32Array | null,
     cost: number,
+    firstOffset: number = offset,
   ) {
-    this.offset = offset;
-    this.endOffset = offset + recordCount(bytes, 0);
+    this.offset = firstOffset;
+    this.endOffset = firstOffset + (starts === null ? recordCount(bytes, 0) : starts.length - 1);
+    this.#baseOffset = offset;
     this.#stored = bytes;
     this.#records = records;
     this.#starts = starts;
@@ -82,6 +88,26 @@ export class OpenBatch {
 
   has(offset: number): boolean {
     return offset >= this.offset && offset < this.endOffset;
+  }
+
+  /** Copies the messages of [from, endOffset) that fit into `maxBytes`. Returns null if the first one does not. */
+  copy(from: number, endOffset: number, maxBytes: number): OpenBatch | null {
+    const all = this.#starts?.subarray(from - this.offset, endOffset - this.offset + 1);
+    const start = all?.[0] ?? 0;
+    const count = all?.findLastIndex((end) => end - start <= maxBytes) ?? 0;
+    if (all === undefined || count < 1) {
+      return null;
+    }
+    const starts = all.subarray(0, count + 1).map((each) => each - start);
+    const header = this.#stored.subarray(0, BATCH_HEADER_BYTES);
+    const both = Buffer.concat([header, this.#records.subarray(start, all[count])]);
+    return new OpenBatch(
+      { offset: this.#baseOffset, bytes: both.subarray(0, BATCH_HEADER_BYTES) },
+      { ...UNREADABLE, records: both.subarray(BATCH_HEADER_BYTES) },
+      starts,
+      both.length,
+      from,
+    );
   }
 
   /** Returns the job headers of a message. */
@@ -137,7 +163,7 @@ export class OpenBatch {
             return this.#records.subarray(starts[at], starts[at + 1]);
           });
     const batch = Buffer.concat([this.#stored.subarray(0, BATCH_HEADER_BYTES), ...parts]);
-    writeInt64(batch, BatchField.baseOffset, this.offset);
+    writeInt64(batch, BatchField.baseOffset, this.#baseOffset);
     batch.writeInt32BE(batch.length - BatchField.leaderEpoch, BatchField.length);
     if (starts !== null) {
       const attributes = batch.readUInt16BE(BatchField.attributes);
@@ -149,7 +175,7 @@ export class OpenBatch {
 
 const READ_BYTES = 256 << 10;
 /** A finder that is not used for this long releases its batches. */
-const KEPT_MS = 1000;
+export const KEPT_MS = 1000;
 
 interface CachedRead {
   readonly batches: readonly FoundBatch[];
@@ -191,6 +217,12 @@ export class BatchFinder {
     } finally {
       this.#timer = setTimeout(() => this.clear(), KEPT_MS).unref();
     }
+  }
+
+  /** Whether the last read has the batch of this offset, with at most `maxBytes`. */
+  isSmall(offset: number, maxBytes: number): boolean {
+    const found = batchOf(this.#reads.at(-1)?.batches ?? [], offset);
+    return found !== undefined && found.bytes.length <= maxBytes;
   }
 
   /** Releases the cached batches. */

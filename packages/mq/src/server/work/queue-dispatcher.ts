@@ -28,6 +28,7 @@ import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
 import { isolationOf } from "./isolation.ts";
 import { JobLanes, NO_KEY } from "./job-lanes.ts";
+import { LaneReader } from "./lane-reader.ts";
 import { TakeResponse } from "./take-response.ts";
 import { candidates } from "./unfinished-jobs.ts";
 import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
@@ -47,8 +48,6 @@ const BACKGROUND_MESSAGES = 2000;
 const BUILD_PAGE = 100_000;
 /** Lanes with this many removed jobs, and more of them than waiting ones, are built again. */
 const MAX_REMOVED = 100_000;
-/** The number of positions in the log that the lanes read from without evicting each other. */
-const LANE_READS = 8;
 /** No more requests share a log entry once their responses have this size. */
 const MAX_HELD_BYTES = 16 << 20;
 /** The work of examining or settling one job, for `pace`. */
@@ -98,7 +97,7 @@ export class QueueDispatcher {
   readonly #state: PartitionState;
   readonly #fresh: BatchFinder;
   readonly #again: BatchFinder;
-  readonly #waiting: BatchFinder;
+  readonly #waiting: LaneReader;
   /** Null unless the queue is indexed and this leader has read its jobs. */
   #lanes: JobLanes | null = null;
   #calls: WorkCall[] = [];
@@ -125,7 +124,7 @@ export class QueueDispatcher {
     this.#group = group;
     this.#partition = partition;
     this.#state = partition.state;
-    this.#waiting = new BatchFinder(reader, LANE_READS);
+    this.#waiting = new LaneReader(reader);
     this.#fresh = new BatchFinder(reader);
     this.#again = new BatchFinder(reader);
   }

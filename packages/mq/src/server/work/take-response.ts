@@ -44,7 +44,7 @@ export class TakeResponse {
     return this.isOpen && this.mayOpen && this.#plan.openCount < MAX_OPEN;
   }
 
-  async open(finder: BatchFinder, offset: number): Promise<OpenBatch | null> {
+  async open(finder: Pick<BatchFinder, "find">, offset: number): Promise<OpenBatch | null> {
     // The response must not retain the previous batch while the next one is decompressed.
     this.#pick();
     const batch = await finder.find(offset);
