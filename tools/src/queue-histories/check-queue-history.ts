@@ -1,7 +1,8 @@
+import { checkJobs } from "./check-jobs.ts";
 import { Compaction } from "./compaction.ts";
 import type { GiveEvent, MoveEvent, QueueEvent, ReadEvent, SendEvent } from "./queue-event.ts";
 
-/** Returns the violations in a history of producers and consumers. The history must read every partition to its end. */
+/** Returns the violations in a history of producers, consumers and workers. The history must read every partition to its end. */
 export function checkQueueHistory(events: readonly QueueEvent[]): string[] {
   const sends = events.filter((each) => each.event === "send");
   const reads = events.filter((each) => each.event === "read");
@@ -11,9 +12,12 @@ export function checkQueueHistory(events: readonly QueueEvent[]): string[] {
     ...checkOutcomes(sends, reads, compaction),
     ...checkOrder(sends, reads),
     ...checkSteps(
-      events.filter((each) => each.event !== "send" && each.event !== "compact"),
+      events.filter(
+        (each) => each.event === "read" || each.event === "move" || each.event === "give",
+      ),
       compaction,
     ),
+    ...checkJobs(events.filter((each) => "startMs" in each)),
   ];
 }
 

@@ -2,6 +2,8 @@ import { parseLines } from "../histories/parse-history.ts";
 import type { QueueEvent } from "./queue-event.ts";
 
 const OUTCOMES: readonly unknown[] = ["ok", "failed", "unknown"];
+const ADD_OUTCOMES: readonly unknown[] = ["added", "ignored", "replaced", "failed", "unknown"];
+const REMOVE_OUTCOMES: readonly unknown[] = ["removed", "kept", "unknown"];
 
 /** Parses one JSON event per line and skips empty lines. Throws a `HistoryError` for an invalid line. */
 export function parseQueueHistory(text: string): QueueEvent[] {
@@ -43,7 +45,27 @@ function problemOf(fields: Record<string, unknown>): string | null {
         : "consumer and partition must be strings";
     case "compact":
       return typeof partition === "string" ? null : "partition must be a string";
+    case "add":
+      return problemOfCall(fields, ADD_OUTCOMES.includes(outcome), "outcome");
+    case "remove":
+      return problemOfCall(fields, REMOVE_OUTCOMES.includes(outcome), "outcome");
+    case "run":
+      return problemOfCall(fields, typeof fields["isDone"] === "boolean", "isDone");
+    case "result":
+      return problemOfCall(fields, typeof fields["result"] === "string", "result");
     default:
-      return "event must be send, read, move, give or compact";
+      return "event must be send, read, move, give or compact, or for a job add, run, remove or result";
   }
+}
+
+/** `isValid` is the check of the event's own field, `name`. */
+function problemOfCall(
+  { value, startMs, endMs }: Record<string, unknown>,
+  isValid: boolean,
+  name: string,
+): string | null {
+  if (typeof value !== "string" || typeof startMs !== "number" || typeof endMs !== "number") {
+    return "a job's event needs a value, startMs and endMs";
+  }
+  return isValid ? null : `${name} is missing or invalid`;
 }

@@ -1,3 +1,5 @@
+import type { JobEvent } from "./job-event.ts";
+
 /** A producer sent a message. Each producer's events are listed in call order. */
 export interface SendEvent {
   readonly event: "send";
@@ -49,4 +51,4 @@ interface CompactEvent {
   readonly partition: string;
 }
 
-export type QueueEvent = CompactEvent | SendEvent | ReadEvent | MoveEvent | GiveEvent;
+export type QueueEvent = CompactEvent | SendEvent | ReadEvent | MoveEvent | GiveEvent | JobEvent;

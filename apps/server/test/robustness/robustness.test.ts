@@ -10,6 +10,7 @@ import { JobLoad } from "./job-load.ts";
 import { KafkaLoad } from "./kafka-load.ts";
 import { etcdPort, httpPort, KeyLoad, nativePort } from "./key-load.ts";
 import { ScheduleLoad } from "./schedule-load.ts";
+import { QueueHandleLoad } from "./queue-handle-load.ts";
 import { APP, SecuredCluster, VISITORS } from "./secured-cluster.ts";
 import { ROLE, Visitors, type LocalTopic } from "./visitors.ts";
 import { Loops, type Workload } from "./workload.ts";
@@ -67,6 +68,7 @@ async function startWorkloads(secured: SecuredCluster) {
   await topics.create({ name: "app.events", partitions: 2 });
   await topics.create({ name: "app.users", options: { cleanup: "compact" } });
   await topics.create({ name: "app.jobs", partitions: 2 });
+  await topics.create({ name: "app.tasks", partitions: 2 });
   await topics.create({ name: "app.kafka" });
   await topics.create({ name: "app.ticks" });
   const name = "app.local";
@@ -128,6 +130,7 @@ async function startWorkloads(secured: SecuredCluster) {
     },
     "Kafka messages": new KafkaLoad(secured, "app.kafka"),
     jobs: new JobLoad(secured, "app.jobs"),
+    "jobs of a queue handle": await QueueHandleLoad.start(secured.connect(APP), root, "app.tasks"),
     "permitted reads": visitors,
     occurrences: new ScheduleLoad(secured, "app.ticks"),
   };
