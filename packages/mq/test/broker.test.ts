@@ -3,36 +3,41 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { GroupAdmin, startNode } from "@dt/cluster";
+import { GroupAdmin, restoreBackup, saveBackup, startNode } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import * as broker from "../src/broker/index.ts";
-import { MqClient } from "../src/index.ts";
+import { connect, MqClient } from "../src/index.ts";
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 const TIMEOUT_MS = 60_000;
 
-async function start() {
+/** With `backup`, the node restores that file first. */
+async function start(backup?: string) {
   const dataDir = mkdtempSync(join(tmpdir(), "dt-broker-"));
   const [port = 0] = await freePorts(1);
   const members = [{ nodeId: 1, host: "127.0.0.1", port }];
-  const node = await startNode({
-    clusterId: "test",
-    nodeId: 1,
-    members,
-    dataDir,
-    setup: broker.addBroker,
-  });
+  const identity = { clusterId: "test", nodeId: 1, members, dataDir };
+  if (backup !== undefined) {
+    await restoreBackup(backup, { ...identity, queue: broker.offlineQueue });
+  }
+  const node = await startNode({ ...identity, setup: broker.addBroker });
   const raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
   onTestFinished(async () => {
     await raft.close();
     await node.close();
     rmSync(dataDir, { recursive: true });
   });
-  return { node, raft, topics: new broker.TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }) };
+  return {
+    node,
+    raft,
+    dataDir,
+    endpoints: members,
+    topics: new broker.TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }),
+  };
 }
 
 test("exports these names and no others", () => {
@@ -53,6 +58,33 @@ test("a cluster node with a broker creates a topic and stores its messages", asy
   const first = await producer.send("orders", { key: "anna", value: "two apples" });
   const second = await producer.send("orders", { key: "anna", value: "a pear" });
   expect([first.offset, second.offset, second.partition]).toEqual([0, 1, first.partition]);
+});
+
+test("a backup keeps a queue's pause, limits, priorities, unique ids and results", async () => {
+  const { dataDir, endpoints } = await start();
+  await using before = await connect(endpoints, { timeoutMs: TIMEOUT_MS });
+  await before.createTopic("jobs");
+  const saved = before.topic<string>("jobs").queue<string>("q");
+  const done = await saved.send("done", { keepResult: true });
+  const first = saved.worker();
+  await first.run(({ value }) => (void first.close(), value));
+  await saved.configure({ keyConcurrency: 1 });
+  await saved.pause();
+  await saved.send("normal", { id: "a", unique: "ignore" });
+  await saved.send("urgent", { priority: "urgent" });
+  const file = join(dataDir, "backup");
+  await saveBackup(file, { endpoints, messages: ["jobs"], queue: broker.offlineQueue });
+
+  await using after = await connect((await start(file)).endpoints, { timeoutMs: TIMEOUT_MS });
+  const queue = after.topic<string>("jobs").queue<string>("q");
+  expect(await queue.status()).toMatchObject({ isPaused: true, keyConcurrency: 1, waiting: 2 });
+  expect(await queue.result(done)).toBe("done");
+  expect(await queue.send("", { id: "a", unique: "ignore" })).toMatchObject({ outcome: "ignored" });
+  await queue.resume();
+  const values: string[] = [];
+  const second = queue.worker();
+  await second.run(({ value }) => (values.push(value) === 2 && void second.close(), value));
+  expect(values).toEqual(["urgent", "normal"]);
 });
 
 test("an undefined option is the default in create, and keeps its value in alter", async () => {

@@ -200,6 +200,7 @@ describe("a call that changes a job", () => {
       () => typo.runNow(job),
       () => typo.pause(),
       () => typo.drain(),
+      () => typo.result(job),
     ]) {
       await expect(call()).rejects.toMatchObject({ code: "DT_MQ_QUEUE_UNKNOWN" });
     }

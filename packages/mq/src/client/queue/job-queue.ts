@@ -7,6 +7,7 @@ import {
   MAX_PAGE,
   SETTINGS_RULES,
   type JobSpan,
+  type QueueOperations,
   type QueueReply,
   type QueueSettings,
   type SettingsChange,
@@ -192,10 +193,14 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     const { signal, onProgress } = resolveOptions(options, defaults, RESULT_RULES);
     const groupId = await this.#calls.groupOf(job.partition);
     const callOptions = { ...JOB_CALL, signal, timeoutMs: RESULT_TIMEOUT_MS };
+    let polls = 0;
     for (let progress: string | null = null; ;) {
       signal?.throwIfAborted();
-      const reply: QueueReply<"result"> | null = await this.#calls
-        .call(groupId, "result", { offset: job.offset, progress }, callOptions)
+      // A misspelt queue would wait forever. Only a slow job pays for the check.
+      const checked = ++polls === 2 ? this.#checkName(MqCommand.inspectQueue) : Promise.resolve();
+      const wanted: QueueOperations["result"][0] = { offset: job.offset, progress };
+      const reply: QueueReply<"result"> | null = await checked
+        .then(() => this.#calls.call(groupId, "result", wanted, callOptions))
         .catch((error: unknown) => {
           signal?.throwIfAborted();
           if (!isOutage(error) || this.#calls.isClosed) {
@@ -247,7 +252,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return dead !== null && this.#parts.deadLetters.remove(dead.message);
   }
 
-  /** No job starts after this has resolved, until `resume`. Running jobs continue, and senders are not affected. */
+  /** No job starts after this has resolved, until `resume`. Running jobs continue, and senders can add more. */
   async pause(): Promise<void> {
     await this.#configure(await this.#checkName(MqCommand.manageQueue), { isPaused: true });
   }
@@ -257,7 +262,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     await this.#configure(await this.#checkName(MqCommand.manageQueue), { isPaused: false });
   }
 
-  /** Removes the jobs in these states that were sent before the call, and resolves with their number. After a failure, call it again. */
+  /** Removes the jobs in these states, and resolves with their number. Jobs that arrive meanwhile may stay. After a failure, call it again. */
   async drain(
     states: readonly ("waiting" | "delayed" | "retrying")[] = ["waiting"],
   ): Promise<number> {

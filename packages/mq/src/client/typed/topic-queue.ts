@@ -80,8 +80,8 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     const messages = jobs.map((job) => this.#toMessage(job));
     const isIndexed = jobs.some(({ priority, unique }) => (priority ?? unique) !== undefined);
     const uniques = jobs.map(({ unique }) => unique !== undefined);
-    const valid = this.#topic.format.check(messages);
     const sender = this.#topic.sender();
+    const valid = this.#topic.format.check(messages);
     const ready =
       isIndexed || jobs.some(({ keepResult }) => keepResult === true)
         ? Promise.all([valid, this.#sender.prepare(isIndexed)])

@@ -272,6 +272,10 @@ export class QueueDispatcher {
     this.#lanes = null;
     let batch = null as OpenBatch | null;
     for (let from = this.#state.startOffset; from < queue.nextOffset;) {
+      if (!this.#partition.isLeading) {
+        // The new leader's changes would restart this forever.
+        throw new RaftError({ code: "DT_RAFT_NOT_READY" });
+      }
       const page = candidates(queue, JOB_STATES, from, queue.nextOffset, BUILD_PAGE, nowMs);
       for (const [at, offset] of page.offsets.entries()) {
         if (batch?.has(offset) !== true) {
