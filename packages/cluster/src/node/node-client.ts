@@ -14,6 +14,8 @@ const ON_BEHALF = "for:";
 /** How long such a connection is reused, and how long it stays open after that for the calls in flight. */
 const REUSE_MS = 60_000;
 const LINGER_MS = 600_000;
+/** Beyond this many, the hosts of one login share a client. A whole fleet may ask for the same new topic at once. */
+const MAX_HOSTS = 32;
 
 /** Returns the client for which a node has opened a connection, or null. Only a node's claim can be trusted. */
 export function onBehalfOf({ capabilities }: PeerInfo): { user: string; address: string } | null {
@@ -83,7 +85,8 @@ export class NodeClient {
 
   /** Returns a client with this node's permissions whose changes the audit trail attributes to `caller`. Use it for one request. */
   onBehalfOf({ identity, address }: Caller): NodeClient {
-    const claim = `${ON_BEHALF}${address.replace(/:\d+$/u, "")} ${nameOf(identity)}`;
+    const host = this.#lingering.size < MAX_HOSTS ? address.replace(/:\d+$/u, "") : "unknown";
+    const claim = `${ON_BEHALF}${host} ${nameOf(identity)}`;
     const known = this.#delegates.get(claim);
     if (this.#isClosed || (known !== undefined && performance.now() < known.untilMs)) {
       return known?.client ?? this;
