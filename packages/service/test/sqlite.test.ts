@@ -98,6 +98,11 @@ describe("state in SQLite", NEEDS_SQLITE, () => {
       "the rowid is too large",
     ],
     [
+      "the last rowid in an insert that is skipped",
+      (db) => db.run`INSERT OR IGNORE INTO users (id, name) VALUES (${2n ** 63n - 1n}, 'ann')`,
+      "the rowid is too large",
+    ],
+    [
       "a large rowid",
       (db) => db.run`INSERT INTO users (id) VALUES (${"9007199254740993"})`,
       "DT_SERVICE_FAILED",
@@ -147,6 +152,32 @@ describe("state in SQLite", NEEDS_SQLITE, () => {
     expect(upgraded).toContain("DT_SERVICE_FAILED");
     expect(replica.enabled.size).toBe(0);
     expect(() => read((db) => db.all`SELECT * FROM first`)).toThrow("no such table");
+  });
+
+  test("no input makes SQLite pick random rowids", async () => {
+    const { write } = await open([
+      "CREATE TABLE t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (1)",
+    ]);
+    for (const sql of ["INSERT INTO t VALUES (?)", "UPDATE t SET id = ?"]) {
+      expect(write((db) => db.get(sql, 2n ** 63n - 2n))).toContain("the rowid is too large");
+    }
+    expect(write((db) => db.run`INSERT INTO t VALUES (NULL)`)).toEqual({
+      changes: 1,
+      lastInsertRowid: 2,
+    });
+  });
+
+  test("a full-text index that lacks a row of its content table fails one call", async () => {
+    const { write, read } = await open([
+      `CREATE TABLE pages (id INTEGER PRIMARY KEY, text); INSERT INTO pages VALUES (1, 'old');
+      CREATE VIRTUAL TABLE words USING fts5 (text, content = pages, content_rowid = id);
+      CREATE TRIGGER deleted AFTER DELETE ON pages BEGIN
+        INSERT INTO words (words, rowid, text) VALUES ('delete', old.id, old.text); END`,
+    ]);
+    expect(write((db) => db.run`DELETE FROM pages`)).toContain("DT_SERVICE_FAILED");
+    write((db) => db.run`INSERT INTO words (words) VALUES ('rebuild')`);
+    expect(read((db) => db.all`SELECT text FROM words('old')`)).toEqual([{ text: "old" }]);
+    expect(write((db) => db.run`DELETE FROM pages`)).toMatchObject({ changes: 1 });
   });
 
   test("a migration can rebuild a table", async () => {

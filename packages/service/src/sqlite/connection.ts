@@ -11,6 +11,8 @@ const MACHINE_FAULTS: ReadonlySet<number> = new Set([5, 7, 8, 9, 10, 11, 13, 14,
 /** CONSTRAINT and MISMATCH. */
 const VIOLATIONS: ReadonlySet<number> = new Set([19, 20]);
 const READONLY = 8;
+/** A full-text index does not match its content table. Statements cause that, so it occurs on every replica. */
+const CORRUPT_VTAB = 267;
 
 /** Loads `node:sqlite` on first use, because older versions of Node lack it. Throws DT_RPC_OPTIONS there. */
 export function loadSqlite(): typeof Sqlite {
@@ -107,7 +109,7 @@ export class Connection {
     if (denied !== null || (code === READONLY && this.access === "read")) {
       return new Error(denied ?? "a read must not change the database", { cause });
     }
-    if (MACHINE_FAULTS.has(code)) {
+    if (MACHINE_FAULTS.has(code) && errcode !== CORRUPT_VTAB) {
       this.fault = cause as Error;
     }
     return VIOLATIONS.has(code)

@@ -3,19 +3,18 @@ import { crc32 } from "node:zlib";
 
 /** Text and blobs count as one value per this length. */
 const VALUE_BYTES = 64;
-/** After this rowid, an insert into an AUTOINCREMENT table would report a full disk. */
-const LAST_ROWID = "9223372036854775807";
+/** The largest rowid that a statement may set. The rowids that SQLite assigns after it never reach the last one. */
+const MAX_ROWID = 2n ** 63n - 2n ** 40n;
 
 interface Table {
   readonly name: string;
   readonly hasRowid: number;
-  readonly sql: string;
 }
 
 /** The user's ordinary tables. The storage of a virtual table depends on how the writes were batched, so it is left out. */
 function tablesOf(db: DatabaseSync): Table[] {
   const query = db.prepare(`
-    SELECT list.name, NOT wr AS hasRowid, sql FROM pragma_table_list AS list JOIN sqlite_schema USING (name)
+    SELECT list.name, NOT wr AS hasRowid FROM pragma_table_list AS list
     WHERE schema = 'main' AND list.type = 'table' AND list.name NOT GLOB '_dt_*' AND list.name NOT GLOB 'sqlite_*'
     ORDER BY list.name`);
   return query.all() as unknown as Table[];
@@ -54,12 +53,16 @@ export function checksumTables(db: DatabaseSync, budget: number, seed: number): 
   return checksum;
 }
 
-/** Rejects the last rowid in AUTOINCREMENT tables, so that no input can look like a fault of the machine. */
+/**
+ * Keeps inputs from using up the rowids. SQLite would then pick random ones, or report a full disk with AUTOINCREMENT. An insert
+ * is checked before it runs, because it advances the AUTOINCREMENT counter even if a conflict skips it.
+ */
 export function addRowidGuards(db: DatabaseSync): void {
   dropRowidGuards(db);
-  for (const [at, { name, sql }] of tablesOf(db).entries()) {
-    for (const event of /\bAUTOINCREMENT\b/iu.test(sql) ? ["INSERT", "UPDATE"] : []) {
-      db.exec(`CREATE TEMP TRIGGER _dt_${event}_${at} AFTER ${event} ON main.${quote(name)} WHEN new._rowid_ = ${LAST_ROWID}
+  for (const [at, { name, hasRowid }] of tablesOf(db).entries()) {
+    for (const event of hasRowid === 0 ? [] : ["INSERT", "UPDATE"]) {
+      const isSet = event === "UPDATE" ? "AND new._rowid_ <> old._rowid_" : "";
+      db.exec(`CREATE TEMP TRIGGER _dt_${event}_${at} BEFORE ${event} ON main.${quote(name)} WHEN new._rowid_ > ${MAX_ROWID} ${isSet}
         BEGIN SELECT RAISE(ABORT, 'the rowid is too large'); END`);
     }
   }
