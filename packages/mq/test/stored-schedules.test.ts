@@ -105,6 +105,16 @@ test("after a restart, each policy decides which missed occurrences are sent", a
   expect(await stored(mq, "skip")).toEqual(["01:00"]);
 });
 
+test("a schedule with a year sends its last occurrence, and then ends", async () => {
+  const { mq } = await embedded();
+  const schedules = mq.schedules("ticks");
+  await schedules.set("tick", { ...HOURLY, cron: "0 0 1 1 1 * 2041" });
+  setClock("01:00");
+  await untilNext(mq, null);
+  expect(await stored(mq)).toEqual(["01:00"]);
+  expect([await schedules.pause("report"), await schedules.resume("report")]).toEqual([true, true]);
+});
+
 test("a schedule can be paused, resumed, replaced and removed, and ends with its topic", async () => {
   const { mq } = await embedded();
   const schedules = mq.schedules("ticks");

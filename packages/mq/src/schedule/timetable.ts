@@ -49,15 +49,19 @@ export class Timetable {
     this.next = next;
   }
 
-  /** Rejects with DT_MQ_OPTIONS. */
-  static async parse(cron: string, timeZone: string): Promise<Timetable> {
+  /** Rejects with DT_MQ_OPTIONS. An expression with a year ends, and its last occurrence is due after that: pass `mayHaveEnded`. */
+  static async parse(
+    cron: string,
+    timeZone: string,
+    mayHaveEnded: boolean = false,
+  ): Promise<Timetable> {
     const { Cron } = await import("croner");
     let option = "timeZone";
     try {
       const timezone = new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
       option = "cron";
       const parsed = new Cron(cron, { timezone });
-      if (parsed.getOnce() !== null || parsed.nextRun() === null) {
+      if (parsed.getOnce() !== null || (!mayHaveEnded && parsed.nextRun() === null)) {
         throw new RangeError("is not a cron expression with a future occurrence");
       }
       return new Timetable((afterMs) => parsed.nextRun(new Date(afterMs))?.getTime() ?? Infinity);

@@ -199,7 +199,7 @@ class ScheduleHandler {
       const progress = { ...entry.progress, afterMs: Math.max(entry.progress.afterMs, Date.now()) };
       const change = isPaused
         ? {}
-        : progressed(await Timetable.parse(entry.cron, entry.timeZone), progress);
+        : progressed(await Timetable.parse(entry.cron, entry.timeZone, true), progress);
       if (await this.#store.swap({ ...entry, ...change, isPaused }, revision)) {
         return true;
       }

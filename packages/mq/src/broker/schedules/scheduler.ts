@@ -116,7 +116,7 @@ export class Scheduler {
   }
 
   async #step({ topic, name, cron, timeZone }: ScheduleEntry): Promise<void> {
-    const timetable = await Timetable.parse(cron, timeZone);
+    const timetable = await Timetable.parse(cron, timeZone, true);
     // A deposed leader must not send for a schedule that was paused or removed.
     await this.#store.confirm();
     const known = this.#store.find(topic, name);
