@@ -2,6 +2,7 @@ import { connect, type Socket } from "node:net";
 import { KvClient, Releases } from "@dt/kv";
 import { describeEnvironment } from "../harness/environment.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";
+import { processorSeconds } from "../harness/process-usage.ts";
 import type { Report } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { pause, poll } from "../harness/wait.ts";
@@ -60,7 +61,7 @@ async function runPollsBench(options: PollsOptions): Promise<Report> {
     );
 
   const latencies = new LatencyHistogram();
-  let [received, errors, startMs, deliverMs, confirmMs] = [0, 0, 0, 0, 0];
+  let [received, errors, startMs, deliverMs, confirmMs, cpuSeconds] = [0, 0, 0, 0, 0, 0];
   const onResponse = (status: number): void => {
     received += Number(status === 200);
     errors += Number(status !== 200 && status !== 304);
@@ -81,9 +82,11 @@ async function runPollsBench(options: PollsOptions): Promise<Report> {
   await confirmed();
   for (let round = 1; round <= rounds; round++) {
     await pause(1000);
+    const before = processorSeconds(cluster.pids) ?? 0;
     startMs = performance.now();
     await publish(round);
     await when("the release", () => received >= instances * (round + 1), 10);
+    cpuSeconds = Math.max(cpuSeconds, (processorSeconds(cluster.pids) ?? 0) - before);
     deliverMs += performance.now() - startMs;
     await confirmed();
     confirmMs = Math.max(confirmMs, performance.now() - startMs);
@@ -96,6 +99,7 @@ async function runPollsBench(options: PollsOptions): Promise<Report> {
     errors,
     environment: describeEnvironment("fsync"),
     extra: {
+      deliveryCpuMs: Math.round(cpuSeconds * 1000),
       confirmMs: Math.round(confirmMs),
       serverMiB: cluster.peakMiB,
       longestStallMs: cluster.longestStallMs(),

@@ -97,6 +97,10 @@ export class CappedCluster {
     throw new Error(this.exits.join(", "));
   }
 
+  get pids(): number[] {
+    return this.#cluster.nodes.map(({ pid }) => pid);
+  }
+
   /** The highest resident memory of any server, or null without /proc. */
   get peakMiB(): number | null {
     return this.#peakMiB;

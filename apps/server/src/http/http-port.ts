@@ -72,6 +72,8 @@ const SMALL_RESPONSE_BYTES = 64 << 10;
 const MAX_PIPELINED = 4096;
 const PIPELINED_BYTES = 4096;
 
+/** One reason for all responses, because capturing a stack for each is slow. */
+const CLOSED = new DOMException("the response is closed", "AbortError");
 const CLIENT_GONE: HttpResponse = { status: 400, body: "" };
 
 export interface HttpPortParts {
@@ -186,7 +188,7 @@ export class HttpPort {
     const end = this.#begin(socket);
     response.once("close", () => {
       end();
-      gone.abort();
+      gone.abort(CLOSED);
     });
     // A cluster operation may take minutes, during which the connection is silent.
     socket.setTimeout(0);

@@ -25,6 +25,9 @@ export interface Access {
   readonly isStale: boolean;
 }
 
+/** The only check of a request, the first one of a long poll, or a later one. */
+export type Check = "single" | "first" | "again";
+
 /** Reads the releases of HTTP clients, and records those clients as instances. */
 export class ReleaseReader {
   readonly assignments: Assignments;
@@ -64,7 +67,7 @@ export class ReleaseReader {
     access: Access,
     keys: ReleaseKeys,
     request: ReleaseRequest,
-    isLongPoll: boolean = false,
+    check: Check = "single",
   ): Promise<ServedRelease | null> {
     const { admitted, isStale } = access;
     const { caller, acl } = admitted;
@@ -79,7 +82,13 @@ export class ReleaseReader {
     const due = { release, revision, policyRevision };
     const written =
       release === 0 ? null : await this.#cache.get(this.#client.tree, keys.namespace, due, style);
-    if (request.hasId && !isStale && admitted.may("write", keys.instances)) {
+    // A poll that a release has woken has nothing new to report.
+    const isWoken =
+      check === "again" &&
+      !(written instanceof HttpError) &&
+      written !== null &&
+      !known.some(({ etag }) => etag === written.etag);
+    if (request.hasId && !isStale && !isWoken && admitted.may("write", keys.instances)) {
       const isUnwritable = written instanceof HttpError;
       const recorded = this.#records.add({
         key: pollRecordKey(keys, `${caller.identity.kind}:${caller.identity.name}`, instance.id),
@@ -88,7 +97,7 @@ export class ReleaseReader {
         problem: isUnwritable ? written.message : request.problem,
         isUnconfirmed: known.length === 0,
       });
-      await (isLongPoll ? null : recorded);
+      await (check === "single" ? recorded : null);
     }
     if (written instanceof HttpError) {
       throw written;

@@ -10,7 +10,7 @@ import type { Query, Route } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import type { OpenWatches } from "../tree/open-watches.ts";
 import type { ReleaseFormat } from "./release-formats.ts";
-import { noQuorum, noRelease, ReleaseReader } from "./release-reader.ts";
+import { noQuorum, noRelease, ReleaseReader, type Check } from "./release-reader.ts";
 import { parsePoll, type PollRequest } from "./release-request.ts";
 import { springEnvironment } from "./spring-environment.ts";
 
@@ -20,8 +20,8 @@ const RECHECK_MS = 10_000;
 const STALE_RECHECK_MS = 1000;
 /** The most requests in flight, apart from long polls. */
 const MAX_REQUESTS = 256;
-/** The estimated memory of a waiting request. */
-const POLL_BYTES = 16 << 10;
+/** The estimated memory of a wait, without the request's head. `http.maxConnections` bounds the memory of its connection. */
+const POLL_BYTES = 4 << 10;
 const NOT_MODIFIED = 304;
 
 const MEDIA_TYPES: Readonly<Record<ReleaseFormat, string>> = {
@@ -93,11 +93,11 @@ export class ReleaseRoutes {
     const request = parsePoll(query);
     const keys = new ReleaseKeys(keyOf(query.rest));
     if (request.waitMs === 0 || request.known.length === 0) {
-      return this.#limit(() => this.#check(query, keys, request, false));
+      return this.#limit(() => this.#check(query, keys, request, "single"));
     }
     const endMs = performance.now() + request.waitMs;
     for (let hasSlot = false; ; hasSlot = true) {
-      const checked = await this.#check(query, keys, request, true);
+      const checked = await this.#check(query, keys, request, hasSlot ? "again" : "first");
       const leftMs = Math.ceil(endMs - performance.now());
       if (checked.status !== NOT_MODIFIED || leftMs <= 0) {
         return checked;
@@ -105,7 +105,7 @@ export class ReleaseRoutes {
       // Only a request that must wait takes a slot, so an outdated instance gets its release from a full node.
       if (!hasSlot) {
         this.#watches.take(signal);
-        await query.memory.reserve("watches", POLL_BYTES);
+        await query.memory.reserve("watches", POLL_BYTES + headBytes(query));
       }
       const { revision, isStale } = checked;
       const ms = Math.min(leftMs, isStale ? STALE_RECHECK_MS : RECHECK_MS);
@@ -123,11 +123,11 @@ export class ReleaseRoutes {
     query: Query,
     keys: ReleaseKeys,
     request: PollRequest,
-    isLongPoll: boolean,
+    check: Check,
   ): Promise<Checked> {
     const access = await this.#reader.admit(query.request, request);
     const { isStale } = access;
-    const served = await this.#reader.read(access, keys, request, isLongPoll);
+    const served = await this.#reader.read(access, keys, request, check);
     const isKnown = request.known.some((each) => each.etag === served?.etag);
     // The client may have a newer release than this node.
     if (isStale && (served === null || (request.known.length > 0 && !isKnown))) {
@@ -157,4 +157,9 @@ export class ReleaseRoutes {
       this.#requests--;
     }
   }
+}
+
+/** The request holds its path and headers both as received and parsed. */
+function headBytes({ request }: Query): number {
+  return 2 * request.rawHeaders.reduce((sum, text) => sum + text.length, request.url?.length ?? 0);
 }
