@@ -385,18 +385,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
-      dot-properties:
-        specifier: 'catalog:'
-        version: 1.1.2
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
-      smol-toml:
-        specifier: 'catalog:'
-        version: 1.9.1
-      strip-json-comments:
-        specifier: 'catalog:'
-        version: 5.1.0
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -413,12 +404,18 @@ importers:
       cli-table3:
         specifier: 'catalog:'
         version: 0.6.5
+      dot-properties:
+        specifier: 'catalog:'
+        version: 1.1.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
       selfsigned:
         specifier: 'catalog:'
         version: 5.5.0
+      smol-toml:
+        specifier: 'catalog:'
+        version: 1.9.1
       vitest:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
@@ -468,12 +465,18 @@ importers:
       '@dt/rpc':
         specifier: workspace:^
         version: link:../../packages/rpc
+      dot-properties:
+        specifier: 'catalog:'
+        version: 1.1.2
       pino:
         specifier: 'catalog:'
         version: 10.4.0
       smol-toml:
         specifier: 'catalog:'
         version: 1.9.1
+      strip-json-comments:
+        specifier: 'catalog:'
+        version: 5.1.0
       yaml:
         specifier: 'catalog:'
         version: 2.9.1

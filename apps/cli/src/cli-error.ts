@@ -1,5 +1,5 @@
 import { CodedError, messageOf } from "@dt/codec/internal";
-import type { TreeProblem } from "./tree/tree.ts";
+import type { TreeProblem } from "@dt/server/internal";
 
 export { messageOf };
 

@@ -6,7 +6,6 @@ export { asStore } from "./stores/flat-store.ts";
 export { describeUnknownStore, findStore, type Store, type StoreWatch } from "./stores/store.ts";
 export { VARIABLE_PREFIX } from "./http/config/flat-formats.ts";
 export { findLostFormats, type LostFormat } from "./http/config/lost-formats.ts";
-export { matchesProfiles, PROFILE_OPERATOR } from "./http/config/profile-expression.ts";
 export {
   RELEASE_FORMATS,
   releaseVariables,
@@ -14,3 +13,18 @@ export {
   type ReleaseFormat,
 } from "./http/config/release-formats.ts";
 export { simulateLinks } from "./local-cluster/link-faults.ts";
+export { buildTree } from "./documents/build-tree.ts";
+export { type StoredNode, flattenTree } from "./documents/flatten-tree.ts";
+export { overlay } from "./documents/overlay.ts";
+export { joinDocuments, readTree, readTrees } from "./documents/read-tree.ts";
+export { startReading } from "./documents/reading.ts";
+export { toValues } from "./documents/release-values.ts";
+export {
+  SOURCE_FORMATS,
+  type SourceFormat,
+  formatOfFile,
+  isSettingsFile,
+} from "./documents/source-format.ts";
+export { type Grouping, byProfile } from "./documents/spring-profiles.ts";
+export { type Tree, type TreeProblem, countLeaves } from "./documents/tree.ts";
+export { TREE_FORMATS, type TreeFormat, writeTree } from "./documents/write-tree.ts";

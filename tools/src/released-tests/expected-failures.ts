@@ -39,6 +39,20 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "an application with only shared settings got 404, and could not start",
   },
   {
+    releases: ["a21dfb20", "2cc2ba62"],
+    file: "apps/cli/src/tree/read-tree.test.ts",
+    tests: [],
+    kind: "internals",
+    reason: "it imports the file readers, which have moved to @dt/server",
+  },
+  {
+    releases: ["2cc2ba62"],
+    file: "apps/cli/test/property/release-formats.test.ts",
+    tests: [],
+    kind: "internals",
+    reason: "it imports the file readers, which have moved to @dt/server",
+  },
+  {
     releases: ["2cc2ba62"],
     file: "apps/cli/test/backup-stopped.test.ts",
     tests: ["a kind that it cannot replay"],

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { RELEASE_FORMATS, VARIABLE_PREFIX } from "@dt/server/internal";
+import { RELEASE_FORMATS, VARIABLE_PREFIX, SOURCE_FORMATS } from "@dt/server/internal";
 import { Argument, InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
@@ -18,7 +18,6 @@ import { showRollout } from "./rolling-command.ts";
 import { parsePause } from "../amount.ts";
 import { positiveInteger, appendPair } from "../arguments.ts";
 import { GRACE_MS } from "../running-command.ts";
-import { SOURCE_FORMATS } from "../tree/source-format.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");
 const REVEAL = new Option("--reveal", "show secret values").default(false);

@@ -1,10 +1,8 @@
 import type { StoredValues } from "@dt/kv";
-import { typedValue } from "@dt/kv/internal";
+import { byProfile, toValues } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { Terminal } from "../terminal.ts";
-import type { StoredNode } from "../tree/flatten-tree.ts";
-import { readGroups, type SourceOptions } from "../tree/read-documents.ts";
-import { byProfile } from "./spring-profiles.ts";
+import { readGroups, type SourceOptions } from "../read-documents.ts";
 
 /** The values for all profiles, and those of each Spring profile. */
 export interface Documents {
@@ -38,18 +36,4 @@ export async function readDocuments(
   const values = profiles.get("") ?? new Map();
   profiles.delete("");
   return { values, profiles };
-}
-
-function toValues(nodes: readonly StoredNode[]): StoredValues {
-  return new Map(
-    nodes.map((node) => [node.key, node.kind === "value" ? toBytes(node.value) : null]),
-  );
-}
-
-/** A copy of a buffer would lose its type. The string "null" is a buffer or has quotes. */
-function toBytes(value: string | Buffer): Buffer {
-  if (typeof value !== "string") {
-    return value;
-  }
-  return value === "null" ? typedValue(value, "null") : Buffer.from(value);
 }

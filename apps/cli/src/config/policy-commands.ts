@@ -1,4 +1,5 @@
 import { isRecord } from "@dt/codec/internal";
+import { readTree, startReading, formatOfFile, writeTree } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { fileError, usageError } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
@@ -6,10 +7,6 @@ import { readInput } from "../input.ts";
 import { trimKey } from "../kv/trim-key.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
-import { readTree } from "../tree/read-tree.ts";
-import { startReading } from "../tree/reading.ts";
-import { formatOfFile } from "../tree/source-format.ts";
-import { writeTree } from "../tree/write-tree.ts";
 import { listNames } from "./preview-text.ts";
 import { isWithin } from "./release-text.ts";
 import { changeReleases, readReleases } from "./with-releases.ts";

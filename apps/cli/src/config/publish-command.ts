@@ -15,7 +15,7 @@ import { withTreeToRead } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
-import type { SourceOptions } from "../tree/read-documents.ts";
+import type { SourceOptions } from "../read-documents.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
 import { readDocuments } from "./documents.ts";
 import { audiencesJson, listNames, printPreview } from "./preview-text.ts";

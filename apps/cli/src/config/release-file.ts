@@ -2,10 +2,14 @@ import { chmod, readFile, realpath, rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { errorCodeOf } from "@dt/codec/internal";
 import { replaceFile, toDocument } from "@dt/kv/internal";
-import { RELEASE_FORMATS, writeRelease, type ReleaseFormat } from "@dt/server/internal";
+import {
+  RELEASE_FORMATS,
+  writeRelease,
+  type ReleaseFormat,
+  formatOfFile,
+} from "@dt/server/internal";
 import { CliError, fileError, usageError } from "../cli-error.ts";
 import { trimKey } from "../kv/trim-key.ts";
-import { formatOfFile } from "../tree/source-format.ts";
 import type { LoadedRelease } from "./follow-release.ts";
 
 export interface FileOptions {

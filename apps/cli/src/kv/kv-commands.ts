@@ -1,9 +1,8 @@
+import { SOURCE_FORMATS, TREE_FORMATS } from "@dt/server/internal";
 import { Argument, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions, withWriteOptions } from "../client/connect.ts";
 import { OUTPUT_FORMATS, outputOption } from "../output.ts";
-import { SOURCE_FORMATS } from "../tree/source-format.ts";
-import { TREE_FORMATS } from "../tree/write-tree.ts";
 import { casKey, deleteKey, putKey, runTxn } from "./write.ts";
 import { exportTree } from "./import-export/export.ts";
 import { getKey } from "./get.ts";

@@ -1,13 +1,17 @@
 import { execFileSync } from "node:child_process";
-import { releaseVariables, writeRelease, type ReleaseFormat } from "@dt/server/internal";
+import {
+  releaseVariables,
+  writeRelease,
+  type ReleaseFormat,
+  flattenTree,
+  readTree,
+  startReading,
+} from "@dt/server/internal";
 import { parse as parseProperties } from "dot-properties";
 import fc from "fast-check";
 import { parse as parseToml } from "smol-toml";
 import { expect, it } from "vitest";
 import { parse as parseYaml } from "yaml";
-import { flattenTree } from "../../src/tree/flatten-tree.ts";
-import { readTree } from "../../src/tree/read-tree.ts";
-import { startReading } from "../../src/tree/reading.ts";
 
 const SEEDED = { numRuns: 200 };
 const PIECES = [

@@ -6,15 +6,20 @@ import {
   leafOf,
   readSegment,
 } from "@dt/kv/internal";
+import {
+  buildTree,
+  flattenTree,
+  type StoredNode,
+  readTree,
+  startReading,
+  type Tree,
+  type TreeProblem,
+  writeTree,
+  type TreeFormat,
+} from "@dt/server/internal";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parse, stringify as toYaml } from "yaml";
-import { buildTree } from "../../src/tree/build-tree.ts";
-import { flattenTree, type StoredNode } from "../../src/tree/flatten-tree.ts";
-import { readTree } from "../../src/tree/read-tree.ts";
-import { startReading } from "../../src/tree/reading.ts";
-import type { Tree, TreeProblem } from "../../src/tree/tree.ts";
-import { writeTree, type TreeFormat } from "../../src/tree/write-tree.ts";
 
 const CHARACTERS = "0123456789.-+eE@%/:#'\"{}[]&*!|>, \n\t~_x".split("");
 const SCALAR_LOOKS =

@@ -1,5 +1,5 @@
 import { EMPTY_LIST_TEXT, indexOf } from "@dt/kv/internal";
-import type { StoredNode } from "../../tree/flatten-tree.ts";
+import type { StoredNode } from "@dt/server/internal";
 import { parentsOf } from "../leased-keys.ts";
 
 /** The keys of a document by kind. */

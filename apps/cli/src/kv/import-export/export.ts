@@ -2,15 +2,20 @@ import { chmod, mkdir, rename, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { KvClient, KvNode } from "@dt/kv";
 import { leafOf } from "@dt/kv/internal";
+import {
+  buildTree,
+  countLeaves,
+  type Tree,
+  type TreeProblem,
+  writeTree,
+  type TreeFormat,
+} from "@dt/server/internal";
 import { CliError, fileError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { startProgress, type Progress } from "../../progress.ts";
 import { print } from "../../terminal.ts";
-import { buildTree } from "../../tree/build-tree.ts";
-import { countLeaves, type Tree, type TreeProblem } from "../../tree/tree.ts";
-import { writeTree, type TreeFormat } from "../../tree/write-tree.ts";
 import { hasLeasedParent, leasedKeys, warnOfLeased } from "../leased-keys.ts";
 import { listPages } from "../list-pages.ts";
 import { trimKey } from "../trim-key.ts";

@@ -7,7 +7,7 @@ import { CliExit } from "../../exit-code.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { startProgress } from "../../progress.ts";
 import { print } from "../../terminal.ts";
-import { readNodes, type SourceOptions } from "../../tree/read-documents.ts";
+import { readNodes, type SourceOptions } from "../../read-documents.ts";
 import { warnOfLeased } from "../leased-keys.ts";
 import { describePlan, planJson } from "./import-diff.ts";
 import { planImport, type ImportPlan } from "./import-plan.ts";

@@ -1,6 +1,6 @@
 import type { KvClient, KvNode } from "@dt/kv";
 import { EMPTY_LIST_TEXT } from "@dt/kv/internal";
-import type { StoredNode } from "../../tree/flatten-tree.ts";
+import type { StoredNode } from "@dt/server/internal";
 import { hasLeasedParent, leasedKeys, parentsOf } from "../leased-keys.ts";
 import { isItemKey, shapeOf, type DocumentShape } from "./document-shape.ts";
 import { readHeld } from "./read-held.ts";

@@ -1,9 +1,9 @@
 import { KvClient, type KvChannel, type PutRequest } from "@dt/kv";
 import { RaftError } from "@dt/raft";
+import type { StoredNode } from "@dt/server/internal";
 import { describe, expect, it } from "vitest";
 import { CliExit } from "../../exit-code.ts";
 import { describeFailure } from "../../failure.ts";
-import type { StoredNode } from "../../tree/flatten-tree.ts";
 import { storeNodes } from "./import.ts";
 
 /** One value fills a batch. */

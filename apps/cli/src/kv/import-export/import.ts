@@ -1,9 +1,9 @@
 import { KvError, MAX_BATCH_KEYS, type BatchPutResult, type KvClient } from "@dt/kv";
 import { RaftError } from "@dt/raft";
+import type { StoredNode } from "@dt/server/internal";
 import { CliError, messageOf } from "../../cli-error.ts";
 import { isCallError } from "../../failure.ts";
 import type { Progress } from "../../progress.ts";
-import type { StoredNode } from "../../tree/flatten-tree.ts";
 
 /** Size of one batch. Well below the store's limits, so that the progress bar moves. */
 const BATCH_KEYS = MAX_BATCH_KEYS / 4;

@@ -3,7 +3,7 @@ import { Parameters } from "../parameters.ts";
 import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
-import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
+import { matchesProfiles, PROFILE_OPERATOR } from "../../documents/profile-expression.ts";
 import {
   noQuorum,
   noRelease,

@@ -1,8 +1,16 @@
 import { basename } from "node:path";
-import { matchesProfiles, PROFILE_OPERATOR } from "@dt/server/internal";
-import type { Grouping } from "../tree/read-documents.ts";
-import type { Reading } from "../tree/reading.ts";
-import { isTreeList, isTreeMap, type MapKey, type Tree } from "../tree/tree.ts";
+import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
+import type { Reading } from "./reading.ts";
+import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
+
+/** Assigns the documents of the files to groups. */
+export type Grouping = (
+  files: readonly string[],
+) => (
+  file: string,
+  documents: readonly Tree[],
+  reading: Reading,
+) => [group: string, document: Tree][];
 
 const ON_PROFILE = "spring.config.activate.on-profile";
 /** Matches that key, and `spring.profiles` of Spring Boot before 2.4, in the form that `relaxed` returns. */

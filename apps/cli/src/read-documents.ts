@@ -1,19 +1,23 @@
 import { readdir, stat } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import { CliError, fileError } from "../cli-error.ts";
-import { readInput } from "../input.ts";
-import { printable, warn, type Terminal } from "../terminal.ts";
-import { flattenTree, type StoredNode } from "./flatten-tree.ts";
-import { overlay } from "./overlay.ts";
-import { joinDocuments, readTrees } from "./read-tree.ts";
-import { startReading, type Reading } from "./reading.ts";
 import {
+  flattenTree,
+  type StoredNode,
+  overlay,
+  joinDocuments,
+  readTrees,
+  startReading,
+  type Grouping,
   formatOfFile,
   isSettingsFile,
   SOURCE_FORMATS,
   type SourceFormat,
-} from "./source-format.ts";
-import type { Tree, TreeProblem } from "./tree.ts";
+  type Tree,
+  type TreeProblem,
+} from "@dt/server/internal";
+import { CliError, fileError } from "./cli-error.ts";
+import { readInput } from "./input.ts";
+import { printable, warn, type Terminal } from "./terminal.ts";
 
 export interface SourceOptions {
   /** The format of every file. Default: inferred from each file's name, or else YAML. */
@@ -25,15 +29,6 @@ export interface SourceOptions {
   /** Reads the hidden env files of a directory even if it has files of other formats. */
   readonly includeHidden?: boolean;
 }
-
-/** Assigns the documents of the files to groups. */
-export type Grouping = (
-  files: readonly string[],
-) => (
-  file: string,
-  documents: readonly Tree[],
-  reading: Reading,
-) => [group: string, document: Tree][];
 
 const SPREADSHEET = /\.(?:csv|tsv|xlsx?|ods)$/iu;
 
