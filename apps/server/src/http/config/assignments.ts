@@ -27,6 +27,8 @@ export class Assignments {
   readonly #reads = new Map<string, Promise<StoredAssignment>>();
   readonly #feeds = new Map<string, Feed>();
   #waiting = 0;
+  /** Resolves when the latest release has woken all its requests. */
+  woken: Promise<void> = Promise.resolve();
 
   constructor(client: NodeClient) {
     this.#client = client;
@@ -95,12 +97,16 @@ export class Assignments {
     for await (const { events, revision } of await this.#client.tree.watch(current, options)) {
       const node = events.at(-1)?.node ?? null;
       feed.revision = node?.modRevision ?? revision;
-      const outdated = [...feed.waiters].filter((waiter) => hasPassed(feed, waiter));
-      while (outdated.length > 0) {
-        outdated.splice(0, WAKES_PER_TURN).forEach(({ wake }) => wake());
-        await nextTurn();
-      }
+      this.woken = wakeAll([...feed.waiters].filter((waiter) => hasPassed(feed, waiter)));
+      await this.woken;
     }
+  }
+}
+
+async function wakeAll(waiters: Waiter[]): Promise<void> {
+  while (waiters.length > 0) {
+    waiters.splice(0, WAKES_PER_TURN).forEach(({ wake }) => wake());
+    await nextTurn();
   }
 }
 

@@ -16,12 +16,15 @@ interface Pending {
 export class PollRecords {
   readonly #client: NodeClient;
   readonly #logger: Logger;
+  readonly #before: () => Promise<void>;
   /** The latest report of each instance, by key. */
   readonly #pending = new Map<string, Pending>();
   #isWriting = false;
   #warnedMs = -Infinity;
 
-  constructor(client: NodeClient, logger: Logger) {
+  /** A batch waits for `before`. */
+  constructor(client: NodeClient, logger: Logger, before: () => Promise<void>) {
+    this.#before = before;
     this.#client = client;
     this.#logger = logger;
   }
@@ -50,6 +53,7 @@ export class PollRecords {
   async #write(): Promise<void> {
     this.#isWriting = true;
     while (this.#pending.size > 0) {
+      await this.#before();
       const batch: Pending[] = [];
       for (const [key, pending] of this.#pending) {
         this.#pending.delete(key);
