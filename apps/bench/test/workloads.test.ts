@@ -8,6 +8,7 @@ import { compareWithGrpc } from "../src/peers/compare-grpc.ts";
 import { KvLoad } from "../src/kv/kv-load.ts";
 import { KvTarget } from "../src/kv-target.ts";
 import { runKvBench } from "../src/kv/kv-bench.ts";
+import { runPollsBench } from "../src/kv/polls-bench.ts";
 import { runLogBench } from "../src/log/log-bench.ts";
 import { runRestartBench } from "../src/log/restart-bench.ts";
 import { runRaftBench } from "../src/raft/raft-bench.ts";
@@ -32,6 +33,11 @@ function assertPlausible(report: Report): void {
 }
 
 describe("workloads", () => {
+  test("a release reaches every long poll", async () => {
+    const options = { instances: 50, keys: 10, rounds: 1, nodes: 1, memoryMib: 1024 };
+    assertPlausible(await runPollsBench({ ...options, directory, nodeFlags: [] }));
+  });
+
   test("rpc echo with groups and TLS, compared with raw sockets", async () => {
     const options = { size: 128, inFlight: 50, seconds: 0.3, rounds: 1, nodeFlags: [] };
     const report = await runRpcBench({ ...options, groups: 3, tls: true });

@@ -146,3 +146,24 @@ it(
   },
   TEST_MS,
 );
+
+it(
+  "serves the last release from a node that restarts without a quorum",
+  async () => {
+    const [node] = cluster.nodes.filter(({ isRunning }) => isRunning);
+    await publish("restarted", 1);
+    const get = (path: string): Promise<Response> =>
+      fetch(`http://127.0.0.1:${node?.httpPort}/v1/${path}`);
+    await until("the replica", async () => (await get("kv/config/restarted/current?stale")).ok);
+    await Promise.all(
+      cluster.nodes.filter(({ isRunning }) => isRunning).map((each) => each.kill("SIGTERM")),
+    );
+    await node?.start();
+    const response = await until("a response", async () => {
+      const found = await get("config/restarted?allowStale").catch(() => null);
+      return found?.ok === true && found;
+    });
+    expect([response.headers.get("Dt-Stale"), await response.json()]).toEqual(["true", { n: 1 }]);
+  },
+  TEST_MS,
+);

@@ -30,6 +30,7 @@ function useRoute(): string {
 interface PageEntry {
   readonly title: string;
   readonly start: string;
+  readonly isForAdmins?: boolean;
   /** `name` is the decoded rest of the path: a key, a namespace or a topic. */
   readonly Page: (props: { readonly name: string }) => JSX.Element;
 }
@@ -42,7 +43,7 @@ const PAGES: readonly PageEntry[] = [
   { title: "Queue", start: "/queue", Page: Queue },
   { title: "Locks", start: "/locks", Page: Leases },
   { title: "Jobs", start: "/jobs", Page: Jobs },
-  { title: "Audit", start: "/audit", Page: Audit },
+  { title: "Audit", start: "/audit", Page: Audit, isForAdmins: true },
 ];
 
 /** Returns null for a malformed or unknown address. */
@@ -100,7 +101,7 @@ export function App() {
   if (admission instanceof ApiError) {
     return <Notice error={admission} />;
   }
-  const { user } = admission;
+  const { user, isRestricted = false } = admission;
   return (
     <>
       <header>
@@ -108,15 +109,17 @@ export function App() {
           {CLUSTER}
         </strong>
         <nav aria-label="Pages">
-          {PAGES.map((page) => (
-            <a
-              key={page.start}
-              href={`#${page.start}`}
-              aria-current={page.start === shown?.start ? "page" : undefined}
-            >
-              {page.title}
-            </a>
-          ))}
+          {PAGES.filter(({ isForAdmins }) => !(isRestricted && isForAdmins === true)).map(
+            (page) => (
+              <a
+                key={page.start}
+                href={`#${page.start}`}
+                aria-current={page.start === shown?.start ? "page" : undefined}
+              >
+                {page.title}
+              </a>
+            ),
+          )}
         </nav>
         {user === "" ? null : (
           <p class="user">

@@ -1,7 +1,9 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterAcl, CONFIG_GROUP_ID } from "@dt/cluster";
+import { readAudit } from "@dt/cluster/internal";
 import { acquireLock, KvClient, openSettings, Releases, type PublishNote } from "@dt/kv";
+import { ReleaseKeys } from "@dt/kv/internal";
 import { ConsumerGroups, MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
@@ -440,4 +442,139 @@ test("the jobs page checks the permissions on a queue's topic and on its dead-le
   await open("/jobs/shop.jobs/q");
   await button("Resume").waitFor();
   expect(await button("Pause queue").count()).toBe(0);
+});
+
+test("a large namespace has pages and folders", async () => {
+  const keys = Array.from({ length: 1000 }, (_, i) => `group${i % 10}/part${i % 3}.key${i}`);
+  await publish("shop/large", Object.fromEntries(keys.map((key) => [key, "1"])));
+  await open("/config/shop/large");
+  await button("Next settings").click();
+  await page.getByText("26 to 50 of 1000 settings").waitFor();
+  expect(await page.locator(".settings li").count()).toBe(25);
+  await button("group7/ 100").click();
+  await button("part1. 34").click();
+  await page.getByText("1 to 25 of 34 settings").waitFor();
+  await button("All").click();
+  await page.getByLabel("Filter settings").fill("key999");
+  await shows(".settings bdi", ["group9/part0.key999"]);
+});
+
+test("the file view edits, imports and downloads the draft, and keeps masked secrets", async () => {
+  const values = {
+    "db/pool": "1",
+    "db/password": "hunter2",
+    "tokens/@0": "t0",
+    "tokens/@1": "t1",
+    old: "1.10",
+  };
+  const releases = await publish("shop/file", values, { secrets: ["db/password", "tokens"] });
+  const drafted = async (): Promise<object> =>
+    Object.fromEntries(
+      Array.from((await releases.state()).values, ([key, value]) => [key, String(value)]),
+    );
+  await open("/config/shop/file");
+  await button("File").click();
+  const editor = page.getByLabel("Settings file");
+  await expect.poll(() => editor.inputValue(), SOON).toContain("pool: 1");
+  const text = await editor.inputValue();
+  expect(text).not.toMatch(/hunter|t0/u);
+  for (const [edited, problem] of [
+    [text.replace("password", "renamed"), "db/renamed: the value is a mask"],
+    [`${text}leak: "******tokens/@0"`, "leak: the value is a mask"],
+    ["a: [", "line 1"],
+    ["a: 1\n---\nspring.profiles: test\na: 2", "Spring profiles"],
+    ["", "no settings"],
+  ] as const) {
+    await editor.fill(edited);
+    await button("Save to draft").click();
+    await page.getByRole("alert").filter({ hasText: problem }).waitFor();
+  }
+  await editor.fill(text.replace("pool: 1", "pool: 2").replace(/.*@0.*\n/u, ""));
+  await button("Save to draft").click();
+  await button("Review 3 changes").waitFor();
+  expect(await drafted()).toEqual({
+    "db/pool": "2",
+    "db/password": "hunter2",
+    "tokens/@0": "t1",
+    old: "1.10",
+  });
+
+  const buffer = Buffer.from("\uFEFFdb.password=******\r\ndb.name=null\r\n", "utf16le");
+  await page
+    .getByLabel("File to import")
+    .setInputFiles({ name: "a.properties", mimeType: "text/plain", buffer });
+  await page.getByLabel("Split property names").check();
+  await button("Import").click();
+  await expect.poll(drafted, SOON).toEqual({ "db/password": "hunter2", "db/name": "null" });
+  await page.getByLabel("Format of the download").selectOption("properties");
+  const download = async (): Promise<string[]> => {
+    const [file] = await Promise.all([page.waitForEvent("download"), button("Download").click()]);
+    return readFileSync(await file.path(), "utf8")
+      .trim()
+      .split("\n")
+      .toSorted();
+  };
+  expect(await download()).toEqual(["db.name=null", "db.password=******"]);
+  await button("Reveal secrets").click();
+  await button("Mask secrets").waitFor();
+  expect(await download()).toEqual(["db.name=null", "db.password=hunter2"]);
+});
+
+test("two namespaces are compared under the secrets and permissions of both", async () => {
+  await publish("shop/staging", { same: "1", pool: "1", token: "hunter1" });
+  await publish(
+    "shop/production",
+    { same: "1", pool: "9", token: "hunter2" },
+    { secrets: ["token"] },
+  );
+  await publish("foreign-app", { a: "1" });
+  await open("/config/shop/staging");
+  await button("Compare").click();
+  await page.getByLabel("Compare the live release").selectOption("shop/production");
+  await shows(".differences tbody tr", ["pool 1 9", "token •••••• masked •••••• masked"]);
+  expect((await call("config/shop/staging?other=%22foreign-app%22")).status).toBe(403);
+  const file = encodeURIComponent('{"download":"json"}');
+  expect((await call(`config/shop/production?file=${file}&reveal`)).body).toContain("hunter2");
+  expect(await readAudit(raft, { target: "shop/production", user: "bob", limit: 9 })).toMatchObject(
+    [{ action: "reveal" }],
+  );
+});
+
+test("a rolling release shows its wave and its failure, and is audited", async () => {
+  const releases = await publish("shop/waves", { a: "1" });
+  using settings = await follow("shop/waves", "eu");
+  await draft("shop/waves", { a: "2" });
+  await open("/config/shop/waves");
+  await page.getByLabel("In waves").check();
+  await page.getByLabel("Healthy seconds").fill("3600");
+  await button("Publish").click();
+  await page
+    .getByText("Release 2 is rolling out. In wave 3 of 3, 1 instance must run it")
+    .waitFor();
+  await expect.poll(() => releases.instances(), SOON).toMatchObject([{ release: 2 }]);
+  settings.reject("too slow");
+  await page
+    .getByText(/Release 2 failed in wave 3, and release 1 was restored: .*too slow/u)
+    .waitFor();
+  const records = await readAudit(raft, { target: "shop/waves", limit: 9 });
+  expect(records.map(({ user, action, detail }) => `${user} ${action} ${detail}`)).toEqual([
+    "scram:root rollback release 1",
+    "scram:bob publish release 2",
+    "scram:root publish release 1",
+  ]);
+});
+
+test("a reader of one namespace sees no actions", async () => {
+  await publish("readonly", { a: "1" });
+  await draft("readonly", { a: "2" });
+  for (const key of new ReleaseKeys("readonly").own) {
+    await acl.grant("shop", "read", key);
+  }
+  await open("/config");
+  await page.getByRole("link", { name: "readonly" }).click();
+  await page.getByText("From release 1 to release 2").waitFor();
+  await shows("main button:visible", ["Settings", "File", "Compare", "Review 1 change"]);
+  await button("File").click();
+  await shows("main section button:visible", ["Download"]);
+  expect(await page.getByRole("link", { name: "Audit" }).count()).toBe(0);
 });

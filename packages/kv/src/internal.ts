@@ -12,9 +12,10 @@ export { localNamespaces, type LocalNamespace } from "./releases/local-releases.
 export * from "./releases/polling-instance.ts";
 export { ReleaseKeys, RELEASES_ROOT } from "./releases/release-keys.ts";
 export { RolloutDriver } from "./releases/rollout-driver.ts";
-export { isSecret, maskChanges, maskValues } from "./releases/secrets.ts";
+export { isSecret, MASK, maskChanges, maskValues } from "./releases/secrets.ts";
 export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./server/denial.ts";
 export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/spelled-number.ts";
+export { packValues, unpackValues, type PackedValues } from "./releases/stored-values.ts";
 export { typedValue, typeOf } from "./releases/value-type.ts";
 export { replaceFile } from "./settings/replace-file.ts";
 export { mergeValues } from "./settings/settings-document.ts";

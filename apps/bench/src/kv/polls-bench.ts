@@ -21,7 +21,7 @@ const LATE_MS = 120_000;
 const STARTS_AT_ONCE = 200;
 
 /** Measures the time from the start of a publish until each long poll has the release. */
-async function runPollsBench(options: PollsOptions): Promise<Report> {
+export async function runPollsBench(options: PollsOptions): Promise<Report> {
   const { instances, keys, rounds, memoryMib, nodes = 1 } = options;
   using scratch = createScratch(options.directory);
   const httpConnections = Math.ceil(instances / 0.9) + 10;

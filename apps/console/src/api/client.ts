@@ -21,6 +21,8 @@ export interface User {
   /** Empty if authentication is off. */
   readonly user: string;
   readonly token: string;
+  /** The user is not an administrator. */
+  readonly isRestricted?: boolean;
 }
 
 /** Window event for a request that was rejected because the user is not logged in. */

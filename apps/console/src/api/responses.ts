@@ -430,6 +430,24 @@ export interface Change {
   readonly onBehalfOf?: string | undefined;
   readonly comment: string;
   readonly timeMs: number;
+  /** See `Rollout` in @dt/kv. */
+  readonly rollout?:
+    | {
+        readonly release: number;
+        readonly state: "running" | "done" | "failed";
+        readonly waves: readonly number[];
+        readonly wave: number;
+        readonly instances: number;
+        readonly healthyMs: number;
+        readonly problems: readonly string[];
+      }
+    | undefined;
+}
+
+/** The draft of a namespace as a file. */
+export interface NamespaceFile {
+  readonly text: string;
+  readonly seen: string;
 }
 
 /** An application instance that subscribes to a namespace. */
@@ -468,6 +486,8 @@ export interface Namespace extends Reading {
   readonly instances: readonly Instance[];
   /** Unreadable records, each with its key. */
   readonly damaged: readonly string[];
+  /** In the response to an action: the warnings about its file. */
+  readonly notes?: readonly string[];
 }
 
 export interface Lease {

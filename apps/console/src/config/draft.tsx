@@ -12,7 +12,7 @@ export function Draft(props: PartProps) {
     <section class="draft">
       <h2>Draft by {editors.join(", ")}</h2>
       <Rollout {...props} label="Publish">
-        <button type="button" disabled={!mayEdit} onClick={() => setAsked(seen)}>
+        <button type="button" hidden={!mayEdit} onClick={() => setAsked(seen)}>
           Discard draft
         </button>
       </Rollout>

@@ -11,6 +11,14 @@ type Action =
       readonly edits: readonly Edit[];
       readonly secrets?: readonly string[];
     }
+  | {
+      readonly action: "file";
+      readonly seen: string;
+      readonly name: string;
+      readonly base64: string;
+      readonly keySeparator?: string | undefined;
+      readonly isImport: boolean;
+    }
   | { readonly action: "discard"; readonly seen: string }
   | (Proposal & { readonly action: "publish" | "assign"; readonly comment: string });
 
@@ -20,6 +28,7 @@ export interface Proposal {
   readonly release?: number | undefined;
   readonly only?: Target | undefined;
   readonly replace?: boolean | undefined;
+  readonly rolling?: { readonly healthyMs: number } | undefined;
 }
 
 /** Runs an action and refreshes the namespace. Resolves with whether the action succeeded. */
@@ -39,8 +48,8 @@ export function urlOf(name: string, parameters: Readonly<Record<string, unknown>
   return `/console/config/${keyPath(name)}${query.length === 0 ? "" : "?"}${query.join("&")}`;
 }
 
-export async function act(name: string, action: Action): Promise<void> {
-  await ask(urlOf(name), { method: "POST", body: JSON.stringify(action) });
+export function act(name: string, action: Action): Promise<Namespace> {
+  return ask(urlOf(name), { method: "POST", body: JSON.stringify(action) });
 }
 
 export function releaseName(release: number): string {

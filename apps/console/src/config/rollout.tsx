@@ -42,7 +42,14 @@ export function Rollout({
   const [isForAll, setForAll] = useState(true);
   const [text, setText] = useState("");
   const [replace, setReplace] = useState(false);
+  const [isRolling, setRolling] = useState(false);
   const task = useTask();
+  const mayRoll =
+    mayPublish &&
+    isForAll &&
+    instances.length > 0 &&
+    (current?.release ?? 0) !== 0 &&
+    release !== current?.release;
   const isTyping = useDebounced(text) !== text;
   const isCanary = current?.rules.some((rule) => rule.release === release) === true;
   const only = isForAll
@@ -69,16 +76,18 @@ export function Rollout({
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const comment = textField(event.currentTarget as HTMLFormElement, "comment");
+    const seconds = Number(textField(event.currentTarget as HTMLFormElement, "healthy"));
+    const rolling = mayRoll && isRolling ? { healthyMs: seconds * 1000 } : undefined;
     const action = release === undefined ? "publish" : "assign";
     task.run(async () => {
-      if (proposal !== null && (await run({ action, comment, ...proposal }))) {
+      if (proposal !== null && (await run({ action, comment, ...proposal, rolling }))) {
         onDone?.();
       }
     });
   };
   return (
     <form onSubmit={submit} class="stacked">
-      <fieldset>
+      <fieldset hidden={!mayPublish}>
         <legend>Target</legend>
         <label>
           <input type="radio" name="for" checked={isForAll} onChange={() => setForAll(true)} /> all
@@ -103,6 +112,18 @@ export function Rollout({
           </label>
         )}
       </fieldset>
+      <fieldset hidden={!mayRoll}>
+        <label>
+          <input type="checkbox" checked={isRolling} onChange={() => setRolling(!isRolling)} /> In
+          waves, with automatic rollback
+        </label>
+        {isRolling && mayRoll ? (
+          <label>
+            Healthy seconds per wave{" "}
+            <input type="number" name="healthy" min="0" defaultValue="30" required />
+          </label>
+        ) : null}
+      </fieldset>
       {typeof only === "string" && text !== "" && !isTyping ? (
         <p class="notice" role="alert">
           {only}
@@ -111,12 +132,13 @@ export function Rollout({
       <Notice error={error} />
       {preview === null ? null : <Effects preview={preview} />}
       <p class="inline">
-        <label>
+        <label hidden={!mayPublish}>
           Comment <input name="comment" placeholder="reason" />
         </label>
         <button
           type="submit"
           class="main"
+          hidden={!mayPublish}
           disabled={!mayPublish || task.isBusy || preview?.violations.length !== 0}
         >
           {proposal !== null && preview === null && error === null ? "Comparing…" : label}

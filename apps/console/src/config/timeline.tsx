@@ -2,9 +2,12 @@ import { useState } from "preact/hooks";
 import type { Change, Differences } from "../api/responses.ts";
 import { useResponse } from "../hooks/use-response.ts";
 import { Notice } from "../ui/notice.tsx";
+import { usePages } from "../ui/pages.tsx";
 import { DifferenceTable } from "./difference-table.tsx";
 import { targetText, urlOf, type PartProps } from "./releases.ts";
 import { Rollout } from "./rollout.tsx";
+
+const PAGE_SIZE = 8;
 
 /** Shows the history of a namespace, with rollback. */
 export function Timeline(props: PartProps) {
@@ -13,6 +16,14 @@ export function Timeline(props: PartProps) {
   const [chosen, setChosen] = useState(0);
   // The user may have chosen another release before the response arrives.
   const close = (): void => setChosen((now) => (now === chosen ? 0 : now));
+  // The waves of a rolling release have one entry, which is its latest step.
+  const steps = history.filter(
+    (change, at) =>
+      change.kind !== "gray" ||
+      change.rollout === undefined ||
+      history[at - 1]?.rollout?.release !== change.rollout.release,
+  );
+  const [shown, pages] = usePages(steps, PAGE_SIZE, "changes");
   if (history.length === 0) {
     return null;
   }
@@ -20,7 +31,7 @@ export function Timeline(props: PartProps) {
     <section>
       <h2>History</h2>
       <ol class="time-line">
-        {history.map((change, at) => (
+        {shown.map((change) => (
           <li key={change.change}>
             <div class="step">
               <div>
@@ -53,11 +64,16 @@ export function Timeline(props: PartProps) {
                 </button>
               </Rollout>
             ) : (
-              <WhatChanged {...props} change={change} before={history[at + 1]} />
+              <WhatChanged
+                {...props}
+                change={change}
+                before={history[history.indexOf(change) + 1]}
+              />
             )}
           </li>
         ))}
       </ol>
+      {pages}
     </section>
   );
 }
@@ -106,8 +122,11 @@ function isEverywhere(current: Change | null, release: number): boolean {
   return current?.release === release && current.rules.length === 0;
 }
 
-function describe({ kind, newest, release, rules }: Change): string {
+function describe({ kind, newest, release, rules, rollout }: Change): string {
   const [first] = rules;
+  if (rollout?.state === "running") {
+    return `Release ${rollout.release} ${kind === "publish" ? "in waves" : `in wave ${rollout.wave} of ${rollout.waves.length}`}`;
+  }
   switch (kind) {
     case "publish":
       return `Release ${newest}${first?.release === newest ? ` for ${targetText(first)}` : ""}`;

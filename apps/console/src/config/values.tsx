@@ -1,10 +1,15 @@
 import { useState } from "preact/hooks";
 import type { Namespace, Shown } from "../api/responses.ts";
 import { Filter } from "../ui/filter.tsx";
+import { KeyName } from "../ui/key-name.tsx";
+import { usePages } from "../ui/pages.tsx";
 import { withEndingsOf } from "../ui/line-endings.ts";
 import { ShownValue } from "../ui/shown-value.tsx";
 import { textField } from "../ui/text-field.ts";
+import { Folders } from "./folders.tsx";
 import type { PartProps, Run } from "./releases.ts";
+
+const PAGE_SIZE = 25;
 
 /** The value of a key in one release or in the draft. Undefined if the key is removed there. */
 interface Variant {
@@ -39,6 +44,7 @@ export function Values({ namespace, run }: PartProps) {
   const { mayEdit, mayPublish } = namespace;
   const [edited, setEdited] = useState<string | null>(null);
   const [filter, setFilter] = useState("");
+  const [folder, setFolder] = useState("");
   const matches = (text: unknown): boolean =>
     typeof text === "string" && text.toLowerCase().includes(filter.toLowerCase());
   const next = new Map(namespace.values.map(({ key, value }) => [key, value]));
@@ -47,7 +53,9 @@ export function Values({ namespace, run }: PartProps) {
       ([key, variants]) =>
         key === edited || matches(key) || variants.some(({ value }) => matches(value)),
     )
+    .filter(([key]) => key.startsWith(folder))
     .toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const [shown, pages] = usePages(rows, PAGE_SIZE, "settings", `${folder} ${filter}`);
   const add = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -61,15 +69,15 @@ export function Values({ namespace, run }: PartProps) {
   };
   return (
     <section>
-      <div class="title">
-        <h2>Settings</h2>
-        <Filter label="Filter settings" value={filter} onInput={setFilter} />
-      </div>
+      <Filter label="Filter settings" value={filter} onInput={setFilter} />
+      {pages === null && folder === "" ? null : (
+        <Folders keys={rows.map(([key]) => key)} folder={folder} onChange={setFolder} />
+      )}
       {rows.length === 0 && filter !== "" ? <p>No setting matches.</p> : null}
       <ul class="settings">
-        {rows.map(([key, variants]) => (
+        {shown.map(([key, variants]) => (
           <li key={key}>
-            <bdi>{key}</bdi>
+            <KeyName name={key} />
             <div class="setting">
               {key === edited ? (
                 <Editor
@@ -83,7 +91,9 @@ export function Values({ namespace, run }: PartProps) {
               ) : (
                 variants.map(({ kind, label, value }) => (
                   <div key={label} class="variant">
-                    <span class={`tag ${kind}`}>{label}</span>
+                    {kind === "live" && variants.length === 1 ? null : (
+                      <span class={`tag ${kind}`}>{label}</span>
+                    )}
                     {value === undefined ? <i>removed</i> : <ShownValue value={value} />}
                   </div>
                 ))
@@ -105,6 +115,7 @@ export function Values({ namespace, run }: PartProps) {
           </li>
         ))}
       </ul>
+      {pages}
       <form onSubmit={add} class="inline" hidden={!mayEdit}>
         <label>
           Key <input name="key" placeholder="db/host" autocapitalize="off" required />

@@ -61,8 +61,12 @@ function profilesOf(ofFile: string, conditions: readonly string[], reading: Read
     .flatMap((text) => text.split(","))
     .map((text) => text.trim())
     .filter(Boolean);
-  if (listed.some((text) => matchesProfiles(text, []) === null)) {
-    reading.problems.push({ path: "", message: `${ON_PROFILE} is not a valid profile expression` });
+  const malformed = listed.find((text) => matchesProfiles(text, []) === null);
+  if (malformed !== undefined) {
+    reading.problems.push({
+      path: "",
+      message: `the profile "${malformed}" is neither one word nor an expression such as a & (b | !c)`,
+    });
     return [];
   }
   const alternatives = listed

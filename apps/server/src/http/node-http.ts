@@ -54,7 +54,7 @@ export class NodeHttp {
     this.#logger = logger;
     this.#security = security;
     this.#login = new HttpLogin(() => security.serverOptions);
-    this.#sessions = new SessionLogin(this.#login);
+    this.#sessions = new SessionLogin(this.#login, (identity) => security.isAdmin(identity));
     const load = http.console ? new LoadHistory() : null;
     this.monitor = new Monitor(CONFIG_GROUP_ID, this.#sessions, load);
     this.#admission = new Admission(this.#sessions, (identity) => security.isAdmin(identity));

@@ -1,7 +1,15 @@
 import type { ValueInput } from "../command/key-field.ts";
 import { badValue, malformed, rejection } from "../client/client-check.ts";
 import { checkKey } from "../store/byte-key.ts";
-import { fromValueJson, toValueJson, type StoredValues, type ValueJson } from "./stored-values.ts";
+import {
+  fromValueJson,
+  markOf,
+  toValueJson,
+  withMark,
+  type MarkJson,
+  type StoredValues,
+  type ValueJson,
+} from "./stored-values.ts";
 import { typedValue, typeOf } from "./value-type.ts";
 
 /** An edit of the next release. Each edit replaces the key and everything below it. */
@@ -24,6 +32,7 @@ export interface DraftEntry {
 export interface DraftEntryJson {
   readonly key: string;
   readonly value?: ValueJson;
+  readonly mark?: MarkJson;
   readonly author: string;
   readonly timeMs: number;
 }
@@ -37,7 +46,8 @@ export function toEntry(edit: DraftEdit, author: string, timeMs: number): DraftE
       if (error !== null) {
         throw error;
       }
-      return { key, value: Buffer.from(edit.value as string), author, timeMs };
+      const [mark] = markOf(edit.value instanceof Buffer ? edit.value : null);
+      return { key, value: withMark(Buffer.from(edit.value as string), mark), author, timeMs };
     }
     case "mkdir":
       return { key, value: null, author, timeMs };
@@ -65,38 +75,73 @@ export function checkedKey(key: unknown): string {
   return name;
 }
 
-/** Appends an edit to the draft and drops the edits that it supersedes. */
-export function withEntry(entries: readonly DraftEntry[], next: DraftEntry): DraftEntry[] {
-  return [...entries.filter(({ key }) => !isWithin(key, next.key)), next];
+/** Appends edits to the draft and drops the edits that they supersede. */
+export function withEntry(
+  entries: readonly DraftEntry[],
+  next: DraftEntry | readonly DraftEntry[],
+): DraftEntry[] {
+  const later = new Set<string>();
+  return [entries, next]
+    .flat()
+    .toReversed()
+    .filter(({ key }) => {
+      const isKept = !pathsTo(key).some((path) => later.has(path));
+      later.add(key);
+      return isKept;
+    })
+    .toReversed();
 }
 
 /** Applies the edits in order to the values of a release. */
 export function applyDraft(base: StoredValues, entries: readonly DraftEntry[]): StoredValues {
-  const values = new Map(base);
-  for (const { key, value } of entries) {
-    for (const held of values.keys()) {
-      if (isWithin(held, key) || (value !== undefined && isWithin(key, held))) {
-        values.delete(held);
-      }
-    }
-    if (value !== undefined) {
-      // An edited variable keeps the spelling of its name, and an edited property remains text.
-      const type = typeOf(base.get(key));
-      values.set(
-        key,
-        value === null || type === undefined || type === "null" ? value : typedValue(value, type),
-      );
-    }
+  if (entries.length === 0) {
+    return new Map(base);
   }
-  return values;
+  // An edit replaces everything below its key, and a new value also replaces a value above it.
+  const [edited, parents] = [new Set<string>(), new Set<string>()];
+  const isKept = (key: string): boolean =>
+    !parents.has(key) && !pathsTo(key).some((path) => edited.has(path));
+  const added: [string, Buffer | null][] = [];
+  for (const { key, value } of entries.toReversed()) {
+    if (value !== undefined) {
+      if (isKept(key)) {
+        added.push([key, inheritType(value, base.get(key))]);
+      }
+      pathsTo(key).forEach((path) => parents.add(path));
+    }
+    edited.add(key);
+  }
+  return new Map([...[...base].filter(([key]) => isKept(key)), ...added.toReversed()]);
+}
+
+/** An edited variable keeps the spelling of its name, and an edited property remains text. */
+function inheritType(value: Buffer | null, old: Buffer | null | undefined): Buffer | null {
+  const type = typeOf(old);
+  const isOwn = value === null || markOf(value).length > 0;
+  return isOwn || type === undefined || type === "null" ? value : typedValue(value, type);
+}
+
+/** Returns the key and its parents. */
+function pathsTo(key: string): string[] {
+  const paths = [key];
+  for (let at = key.indexOf("/"); at >= 0; at = key.indexOf("/", at + 1)) {
+    paths.push(key.slice(0, at));
+  }
+  return paths;
 }
 
 export function toEntryJson({ value, ...entry }: DraftEntry): DraftEntryJson {
-  return value === undefined ? entry : { ...entry, value: toValueJson(value) };
+  const [mark] = markOf(value ?? null);
+  return value === undefined
+    ? entry
+    : { ...entry, value: toValueJson(value), ...(mark && { mark }) };
 }
 
-export function fromEntryJson({ value, ...entry }: DraftEntryJson): DraftEntry {
-  return { ...entry, value: value === undefined ? undefined : fromValueJson(value) };
+export function fromEntryJson({ value, mark, ...entry }: DraftEntryJson): DraftEntry {
+  return {
+    ...entry,
+    value: value === undefined ? undefined : withMark(fromValueJson(value), mark),
+  };
 }
 
 /** Whether `key` is `directory` or below it. */

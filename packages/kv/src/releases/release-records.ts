@@ -159,6 +159,7 @@ const RELEASE: Shape<ReleaseJson> = {
 const EDIT: Shape<DraftEntryJson> = {
   key: isText,
   value: optional(isValue),
+  mark: optional((value) => isText(value) || isRecord(value)),
   author: isText,
   timeMs: isTime,
 };

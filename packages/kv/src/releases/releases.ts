@@ -145,7 +145,7 @@ export class Releases {
     for (;;) {
       const node = await this.#kv.get(this.#keys.draft);
       const held = node === null ? [] : this.#readDraft(node);
-      const draft = added.reduce(withEntry, held).map(toEntryJson);
+      const draft = withEntry(held, added).map(toEntryJson);
       const expected = { revision: node?.modRevision ?? 0 };
       const { isSwapped } = await this.#kv.cas(this.#keys.draft, expected, toRecord({ draft }));
       if (isSwapped) {

@@ -17,9 +17,11 @@ const TOKEN_HEADER = "dt-token";
 /** Adds browser sessions to the other login methods. */
 export class SessionLogin implements Login {
   readonly #login: Login;
+  readonly #isAdmin: (identity: AuthIdentity) => boolean;
   readonly #sessions = new Sessions();
 
-  constructor(login: Login) {
+  constructor(login: Login, isAdmin: (identity: AuthIdentity) => boolean) {
+    this.#isAdmin = isAdmin;
     this.#login = login;
   }
 
@@ -64,15 +66,19 @@ export class SessionLogin implements Login {
 
   async #show(request: IncomingMessage): Promise<HttpResponse> {
     const session = this.#find(request);
-    const { name } = session?.identity ?? (await this.#identifyAnew(request));
-    return jsonResponse(200, { user: name, token: session?.token ?? "" });
+    const identity = session?.identity ?? (await this.#identifyAnew(request));
+    return jsonResponse(200, this.#describe(identity, session?.token ?? ""));
   }
 
   /** Starts a session for the password or token in `Authorization`. */
   async #begin(request: IncomingMessage): Promise<HttpResponse> {
     const session = this.#sessions.begin(await this.#identifyAnew(request));
     const { identity, token } = session;
-    return jsonResponse(200, { user: identity.name, token }, cookie(request, session.id));
+    return jsonResponse(200, this.#describe(identity, token), cookie(request, session.id));
+  }
+
+  #describe(identity: AuthIdentity, token: string): object {
+    return { user: identity.name, token, ...(!this.#isAdmin(identity) && { isRestricted: true }) };
   }
 
   #end(request: IncomingMessage): HttpResponse {

@@ -1,8 +1,10 @@
 import { z } from "zod";
+import { RELEASE_FORMATS } from "../../config/release-formats.ts";
 
 const text = z.string();
 const seen = z.string();
 const comment = z.string().default("");
+const rolling = z.strictObject({ healthyMs: z.int().min(0).optional() }).optional();
 /** The instances that a canary rule selects. */
 export const CANARY_TARGET = z.strictObject({
   labels: z.record(text, text).optional(),
@@ -16,8 +18,26 @@ export const PROPOSAL = z.strictObject({
   release: z.int().min(0).optional(),
   only: CANARY_TARGET.optional(),
   replace: z.boolean().optional(),
+  rolling,
 });
 export type Proposal = z.infer<typeof PROPOSAL>;
+
+/** Selects the text for the editor, or a download. */
+export const FILE_REQUEST = z.union([
+  z.strictObject({ edit: z.enum(["yaml", "json"]) }),
+  z.strictObject({ download: z.enum(RELEASE_FORMATS) }),
+]);
+
+/** Replaces the draft with a file. */
+const FILE_ACTION = z.strictObject({
+  action: z.literal("file"),
+  seen,
+  name: text,
+  base64: text,
+  keySeparator: text.min(1).optional(),
+  isImport: z.boolean(),
+});
+export type FileAction = z.infer<typeof FILE_ACTION>;
 
 /** The console's actions on a namespace. `seen` identifies the state that the user saw. */
 export const CONFIG_ACTION = z.discriminatedUnion("action", [
@@ -32,8 +52,15 @@ export const CONFIG_ACTION = z.discriminatedUnion("action", [
     /** Keys to mark secret. */
     secrets: z.array(text).default([]),
   }),
+  FILE_ACTION,
   z.strictObject({ action: z.literal("discard"), seen }),
-  z.strictObject({ action: z.literal("publish"), seen, comment, only: CANARY_TARGET.optional() }),
+  z.strictObject({
+    action: z.literal("publish"),
+    seen,
+    comment,
+    only: CANARY_TARGET.optional(),
+    rolling,
+  }),
   PROPOSAL.required({ release: true }).extend({ action: z.literal("assign"), comment }),
 ]);
 export type ConfigAction = z.infer<typeof CONFIG_ACTION>;

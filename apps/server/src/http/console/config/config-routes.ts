@@ -1,5 +1,11 @@
 import type { NodeClient } from "@dt/cluster/internal";
-import type { Difference, Namespace, Namespaces, Preview } from "@dt/console/answers";
+import type {
+  Difference,
+  Namespace,
+  NamespaceFile,
+  Namespaces,
+  Preview,
+} from "@dt/console/answers";
 import {
   KvError,
   Releases,
@@ -7,8 +13,10 @@ import {
   diffValues,
   type Assignment,
   type ReleaseState,
+  type StoredValues,
 } from "@dt/kv";
 import { canaryAssignment } from "@dt/kv/internal";
+import { z } from "zod";
 import { findLostFormats, type LostFormat } from "../../config/lost-formats.ts";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
@@ -22,6 +30,7 @@ import { parseBody } from "../parse-body.ts";
 import {
   CONFIG_ACTION,
   CANARY_TARGET,
+  FILE_REQUEST,
   PROPOSAL,
   type ConfigAction,
   type Proposal,
@@ -35,6 +44,7 @@ import {
   viewNamespace,
   viewNamespaces,
 } from "./namespace-views.ts";
+import { NamespaceFiles } from "./namespace-files.ts";
 import { ShownStates } from "./shown-states.ts";
 import { showChanges, withLines } from "./shown-values.ts";
 import { readEach, TreeReader } from "./tree-reader.ts";
@@ -49,6 +59,7 @@ export class ConfigRoutes {
   readonly #reader: TreeReader;
   readonly #reveals: Reveals;
   readonly #states = new ShownStates();
+  readonly #files = new NamespaceFiles();
 
   constructor(admission: Admission, client: NodeClient) {
     this.#admission = admission;
@@ -80,9 +91,28 @@ export class ConfigRoutes {
       given.flag("reveal"),
     ];
     const [from, to] = [given.integer("from"), given.integer("to")];
+    const [file, other] = [given.text("file"), given.text("other")];
     given.finish();
     if (reveal) {
       await this.#reveals.record(query, user.caller, releases.namespace);
+    }
+    if (file !== null) {
+      const [asked, state] = [
+        parseBody(FILE_REQUEST, Buffer.from(file)),
+        await this.#read(releases),
+      ];
+      const text = await ("edit" in asked
+        ? this.#files.show(state, asked.edit, reveal)
+        : this.#files.download(state, asked.download, reveal));
+      return jsonResponse(200, { text, seen: nameOf(state) } satisfies NamespaceFile);
+    }
+    if (other !== null) {
+      const second = new Releases(tree, parseBody(z.string(), Buffer.from(other)));
+      checkUse(user, "read", second);
+      if (reveal) {
+        await this.#reveals.record(query, user.caller, second.namespace);
+      }
+      return jsonResponse(200, { differences: await compareLive(releases, second, reveal) });
     }
     if (from !== null && to !== null) {
       return jsonResponse(200, { differences: await compare(releases, from, to, reveal) });
@@ -128,7 +158,9 @@ export class ConfigRoutes {
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
     const action = parseBody(CONFIG_ACTION, await readBody(query, MAX_BODY_BYTES, tooLarge));
     const isDraftOnly =
-      action.action === "discard" || (action.action === "edit" && action.secrets.length === 0);
+      action.action === "discard" ||
+      action.action === "file" ||
+      (action.action === "edit" && action.secrets.length === 0);
     if (isDraftOnly) {
       acl.check(caller, "write", `${ROOT}/${releases.namespace}/draft`);
     } else {
@@ -137,12 +169,23 @@ export class ConfigRoutes {
     // The response shows the whole namespace.
     checkUse(user, "read", releases);
     const author = caller.identity.name === "" ? "console" : caller.identity.name;
-    await this.#apply(releases, action, author);
+    let notes: readonly string[] = [];
+    if (action.action === "file") {
+      const file = await this.#files.editsFor(await this.#recall(releases, action.seen), action);
+      await (file.edits.length === 0 ? null : releases.edit(file.edits, author));
+      notes = file.notes;
+    } else {
+      await this.#apply(releases, action, author);
+    }
     const view = await viewNamespace(releases, await this.#read(releases), user, false);
-    return jsonResponse(200, { ...view, isStale: false } satisfies Namespace);
+    return jsonResponse(200, { ...view, notes, isStale: false } satisfies Namespace);
   }
 
-  async #apply(releases: Releases, action: ConfigAction, author: string): Promise<void> {
+  async #apply(
+    releases: Releases,
+    action: Exclude<ConfigAction, { action: "file" }>,
+    author: string,
+  ): Promise<void> {
     if (action.action === "edit") {
       if (action.secrets.length > 0) {
         // This comes first, so that no other page shows the value in between.
@@ -156,7 +199,7 @@ export class ConfigRoutes {
     if (action.action === "discard") {
       await releases.discard(seen);
     } else if (action.action === "publish") {
-      const { comment, only } = action;
+      const { comment, only, rolling } = action;
       const lost = await findLostFormats(
         releases,
         await releases.preview(seen, { only }),
@@ -166,9 +209,13 @@ export class ConfigRoutes {
       if (problems.length > 0) {
         throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
       }
-      await releases.publish(seen, { author, comment, only });
+      await releases.publish(seen, { author, comment, only, rolling });
     } else {
-      await releases.assign(seen, assignmentOf(seen, action), { author, comment: action.comment });
+      await releases.assign(seen, assignmentOf(seen, action), {
+        author,
+        comment: action.comment,
+        rolling: action.rolling,
+      });
     }
   }
 
@@ -213,6 +260,28 @@ async function compare(
   const [before, after] = await Promise.all([valuesOf(releases, from), valuesOf(releases, to)]);
   const secrets = reveal ? [] : (await releases.policy()).secrets;
   return withLines(showChanges(diffValues(before, after), secrets));
+}
+
+/** Compares the releases that instances outside a canary run. A key that is secret in either namespace is masked in both. */
+async function compareLive(
+  first: Releases,
+  second: Releases,
+  reveal: boolean,
+): Promise<Difference[]> {
+  const secrets: string[] = [];
+  const read = async (releases: Releases): Promise<StoredValues> => {
+    const { current, policy } = await releases.state();
+    if (current === null) {
+      throw new HttpError("DT_HTTP_NO_RELEASE", `${releases.namespace} has no release`);
+    }
+    policy.secrets.forEach((key) => reveal || secrets.push(key));
+    return valuesOf(releases, current.release);
+  };
+  const changes = diffValues(await read(first), await read(second)).filter(
+    ({ before, after }) =>
+      !(before instanceof Buffer && after instanceof Buffer && before.equals(after)),
+  );
+  return withLines(showChanges(changes, secrets));
 }
 
 /** Returns the running instances that a rule would select. */

@@ -1,0 +1,145 @@
+import { useState } from "preact/hooks";
+import { ask } from "../api/client.ts";
+import type { NamespaceFile } from "../api/responses.ts";
+import { useResponse } from "../hooks/use-response.ts";
+import { useTask } from "../hooks/use-task.ts";
+import { Notice } from "../ui/notice.tsx";
+import { textField } from "../ui/text-field.ts";
+import { urlOf, type PartProps } from "./releases.ts";
+
+const DOWNLOADS = ["yaml", "json", "toml", "properties", "env"];
+
+/** Shows the draft as one file, with editing, import and download. */
+export function FileView({ namespace, reveal, run }: PartProps) {
+  const { namespace: name, seen, mayEdit, hasSecrets } = namespace;
+  const [format, setFormat] = useState("yaml");
+  /** The user's text, and the state that it started from. Later changes of the namespace do not replace it. */
+  const [edited, setEdited] = useState<NamespaceFile | null>(null);
+  const { value, error } = useResponse<NamespaceFile>(
+    urlOf(name, { file: { edit: format }, reveal }),
+    seen,
+  );
+  const task = useTask();
+  const shown = edited ?? value;
+  const send = async (
+    file: Blob,
+    fileName: string,
+    from: string,
+    keySeparator?: string,
+  ): Promise<boolean> =>
+    run({
+      action: "file",
+      seen: from,
+      name: fileName,
+      base64: await toBase64(file),
+      keySeparator,
+      isImport: file instanceof File,
+    });
+  const save = (): void =>
+    task.run(async () => {
+      if (
+        edited !== null &&
+        (await send(new Blob([edited.text]), `draft.${format}`, edited.seen))
+      ) {
+        setEdited((now) => (now === edited ? null : now));
+      }
+    });
+  const importFile = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const form = event.currentTarget as HTMLFormElement;
+    const file = new FormData(form).get("file") as File;
+    task.run(async () => {
+      if (await send(file, file.name, seen, textField(form, "split") || undefined)) {
+        form.reset();
+      }
+    });
+  };
+  const download = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const as = textField(event.currentTarget as HTMLFormElement, "format");
+    task.run(async () => {
+      const { text } = await ask<NamespaceFile>(urlOf(name, { file: { download: as }, reveal }));
+      const href = URL.createObjectURL(new Blob([text]));
+      Object.assign(document.createElement("a"), {
+        href,
+        download: `${name.replaceAll("/", "-")}.${as}`,
+      }).click();
+      URL.revokeObjectURL(href);
+    });
+  };
+  return (
+    <section>
+      <p class="quiet">
+        The settings with the draft applied. Comments and the order of keys are not stored.
+        {hasSecrets && !reveal
+          ? " Secrets are masked, also in a download. A mask that you leave unchanged keeps its secret."
+          : ""}
+      </p>
+      <Notice error={error ?? task.error} />
+      <textarea
+        class="file"
+        aria-label="Settings file"
+        wrap="off"
+        spellcheck={false}
+        autocapitalize="off"
+        readOnly={!mayEdit || shown === null}
+        value={shown?.text ?? ""}
+        onInput={({ currentTarget }) =>
+          setEdited({ text: currentTarget.value, seen: shown?.seen ?? seen })
+        }
+      />
+      <div class="row">
+        <select
+          aria-label="Format of the editor"
+          value={format}
+          disabled={edited !== null}
+          onChange={({ currentTarget }) => setFormat(currentTarget.value)}
+        >
+          <option value="yaml">YAML</option>
+          <option value="json">JSON</option>
+        </select>
+        <button
+          type="button"
+          class="main"
+          hidden={!mayEdit}
+          disabled={edited === null || task.isBusy}
+          onClick={save}
+        >
+          Save to draft
+        </button>
+        <button type="button" hidden={edited === null} onClick={() => setEdited(null)}>
+          Undo edits
+        </button>
+        <form onSubmit={download} class="row end">
+          <select name="format" aria-label="Format of the download">
+            {DOWNLOADS.map((each) => (
+              <option key={each}>{each}</option>
+            ))}
+          </select>
+          <button type="submit">Download</button>
+        </form>
+      </div>
+      <form onSubmit={importFile} hidden={!mayEdit}>
+        <h2>Import a file</h2>
+        <p class="quiet">
+          A YAML, JSON, TOML, properties or env file replaces all settings of the draft.
+        </p>
+        <div class="row">
+          <input type="file" name="file" aria-label="File to import" required />
+          <label class="check">
+            <input type="checkbox" name="split" value="." /> Split property names at dots
+          </label>
+          <button type="submit" disabled={edited !== null || task.isBusy}>
+            Import
+          </button>
+        </div>
+      </form>
+    </section>
+  );
+}
+
+/** The server detects the file's encoding, so it gets the bytes. */
+async function toBase64(file: Blob): Promise<string> {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+}

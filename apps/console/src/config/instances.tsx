@@ -1,0 +1,58 @@
+import type { Instance } from "../api/responses.ts";
+import { usePages } from "../ui/pages.tsx";
+import { releaseName, targetText } from "./releases.ts";
+
+const PAGE_SIZE = 5;
+
+/** Lists the instances. Those that fail or are outdated come first, and then those with the newest release. */
+export function Instances({ instances }: { readonly instances: readonly Instance[] }) {
+  const rank = ({ problem, release, due }: Instance): number =>
+    problem === null ? Number(release !== due) : 2;
+  const [shown, pages] = usePages(
+    instances.toSorted((a, b) => rank(b) - rank(a) || b.release - a.release),
+    PAGE_SIZE,
+    "instances",
+  );
+  const byRelease = [...Map.groupBy(instances, ({ release }) => release)].toSorted(
+    ([a], [b]) => b - a,
+  );
+  return (
+    <section>
+      <h2>Instances</h2>
+      <p hidden={instances.length > 0 && pages === null}>
+        {instances.length === 0 ? "No instances are subscribed to these settings." : null}
+        {byRelease.map(([release, { length }]) => (
+          <span key={release} class="tag">
+            {length} on {releaseName(release)}
+          </span>
+        ))}
+      </p>
+      <table hidden={instances.length === 0} class="instances">
+        <thead>
+          <tr>
+            <th>Instance</th>
+            <th>State</th>
+          </tr>
+        </thead>
+        <tbody>
+          {shown.map(({ id, addresses, labels, release, due, problem }, at) => (
+            <tr key={at} class={problem === null ? "" : "bad"}>
+              <td>
+                {id}
+                <div class="quiet">
+                  {[targetText({ labels }), ...addresses].filter((text) => text !== "").join(", ")}
+                </div>
+              </td>
+              <td>
+                runs {releaseName(release)}
+                {release === due ? "" : `, assigned ${due}`}
+                {problem === null ? "" : `: ${problem}`}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {pages}
+    </section>
+  );
+}

@@ -1,0 +1,109 @@
+import { diffValues, KvError, type DraftEdit, type ReleaseState, type StoredValues } from "@dt/kv";
+import { isSecret, MASK, packValues, unpackValues } from "@dt/kv/internal";
+import { writeRelease, type ReleaseFormat } from "../../config/release-formats.ts";
+import { HttpError } from "../../http-error.ts";
+import type { FileAction } from "./config-action.ts";
+import { FileThread } from "./file-thread.ts";
+
+/** Converts between the draft of a namespace and a file. */
+export class NamespaceFiles {
+  readonly #thread = new FileThread();
+
+  /** Writes the draft for the editor. Saving this text changes nothing. */
+  async show(
+    { values, policy }: ReleaseState,
+    format: "yaml" | "json",
+    reveal: boolean,
+  ): Promise<string> {
+    const packed = await packValues(masked(values, reveal ? [] : policy.secrets));
+    return (await this.#thread.run({ values: packed, format })).text;
+  }
+
+  /** Writes the draft as `dt config export` writes a release. */
+  async download(
+    { values, policy }: ReleaseState,
+    format: ReleaseFormat,
+    reveal: boolean,
+  ): Promise<string> {
+    try {
+      return await writeRelease(masked(values, reveal ? [] : policy.secrets), policy.schema, {
+        format,
+        prefix: "",
+      });
+    } catch (error) {
+      throw error instanceof KvError && error.fault.code === "DT_KV_SETTINGS_INVALID"
+        ? new HttpError("DT_HTTP_FORMAT", error.fault.problems.join("; "))
+        : error;
+    }
+  }
+
+  /** Returns the edits that give the draft exactly the settings of a file, and the warnings about the file. */
+  async editsFor(
+    { values, policy }: ReleaseState,
+    file: FileAction,
+  ): Promise<{ readonly edits: DraftEdit[]; readonly notes: readonly string[] }> {
+    const { name, base64, keySeparator = null, isImport } = file;
+    const read = await this.#thread.run({
+      name,
+      bytes: Buffer.from(base64, "base64"),
+      keySeparator,
+    });
+    const changes = diffValues(
+      values,
+      unmasked(unpackValues(read.values), values, policy.secrets),
+    ).filter(
+      // The editor does not show types, so they are not what the user has changed.
+      ({ before, after }) =>
+        isImport || !(before instanceof Buffer && after instanceof Buffer && before.equals(after)),
+    );
+    const deletes = changes
+      .filter(({ after }) => after === undefined)
+      .map(({ key }): DraftEdit => ({ op: "delete", key }));
+    const puts = changes.flatMap(({ key, after }): DraftEdit[] =>
+      after === undefined
+        ? []
+        : [after === null ? { op: "mkdir", key } : { op: "put", key, value: after }],
+    );
+    return { edits: [...deletes, ...puts], notes: read.notes };
+  }
+}
+
+/** The mask of a value in a list names its key, because the key changes when an earlier item is removed. */
+function masked(values: StoredValues, secrets: readonly string[]): StoredValues {
+  const maskOf = (key: string): Buffer =>
+    Buffer.from(/(?:^|\/)@\d/u.test(key) ? `${MASK}${key}` : MASK);
+  return new Map(
+    Array.from(values, ([key, value]) => [
+      key,
+      value !== null && isSecret(key, secrets) ? maskOf(key) : value,
+    ]),
+  );
+}
+
+/** Replaces each mask with its secret. Throws DT_HTTP_REQUEST for one that has no secret, or has moved to a key that is not secret. */
+function unmasked(
+  given: StoredValues,
+  held: StoredValues,
+  secrets: readonly string[],
+): StoredValues {
+  const values = new Map(given);
+  for (const [key, value] of given) {
+    if (
+      value?.toString("latin1", 0, MASK.length) === MASK &&
+      held.get(key)?.equals(value) !== true
+    ) {
+      const source = value.toString("utf8", MASK.length) || key;
+      const secret = isSecret(source, secrets) ? held.get(source) : undefined;
+      if (source === key || secret !== undefined) {
+        if (!(secret instanceof Buffer && isSecret(key, secrets))) {
+          throw new HttpError(
+            "DT_HTTP_REQUEST",
+            `${key}: the value is a mask; enter the real value, or restore the secret's key`,
+          );
+        }
+        values.set(key, secret);
+      }
+    }
+  }
+  return values;
+}
