@@ -1,5 +1,5 @@
 import { ClusterAdmin, CONFIG_GROUP_ID, startNode } from "@dt/cluster";
-import { readAudit } from "@dt/cluster/internal";
+import { readAudit, recordReveal } from "@dt/cluster/internal";
 import { KvClient, Releases } from "@dt/kv";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftAdmin, RaftClient } from "@dt/raft";
@@ -121,6 +121,16 @@ test("a change of the members is recorded, and the records survive the leader", 
   const lines = await linesOf(raft);
   expect(lines).toContain("anonymous: publish web ok release 1");
   expect(lines).toContain(`anonymous: members  ok voters ${voters}`);
+});
+
+test("a reader cannot push other records out of the trail", async () => {
+  const [node] = await startNodes(1);
+  await using raft = new RaftClient({ endpoints: `127.0.0.1:${node!.port}` });
+  await Promise.all(
+    Array.from({ length: 300 }, (_, at) => recordReveal(raft, `web-${at >> 1}`, TIMEOUT_MS)),
+  );
+  const lines = await linesOf(raft);
+  expect([lines.length, new Set(lines).size]).toEqual([100, 100]);
 });
 
 test("old records are deleted", async () => {

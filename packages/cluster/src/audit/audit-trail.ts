@@ -20,6 +20,8 @@ const MAX_RECORDS = 100_000;
 /** One transaction stores the records of a request. */
 const MAX_EVENTS = 100;
 const MAX_TEXT_LENGTH = 500;
+/** For one user within `TRIM_MS`. */
+const MAX_NOTES = 100;
 const TRIM_RECORDS = 1000;
 const TRIM_MS = 600_000;
 const IGNORE: OnOutcome = () => {};
@@ -42,12 +44,20 @@ export class AuditTrail {
   /** An entry that is proposed while a session call is handled would count as that call's. */
   readonly #outsideCalls = AsyncLocalStorage.snapshot();
   readonly #timer: NodeJS.Timeout;
+  /** The targets of each user's notes in this period. */
+  readonly #noted = new Map<string, Set<string>>();
   #sequence = 0;
 
   /** Must be called before the commands of the trees are added. */
   constructor(parts: AuditParts) {
     this.#parts = parts;
-    this.#timer = setInterval(() => this.trim(), Math.min(TRIM_MS, parts.retentionMs)).unref();
+    this.#timer = setInterval(
+      () => {
+        this.#noted.clear();
+        this.trim();
+      },
+      Math.min(TRIM_MS, parts.retentionMs),
+    ).unref();
     const observer = (prefix: string, eventsOf: typeof releaseEvents) => ({
       prefix,
       begin: ({ connection }: IncomingRequest, writes: readonly ObservedWrite[]) => {
@@ -93,17 +103,34 @@ export class AuditTrail {
       );
   }
 
-  /** Stores the record of an action that changes nothing. */
-  note(peer: PeerInfo, event: AuditEvent, proposal: Proposal<KvResult>): void {
+  /**
+   * Stores the record of an action that changes nothing. Every reader may ask for this, so a user gets one record for each target
+   * and a limited number in a period. Otherwise a reader could push all other records out of the trail.
+   */
+  note(
+    peer: PeerInfo,
+    event: AuditEvent,
+    proposal: Pick<Proposal<void>, "fail"> & { succeed(): void },
+  ): void {
     const records = this.#recordsOf(peer, [event]);
+    const [{ user = "", target = "" } = {}] = records.values();
+    const noted = this.#noted.get(user) ?? new Set();
+    if (noted.has(target) || noted.size >= MAX_NOTES) {
+      proposal.succeed();
+      return;
+    }
+    this.#noted.set(user, noted.add(target));
     this.#store(records, "ok", {
-      succeed: (result, index) => {
+      succeed: () => {
         records.forEach((record) =>
           this.#parts.logger.info({ ...record, outcome: "ok" }, "audit record"),
         );
-        proposal.succeed(result, index);
+        proposal.succeed();
       },
-      fail: (error) => proposal.fail(error),
+      fail: (error) => {
+        noted.delete(target);
+        proposal.fail(error);
+      },
     });
   }
 
