@@ -31,10 +31,15 @@ beforeEach(async () => {
   isDown = () => false;
   errors.length = 0;
   const channel: MqChannel = {
-    call: (command, groupId, ...rest) =>
-      isDown(command, groupId)
+    call(command, groupId, encode, request, ...rest) {
+      // A fetch is addressed to one partition and can read others of the same node.
+      const { parts = [{ groupId }] } = (command === MqCommand.fetch ? request : {}) as {
+        parts?: { groupId: number }[];
+      };
+      return parts.some((part) => isDown(command, part.groupId))
         ? Promise.reject(new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs: 1, tried: 1 }))
-        : cluster.client.call(command, groupId, ...rest),
+        : cluster.client.call(command, groupId, encode, request, ...rest);
+    },
   };
   cutOff = new MqClient(channel, { groupId: 7 });
 });
