@@ -46,11 +46,11 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "an application with only shared settings got 404, and could not start",
   },
   {
-    releases: ["a21dfb20", "2cc2ba62"],
-    file: "apps/cli/src/tree/read-tree.test.ts",
-    tests: [],
+    releases: ["2cc2ba62"],
+    file: "apps/server/test/metrics-page.test.ts",
+    tests: ["exports the metrics and labels"],
     kind: "internals",
-    reason: "it imports the file readers, which have moved to @dt/server",
+    reason: "it allows no further metric",
   },
   {
     releases: ["2cc2ba62"],

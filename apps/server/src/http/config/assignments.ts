@@ -27,8 +27,9 @@ export class Assignments {
   readonly #reads = new Map<string, Promise<StoredAssignment>>();
   readonly #feeds = new Map<string, Feed>();
   #waiting = 0;
-  /** Resolves when the latest release has woken all its requests. */
-  woken: Promise<void> = Promise.resolve();
+  /** The requests that resume in the next turns, in order. */
+  readonly #resuming: (() => void)[] = [];
+  #isResuming = false;
 
   constructor(client: NodeClient) {
     this.#client = client;
@@ -37,6 +38,13 @@ export class Assignments {
   /** The number of waiting requests. */
   get waiting(): number {
     return this.#waiting;
+  }
+
+  /** Resolves after the requests that a release has woken. A fleet asks again at once, which would delay its last instances. */
+  afterWoken(): Promise<void> {
+    return this.#isResuming
+      ? new Promise((resolve) => void this.#resuming.push(resolve))
+      : Promise.resolve();
   }
 
   /** Reads linearizably. */
@@ -97,16 +105,24 @@ export class Assignments {
     for await (const { events, revision } of await this.#client.tree.watch(current, options)) {
       const node = events.at(-1)?.node ?? null;
       feed.revision = node?.modRevision ?? revision;
-      this.woken = wakeAll([...feed.waiters].filter((waiter) => hasPassed(feed, waiter)));
-      await this.woken;
+      for (const waiter of feed.waiters) {
+        if (hasPassed(feed, waiter)) {
+          this.#resuming.push(waiter.wake);
+        }
+      }
+      if (!this.#isResuming) {
+        void this.#resume();
+      }
     }
   }
-}
 
-async function wakeAll(waiters: Waiter[]): Promise<void> {
-  while (waiters.length > 0) {
-    waiters.splice(0, WAKES_PER_TURN).forEach(({ wake }) => wake());
-    await nextTurn();
+  async #resume(): Promise<void> {
+    this.#isResuming = true;
+    while (this.#resuming.length > 0) {
+      this.#resuming.splice(0, WAKES_PER_TURN).forEach((resume) => resume());
+      await nextTurn();
+    }
+    this.#isResuming = false;
   }
 }
 

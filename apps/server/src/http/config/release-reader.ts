@@ -42,7 +42,7 @@ export class ReleaseReader {
     this.#admission = admission;
     this.#client = client;
     this.#trees = new TreeReader(client);
-    this.#records = new PollRecords(client, logger, () => this.assignments.woken);
+    this.#records = new PollRecords(client, logger, () => this.assignments.afterWoken());
   }
 
   async admit(message: IncomingMessage, { allowsStale }: ReleaseRequest): Promise<Access> {

@@ -96,6 +96,7 @@ export class ReleaseRoutes {
       return this.#limit(() => this.#check(query, keys, request, "single"));
     }
     const endMs = performance.now() + request.waitMs;
+    await this.#reader.assignments.afterWoken();
     for (let hasSlot = false; ; hasSlot = true) {
       const checked = await this.#check(query, keys, request, hasSlot ? "again" : "first");
       const leftMs = Math.ceil(endMs - performance.now());
