@@ -10,6 +10,9 @@ const side = JSON.parse(process.argv[2] ?? "") as TurnsSide;
 const modules = new URL("../../bench/dist/src/kv-target.js", pathToFileURL(side.program));
 const build = (await import(modules.href)) as { readonly KvTarget: typeof KvTarget };
 const target = await build.KvTarget.open({
+  // Released builds have no defaults for these two options.
+  endpoints: "",
+  nodeFlags: [],
   nodes: side.nodes,
   directory: side.directory,
   settings: { raft: { leaseReads: side.leaseReads } },
