@@ -19,6 +19,8 @@ const LONG_CHANGES = 1000;
 const LONG_BYTES = 4 << 20;
 /** The same applies to a revision with more deliveries, counted per change and stream. */
 const LONG_DELIVERIES = 50_000;
+/** Changes that no stream watches are cheap, so the clock is read only after this many. */
+const UNWATCHED_PER_CLOCK_READ = 64;
 /** Once a flush has taken this long, its remaining streams read from the history instead. */
 const MAX_FLUSH_MS = 25;
 /** A batch up to this size is sent even if the memory budget is exhausted. */
@@ -290,6 +292,7 @@ export class WatchHub implements HistoryListener, HistoryReader {
     }
     let firstPosition = 0;
     let firstByte = 0;
+    let unchecked = 0;
     while (this.history.next(cursor)) {
       const { isLastOfRevision, revision } = cursor;
       this.#changesSeen++;
@@ -297,6 +300,7 @@ export class WatchHub implements HistoryListener, HistoryReader {
       this.#index.collect(cursor.key, this.#found);
       this.#callbacks.collect(cursor.key, this.#called);
       this.#deliveries += this.#found.length;
+      unchecked += this.#found.length > 0 ? UNWATCHED_PER_CLOCK_READ : 1;
       if (this.#isLong) {
         this.#postpone(this.#found, revision, Infinity);
       } else if (this.#found.length > 0) {
@@ -325,9 +329,12 @@ export class WatchHub implements HistoryListener, HistoryReader {
         }
         firstPosition = batch.count;
         firstByte = batch.bytes;
-        if (isCheckDue && !scheduler.hasTime()) {
-          this.#flush();
-          return false;
+        if (isCheckDue && unchecked >= UNWATCHED_PER_CLOCK_READ) {
+          unchecked = 0;
+          if (!scheduler.hasTime()) {
+            this.#flush();
+            return false;
+          }
         }
       }
     }
