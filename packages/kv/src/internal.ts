@@ -10,7 +10,7 @@ export { toDocument } from "./releases/json-schema.ts";
 export { diffLines } from "./releases/line-diff.ts";
 export { localNamespaces, type LocalNamespace } from "./releases/local-releases.ts";
 export * from "./releases/polling-instance.ts";
-export { ReleaseKeys, RELEASES_ROOT } from "./releases/release-keys.ts";
+export { ReleaseKeys } from "./releases/release-keys.ts";
 export { RolloutDriver } from "./releases/rollout-driver.ts";
 export { isSecret, MASK, maskChanges, maskValues } from "./releases/secrets.ts";
 export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./server/denial.ts";

@@ -1,11 +1,6 @@
 import type { OpenNode } from "@dt/cluster";
-import { KvError, onChange, Releases } from "@dt/kv";
-import {
-  localNamespaces,
-  RELEASES_ROOT,
-  RolloutDriver,
-  type LocalNamespace,
-} from "@dt/kv/internal";
+import { KvError, Releases } from "@dt/kv";
+import { localNamespaces, RolloutDriver, type LocalNamespace } from "@dt/kv/internal";
 import { RepeatLog } from "@dt/rpc/internal";
 import type { Logger } from "pino";
 import { gauge, type Family, type Value } from "../metrics/family.ts";
@@ -23,9 +18,9 @@ export class RolloutController {
   readonly #logger: Logger;
   readonly #failures: RepeatLog;
   readonly #timer: NodeJS.Timeout;
-  readonly #stopWatching: () => void;
-  /** Null after a change below `config`. */
-  #namespaces: LocalNamespace[] | null = null;
+  #namespaces: LocalNamespace[] = [];
+  /** The revision of `#namespaces`. A watch would be more exact, but it slows every write to the tree. */
+  #revision = -1;
   readonly #drivers = new Map<string, RolloutDriver>();
   /** The namespaces with a step in flight. */
   readonly #busy = new Set<string>();
@@ -41,9 +36,6 @@ export class RolloutController {
       message: "cannot check the instances of a namespace",
     });
     this.#timer = setInterval(() => this.#tick(), STEP_MS).unref();
-    this.#stopWatching = onChange(node.configState.tree, RELEASES_ROOT, () => {
-      this.#namespaces = null;
-    });
   }
 
   /** Only the leader has samples. A scrape never waits for the cluster, so the instances are those of the previous one. */
@@ -69,14 +61,18 @@ export class RolloutController {
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
-    this.#stopWatching();
   }
 
   #led(): readonly LocalNamespace[] {
     const { configGroup, configState } = this.#node;
-    return !this.#isClosed && configGroup.status().role === "leader"
-      ? (this.#namespaces ??= [...localNamespaces(configState.tree)])
-      : [];
+    if (this.#isClosed || configGroup.status().role !== "leader") {
+      return [];
+    }
+    if (this.#revision !== configState.tree.revision) {
+      this.#revision = configState.tree.revision;
+      this.#namespaces = [...localNamespaces(configState.tree)];
+    }
+    return this.#namespaces;
   }
 
   #tick(): void {
