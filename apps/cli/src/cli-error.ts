@@ -5,37 +5,68 @@ export { messageOf };
 
 /** The code and details of a `CliError`. */
 export type CliFault =
-  /** Invalid or conflicting arguments. */
+  /**
+   * The arguments are invalid or conflict.
+   * @remedy See `--help`.
+   */
   | { readonly code: "DT_CLI_USAGE"; readonly message: string }
-  /** `--endpoints`, DT_ENDPOINTS or a local cluster's file has invalid addresses. */
+  /**
+   * `--endpoints`, DT_ENDPOINTS or a local cluster's file has invalid addresses.
+   * @remedy Use `host:port,host:port`.
+   */
   | { readonly code: "DT_CLI_ENDPOINTS"; readonly from: string; readonly text: string }
+  /**
+   * The key does not exist.
+   * @remedy Check `dt kv list`.
+   */
   | { readonly code: "DT_CLI_NOT_FOUND"; readonly key: string }
+  /**
+   * The queue, job or schedule does not exist, or the job cannot be canceled.
+   * @remedy Check `dt mq queue list`.
+   */
   | { readonly code: "DT_CLI_NO_JOB"; readonly message: string }
+  /**
+   * The key is a directory and has no value.
+   * @remedy Use `dt kv list KEY`.
+   */
   | { readonly code: "DT_CLI_IS_DIRECTORY"; readonly key: string }
   /**
-   * The key does not have the expected value or revision. `modRevision` is its actual revision, or
-   * 0 if it does not exist.
+   * The key does not match what `cas` expected. Nothing was changed.
+   * @remedy Read the key, and then retry.
    */
   | {
       readonly code: "DT_CLI_COMPARE_FAILED";
       readonly key: string;
+      /** The actual revision, or 0 if the key does not exist. */
       readonly modRevision: number;
     }
-  /** A file cannot be read or written. */
+  /**
+   * A file cannot be read, written or parsed.
+   * @remedy Fix the reported cause.
+   */
   | { readonly code: "DT_CLI_FILE"; readonly file: string; readonly reason: string }
-  /** A document cannot be stored as keys, or keys cannot be exported as a document. Nothing was written. */
+  /**
+   * A document cannot be stored as keys, or keys cannot be exported as a document. Nothing was written.
+   * @remedy Fix the listed paths.
+   */
   | {
       readonly code: "DT_CLI_TREE";
       readonly subject: string;
       readonly problems: readonly TreeProblem[];
     }
-  /** The store rejected some leaves. The others are stored. */
+  /**
+   * The cluster rejected some keys, and stored the others.
+   * @remedy Check the listed codes. A retry is safe.
+   */
   | {
       readonly code: "DT_CLI_IMPORT";
       readonly stored: number;
       readonly refused: readonly { readonly key: string; readonly code: string }[];
     }
-  /** An import stopped early. `stored` leaves are stored, and possibly more if `mayBeMore` is set. */
+  /**
+   * The import stopped early, after storing the reported number of keys.
+   * @remedy Fix the cause, and retry.
+   */
   | {
       readonly code: "DT_CLI_IMPORT_BROKEN_OFF";
       readonly stored: number;
@@ -45,7 +76,11 @@ export type CliFault =
       /** Interrupted by Ctrl-C or another signal. */
       readonly isInterrupted?: boolean;
     }
-  /** Producing stopped early. `stored` messages are stored, and possibly more if `mayBeMore` is set. */
+  /**
+   * An input line is invalid, or a send failed. The reported number of messages was stored. After a failed
+   * send, those may not be the first ones.
+   * @remedy Send only the rest. A full retry creates duplicates.
+   */
   | {
       readonly code: "DT_CLI_PRODUCE_BROKEN_OFF";
       readonly stored: number;
@@ -54,23 +89,43 @@ export type CliFault =
       readonly mayBeMore: boolean;
       readonly reason: string;
     }
-  /** Keys were modified during a rollback. `done` of `total` writes were applied. */
+  /**
+   * Another client changed the keys during a rollback.
+   * @remedy Retry.
+   */
   | { readonly code: "DT_CLI_ROLLBACK"; readonly done: number; readonly total: number }
-  /** An assignment is stored, but the instances do not run it. `instances` describes each one that does not. */
+  /**
+   * `--wait` or `--rolling` failed: an instance rejected the release or did not load it in time, no
+   * instance runs it, or another change replaced it.
+   * @remedy Fix the listed reasons. After `--wait`, run `dt config rollback`.
+   */
   | {
       readonly code: "DT_CLI_ROLLOUT";
       readonly reason: string;
       readonly instances: readonly string[];
     }
-  /** Interrupted at a prompt. */
+  /** You pressed Ctrl-C at a prompt. Nothing was changed. */
   | { readonly code: "DT_CLI_INTERRUPTED" }
-  /** The directory is not a node's data directory. */
+  /**
+   * The directory is not a node's data directory.
+   * @remedy Pass one such as `.dt-data/node-1/data`.
+   */
   | { readonly code: "DT_CLI_NO_DATA"; readonly directory: string }
-  /** The snapshot belongs to a different history than the node. Nothing was changed. */
+  /**
+   * The snapshot does not match the node's log, or came from `dt backup save --data`. Nothing was changed.
+   * @remedy Start the node, and it catches up from the leader. To return to the snapshot's state, use
+   * `dt backup restore`.
+   */
   | { readonly code: "DT_CLI_OTHER_HISTORY"; readonly file: string; readonly reason: string }
-  /** `dt dev` is not running for the directory. */
+  /**
+   * No `dt dev` is running with this data directory.
+   * @remedy Start it, or pass `--data`.
+   */
   | { readonly code: "DT_CLI_NO_DEV"; readonly directory: string }
-  /** All processes of a local cluster have exited. */
+  /**
+   * All processes of a local cluster have exited.
+   * @remedy Check the log files.
+   */
   | { readonly code: "DT_CLI_CLUSTER_ENDED" };
 
 /** An error raised by the CLI itself. Match on `code`. */

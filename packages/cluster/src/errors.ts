@@ -17,15 +17,24 @@ export interface NodeExit {
 
 /** The code and details of a `ServerError`. The error reference lists every code and how to handle it. */
 export type ServerFault =
-  /** The configuration is invalid. `problems` lists every error found. */
+  /**
+   * The configuration is invalid. `problems` lists every error found.
+   * @remedy Fix the `problems`.
+   */
   | {
       readonly code: "DT_SERVER_CONFIG";
       readonly source: string;
       readonly problems: readonly ConfigProblem[];
     }
-  /** A node cannot start. Its process exits with `exitCode`, and the `cause` gives the reason. */
+  /**
+   * The node cannot start. Nothing is left open. A server process exits with `exitCode`.
+   * @remedy Fix the `cause`.
+   */
   | { readonly code: "DT_SERVER_START"; readonly exitCode: ExitCode; readonly action: string }
-  /** A launched node exited before it was ready. */
+  /**
+   * A process of a local cluster exited before it was ready.
+   * @remedy Check `lastWords` and the node's log file.
+   */
   | {
       readonly code: "DT_SERVER_NODE_EXITED";
       readonly nodeId: number;
@@ -34,13 +43,19 @@ export type ServerFault =
       /** The last lines of its output. */
       readonly lastWords: string;
     }
-  /** Launched nodes did not become ready in time. */
+  /**
+   * Launched nodes did not become ready in time.
+   * @remedy Check the log files, or increase the timeout.
+   */
   | {
       readonly code: "DT_SERVER_NOT_SERVING";
       readonly timeoutMs: number;
       readonly addresses: readonly string[];
     }
-  /** An option is not an integer from 1 to `max`. */
+  /**
+   * An option is not an integer from 1 to `max`.
+   * @remedy Fix the option.
+   */
   | {
       readonly code: "DT_SERVER_OPTION";
       readonly option: string;
@@ -49,72 +64,133 @@ export type ServerFault =
       /** Set for an option that is not a number. `value` and `max` are then NaN. */
       readonly expected?: string;
     }
-  /** The directory holds a local cluster with a different number of nodes. */
+  /**
+   * The directory holds a local cluster with a different number of nodes.
+   * @remedy Keep the size, or use another directory.
+   */
   | {
       readonly code: "DT_SERVER_NODE_COUNT";
       readonly directory: string;
       readonly found: number;
       readonly wanted: number;
     }
-  /** The cluster in the directory is already running. */
+  /**
+   * The cluster in the directory is already running.
+   * @remedy Use it, or stop it.
+   */
   | { readonly code: "DT_SERVER_RUNNING"; readonly directory: string; readonly address: string }
-  /** A local cluster has no such node. */
+  /**
+   * No node is in this zone.
+   * @remedy Use a zone that the message lists.
+   */
   | {
       readonly code: "DT_SERVER_NO_ZONE";
       readonly zone: string;
       readonly known: readonly string[];
     }
+  /**
+   * The local cluster has no such node.
+   * @remedy Check `cluster.nodes`.
+   */
   | {
       readonly code: "DT_SERVER_NO_NODE";
       readonly nodeId: number;
       readonly known: readonly number[];
     }
-  /** The file that describes a local cluster is invalid. */
+  /**
+   * The file that describes a local cluster is invalid.
+   * @remedy Fix it, or use another directory.
+   */
   | { readonly code: "DT_SERVER_CLUSTER_FILE"; readonly file: string }
-  /** No free port was found. */
+  /**
+   * No port is free at or above the base port.
+   * @remedy Use a lower base port.
+   */
   | { readonly code: "DT_SERVER_NO_PORT"; readonly host: string; readonly from: number }
-  /** The node cannot call the cluster, because it is stopping or is not a member yet. Nothing was sent. */
+  /**
+   * The node cannot call the cluster, because it is stopping or is not a member yet. Nothing was sent.
+   * @remedy Retry, or use another node.
+   */
   | { readonly code: "DT_SERVER_NOT_READY"; readonly reason: string }
-  /** The group definition is invalid. Nothing was changed. */
+  /**
+   * The group description is invalid. Nothing was changed.
+   * @remedy Fix the `problems`.
+   */
   | {
       readonly code: "DT_SERVER_GROUP_INVALID";
       readonly groupId: number;
       readonly problems: readonly string[];
     }
-  /** The group id is already in use. */
+  /**
+   * The group id is already in use.
+   * @remedy Use another id, or omit it.
+   */
   | { readonly code: "DT_SERVER_GROUP_EXISTS"; readonly groupId: number }
-  /** The cluster metadata has no such group. */
+  /**
+   * The cluster metadata has no such group.
+   * @remedy Check `GroupAdmin.list`.
+   */
   | { readonly code: "DT_SERVER_GROUP_UNKNOWN"; readonly groupId: number }
-  /** Groups do not yet have the members that the cluster metadata specifies. Their leaders continue the change. */
+  /**
+   * Groups do not yet have the members that the cluster metadata specifies. Their leaders continue the
+   * change.
+   * @remedy Retry the call.
+   */
   | {
       readonly code: "DT_SERVER_GROUP_PENDING";
       readonly groups: readonly { readonly groupId: number; readonly reason: string }[];
     }
-  /** Nodes that must respond or lead groups are unreachable or drained. Nothing was changed. */
+  /**
+   * Nodes that must respond or lead groups are unreachable or drained. Nothing was changed.
+   * @remedy Start them, or end the drain.
+   */
   | {
       readonly code: "DT_SERVER_NODES_AWAY";
       readonly nodes: readonly { readonly nodeId: number; readonly reason: string }[];
     }
-  /** A group kind is not registered in this process, or is registered twice. */
+  /**
+   * A group kind is not registered in this process, or is registered twice.
+   * @remedy Register each kind once on every node.
+   */
   | {
       readonly code: "DT_SERVER_GROUP_KIND";
       readonly kind: string;
       readonly known: readonly string[];
     }
-  /** The caller lacks the permission for this change. Nothing was changed. */
+  /**
+   * The caller lacks the permission for this change. Nothing was changed.
+   * @remedy Ask an administrator.
+   */
   | { readonly code: "DT_SERVER_RIGHTS_DENIED"; readonly reason: string }
-  /** The change to the ACL is invalid. Nothing was changed. */
+  /**
+   * The change to the ACL is invalid. Nothing was changed.
+   * @remedy Fix the change.
+   */
   | { readonly code: "DT_SERVER_RIGHTS_INVALID"; readonly reason: string }
-  /** An argument of a backup, a restore or a recovery does not fit the data. Nothing was changed. */
+  /**
+   * An option of a backup, a restore or a recovery does not fit the data, or a recovery plan is outdated.
+   * Nothing was changed.
+   * @remedy Fix the call.
+   */
   | { readonly code: "DT_SERVER_ARGUMENT"; readonly reason: string }
-  /** A file or directory of a backup cannot be read or written, or is invalid. */
+  /**
+   * A file or directory of a backup cannot be read or written, or is invalid.
+   * @remedy Check the `file` and the `reason`.
+   */
   | { readonly code: "DT_SERVER_BACKUP_FILE"; readonly file: string; readonly reason: string }
-  /** The state of these groups cannot be saved. No file was written. */
+  /**
+   * The state of some `groups` cannot be saved. No file was written.
+   * @remedy Pass their `kinds` or more data directories, or exclude them with `without`.
+   */
   | {
       readonly code: "DT_SERVER_BACKUP_INCOMPLETE";
       readonly groups: readonly { readonly groupId: number; readonly reason: string }[];
     }
-  /** A replica on disk is unreadable, or its incarnation differs from the cluster metadata. Its data is kept. */
+  /**
+   * A replica on disk is unreadable, or its incarnation differs from the cluster metadata. Its data is
+   * kept.
+   * @remedy Remove the group, or add it to the metadata again.
+   */
   | {
       readonly code: "DT_SERVER_GROUP_OTHER";
       readonly groupId: number;

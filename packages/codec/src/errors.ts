@@ -3,33 +3,81 @@ import { OptionChecker } from "./options/option-checker.ts";
 
 /** The code and details of a `CodecError`. */
 export type CodecFault =
+  /**
+   * A field extends beyond the input.
+   * @remedy Reject the input.
+   */
   | {
       readonly code: "DT_CODEC_TRUNCATED";
       readonly wantedBytes: number;
       readonly leftBytes: number;
     }
+  /**
+   * `expectEnd` found bytes after the last field.
+   * @remedy Reject the input.
+   */
   | { readonly code: "DT_CODEC_TRAILING_BYTES"; readonly leftBytes: number }
+  /**
+   * A number does not fit in a 32-bit message field.
+   * @remedy Fix the caller.
+   */
   | { readonly code: "DT_CODEC_INT32_RANGE"; readonly value: number }
+  /**
+   * A 64-bit value is not a safe integer.
+   * @remedy Reject the input, or fix the caller.
+   */
   | { readonly code: "DT_CODEC_UINT64_RANGE"; readonly value: string }
+  /**
+   * A varint is longer than ten bytes.
+   * @remedy Reject the input.
+   */
   | { readonly code: "DT_CODEC_VARINT"; readonly offset: number }
+  /**
+   * The input is not valid UTF-8, or a string to write has a lone surrogate.
+   * @remedy Reject the input or the string.
+   */
   | { readonly code: "DT_CODEC_UTF8"; readonly offset: number }
+  /**
+   * A write would exceed `maxBytes`.
+   * @remedy Flush the writer, or reject the message.
+   */
   | {
       readonly code: "DT_CODEC_WRITER_FULL";
       readonly neededBytes: number;
       readonly maxBytes: number;
     }
+  /**
+   * A frame declares more than `maxFrameBytes`.
+   * @remedy Close the connection.
+   */
   | {
       readonly code: "DT_CODEC_FRAME_TOO_LARGE";
       readonly frameBytes: number;
       readonly maxFrameBytes: number;
     }
+  /**
+   * A frame declares less than `minFrameBytes`.
+   * @remedy Close the connection.
+   */
   | {
       readonly code: "DT_CODEC_FRAME_TOO_SMALL";
       readonly frameBytes: number;
       readonly minFrameBytes: number;
     }
+  /**
+   * The bytes are not a valid message of that type; see `cause`.
+   * @remedy Reject the request as invalid.
+   */
   | { readonly code: "DT_CODEC_MESSAGE"; readonly reason: string; readonly offset: number }
+  /**
+   * No codec is registered for the type number.
+   * @remedy Reject the request as unsupported.
+   */
   | { readonly code: "DT_CODEC_MESSAGE_TYPE"; readonly type: number }
+  /**
+   * Options are invalid.
+   * @remedy Fix `fault.problems`.
+   */
   | {
       readonly code: "DT_CODEC_OPTIONS";
       readonly owner: string;

@@ -14,13 +14,25 @@ export type KvFault =
       readonly key?: string | undefined;
       readonly oldestRevision?: number | undefined;
     }
-  /** The response could not be decoded. A write may have been applied. */
+  /**
+   * The response could not be decoded. A write may have been applied.
+   * @remedy Use compatible client and server versions.
+   */
   | { readonly code: "DT_KV_BAD_REPLY" }
-  /** The snapshot is invalid. The tree is unchanged. */
+  /**
+   * `restoreSnapshot` received an invalid snapshot.
+   * @remedy Restore another snapshot.
+   */
   | { readonly code: "DT_KV_BAD_SNAPSHOT"; readonly reason: string }
-  /** The options are invalid. Each problem includes the option's path. */
+  /**
+   * Options are invalid, or the state machine does not belong to the group.
+   * @remedy Fix each item of `fault.problems`.
+   */
   | { readonly code: "DT_KV_OPTIONS"; readonly problems: readonly string[] }
-  /** This client no longer holds the lock or leads the election. Another client may. */
+  /**
+   * This client no longer holds the lock or leads the election. Another client may.
+   * @remedy Stop the protected work, and acquire the lock again.
+   */
   | { readonly code: "DT_KV_LOCK_LOST"; readonly key: string }
   /**
    * A release operation conflicted with a concurrent change, found a record that this version
@@ -28,19 +40,56 @@ export type KvFault =
    */
   | {
       readonly code:
+        /**
+         * Another client edited, published or assigned first. `fault.problems` names the author and the
+         * keys.
+         * @remedy Call `state()` again, and review the changes.
+         */
         | "DT_KV_RELEASE_CONFLICT"
+        /**
+         * A release record was edited directly or written by a later version.
+         * @remedy Restore the named key with `dt kv rollback`, or delete it.
+         */
         | "DT_KV_RELEASE_DAMAGED"
+        /**
+         * A release violates the namespace's JSON Schema, or the schema is invalid or exceeds a limit.
+         * @remedy Fix each item of `fault.problems`.
+         */
         | "DT_KV_RELEASE_INVALID"
+        /**
+         * Too many schema checks are pending, or their worker thread failed.
+         * @remedy Retry, or check `cause`.
+         */
         | "DT_KV_RELEASE_UNCHECKED"
+        /**
+         * The release does not exist or is no longer kept.
+         * @remedy Check `history()`.
+         */
         | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
     }
   /** The local settings file is unusable, the settings fail their schema, the cluster is unavailable, or a namespace does not exist. */
   | {
       readonly code:
+        /**
+         * The local settings file is corrupt, unreadable or unwritable.
+         * @remedy Check the file. The next change rewrites it.
+         */
         | "DT_KV_SETTINGS_FILE"
+        /**
+         * The stored settings fail validation, or `dt config` cannot export or apply them.
+         * @remedy Fix each item of `fault.problems`.
+         */
         | "DT_KV_SETTINGS_INVALID"
+        /**
+         * The settings could not be loaded from the cluster.
+         * @remedy Check `cause`. The client keeps retrying.
+         */
         | "DT_KV_SETTINGS_LOCAL"
+        /**
+         * A namespace was deleted or never existed.
+         * @remedy Check its name and the `releases` option, or publish it.
+         */
         | "DT_KV_SETTINGS_MISSING";
       readonly problems: readonly string[];
     };

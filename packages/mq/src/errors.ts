@@ -16,33 +16,63 @@ export interface BatchPosition {
 export type MqFault =
   /** The request was rejected. Nothing was changed. */
   | { readonly code: RejectionCode; readonly reason: string }
-  /** A batch uses an unsupported compression codec or is corrupt. Consumers and workers also name the batch. */
+  /**
+   * A batch uses an unsupported compression codec or is corrupt. Consumers and workers also name the batch.
+   * @remedy Pass the codec in `codecs`, or skip the batch.
+   */
   | ({
       readonly code: "DT_MQ_CODEC";
       readonly codec: number;
       readonly reason: string;
     } & Partial<BatchPosition>)
-  /** The topic does not exist. */
+  /**
+   * The topic does not exist.
+   * @remedy Create it with `createTopic` or `dt mq topic create`.
+   */
   | { readonly code: "DT_MQ_TOPIC_UNKNOWN"; readonly topic: string }
+  /**
+   * A topic with this name exists.
+   * @remedy Use it, or choose another name.
+   */
   | { readonly code: "DT_MQ_TOPIC_EXISTS"; readonly topic: string }
-  /** The topic settings are invalid. Lists every problem. Nothing was changed. */
+  /**
+   * The topic settings are invalid. Lists every problem. Nothing was changed.
+   * @remedy Fix each item of `fault.problems`.
+   */
   | {
       readonly code: "DT_MQ_TOPIC_INVALID";
       readonly topic: string;
       readonly problems: readonly string[];
     }
-  /** The consumer group does not exist or has expired. */
+  /**
+   * The consumer group does not exist or has expired.
+   * @remedy Check `dt mq group list`.
+   */
   | { readonly code: "DT_MQ_GROUP_UNKNOWN"; readonly group: string }
+  /**
+   * The topic has no such partition.
+   * @remedy Partitions are numbered from 0.
+   */
   | {
       readonly code: "DT_MQ_PARTITION_UNKNOWN";
       readonly topic: string;
       readonly partition: number;
     }
-  /** Only the messages in `stored` are known to be stored. The cause explains the failure. */
+  /**
+   * `sendBatch` or `retryDeadLetters` failed partly. `fault.stored` lists the acknowledged messages. The
+   * request may have been executed.
+   * @remedy Check `cause`. Sending the whole batch again creates duplicates.
+   */
   | { readonly code: "DT_MQ_INCOMPLETE"; readonly stored: readonly StoredRun[] }
-  /** The producer's queue is full. The message was not accepted. */
+  /**
+   * The producer's queue is full. The message was not accepted.
+   * @remedy Await pending sends before you send more.
+   */
   | { readonly code: "DT_MQ_PRODUCER_FULL"; readonly messages: number }
-  /** The requested messages were deleted. The partition starts at `startOffset`. */
+  /**
+   * The requested messages were deleted. The partition starts at `startOffset`.
+   * @remedy Seek to `fault.startOffset`.
+   */
   | {
       readonly code: "DT_MQ_OFFSET_TRIMMED";
       readonly topic: string;
@@ -50,7 +80,11 @@ export type MqFault =
       readonly offset: number;
       readonly startOffset: number;
     }
-  /** The codec or schema of a typed topic rejected a value. For a received message, the fault has its position. */
+  /**
+   * The codec or schema of a typed topic rejected a value. For a received message, the fault has its
+   * position.
+   * @remedy Check `fault.problems`. For a received message, `fault` also has its `partition` and `offset`.
+   */
   | {
       readonly code: "DT_MQ_VALUE_INVALID";
       readonly topic: string;
@@ -58,21 +92,45 @@ export type MqFault =
       readonly partition?: number;
       readonly offset?: number;
     }
-  /** A schedule sends nothing for a while, because a clock is or was ahead. */
+  /**
+   * A schedule has sent occurrences early, because a clock is or was ahead.
+   * @remedy Fix the clock. The schedule continues after those occurrences.
+   */
   | { readonly code: "DT_MQ_CLOCK"; readonly reason: string }
-  /** The topic has work queues, but not this one. Nothing was changed. */
+  /**
+   * The topic has work queues, but not this one. Nothing was changed.
+   * @remedy Check `dt mq queue list`, or create the queue with `configure({})`.
+   */
   | { readonly code: "DT_MQ_QUEUE_UNKNOWN"; readonly topic: string; readonly queue: string }
-  /** The job has failed for good. `reason` is the message of its last error. */
+  /**
+   * The awaited job has failed for good, or its result is too large.
+   * @remedy Read `fault.reason`.
+   */
   | { readonly code: "DT_MQ_JOB_FAILED"; readonly reason: string }
-  /** The job is no longer in the queue, and has no stored result. */
+  /**
+   * The awaited job was removed or replaced, was sent without `keepResult`, or its result has expired.
+   * @remedy Send it with `keepResult`, or raise `resultRetentionMs`.
+   */
   | { readonly code: "DT_MQ_JOB_GONE" }
-  /** The producer or the consumer is closed. */
+  /**
+   * The producer, consumer or worker is closed.
+   * @remedy Create a new one.
+   */
   | { readonly code: "DT_MQ_CLOSED" }
-  /** The response could not be decoded. A message may have been stored. */
+  /**
+   * The response could not be decoded. A message may have been stored.
+   * @remedy Use compatible client and server versions.
+   */
   | { readonly code: "DT_MQ_BAD_REPLY" }
-  /** The snapshot is malformed. The state is unchanged. */
+  /**
+   * The snapshot is malformed. The state is unchanged.
+   * @remedy Check the node with `dt log verify`.
+   */
   | { readonly code: "DT_MQ_BAD_SNAPSHOT"; readonly reason: string }
-  /** The options are invalid. Lists every problem with its path. */
+  /**
+   * Options or message fields are invalid.
+   * @remedy Fix each item of `fault.problems`.
+   */
   | { readonly code: "DT_MQ_OPTIONS"; readonly problems: readonly string[] };
 
 /** Codes after which an unacknowledged message may have been stored. */

@@ -2,79 +2,183 @@ import { Status, type IncomingRequest } from "@dt/rpc";
 
 /** The status and message of each rejection. A rejected request changes nothing, unless its message says otherwise. */
 const REJECTIONS = {
+  /**
+   * A work queue's unread messages exceed `--retention-bytes`.
+   * @remedy Start its workers, delete the queue, or raise the limit.
+   */
   DT_MQ_BACKLOG_FULL: [
     Status.denied,
     "the unread messages of a work queue exceed the topic's retentionBytes; start its workers, delete the queue or raise the limit",
   ],
+  /**
+   * The bytes are not a record batch, or its records cannot be decompressed.
+   * @remedy Fix the program that built the batch.
+   */
   DT_MQ_BATCH_MALFORMED: [Status.invalid, "the record batch is malformed"],
+  /**
+   * The batch checksum is wrong.
+   * @remedy Send the batch again.
+   */
   DT_MQ_BATCH_CRC: [Status.invalid, "the record batch failed its CRC check"],
+  /**
+   * The record count in the batch header is wrong.
+   * @remedy Fix the program that built the batch.
+   */
   DT_MQ_BATCH_COUNT: [
     Status.invalid,
     "the records in the batch do not match the count in its header",
   ],
+  /**
+   * The batch is transactional or has another format version.
+   * @remedy Use magic 2, without transactions.
+   */
   DT_MQ_BATCH_NOT_SUPPORTED: [
     Status.notSupported,
     "the version or attributes of the record batch are not supported",
   ],
+  /**
+   * The batch exceeds `--max-batch-bytes`, or is too large after decompression.
+   * @remedy Send less, or raise the limit.
+   */
   DT_MQ_BATCH_TOO_LARGE: [
     Status.tooLarge,
     "the record batch exceeds the topic's maxBatchBytes, or 64 MiB after decompression",
   ],
+  /**
+   * A batch for a compacted topic has a message without a key.
+   * @remedy Give every message a key.
+   */
   DT_MQ_KEY_REQUIRED: [
     Status.invalid,
     "the topic is compacted, and a message in the batch has no key",
   ],
+  /**
+   * A topic cannot have both work queues and compaction.
+   * @remedy Use another topic, or delete the queues.
+   */
   DT_MQ_CLEANUP_POLICY: [
     Status.denied,
     "work queues require a topic without compaction, and compaction requires a compacted topic without work queues",
   ],
+  /**
+   * The batch's timestamp is too far in the future.
+   * @remedy Fix the producer's clock.
+   */
   DT_MQ_TIMESTAMP_AHEAD: [Status.invalid, "the timestamp is more than an hour in the future"],
+  /**
+   * A newer producer has the same id.
+   * @remedy Stop this producer.
+   */
   DT_MQ_PRODUCER_FENCED: [
     Status.denied,
     "the producer was fenced by a newer producer with the same id",
   ],
+  /**
+   * The partition has no record of the producer's earlier batches. The request may have been executed.
+   * @remedy Create a new producer.
+   */
   DT_MQ_PRODUCER_UNKNOWN: [
     Status.denied,
     "the partition has no record of this producer's earlier batches",
   ],
+  /**
+   * The topic has too many stored schedules, or the message of one is too large.
+   * @remedy See the limits.
+   */
   DT_MQ_SCHEDULE_LIMIT: [
     Status.tooLarge,
     "a topic can have 1000 stored schedules, each with a message of up to 16 KiB",
   ],
+  /**
+   * An earlier batch of the producer is missing.
+   * @remedy Send the earlier batch first.
+   */
   DT_MQ_SEQUENCE_GAP: [
     Status.denied,
     "the batch is out of sequence: an earlier batch of this producer is missing",
   ],
+  /**
+   * A replica's disk is almost full. That node logs the condition.
+   * @remedy Free disk space, or shorten retention.
+   */
   DT_MQ_NO_SPACE: [Status.denied, "a replica of the partition is low on disk space"],
+  /**
+   * The offset is beyond the end of the partition.
+   * @remedy Check `dt mq topic describe`.
+   */
   DT_MQ_OFFSET_AHEAD: [Status.denied, "the offset is past the end of the partition"],
+  /**
+   * The member's session has expired.
+   * @remedy Nothing; the member rejoins automatically.
+   */
   DT_MQ_MEMBER_UNKNOWN: [
     Status.denied,
     "the member is not in the consumer group; it may have been evicted",
   ],
+  /**
+   * A newer member has the same `instanceId`.
+   * @remedy Stop this member, and give each process its own id.
+   */
   DT_MQ_MEMBER_FENCED: [
     Status.denied,
     "the member was fenced by a newer member with the same instance id",
   ],
+  /**
+   * The commit was rejected because another member owns the partition.
+   * @remedy Nothing; that member receives the uncommitted messages.
+   */
   DT_MQ_NOT_OWNER: [Status.denied, "another member of the consumer group owns the partition"],
+  /**
+   * The group has rebalanced since the request was made.
+   * @remedy Rejoin the group.
+   */
   DT_MQ_GENERATION: [
     Status.denied,
     "the generation is out of date because the consumer group has rebalanced",
   ],
+  /**
+   * A group with members cannot be moved or deleted.
+   * @remedy Close its members first.
+   */
   DT_MQ_GROUP_IN_USE: [Status.denied, "the consumer group has active members; stop them first"],
+  /**
+   * Native and Kafka clients cannot be members of one group at the same time.
+   * @remedy Use another group, or stop the other clients.
+   */
   DT_MQ_GROUP_PROTOCOL: [
     Status.denied,
     "the consumer group has members that use the other protocol; Kafka clients and native clients cannot share a group",
   ],
+  /**
+   * The worker's `tags` differ from the queue's.
+   * @remedy Use the same tags, or another queue.
+   */
   DT_MQ_QUEUE_TAGS: [Status.denied, "the work queue was created with different tags"],
+  /**
+   * A queue has too many unfinished jobs in the partition.
+   * @remedy The queue continues when jobs finish. Check `dt mq queue list`.
+   */
   DT_MQ_JOBS_FULL: [
     Status.denied,
     "the work queue has reached the limit of 100 000 open jobs in this partition",
   ],
+  /**
+   * The request requires feature level 2 or 3.
+   * @remedy Upgrade all nodes and remove `raft.maxLevel`.
+   */
   DT_MQ_LEVEL: [
     Status.denied,
     "the request requires feature level 2 or higher; upgrade all nodes and remove raft.maxLevel",
   ],
+  /**
+   * The partition has too many work queues.
+   * @remedy Delete one with `dt mq queue delete`.
+   */
   DT_MQ_QUEUES_FULL: [Status.denied, "the partition has reached the limit of 64 work queues"],
+  /**
+   * The server cannot decode the request.
+   * @remedy Use compatible client and server versions.
+   */
   DT_MQ_REQUEST_MALFORMED: [Status.invalid, "the request is malformed"],
 } as const satisfies Readonly<Record<string, readonly [Status, string]>>;
 

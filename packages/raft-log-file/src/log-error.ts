@@ -1,7 +1,11 @@
 import { CodedError, OptionChecker, errorCodeOf } from "@dt/codec/internal";
 /** The code and details of a `LogError`. The error reference lists every code and how to handle it. */
 export type LogFault =
-  /** Acknowledged data is corrupt or missing. */
+  /**
+   * Acknowledged data is corrupt or missing. `fault` names the file, offset and index. Nothing was changed.
+   * @remedy Restart, so that the group fetches the entries from its peers. If `open` fails, keep the files
+   * and replace the replica.
+   */
   | {
       readonly code: "DT_LOG_CORRUPT";
       readonly file: string;
@@ -10,28 +14,41 @@ export type LogFault =
       readonly index: number;
       readonly reason: string;
     }
-  /** The file has a newer format version. */
+  /**
+   * The file has a newer format version.
+   * @remedy Run the newer version.
+   */
   | {
       readonly code: "DT_LOG_FORMAT";
       readonly file: string;
       readonly version: number;
       readonly supported: number;
     }
-  /** The file belongs to another data directory or group. */
+  /**
+   * A file belongs to another group, incarnation or data directory.
+   * @remedy Find out how it got there. Remove the log of an earlier incarnation.
+   */
   | {
       readonly code: "DT_LOG_FOREIGN_FILE";
       readonly file: string;
       readonly expected: string;
       readonly found: string;
     }
-  /** The directory belongs to another node or another cluster. */
+  /**
+   * The directory belongs to another node or another cluster.
+   * @remedy Check the path and the ids.
+   */
   | {
       readonly code: "DT_LOG_IDENTITY";
       readonly file: string;
       readonly expected: string;
       readonly found: string;
     }
-  /** The directory is a copy: its identity file is not the inode that it was written to. */
+  /**
+   * The directory is a copy: its identity file is not the inode that it was written to.
+   * @remedy Delete it, and add a new node. If the original is gone permanently, use `dt log adopt` or
+   * `adoptCopy`.
+   */
   | {
       readonly code: "DT_LOG_CLONED";
       readonly directory: string;
@@ -39,37 +56,72 @@ export type LogFault =
       readonly expected: string;
       readonly found: string;
     }
-  /** The directory is open in another process or instance. `pid` is 0 if unknown. */
+  /**
+   * The directory is open in another process or instance. `pid` is 0 if unknown.
+   * @remedy Stop that process.
+   */
   | { readonly code: "DT_LOG_IN_USE"; readonly directory: string; readonly pid: number }
-  /** The lock cannot be acquired for a reason other than contention. */
+  /**
+   * The lock cannot be created, because the file system lacks sockets or denies access.
+   * @remedy Use a local file system.
+   */
   | { readonly code: "DT_LOG_LOCK"; readonly directory: string; readonly reason: string }
-  /** A write or sync failed, so the disk contents are unknown. This instance accepts no more writes. */
+  /**
+   * A write or sync failed, so the state on disk is unknown. All later writes fail, and so may reopening
+   * the log.
+   * @remedy Check the disk, and restart the process.
+   */
   | { readonly code: "DT_LOG_POISONED"; readonly file: string; readonly operation: string }
-  /** The disk is full or the process has too many open files. Nothing was stored, and the write can be retried. */
+  /**
+   * The disk is full, or the process is out of file descriptors (`lacks: "files"`). Neither this write nor
+   * any queued after it was stored.
+   * @remedy Free space or raise `ulimit -n`, and retry.
+   */
   | { readonly code: "DT_LOG_NO_SPACE"; readonly file: string; readonly lacks?: "files" }
-  /** The write does not continue the log. */
+  /**
+   * The write does not follow the last entry.
+   * @remedy Fix the caller.
+   */
   | { readonly code: "DT_LOG_GAP"; readonly expectedIndex: number; readonly index: number }
-  /** A record exceeds the maximum segment size. */
+  /**
+   * A record exceeds the maximum segment size.
+   * @remedy Write smaller entries.
+   */
   | {
       readonly code: "DT_LOG_RECORD_TOO_LARGE";
       readonly index: number;
       readonly recordBytes: number;
       readonly maxRecordBytes: number;
     }
-  /** The entries are not in the log. */
+  /**
+   * The requested entries are not in the log.
+   * @remedy Fix the range.
+   */
   | {
       readonly code: "DT_LOG_NOT_FOUND";
       readonly wantedIndex: number;
       readonly firstIndex: number;
       readonly lastIndex: number;
     }
-  /** The entries were removed by compaction or replaced by a snapshot. */
+  /**
+   * The entries were removed by compaction or replaced by a snapshot.
+   * @remedy Use a snapshot.
+   */
   | { readonly code: "DT_LOG_COMPACTED"; readonly wantedIndex: number; readonly firstIndex: number }
-  /** A read-only operation, such as open, read or list, failed. */
+  /**
+   * A read-only operation, such as open, read or list, failed.
+   * @remedy Check the disk, and retry.
+   */
   | { readonly code: "DT_LOG_IO"; readonly file: string; readonly operation: string }
-  /** The log or the directory is not open. */
+  /**
+   * The log or the directory is not open.
+   * @remedy Open it again.
+   */
   | { readonly code: "DT_LOG_CLOSED"; readonly directory: string }
-  /** The options are invalid. Lists every problem with its path. */
+  /**
+   * The options are invalid. Lists every problem with its path.
+   * @remedy Fix `fault.problems`.
+   */
   | { readonly code: "DT_LOG_OPTIONS"; readonly problems: readonly string[] };
 
 /** An error of a log or data directory. Match on `code`. */

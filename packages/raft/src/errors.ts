@@ -10,32 +10,80 @@ export interface LeaderHint {
   readonly port: number;
 }
 
-/** The code and details of a `RaftError`. The error reference lists every code and how to handle it. */
+/**
+ * The code and details of a `RaftError`. The error reference lists every code and how to handle it.
+ *
+ * A node also sends these codes to a peer whose connection or request it rejects. No write has happened.
+ *
+ * - `DT_RAFT_WRONG_CLUSTER`: The peer belongs to another cluster. Fix the address or `clusterId`.
+ * - `DT_RAFT_WRONG_MEMBER`: A different node responds at the member's address. Fix the addresses.
+ * - `DT_RAFT_SELF_CONNECTION`: The peer has this node's own id. Fix the addresses or the ids.
+ * - `DT_RAFT_MEMBER_IDENTITY`: `isMember` rejected the peer. Fix its credentials, or `isMember`.
+ * - `DT_RAFT_WRONG_STORE`: The member has a different data directory, or an old copy. Give it a new id and
+ *   an empty directory.
+ * - `DT_RAFT_WRONG_HISTORY`: The member's data predates a restore, or comes from a different restore. Give
+ *   it a new id and an empty directory.
+ * - `DT_RAFT_NEW_HISTORY`: A new member is recording which restore it belongs to. Wait.
+ * - `DT_RAFT_UNKNOWN_MEMBER`: A peer that is not a member requested log entries. Fix the peer.
+ * - `DT_RAFT_SESSION_CALL`: A session call is malformed. Fix the client.
+ * - `DT_RAFT_REQUEST_MALFORMED`: An administration request or a raft message is malformed. Fix the peer.
+ */
 export type RaftFault =
-  /** This node is not the leader. The request was not executed here. */
+  /**
+   * This node is not the leader. The request was not executed here.
+   * @remedy Call the leader. `RaftClient` does this automatically.
+   */
   | { readonly code: "DT_RAFT_NOT_LEADER"; readonly leader: LeaderHint | null }
-  /** The leader stepped down while the request was pending. A write may still be committed. */
+  /**
+   * The leader stepped down while the request was pending. A write may still be committed.
+   * @remedy Check the state before you retry.
+   */
   | { readonly code: "DT_RAFT_LEADERSHIP_LOST"; readonly term: number }
-  /** Too many writes are pending. This write was rejected. */
+  /**
+   * Too many writes are pending, or the leader's disk lags and no voter can take over.
+   * @remedy Back off and retry.
+   */
   | {
       readonly code: "DT_RAFT_PROPOSALS_FULL";
       readonly pending: number;
       readonly pendingBytes: number;
     }
-  /** Too many reads are pending. This read was rejected. */
+  /**
+   * Too many reads are pending. This read was rejected.
+   * @remedy Back off and retry.
+   */
   | { readonly code: "DT_RAFT_READS_FULL"; readonly pending: number }
+  /**
+   * The payload exceeds `maxEntryBytes`.
+   * @remedy Send less.
+   */
   | {
       readonly code: "DT_RAFT_ENTRY_TOO_LARGE";
       readonly payloadBytes: number;
       readonly maxPayloadBytes: number;
     }
-  /** The disk is full. `taken` is true if the write had already been accepted. */
+  /**
+   * The leader's disk is full, and no voter can take over. If `taken` is true, the write may still be
+   * committed.
+   * @remedy Free space. Writes resume automatically.
+   */
   | { readonly code: "DT_RAFT_NO_SPACE"; readonly taken: boolean }
-  /** The group is stopping or has stopped. `taken` is true if the write had already been accepted. */
+  /**
+   * The group is stopping or has stopped. `taken` is true if the write had already been accepted. Check
+   * `mayHaveExecuted`.
+   * @remedy Use another node.
+   */
   | { readonly code: "DT_RAFT_GROUP_STOPPED"; readonly groupId: number; readonly taken: boolean }
-  /** The log failed permanently, and the group has stopped. */
+  /**
+   * The log failed permanently, and the group has stopped. The request may have been executed.
+   * @remedy Repair the disk, and restart.
+   */
   | { readonly code: "DT_RAFT_LOG_FAILED"; readonly groupId: number }
-  /** Log entries are corrupt and no other member has them. The group does not start. */
+  /**
+   * Entries that may be committed are corrupt, and no other member has them. The group does not start, and
+   * nothing was changed.
+   * @remedy Restore the data of a member that had them.
+   */
   | {
       readonly code: "DT_RAFT_LOG_DAMAGED";
       readonly groupId: number;
@@ -48,15 +96,20 @@ export type RaftFault =
       /** The response of each other member. */
       readonly answers: readonly string[];
     }
-  /** The state machine threw or returned an invalid result. The group has stopped and applies no further entries. */
+  /**
+   * The state machine threw or returned an invalid result. The group has stopped and applies no further
+   * entries. The request may have been executed.
+   * @remedy Fix it. Otherwise it fails again at the same index.
+   */
   | {
       readonly code: "DT_RAFT_APPLY_FAILED";
       readonly groupId: number;
       readonly index: number;
     }
   /**
-   * The group uses a feature level that the nodes `nodeIds` do not support, or this node if the
-   * list is empty. `version` is a version that supports it; empty if unknown.
+   * The group uses a feature level that the nodes `nodeIds` do not support, or this node if the list is
+   * empty. `version` is a version that supports it; empty if unknown. Check `mayHaveExecuted`.
+   * @remedy Upgrade that node. Its data is intact.
    */
   | {
       readonly code: "DT_RAFT_LEVEL";
@@ -66,8 +119,10 @@ export type RaftFault =
       readonly nodeIds: readonly NodeId[];
     }
   /**
-   * This node does not know the entry's kind. If `index` is 0, the entry was rejected before it reached any log.
-   * Otherwise the group has stopped before that entry, and another version is needed to apply it.
+   * This node does not know the entry's kind. If `index` is 0, the entry was rejected before it reached any
+   * log. Otherwise the group has stopped before that entry, and another version is needed to apply it.
+   * Check `mayHaveExecuted`.
+   * @remedy Upgrade all members before you use the type.
    */
   | {
       readonly code: "DT_RAFT_ENTRY_UNKNOWN";
@@ -78,20 +133,31 @@ export type RaftFault =
       readonly level: number;
       readonly version: string;
     }
-  /** The nodes `nodeIds` lack a capability of the application, or did not respond. Nothing was executed. */
+  /**
+   * The nodes `nodeIds` lack a capability of the application, or did not respond. Nothing was executed.
+   * @remedy Finish the upgrade, and start all members.
+   */
   | {
       readonly code: "DT_RAFT_UNSUPPORTED";
       readonly groupId: number;
       readonly capability: string;
       readonly nodeIds: readonly NodeId[];
     }
-  /** An internal invariant was violated, and the group has stopped. This is a bug. */
+  /**
+   * An internal invariant was violated, and the group has stopped. This is a bug. The request may have been
+   * executed.
+   * @remedy Report the bug, with the `cause`.
+   */
   | { readonly code: "DT_RAFT_INTERNAL"; readonly groupId: number }
-  /** The group does not support sessions, because its state machine does not keep results. */
+  /**
+   * The group does not support sessions, because its state machine does not keep results.
+   * @remedy Implement `encodeResult` and `decodeResult`.
+   */
   | { readonly code: "DT_RAFT_NO_SESSIONS"; readonly groupId: number }
   /**
-   * The session has expired or belongs to another client. This request was not executed, but an
-   * earlier attempt of the same call may have been.
+   * The session has expired or belongs to another client. This request was not executed, but an earlier
+   * attempt of the same call may have been.
+   * @remedy `RaftClient` opens a new session, or reports `DT_RAFT_OUTCOME_UNKNOWN`.
    */
   | {
       readonly code: "DT_RAFT_SESSION_EXPIRED";
@@ -99,8 +165,9 @@ export type RaftFault =
       readonly session: number;
     }
   /**
-   * The call's sequence number is already acknowledged, is too far ahead, or already has its entry.
-   * The request was not executed.
+   * The call's sequence number is already acknowledged, is too far ahead, or already has its entry. The
+   * request was not executed.
+   * @remedy Fix the client or the handler.
    */
   | {
       readonly code: "DT_RAFT_SESSION_SEQUENCE";
@@ -108,25 +175,51 @@ export type RaftFault =
       readonly session: number;
       readonly sequence: number;
     }
-  /** The group does not support snapshots: it has no snapshot store, or its state machine cannot create them. */
+  /**
+   * The group does not support snapshots: it has no snapshot store, or its state machine cannot create
+   * them.
+   * @remedy Provide both.
+   */
   | { readonly code: "DT_RAFT_NO_SNAPSHOTS"; readonly groupId: number }
-  /** A requested snapshot failed. See `cause`. */
+  /**
+   * A requested snapshot failed. See `cause`.
+   * @remedy Fix the `cause`.
+   */
   | { readonly code: "DT_RAFT_SNAPSHOT_FAILED"; readonly groupId: number }
-  /** No valid snapshot covers the entries before the start of the log, and no other member could send one. */
+  /**
+   * No valid snapshot covers the entries before the start of the log, and no other member could send one.
+   * @remedy Restore from a backup.
+   */
   | {
       readonly code: "DT_RAFT_SNAPSHOT_MISSING";
       readonly groupId: number;
       readonly firstIndex: number;
     }
-  /** The requested entries were compacted. The log starts at `firstIndex`. */
+  /**
+   * The requested entries were compacted. The log starts at `firstIndex`.
+   * @remedy Read the current state, and continue from its index.
+   */
   | { readonly code: "DT_RAFT_COMPACTED"; readonly groupId: number; readonly firstIndex: number }
-  /** The state machine failed to restore a valid snapshot, and the group has stopped. */
+  /**
+   * The state machine failed to restore a valid snapshot, and the group has stopped.
+   * @remedy Fix `restoreSnapshot`.
+   */
   | { readonly code: "DT_RAFT_RESTORE_FAILED"; readonly groupId: number; readonly index: number }
-  /** The `StateStore` failed to load or sync, or does not belong to the log. The group has stopped or did not start. */
+  /**
+   * The `StateStore` failed to load or sync, or does not belong to the log. The group has stopped or did
+   * not start. The request may have been executed.
+   * @remedy Fix `fault.problem`. A deleted store is refilled from the other members.
+   */
   | { readonly code: "DT_RAFT_STORE_FAILED"; readonly groupId: number; readonly problem: string }
-  /** The options are invalid. `problems` lists each problem with its path. */
+  /**
+   * The options are invalid. `problems` lists each problem with its path.
+   * @remedy Fix `fault.problems`.
+   */
   | { readonly code: "DT_RAFT_OPTIONS"; readonly problems: readonly string[] }
-  /** The client found no leader before the deadline. Nothing was executed. */
+  /**
+   * The client found no leader before the deadline. Nothing was executed.
+   * @remedy Check that a majority is running.
+   */
   | {
       readonly code: "DT_RAFT_NO_LEADER";
       readonly timeoutMs: number;
@@ -134,33 +227,63 @@ export type RaftFault =
       /** Why the client could not connect, if it has no connection to any node. */
       readonly connectError?: Error | undefined;
     }
-  /** No node in the cluster hosts this group. Nothing was executed. */
+  /**
+   * No node in the cluster hosts this group. Nothing was executed.
+   * @remedy Fix the id, or add the group.
+   */
   | { readonly code: "DT_RAFT_GROUP_NOT_FOUND"; readonly groupId: number }
-  /** The caller's signal aborted the call. `taken` is true if the request had been sent. */
+  /**
+   * The caller's signal aborted the call. `taken` is true if the request had been sent. Check
+   * `mayHaveExecuted`.
+   */
   | { readonly code: "DT_RAFT_CANCELLED"; readonly taken: boolean }
-  /** The response was lost, or it does not show whether the request was executed. */
+  /**
+   * The response was lost, or a retry was rejected after a lost response. If the handler threw,
+   * `fault.remoteCode` is `DT_RPC_HANDLER_FAILED`. The request may have been executed.
+   * @remedy Check the state before you retry.
+   */
   | {
       readonly code: "DT_RAFT_OUTCOME_UNKNOWN";
       readonly command: number;
       /** The code of the response that ended the call, such as DT_RPC_HANDLER_FAILED. Absent without a response. */
       readonly remoteCode?: string;
     }
-  /** The client is closed. */
+  /**
+   * The client is closed.
+   * @remedy Create a new client.
+   */
   | { readonly code: "DT_RAFT_CLIENT_CLOSED" }
-  /** The leader has not yet committed the entries that the request depends on. This is temporary. */
+  /**
+   * The leader has not yet committed the entries that the request depends on. This is temporary.
+   * @remedy Retry shortly.
+   */
   | { readonly code: "DT_RAFT_NOT_READY" }
-  /** Another membership change is in progress. Its configuration is at `index`. */
+  /**
+   * Another membership change is in progress. Its configuration is at `index`.
+   * @remedy Wait, or commit or abort it.
+   */
   | { readonly code: "DT_RAFT_CHANGE_PENDING"; readonly index: number }
-  /** The leader is transferring leadership to `to`. */
+  /**
+   * The leader is transferring leadership to `to`.
+   * @remedy Retry shortly.
+   */
   | { readonly code: "DT_RAFT_TRANSFERRING"; readonly to: NodeId }
-  /** The transfer target must be another voter. */
+  /**
+   * The target is not a voter, or is the leader during another transfer.
+   * @remedy Choose another voter.
+   */
   | { readonly code: "DT_RAFT_TRANSFER_TARGET"; readonly to: NodeId }
   /**
-   * The target did not become leader within an election timeout, and the current leader continues.
-   * 0 = no target was given. With `isStalled`, the transfer did not start, because the target's state machine has stalled.
+   * The target did not become leader within an election timeout, and the current leader continues. 0 = no
+   * target was given. With `isStalled`, the transfer did not start, because the target's state machine has
+   * stalled.
+   * @remedy Check that it is running and has caught up.
    */
   | { readonly code: "DT_RAFT_TRANSFER_FAILED"; readonly to: NodeId; readonly isStalled?: boolean }
-  /** The current members differ from those that the request expects. */
+  /**
+   * The current members differ from those that the request expects.
+   * @remedy Read the members again.
+   */
   | {
       readonly code: "DT_RAFT_OLD_MEMBERS";
       readonly voters: readonly NodeId[];
@@ -168,13 +291,20 @@ export type RaftFault =
       /** The witnesses among `voters`, if there are any. */
       readonly witnesses?: readonly NodeId[];
     }
-  /** The requested membership is invalid. `problems` lists each problem. */
+  /**
+   * The requested membership is invalid. `problems` lists each problem.
+   * @remedy Fix `fault.problems`.
+   */
   | { readonly code: "DT_RAFT_MEMBERS_INVALID"; readonly problems: readonly string[] }
-  /** These new voters are unresponsive or lag too far behind. */
+  /**
+   * New voters are unreachable, or lag by more than `catchUpEntries`.
+   * @remedy Start them, wait, or pass `force`.
+   */
   | { readonly code: "DT_RAFT_MEMBERS_BEHIND"; readonly ids: readonly NodeId[] }
   /**
-   * These voters have not responded within an election timeout. Without them the old or the new
-   * voters have no quorum, so the change would make the group unavailable.
+   * These voters have not responded within an election timeout. Without them the old or the new voters have
+   * no quorum, so the change would make the group unavailable.
+   * @remedy Start them, choose other members, or pass `force`.
    */
   | {
       readonly code: "DT_RAFT_VOTERS_SILENT";
@@ -182,9 +312,15 @@ export type RaftFault =
       /** The witnesses among `ids`, if there are any. */
       readonly witnesses?: readonly NodeId[];
     }
-  /** No change was prepared at the given index. `active` is the index of the active configuration. */
+  /**
+   * No change was prepared at the given index. `active` is the index of the active configuration.
+   * @remedy Read the members again.
+   */
   | { readonly code: "DT_RAFT_PREPARE_INDEX"; readonly active: number }
-  /** The node is not a voter, has not applied a membership change, or is bound by a leader's lease. */
+  /**
+   * The node is not a voter, has not applied a membership change, or is bound by a leader's lease.
+   * @remedy Use another node.
+   */
   | { readonly code: "DT_RAFT_CANNOT_CAMPAIGN" };
 
 /** Codes after which a write may have been executed although it was not acknowledged. */

@@ -1,8 +1,12 @@
 import { Status, statusName } from "./wire/status.ts";
 import type { ResponseCode } from "./wire/response-code.ts";
 
-/** The code and details of an RpcError. docs/reference/rpc.md lists each code and how to handle it. */
+/** The code and details of an RpcError. The error reference lists each code and how to handle it. */
 export type RpcFault =
+  /**
+   * The peer responded with an error. Check `mayHaveExecuted`.
+   * @remedy Look up `remoteCode`.
+   */
   | {
       readonly code: "DT_RPC_REMOTE";
       readonly status: Status;
@@ -10,29 +14,83 @@ export type RpcFault =
       readonly remoteMessage: string;
       readonly detail: Buffer | null;
     }
+  /**
+   * The deadline expired. The request may have been executed if it was sent.
+   * @remedy Retry if it is safe.
+   */
   | { readonly code: "DT_RPC_TIMEOUT"; readonly timeoutMs: number; readonly wasSent: boolean }
+  /**
+   * The connection failed during the call; see `cause`. The request may have been executed if it was sent.
+   * @remedy Retry if it is safe.
+   */
   | { readonly code: "DT_RPC_CONNECTION_LOST"; readonly wasSent: boolean }
+  /** This side closed the connection. The request may have been executed if it was sent. */
   | { readonly code: "DT_RPC_CLOSED"; readonly wasSent: boolean }
+  /**
+   * The peer accepts no new calls on this connection.
+   * @remedy Retry later, or on another server.
+   */
   | { readonly code: "DT_RPC_STOPPING" }
+  /** The caller cancelled, or its request iterable threw. The request may have been executed if it was sent. */
   | {
       readonly code: "DT_RPC_CANCELLED";
       readonly wasSent: boolean;
       /** The error of the outgoing message source, if that caused the cancellation. */
       readonly source?: string | null;
     }
+  /**
+   * The peer does not support streams.
+   * @remedy Upgrade the peer, or use a unary method.
+   */
   | { readonly code: "DT_RPC_NO_STREAMS" }
+  /**
+   * The peer violated the stream protocol; see `violation`. The request may have been executed.
+   * @remedy Fix the peer.
+   */
   | { readonly code: "DT_RPC_STREAM"; readonly violation: ResponseCode; readonly fact: string }
+  /**
+   * A service definition or implementation is invalid.
+   * @remedy Fix the listed `problems`.
+   */
   | { readonly code: "DT_RPC_SERVICE"; readonly problems: readonly string[] }
+  /**
+   * The peer does not support groups.
+   * @remedy Use group 0.
+   */
   | { readonly code: "DT_RPC_NO_GROUPS"; readonly groupId: number }
+  /**
+   * There is no connection.
+   * @remedy Retry, or set `waitForConnection`.
+   */
   | { readonly code: "DT_RPC_NOT_CONNECTED"; readonly address: string }
+  /**
+   * `maxWaitingCalls` calls are already waiting.
+   * @remedy Back off and retry.
+   */
   | { readonly code: "DT_RPC_FLOW_CONTROL"; readonly waitingCalls: number; readonly limit: number }
+  /**
+   * The message exceeds the peer's limit.
+   * @remedy Send less, or raise `maxFrameBytes` or `streamWindowBytes` on the peer.
+   */
   | {
       readonly code: "DT_RPC_TOO_LARGE";
       readonly frameBytes: number;
       readonly maxFrameBytes: number;
     }
+  /**
+   * `encode` threw, or the command or group id is out of range.
+   * @remedy Fix the arguments.
+   */
   | { readonly code: "DT_RPC_ENCODE" }
+  /**
+   * `decode` threw; see `cause`. The request may have been executed.
+   * @remedy Use the same encoding on both sides.
+   */
   | { readonly code: "DT_RPC_BAD_REPLY" }
+  /**
+   * The connection attempt failed; see `errno`.
+   * @remedy Check the address. The client keeps trying.
+   */
   | {
       readonly code: "DT_RPC_CONNECT";
       readonly address: string;
@@ -40,25 +98,69 @@ export type RpcFault =
       /** The server closed a plaintext connection during the handshake, as a TLS server does. */
       readonly mayNeedTls?: boolean;
     }
+  /**
+   * No connection was established in time.
+   * @remedy Check the address. The client keeps trying.
+   */
   | {
       readonly code: "DT_RPC_CONNECT_TIMEOUT";
       readonly address: string;
       readonly timeoutMs: number;
     }
+  /**
+   * The server cannot listen; see `errno`. `ECANCELED` means that it was closed.
+   * @remedy Free the address, or use another.
+   */
   | { readonly code: "DT_RPC_LISTEN"; readonly address: string; readonly errno: string }
+  /**
+   * The socket failed or closed; see `errno`.
+   * @remedy Nothing. The client reconnects.
+   */
   | { readonly code: "DT_RPC_SOCKET"; readonly errno: string }
+  /**
+   * The peer did not finish the handshake.
+   * @remedy Check that the peer is a dt server.
+   */
   | { readonly code: "DT_RPC_HANDSHAKE_TIMEOUT"; readonly timeoutMs: number }
+  /**
+   * The peer rejected the connection.
+   * @remedy Look up `remoteCode`.
+   */
   | {
       readonly code: "DT_RPC_REFUSED";
       readonly status: Status;
       readonly remoteCode: string | null;
       readonly remoteMessage: string;
     }
+  /**
+   * A recording cannot be written or read. Calls are not affected.
+   * @remedy Fix the `problem`.
+   */
   | { readonly code: "DT_RPC_RECORDING"; readonly problem: string }
+  /**
+   * The local `onHandshake` rejected the peer.
+   * @remedy Check the address.
+   */
   | { readonly code: "DT_RPC_REJECTED"; readonly reason: string; readonly fact: string }
+  /**
+   * The peer violated the protocol; see `violation`.
+   * @remedy Check what listens at the address.
+   */
   | { readonly code: "DT_RPC_PROTOCOL"; readonly violation: string; readonly fact: string }
+  /**
+   * One of your listeners threw, and the connection was closed.
+   * @remedy Fix the `cause`.
+   */
   | { readonly code: "DT_RPC_LISTENER" }
+  /**
+   * For `peerTimeoutMs`, the peer read nothing and sent neither a frame nor 4 KiB.
+   * @remedy Check the peer and the network.
+   */
   | { readonly code: "DT_RPC_PEER_SILENT"; readonly silentMs: number }
+  /**
+   * The peer sends but does not read.
+   * @remedy Find out why the peer is blocked.
+   */
   | {
       readonly code: "DT_RPC_SLOW_PEER";
       readonly bufferedBytes: number;
@@ -66,19 +168,35 @@ export type RpcFault =
       /** How long the peer has read nothing. 0 if the byte limit was exceeded instead. */
       readonly stuckMs: number;
     }
+  /**
+   * The server closed a throttled connection at the memory budget.
+   * @remedy Find the slow peer, or raise the budget.
+   */
   | {
       readonly code: "DT_RPC_MEMORY_BUDGET";
       readonly heldBytes: number;
       /** Whether the peer was too slow to send or read. Otherwise it waited too long for memory. */
       readonly isStalled: boolean;
     }
+  /**
+   * The login failed. On a client, the server skipped the login or did not prove its identity.
+   * @remedy Check the address, and `auth` on both sides.
+   */
   | { readonly code: "DT_RPC_UNAUTHENTICATED"; readonly address: string; readonly reason: string }
+  /**
+   * The TLS handshake failed; see `reason`, such as `CERT_HAS_EXPIRED`.
+   * @remedy Fix the certificates, `ca` or `serverName`.
+   */
   | {
       readonly code: "DT_RPC_TLS";
       readonly address: string;
       /** The TLS or certificate error code, such as CERT_HAS_EXPIRED. */
       readonly reason: string;
     }
+  /**
+   * Options or arguments are invalid.
+   * @remedy Fix the listed `problems`.
+   */
   | { readonly code: "DT_RPC_OPTIONS"; readonly problems: readonly string[] };
 
 type RpcErrorOptions = ErrorOptions & { readonly method?: string };

@@ -1,13 +1,21 @@
 import { is, OptionChecker } from "@dt/codec/internal";
 import { RpcError, ServiceError, Status } from "@dt/rpc";
 
+/** A statement violated a constraint. */
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";
+/** The method threw another error. The server logs it. State in memory may have changed. */
 export const FAILED = "DT_SERVICE_FAILED";
+/** The input is not JSON, or does not match the schema. */
 export const INPUT = "DT_SERVICE_INPUT";
+/** The input has no key, or belongs to another shard. */
 export const SHARD = "DT_SERVICE_SHARD";
+/** The replica cannot read its database now. */
 export const UNAVAILABLE = "DT_SERVICE_UNAVAILABLE";
+/** The server lacks the method, or has not enabled it yet. The message names the nodes to upgrade. */
 export const UNSUPPORTED = "DT_SERVICE_UNSUPPORTED";
+/** The result is not JSON. State in memory may have changed. */
 export const VALUE = "DT_SERVICE_VALUE";
+/** In a node's log: its data needs another version of the service. */
 export const VERSION = "DT_SERVICE_VERSION";
 
 export const MAX_MESSAGE_LENGTH = 1000;

@@ -1,5 +1,8 @@
 import { isUserActive } from "./user-activity.ts";
 
+/** The browser cannot reach the node that served the console. */
+const OFFLINE = "DT_CONSOLE_OFFLINE";
+
 /** An error response from the server. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
@@ -50,7 +53,7 @@ export async function ask<T>(path: string, request: Request = {}): Promise<T> {
     if (request.signal?.aborted === true) {
       throw cause;
     }
-    throw new ApiError(0, "DT_CONSOLE_OFFLINE", "the node does not respond");
+    throw new ApiError(0, OFFLINE, "the node does not respond");
   });
   const text = await response.text();
   if (response.ok) {

@@ -6,6 +6,9 @@ import { RpcError } from "@dt/rpc";
 import { HttpError } from "./http-error.ts";
 import { boundedMessage, jsonResponse, type JsonResponse } from "./response.ts";
 
+/** An internal error occurred. See the node's log. Status: 500. */
+const FAILED = "DT_HTTP_FAILED";
+
 /** HTTP statuses of the cluster errors that do not mean "retry later". */
 const STATUSES: Readonly<Record<string, number>> = {
   DT_KV_KEY_EMPTY_SEGMENT: 400,
@@ -76,7 +79,7 @@ export function failureOf(
   }
   report(error);
   const message = "internal error; see the node's log";
-  return jsonResponse(500, { code: "DT_HTTP_FAILED", message, mayHaveExecuted: !isRead });
+  return jsonResponse(500, { code: FAILED, message, mayHaveExecuted: !isRead });
 }
 
 /** Returns the cluster's code and message, unwrapping a remote error from its RPC error. */

@@ -1,6 +1,7 @@
 /** A client violated the protocol or failed to authenticate, and its connection is closed. */
 export class ProtocolError extends Error {
   override readonly name = "ProtocolError";
+  /** A Kafka client violated the protocol or failed to log in. The node closes its connection. */
   readonly code = "DT_KAFKA_PROTOCOL";
 
   constructor(reason: string) {

@@ -2,9 +2,15 @@ import { CodedError } from "@dt/codec/internal";
 
 /** The code and details of a `SnapshotError`. The error reference lists every code and how to handle it. */
 export type SnapshotFault =
-  /** The store has no snapshot with this id. */
+  /**
+   * The store has no snapshot with this id.
+   * @remedy Use another one.
+   */
   | { readonly code: "DT_SNAPSHOT_NOT_FOUND"; readonly id: string }
-  /** The stored data is corrupt. None of the corrupt data was returned. */
+  /**
+   * The snapshot is corrupt or unreadable. No corrupt bytes were returned.
+   * @remedy Remove it. Use the previous one, or fetch one from a peer.
+   */
   | {
       readonly code: "DT_SNAPSHOT_DAMAGED";
       readonly id: string;
@@ -12,13 +18,25 @@ export type SnapshotFault =
       readonly offset: number;
       readonly reason: string;
     }
-  /** The limit of concurrent snapshot writers is reached. */
+  /**
+   * The limit of concurrent snapshot writers is reached.
+   * @remedy Retry later.
+   */
   | { readonly code: "DT_SNAPSHOT_BUSY"; readonly directory: string; readonly maxWriters: number }
-  /** The disk is full. The snapshot was not stored, and earlier snapshots are unchanged. */
+  /**
+   * The disk is full. The snapshot was not stored, and earlier snapshots are unchanged.
+   * @remedy Free space, and retry.
+   */
   | { readonly code: "DT_SNAPSHOT_NO_SPACE"; readonly file: string }
-  /** A file system operation failed. The snapshot was not stored. */
+  /**
+   * A file system operation failed. The snapshot was not stored.
+   * @remedy Check the disk, and retry.
+   */
   | { readonly code: "DT_SNAPSHOT_IO"; readonly file: string; readonly operation: string }
-  /** The store, the writer or the reader is not open. */
+  /**
+   * The store, reader or writer is closed, or the snapshot was aborted.
+   * @remedy Open it again.
+   */
   | { readonly code: "DT_SNAPSHOT_CLOSED"; readonly directory: string };
 
 /** An error of the snapshot store. Match on `code`. Foreign files and newer formats cause a `LogError` instead. */
