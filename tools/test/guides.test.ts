@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { needsPrograms } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import { follow, root } from "./guides/project.ts";
-import { missingLine, stepsOf } from "./guides/steps.ts";
+import { missingLine, type Step, stepsOf } from "./guides/steps.ts";
 
 const read = (page: string): string => readFileSync(join(root, page), "utf8");
 const PROGRAMS = ["kcat", "etcdctl", "openssl", "curl", "python3", "kube-apiserver"];
@@ -30,10 +30,23 @@ test("the README's examples work", async () => {
   await follow([{ line: 0, kind: "background", ...start }, ...examples]);
 });
 
-test.each(globSync("packages/*/README.md", { cwd: root }))("%s type-checks", async (page) => {
-  const blocks = [...read(page).matchAll(/^```ts.*\n([^]*?)^```/gmu)];
-  expect(blocks).not.toEqual([]);
-  await follow(blocks.map(({ 1: text = "" }, line) => ({ line, kind: "snippet", text })));
+const READMES = globSync(["packages/*/README.md", "apps/server/README.md"], { cwd: root });
+
+test.each(READMES)("the example of %s runs as printed", async (page) => {
+  const text = /^```ts\n([^]*?)^```/mu.exec(read(page))?.[1] ?? "";
+  expect(text).toContain("import ");
+  const servers = (read(page).match(/npx dt dev --\w+/gu) ?? []).map((command): Step => ({
+    line: 0,
+    kind: "background",
+    text: command,
+    expected: ["The cluster serves"],
+  }));
+  const expected = read(page).match(/(?<=(?:It|program|run) prints `)[^`]+/gu) ?? [];
+  await follow([
+    ...servers,
+    { line: 0, kind: "save", file: "example.mts", text },
+    { line: 0, kind: "run", text: "node example.mts", expected },
+  ]);
 });
 
 describe("the check of a page", () => {

@@ -10,7 +10,9 @@ const PACKAGE = new URL("../../", import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, PACKAGE), "utf8");
 
 test("the example counts, and keeps its counters across runs", async () => {
-  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/counters.ts")}\`\`\``);
+  expect(read("README.md").replaceAll('"dt/', '"@dt/')).toContain(
+    `\`\`\`ts\n${read("examples/counters.ts")}\`\`\``,
+  );
   const program = fileURLToPath(new URL("dist/examples/counters.js", PACKAGE));
   const args = [program, scratch(), String(await freePorts(1))];
   for (const count of [1, 2]) {

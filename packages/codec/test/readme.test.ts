@@ -6,7 +6,9 @@ const PACKAGE = new URL("../../", import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, PACKAGE), "utf8");
 
 test("the README example decodes a frame", () => {
-  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/frames.ts")}\`\`\``);
+  expect(read("README.md").replaceAll('"dt/', '"@dt/')).toContain(
+    `\`\`\`ts\n${read("examples/frames.ts")}\`\`\``,
+  );
   expect(received).toEqual(["42 hello"]);
 });
 

@@ -73,7 +73,9 @@ function tableRows(heading: string): string[][] {
 
 it("runs the example in the README", async () => {
   const example = fileURLToPath(new URL("examples/settings.ts", folder));
-  expect(readme).toContain(`\`\`\`ts\n${readFileSync(example, "utf8")}\`\`\``);
+  expect(readme.replaceAll('"dt/', '"@dt/')).toContain(
+    `\`\`\`ts\n${readFileSync(example, "utf8")}\`\`\``,
+  );
   const [port = 0] = await freePorts(1);
   const compiled = fileURLToPath(new URL("dist/examples/settings.js", folder));
   const output = execFileSync(process.execPath, [compiled, String(port)], { encoding: "utf8" });

@@ -67,7 +67,9 @@ it("lists every error code once, in order, with an action", () => {
 });
 
 it("shows the example in the README exactly as it is run", () => {
-  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/embedded.ts")}\`\`\``);
+  expect(read("README.md").replaceAll('"dt/', '"@dt/')).toContain(
+    `\`\`\`ts\n${read("examples/embedded.ts")}\`\`\``,
+  );
 });
 
 it("states the actual topic defaults", () => {

@@ -61,7 +61,7 @@ test("the standalone example keeps its log across runs", async () => {
 // tools/test/pack.test.ts runs this example.
 test("the README shows the durable counter example", async () => {
   const source = await readFile(new URL("examples/durable-counter.ts", packageRoot), "utf8");
-  expect(readme).toContain(`\`\`\`ts\n${source}\`\`\``);
+  expect(readme.replaceAll('"dt/', '"@dt/')).toContain(`\`\`\`ts\n${source}\`\`\``);
 });
 
 test("the reference describes every error code, in order", () => {

@@ -17,7 +17,9 @@ function listedBetween(heading: string, nextHeading: string): Set<string> {
 }
 
 test("the README example applies an entry", async () => {
-  expect(read("README.md")).toContain(`\`\`\`ts\n${read("test/readme-example.ts")}\`\`\``);
+  expect(read("README.md").replaceAll('"dt/', '"@dt/')).toContain(
+    `\`\`\`ts\n${read("test/readme-example.ts")}\`\`\``,
+  );
   const program = fileURLToPath(new URL("dist/test/readme-example.js", PACKAGE));
   const { stdout } = await promisify(execFile)(process.execPath, [program]);
   expect(stdout).toBe("42\n");

@@ -15,10 +15,6 @@ export const root = fileURLToPath(new URL("../../../../", import.meta.url));
 const INSTALLED = new Map([
   ["dt", "."],
   [".bin/dt", "apps/cli/bin/dt.mjs"],
-  ["@dt/server", "apps/server"],
-  ...fs
-    .readdirSync(join(root, "packages"))
-    .map((name) => [`@dt/${name}`, `packages/${name}`] as const),
   ...["@types", "@bufbuild", "typescript", "ts-proto", "zod", "pino", "protobufjs"].map(
     (name) => [name, `node_modules/${name}`] as const,
   ),
