@@ -1,6 +1,15 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join, relative } from "node:path";
+import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
 
 /** The parts of a package that come from the current build. */
 const CURRENT = [
@@ -29,12 +38,19 @@ export function checkOutTests(root: string, commit: string, directory: string): 
     const there = join(directory, name);
     mkdirSync(join(there, "dist"));
     const tests = existsSync(join(there, "test")) ? compileTests(root, there) : [];
+    tests.forEach((file) => awaitCurrentLevel(file));
     for (const part of CURRENT.filter((each) => existsSync(join(root, name, each)))) {
       rmSync(join(there, part), { recursive: true, force: true });
       symlinkSync(join(root, name, part), join(there, part));
     }
     return tests.map((file) => relative(directory, file));
   });
+}
+
+/** The setup of some tests waits until a new group has the highest feature level of their release. A new group now skips that level. */
+function awaitCurrentLevel(file: string): void {
+  const level = /(?<=\.toBe\(options\.maxLevel \?\? )\d+/gu;
+  writeFileSync(file, readFileSync(file, "utf8").replaceAll(level, String(KNOWN_FEATURE_LEVEL)));
 }
 
 /** Only strips the types, because the tests were written against the types of their release. */

@@ -31,13 +31,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "corrected",
     reason: "after two worker crashes, healthy long jobs ran one at a time",
   },
-  ...["jobs", "dead-letters"].map((name): ExpectedFailure => ({
-    releases: ["2cc2ba62"],
-    file: `packages/mq/test/${name}.test.ts`,
-    tests: [],
-    kind: "internals",
-    reason: "it waits for feature level 2, and a new group now has level 3",
-  })),
   {
     releases: ["2cc2ba62"],
     file: "apps/server/test/http-config.test.ts",
