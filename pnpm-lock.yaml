@@ -392,6 +392,9 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
     devDependencies:
+      '@dt/service':
+        specifier: workspace:^
+        version: link:../../packages/service
       '@dt/test-kit':
         specifier: workspace:*
         version: link:../../test-kit
@@ -419,6 +422,9 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
     optionalDependencies:
       '@dt/console':
         specifier: workspace:^

@@ -10,6 +10,7 @@ import { RaftClient } from "@dt/raft";
 import { RpcClient, RpcServer, TrafficRecorder } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
 import { startCluster } from "@dt/server";
+import { makeSeats, STATES } from "./kept-seats.ts";
 import { readTree } from "./kept-tree.ts";
 import { makeServices } from "./make-services.ts";
 import { packDirectory } from "./packed-directory.ts";
@@ -26,6 +27,11 @@ try {
   makeGroups();
   await makeRecording();
   await makeServices(join(scratch, "services"), output);
+  for (const state of STATES) {
+    const bookings = await makeSeats(state, join(scratch, state));
+    writeFileSync(join(output, `seats-${state}.json`), `${JSON.stringify(bookings)}\n`);
+    writeFileSync(join(output, `seats-${state}.gz`), packDirectory(join(scratch, state)));
+  }
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }

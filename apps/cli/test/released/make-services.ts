@@ -6,6 +6,7 @@ import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { GroupDirectory, startCluster, type Cluster } from "@dt/server";
 import { FLAT_GROUP_ID, LEASE_ID, readServices, runDt, SERVICE_SETTINGS } from "./kept-services.ts";
+import { readLevel3, writeLevel3 } from "./level-3.ts";
 import { packDirectory } from "./packed-directory.ts";
 
 const YEAR_MS = 365 * 86_400_000;
@@ -17,7 +18,7 @@ const CENTURY = "36500d";
  * after it.
  */
 export async function makeServices(directory: string, output: string): Promise<void> {
-  const cluster = await startCluster({ directory, nodeCount: 1, settings: SERVICE_SETTINGS });
+  await using cluster = await startCluster({ directory, nodeCount: 1, settings: SERVICE_SETTINGS });
   const dt = (...args: readonly string[]): Promise<string> => runDt(cluster, ...args);
   await dt("mq", "topic", "create", "orders", "--retention", CENTURY);
   await dt("mq", "topic", "create", "prices", "--cleanup", "compact");
@@ -33,13 +34,14 @@ export async function makeServices(directory: string, output: string): Promise<v
   await useServices(cluster, 2);
   const expected = `${JSON.stringify(await readServices(cluster), null, 1)}\n`;
   writeFileSync(join(output, "services.json"), expected);
+  const level3 = { madeMs: Date.now(), state: await readLevel3(cluster) };
+  writeFileSync(join(output, "level-3.json"), `${JSON.stringify(level3, null, 1)}\n`);
   const node = cluster.node(1);
   await node.kill("SIGKILL");
   writeFileSync(join(output, "services.gz"), packDirectory(node.dataDir));
   await node.start();
   await cluster.waitUntilServing();
   await dt("backup", "save", join(output, "services.backup"), "--messages", "all");
-  await cluster.close();
 }
 
 async function useServices(cluster: Cluster, round: number): Promise<void> {
@@ -54,6 +56,7 @@ async function useServices(cluster: Cluster, round: number): Promise<void> {
   await dt("config", "publish", "web", "-m", `release ${round}`, "--yes");
   await dt("config", "secret", "web", `token-${round}`);
   await dt("auth", "grant", `role-${round}`, "read", "app");
+  await writeLevel3(cluster, round);
 
   const mq = new MqClient(raft);
   await using producer = mq.producer({ compression: round === 1 ? "none" : "gzip" });

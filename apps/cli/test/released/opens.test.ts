@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient, KvStateMachine, addKvCommands } from "@dt/kv";
+import { connect } from "@dt/mq";
 import {
   MemoryLog,
   RaftClient,
@@ -18,16 +19,18 @@ import { adoptCopy, DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft
 import { freePorts } from "@dt/raft/testing";
 import { RecordingReader } from "@dt/rpc";
 import { type Cluster, prepareCluster } from "@dt/server";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { membersOf } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
+import { book, serveSeats, STATES } from "./kept-seats.ts";
 import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
+import { readLevel3, ROUNDS } from "./level-3.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
 import { scratchDirectory } from "../scratch.kit.ts";
 
-/** A folder for each version of the stored formats, named by a commit that wrote it: see make-data.ts. */
+/** A folder for each version of the stored formats, named by the release or commit that wrote it: see make-data.ts. */
 const RELEASED = fileURLToPath(new URL("../../../test/released/", import.meta.url));
 const versions = readdirSync(RELEASED, { withFileTypes: true }).filter((each) =>
   each.isDirectory(),
@@ -95,12 +98,36 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-describe.each(["a21dfb20", "2cc2ba62"])("the services of %s", (version) => {
+describe.each(["a21dfb20", "2cc2ba62", "0.3.0"])("the services of %s", (version) => {
   const stored = (name: string): string => join(RELEASED, version, name);
   const expected = JSON.parse(readFileSync(stored("services.json"), "utf8")) as Record<
     string,
     unknown
   >;
+  const level3 = existsSync(stored("level-3.json"))
+    ? (JSON.parse(readFileSync(stored("level-3.json"), "utf8")) as {
+        madeMs: number;
+        state: object;
+      })
+    : undefined;
+
+  // Results, retry delays and audit records expire, so the node's clock continues where the data ends.
+  beforeEach(() => {
+    if (level3 !== undefined) {
+      const shift = `const{now}=Date,start=now();Date.now=()=>now()-start+${level3.madeMs}`;
+      vi.stubEnv("NODE_OPTIONS", `--import=data:text/javascript,${shift}`);
+    }
+    return () => void vi.unstubAllEnvs();
+  });
+
+  async function expectLevel3(cluster: Cluster): Promise<void> {
+    if (level3 !== undefined) {
+      expect(await readLevel3(cluster)).toMatchObject(level3.state);
+      for (const round of ROUNDS) {
+        await expectJobsToContinue(cluster, `jobs-${round}`, level3.madeMs);
+      }
+    }
+  }
 
   test("a node with history, leases, releases, permissions, topics and queues opens whole", async () => {
     const cluster = await prepareNode();
@@ -116,6 +143,7 @@ describe.each(["a21dfb20", "2cc2ba62"])("the services of %s", (version) => {
     await renamed.start();
     await renamed.waitUntilServing();
     expect(await readServices(renamed)).toMatchObject(expected);
+    await expectLevel3(renamed);
   });
 
   test("a backup is verified and restored", async () => {
@@ -132,6 +160,28 @@ describe.each(["a21dfb20", "2cc2ba62"])("the services of %s", (version) => {
     // A restore gives keys new revisions, and keeps no history.
     const { history: _, ...restored } = expected;
     expect(await readServices(cluster)).toMatchObject(restored);
+    await expectLevel3(cluster);
+  });
+});
+
+describe("the replicated services of 0.3.0", () => {
+  async function expectBookings(state: (typeof STATES)[number], directory: string): Promise<void> {
+    const json = readFileSync(join(RELEASED, "0.3.0", `seats-${state}.json`), "utf8");
+    await using replica = await serveSeats(state, directory);
+    expect(await book(replica, "cleo")).toEqual([
+      ...(JSON.parse(json) as string[]),
+      expect.stringMatching(/^3 cleo /u),
+    ]);
+  }
+
+  test.each(STATES)("a state in %s opens and accepts writes", async (state) => {
+    await expectBookings(state, await unpacked(join(RELEASED, "0.3.0", `seats-${state}.gz`)));
+  });
+
+  test("a lost database is rebuilt with the same times and random values", async () => {
+    const directory = await unpacked(join(RELEASED, "0.3.0", "seats-sqlite.gz"));
+    rmSync(join(directory, "2", "state"), { recursive: true });
+    await expectBookings("sqlite", directory);
   });
 });
 
@@ -153,6 +203,26 @@ describe("the bundles of a21dfb20", () => {
     expect(readdirSync(path)).not.toContain("bundles");
   });
 });
+
+/** The stored unique id, priorities and key limit decide which jobs run next. */
+async function expectJobsToContinue(
+  cluster: Cluster,
+  topic: string,
+  timestampMs: number,
+): Promise<void> {
+  await using mq = await connect(cluster.endpoints, { timeoutMs: 60_000 });
+  const queue = mq.topic<string>(topic).queue("render");
+  const { outcome } = await queue.send("again", { id: "report", unique: "ignore", timestampMs });
+  await queue.resume();
+  const order: string[] = [];
+  await using worker = queue.worker();
+  await worker.run(({ value }) => {
+    if (order.push(value) === 3) {
+      void worker.close();
+    }
+  });
+  expect([outcome, order]).toEqual(["ignored", ["urgent", "normal", "low"]]);
+}
 
 async function prepareNode(directory = scratchDirectory()): Promise<Cluster> {
   const cluster = await prepareCluster({ directory, nodeCount: 1, settings: SERVICE_SETTINGS });
