@@ -1,4 +1,4 @@
-// Compares value representations by put time, get time and memory. See docs/internals/decisions/kv-records-in-slabs.md.
+// Compares value representations by put time, get time and memory. See docs/internals/decisions.md.
 // Run: node dist/bench/values.bench.js [keys] [value bytes] [puts]. Each representation runs in its own process.
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,15 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no views, no strings.
+//
+// The index consists of 64 hash tables that grow independently, with a random seed per process.
+//
+// Costs: The project maintains its own hash table. The table cannot serve range queries, so creating or deleting a key must
+// also update its directory's sorted child list.
+//
+// Rejected alternatives:
+// - One `Map` needs a string for each lookup, and is slower.
+// - One `Map` per directory needs a lookup and a string for each segment of the key.
+// - A single hash table would block all requests while it doubles.
+// - Sorting children on the first list can stall a leader long enough to lose its leadership.
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { isKeyAt, MAX_KEY_BYTES, type ByteKey } from "./byte-key.ts";

@@ -1,4 +1,17 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures; a small record allocates nothing.
+//
+// A record is 40 bytes of metadata followed by the value. Size classes are 16 bytes apart up to 512 bytes, then eight per
+// doubling. Records above 4 KiB get their own buffer, because large slots would waste too much memory.
+//
+// Costs:
+// - A record is valid only until the history discards it, so readers must copy it immediately.
+// - Slabs are never freed. If value sizes shift permanently, the slots of the old class stay unused.
+//
+// Rejected alternatives:
+// - One buffer per value has the slowest puts and wastes memory.
+// - Views into append-only slabs let one live value retain a whole slab.
+// - Latin1 strings need no allocator, but load the collector and count against the heap limit.
+// - Metadata as object properties makes each timestamp a heap number, which slows full collections.
 import {
   hasLease,
   LEASE_BYTES,
@@ -28,7 +41,7 @@ const LOOP_MAX_BYTES = 48;
 /**
  * Allocates the records of one tree outside the V8 heap. Each slab is divided into slots of one
  * size class. Records are immutable, and a released slot is reused by the next record of its class.
- * Slabs are never freed. See docs/internals/decisions/kv-records-in-slabs.md.
+ * Slabs are never freed. See docs/internals/decisions.md.
  */
 export class RecordSpace {
   readonly #classes: (SizeClass | null)[] = Array.from({ length: CLASS_COUNT }, () => null);

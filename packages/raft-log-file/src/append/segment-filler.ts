@@ -1,3 +1,25 @@
+// A flush that does not go to the journal is written with O_DSYNC; see docs/internals/decisions.md.
+//
+// Costs:
+// - The active segment needs an additional descriptor (`FilledFile.durable`). Preallocation uses a third. The kernel reports
+//   a write-back error once per open file, so a shared descriptor could consume an error that belongs to a flush.
+// - An `O_DSYNC` write syncs only its own bytes. A log whose latest flushes are only in the journal must first sync its
+//   whole segment.
+// - On a full disk, the frame is zeroed and synced through the ordinary descriptor. That sync also reports any write-back
+//   error of the flush.
+// - The optimization applies only to Linux. macOS accepts the flag but leaves the data in the drive's cache, and Windows has
+//   no such flag. On both, a durable write is a write followed by a sync.
+//
+// Rejected alternatives:
+// - Acknowledge a flush only after the next flush's sync has started. The event loop would be free between the two calls,
+//   but every acknowledgement would be delayed by one write.
+// - Write the next flush while the previous one is being synced. A valid frame would no longer prove that all earlier data
+//   was synced. Recovery relies on that to distinguish a torn write from corruption.
+//
+// The log preallocates space in synced steps of 256 KiB of zeros. A flush into that space changes no file metadata and needs
+// no new space. Preallocation starts when the small flushes add up to 1/128 of a segment. The unused space is a quarter of
+// their total, up to 4 MiB. A flush above 64 KiB or through the journal pauses preallocation until eight other flushes have
+// followed in a row.
 import { join } from "node:path";
 import { closeAll, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";

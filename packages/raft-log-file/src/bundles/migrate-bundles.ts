@@ -1,4 +1,22 @@
 // Only release a21dfb20 wrote bundles. This folder reads them; docs/internals/log-format.md describes the format.
+//
+// Opening a data directory imports the bundles after it replays the journal. A crash restarts the import.
+//
+// 1. Read the bundles without changing them.
+// 2. For each group, select the entries that continue its log by index and chain. Write them to `next.tmp` as a new segment,
+//   sync and rename it, and set the durable mark to the last entry.
+// 3. Remove `bundles-life` and then `bundles/`.
+//
+// Opening a log imports its `bundled` file in the same way.
+//
+// The result of corruption, by its place:
+// - an entry: A gap in its group, unless the log already has the entry. Other groups are unaffected.
+// - the header of a group's last entry: A lost end for that group.
+// - an item header, a bundle header, or a range across several items: Intact items are imported. A group with a later entry
+//   gets a gap if it lost any. Every other log that the process had open gets a lost end.
+// - a segment is missing or has a corrupt header, and `bundles-life` exists: Intact items are imported. Every log that the
+//   process had open gets a lost end.
+// - `status`, after the first segment was compacted: Treated as a corrupt range before the first bundle.
 import { join } from "node:path";
 import { isError, unlessMissing } from "@dt/codec/internal";
 import { noSpace } from "../append/write-failure.ts";

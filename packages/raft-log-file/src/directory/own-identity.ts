@@ -1,3 +1,5 @@
+// `DataDirectory.open` counts the start and rewrites the identity before it resolves. If the disk is too full for that, the
+// node starts without reporting a start number to its peers.
 import type { StoreStart } from "@dt/raft";
 import { join } from "node:path";
 import type { FileSystem } from "../fs/file-system.ts";

@@ -1,4 +1,8 @@
 // Hot path: per journal batch. Bench: dt bench log --groups 100. No promises except when a file is started.
+//
+// The files start at 8 MiB each. They double, up to 64 MiB, while the segment syncs before a reuse exceed 1,000 per second
+// or flushes have to wait for them. An empty `journal.tmp` of the new size is then synced and renamed over the file that is
+// no longer needed.
 import { join } from "node:path";
 import { closeAll, removeIfThere } from "../fs/file-io.ts";
 import type { Done, FileSystem } from "../fs/file-system.ts";

@@ -1,3 +1,5 @@
+// Frames use at most half of a file. If the disk is full, recovery truncates the files after their frames to free space for
+// the segments.
 import { crc32 } from "@dt/codec";
 import { basename, join } from "node:path";
 import { unlessMissing } from "@dt/codec/internal";

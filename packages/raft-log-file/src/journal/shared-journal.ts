@@ -1,4 +1,23 @@
 // Hot path: per flush. Bench: dt bench log --groups 100. No promises.
+//
+// When 16 or more flushes are being synced at the same time, flushes of up to 64 KiB go to the journal. Sharing ends after
+// 32 smaller batches in a row. Each log writes its journaled flushes to its segment in chunks of up to 128 KiB.
+//
+// Costs:
+// - Journaled data is written twice and buffered in memory.
+// - Half of each file is a reserve for replay on a full disk.
+// - Flushes wait if a file fills before the other's segments are synced.
+// - Failures are shared. A failed journal sync fails the whole batch and disables the journal. If both copies of a synced
+//   frame's header are corrupt, the directory is rejected.
+// - If a segment's write or sync fails, the journal is kept, and that log cannot open until the directory is reopened. A
+//   full disk only makes the log reject writes until space is available.
+//
+// Rejected alternatives:
+// - More I/O threads, or `O_DSYNC` on each segment. Both still need one disk flush per group.
+// - One log file for all groups. It needs its own format, recovery and garbage collection, because an idle group pins data
+//   that busy groups wrote.
+//
+// `io_uring` or `syncfs` in Node.js would justify revisiting this decision. On disks with cheap syncs, raise `hotFlushes`.
 import { randomInt } from "node:crypto";
 import type { FileSystem } from "../fs/file-system.ts";
 import { JOURNAL_BLOCK_BYTES, journalFrameBytes } from "../format/journal-format.ts";

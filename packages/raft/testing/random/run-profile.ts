@@ -1,3 +1,12 @@
+// Faults with special rules:
+// - `wipe` erases disks or restores old copies. The other nodes reject such a node, and the group serves without it until a
+//   node with a new id replaces it. Its acknowledged entries still count as stored. A disk is wiped only if every other
+//   intact voter has durably recorded it, because a member that never met the node cannot detect the change.
+// - `rollback` restores a copy taken from a running follower, so that its start count is correct, and then partitions the
+//   leader. It does so only if every other node has the lost entries or knows that they are committed.
+// - `replicas` runs two replicas and a witness. It adds, removes and replaces replicas, replaces the witness, and wipes one
+//   replica while the other is degraded.
+// - `suspend`, and other runs without leases, suspend whole machines including their clocks.
 import type { CoreOptions } from "../../src/core/options.ts";
 import { SCRIPT_CORE_OPTIONS } from "../sim/sim-cluster.ts";
 import type { ClientLoad } from "./sim-clients.ts";

@@ -1,4 +1,19 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
+//
+// A put never overwrites a record. The history refers to the old and the new one, and releases the old one with the change.
+// A past state is the current state with later changes looked up per key (tree-at.ts), and a snapshot is such a read.
+// Deleted keys are in separate lists, so a list of the current state never skips them.
+//
+// Costs:
+// - The history is held in memory on every replica. A history that exceeds memory would have to be read from the log on disk
+//   instead.
+// - Puts spread over the whole history instead of reusing memory in the CPU cache. A put therefore takes more CPU time than
+//   an overwrite, most of all with few keys.
+//
+// Rejected alternatives:
+// - Overwriting without a history is fastest, but supports none of these features.
+// - Copying the old record to a log before overwriting it costs about the same with few keys, and more with many.
+// - Storing changes as objects instead of typed arrays costs more in garbage collection than the writes themselves.
 import { Lane } from "@dt/rpc/internal";
 import { ChangeCursor } from "./change-cursor.ts";
 import { ChangeLog, slotOf } from "./change-log.ts";

@@ -1,3 +1,9 @@
+// The settings, the current rate period and the leases are replicated, and the leader checks them for each delivery. An
+// expired lease keeps its slot until the job is settled or removed.
+//
+// Last errors, progress and results are notes that travel with a worker's `settle` request. Each kind has a size limit, at
+// which all replicas evict the same notes. A postponed delivery still increments the delivery count, which identifies the
+// lease. The job has a second count, which the worker subtracts.
 import { DEFAULT_SETTINGS, type StoredSettings } from "../../command/queue.ts";
 import { bitOf, wordOf } from "../../partition/offset-set.ts";
 import {

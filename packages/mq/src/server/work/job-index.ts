@@ -1,3 +1,9 @@
+// The leader keeps a 32-bit checksum of each message id, in blocks of 1,024 offsets. It builds the blocks of a queue's
+// unfinished jobs from the log at the first lookup, and releases them after 10 to 20 minutes without a lookup. A match is
+// verified against the message.
+//
+// A cancellation removes the job from the open jobs or from its range. For an unread job it stores the offset until the
+// queue passes it.
 import { crc32 } from "node:zlib";
 import type { JobRequest } from "../../command/work.ts";
 import { WORD_BITS } from "../../partition/offset-set.ts";

@@ -1,4 +1,12 @@
 // Hot path: per job of an indexed queue. Bench: apps/bench mq.
+//
+// The lanes of a million waiting jobs take this much heap, and this much processor time to build:
+// - with priorities or few keys: 15 MB, about 1 second
+// - each with its own key: 60 MB, about 2 seconds
+// - each with a unique id: 90 MB, about 5 seconds
+//
+// Two keys with the same CRC-32 share their turn and their limit. Two unique ids with the same 72 bits of SHA-256 count as
+// duplicates. With a million unfinished jobs, that probability is below 1e-15 per send.
 import { PRIORITIES, type JobHeaders } from "../../batch/job-headers.ts";
 
 /** The key of all jobs that no limit per key applies to. */
