@@ -1,20 +1,19 @@
-import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
+import assert from "node:assert/strict";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import type { Cluster } from "@dt/server";
+import { dt } from "../run-dt.kit.ts";
 
 export const SERVICE_SETTINGS = { storage: { segmentBytes: 4 << 20 } };
 export const FLAT_GROUP_ID = 50;
 export const LEASE_ID = 77n;
 
-const DT = fileURLToPath(new URL("../../../bin/dt.mjs", import.meta.url));
-
 /** Runs `dt` against a cluster and returns its standard output. */
 export async function runDt(cluster: Cluster, ...args: readonly string[]): Promise<string> {
-  const env = { ...process.env, DT_ENDPOINTS: cluster.endpoints, DT_TIMEOUT: "60000" };
-  return (await promisify(execFile)(process.execPath, [DT, ...args], { env })).stdout;
+  const env = { DT_ENDPOINTS: cluster.endpoints, DT_TIMEOUT: "60000" };
+  const { code, stdout, stderr } = await dt(args, { env });
+  assert.equal(code, 0, stderr);
+  return stdout;
 }
 
 /** What the services of a cluster hold, as it goes into a JSON file. */
