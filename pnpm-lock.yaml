@@ -169,18 +169,12 @@ importers:
 
   .:
     dependencies:
-      '@grpc/grpc-js':
-        specifier: 1.14.7
-        version: 1.14.7
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
       ajv:
         specifier: 8.20.0
         version: 8.20.0
-      cli-progress:
-        specifier: 3.12.0
-        version: 3.12.0
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -196,9 +190,6 @@ importers:
       protobufjs:
         specifier: 8.8.1
         version: 8.8.1
-      selfsigned:
-        specifier: 5.5.0
-        version: 5.5.0
       smol-toml:
         specifier: 1.9.1
         version: 1.9.1

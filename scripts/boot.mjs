@@ -33,7 +33,7 @@ const build = [
   step("build", "tsc", "-b"),
   step("prune", "node", "scripts/prune-build.mjs", ...workspaces),
   step("console", "vite", "build", "apps/console", "--logLevel", "warn"),
-  step("bundle", "node", "scripts/bundle.mjs", "apps/cli", "apps/server"),
+  step("bundle", "node", "scripts/bundle.mjs", "apps/bench", "apps/cli", "apps/server"),
 ];
 const layers = step("layers", "node", "tools/dist/src/layers/main.js");
 const formatting = step("format", "oxfmt", "--check");
@@ -59,6 +59,7 @@ const tests =
 const commands = {
   start: (args) => [...build, step("start", "dt", "dev", "--nodes", "3", ...args)],
   build: () => build,
+  release: () => [...build, step("release", "node", "scripts/release/main.mjs")],
   // Arguments go to turbo: more tasks, or a filter. The layer check needs @dt/tools with any filter.
   check: (args) => [
     turbo("lint", "test:unit", ...args),

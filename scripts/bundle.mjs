@@ -1,14 +1,17 @@
 // Bundles each program with its imports, unless the bundle is up to date. Node takes a second to load a
 // thousand separate modules. `programFile` of @dt/server starts programs from the bundle.
+// The root manifest omits the dependencies that only bundles use, so users do not install them.
 // Usage: node bundle.mjs WORKSPACE...
 import { rmSync, writeFileSync } from "node:fs";
 import { basename, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { rolldown } from "rolldown";
 import { programFile } from "../apps/server/dist/src/program-file.js";
+import { licenseNotices } from "./licenses.mjs";
 import { products, root } from "./workspaces.mjs";
 
-const programs = { cli: "main", server: "run-server" };
+const PACKAGE_DIRECTORY = /^\/.*\/\.pnpm\/[^/]+\/node_modules\/(?:@[^/]+\/)?[^/]+/;
+const programs = { bench: "grpc-js", cli: "main", server: "run-server" };
 
 await Promise.all(process.argv.slice(2).map((workspace) => bundle(resolve(workspace))));
 
@@ -31,6 +34,8 @@ async function bundle(workspace) {
   const { output } = await build.write({ dir: directory, format: "esm" });
   await build.close();
   const modules = output.flatMap((chunk) => chunk.moduleIds ?? []);
+  const packages = modules.flatMap((id) => PACKAGE_DIRECTORY.exec(id) ?? []);
+  writeFileSync(join(directory, "LICENSES.txt"), licenseNotices(packages));
   writeFileSync(join(directory, "sources.json"), JSON.stringify(sources(directory, modules)));
 }
 

@@ -23,7 +23,7 @@ export function chooseNode(nodeModules, current = process) {
 }
 
 /** Only the Node package for this platform is installed. */
-function findPinned(nodeModules) {
+export function findPinned(nodeModules) {
   const name = readdirSync(nodeModules).find((each) =>
     /^node-(?:bin-)?(?:linux|darwin)-/.test(each),
   );

@@ -64,6 +64,7 @@ export const TIERS = {
   ],
   interop: [
     "packages/kv-etcd/test/go-client",
+    "apps/server/test/e2e/chart",
     "apps/server/test/e2e/kubernetes",
     "apps/server/test/e2e/console",
     "apps/server/test/e2e/console-audit",
@@ -109,6 +110,7 @@ export const TIERS = {
     "packages/rpc/test/hostile-peers.memory",
   ],
   release: [
+    "tools/test/release/",
     "tools/test/installed-from-git",
     "tools/test/guides",
     "apps/bench/test/released-upgrade",

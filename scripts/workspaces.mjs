@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -12,3 +12,8 @@ export const products = ["packages", "apps"].flatMap((group) =>
 );
 
 export const workspaces = [...products, "test-kit", "tools"];
+
+/** @param {string} directory A directory with a package.json. */
+export function readManifest(directory) {
+  return JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
+}

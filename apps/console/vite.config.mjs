@@ -7,6 +7,7 @@ export default defineConfig({
   build: {
     outDir: "dist/page",
     emptyOutDir: true,
+    license: { fileName: "LICENSES.txt" },
     modulePreload: false,
     target: "es2022",
     rolldownOptions: {

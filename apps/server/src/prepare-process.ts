@@ -1,6 +1,7 @@
 import { missingNodeFlags, serverEnvironment } from "./process/node-flags.ts";
 
 export { serverNodeFlags } from "./process/node-flags.ts";
+export { programFile } from "./program-file.ts";
 
 /**
  * Call this first in a server process, before the rest of its code loads. It stops SIGHUP from terminating the process.

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { BinaryWriter, BinaryReader } from "@dt/codec";
 import { freePorts } from "@dt/raft/testing";
-import { Client, credentials } from "@grpc/grpc-js";
+import type { Client } from "@grpc/grpc-js";
+import { grpc } from "./grpc.ts";
 import { poll } from "../harness/wait.ts";
 import { PeerServers } from "./peer-servers.ts";
 
@@ -59,7 +60,11 @@ export class EtcdTarget extends PeerServers {
 
   /** Calls `onEvent` with the key of each event below `prefix`. Uses a separate connection from the writes. */
   watch(prefix: string, onEvent: (key: string) => void): Promise<void> {
-    const client = new Client(this.#address, credentials.createInsecure(), OWN_CONNECTION);
+    const client = new grpc.Client(
+      this.#address,
+      grpc.credentials.createInsecure(),
+      OWN_CONNECTION,
+    );
     this.#watching.push(client);
     return watchEtcd(client, prefix, onEvent);
   }
@@ -94,7 +99,9 @@ export class EtcdTarget extends PeerServers {
     this.#address = addresses[0] ?? "";
     for (let i = 0; i < CHANNELS; i++) {
       const address = addresses[i % nodes] ?? "";
-      this.#clients.push(new Client(address, credentials.createInsecure(), OWN_CONNECTION));
+      this.#clients.push(
+        new grpc.Client(address, grpc.credentials.createInsecure(), OWN_CONNECTION),
+      );
     }
     const endMs = performance.now() + READY_TIMEOUT_MS;
     for (let ready = 0; ready < CHANNELS; ready++) {

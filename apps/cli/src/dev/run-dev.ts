@@ -10,6 +10,7 @@ import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/endpoints.ts";
 import { CliExit } from "../exit-code.ts";
 import { describeFailure } from "../failure.ts";
 import { print, type Terminal } from "../terminal.ts";
+import { commandName } from "./command-name.ts";
 import { ControlPort, type ControlResponse } from "./control-port.ts";
 import { DevCommands } from "./dev-commands.ts";
 import { StopSignal } from "../stop-signal.ts";
@@ -155,9 +156,9 @@ function describeCluster(terminal: Terminal, cluster: Cluster, options: DevOptio
 ${ports.join("")}The console is at http://127.0.0.1:${first?.httpPort}/
 The cluster serves. Its data is in ${relative(terminal.cwd, cluster.directory) || "."}. Press Ctrl-C to stop it. Try this in another terminal:
 
-  npx dt kv put app/db/host 10.0.0.5${where}
-  npx dt kv get app/db/host${where}
-  npx dt cluster status${where}
+  ${commandName()} kv put app/db/host 10.0.0.5${where}
+  ${commandName()} kv get app/db/host${where}
+  ${commandName()} cluster status${where}
 
 Type a command here, or run dt dev COMMAND in another terminal: stop 2, start 2, cut 1 3, add. Type help for the full list.
 
@@ -168,7 +169,7 @@ function describeEnd(terminal: Terminal, node: ClusterNode, exit: NodeExit): str
   const logFile = relative(terminal.cwd, node.logFile);
   return (
     `dt: node ${node.nodeId} ${describeExit(exit)}; the other nodes keep running. See ${logFile}.\n` +
-    `  To restart it: npx dt dev start ${node.nodeId}\n`
+    `  To restart it: ${commandName()} dev start ${node.nodeId}\n`
   );
 }
 

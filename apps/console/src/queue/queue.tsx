@@ -34,7 +34,7 @@ function Topics() {
       <Notice error={error} />
       {queue.topics.length === 0 && find === "" ? (
         <p>
-          No topics yet. <code>npx dt mq topic create orders</code> creates one.
+          No topics yet. <code>dt mq topic create orders</code> creates one.
         </p>
       ) : null}
       {queue.topics.length === 0 ? null : <TopicTable topics={queue.topics} />}

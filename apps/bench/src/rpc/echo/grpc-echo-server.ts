@@ -1,9 +1,9 @@
 // The server process of `dt bench compare grpc`. It echoes each call, using @grpc/grpc-js with default settings.
-import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { announce } from "../../harness/announce.ts";
+import { grpc } from "../../peers/grpc.ts";
 import { GRPC_ECHO } from "./grpc-echo.ts";
 
-const server = new Server();
+const server = new grpc.Server();
 server.addService(
   { echo: GRPC_ECHO },
   {
@@ -15,7 +15,7 @@ server.addService(
     },
   },
 );
-server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, port) => {
+server.bindAsync("127.0.0.1:0", grpc.ServerCredentials.createInsecure(), (error, port) => {
   if (error !== null) {
     throw error;
   }

@@ -1,5 +1,5 @@
 import type { HostPort } from "@dt/codec/internal";
-import { Client, credentials } from "@grpc/grpc-js";
+import { grpc } from "../../peers/grpc.ts";
 import type { EchoCaller } from "./echo-caller.ts";
 
 function sameBytes(bytes: Buffer): Buffer {
@@ -19,7 +19,10 @@ export const GRPC_ECHO = {
 
 /** Calls a grpc-js echo server over one connection, with a promise and a deadline for each call. */
 export function openGrpcCaller(address: HostPort, body: Buffer, timeoutMs: number): EchoCaller {
-  const client = new Client(`${address.host}:${address.port}`, credentials.createInsecure());
+  const client = new grpc.Client(
+    `${address.host}:${address.port}`,
+    grpc.credentials.createInsecure(),
+  );
   return {
     call: () =>
       new Promise<number>((resolve, reject) => {

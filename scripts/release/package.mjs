@@ -1,0 +1,24 @@
+import { cpSync, globSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { useRelativeImports } from "../relative-imports.mjs";
+import { readManifest, root } from "../workspaces.mjs";
+
+/**
+ * Creates the prebuilt `dt` package: the files of an install from git, without the scripts that build them.
+ * @param {string} directory
+ */
+export function stagePackage(directory) {
+  const manifest = readManifest(root);
+  const include = manifest.files.filter((pattern) => !pattern.startsWith("!"));
+  const exclude = manifest.files
+    .filter((pattern) => pattern.startsWith("!"))
+    .map((pattern) => pattern.slice(1));
+  for (const file of globSync(["LICENSE", "README.md", ...include], { cwd: root, exclude })) {
+    if (statSync(join(root, file)).isFile()) {
+      cpSync(join(root, file), join(directory, file));
+    }
+  }
+  delete manifest.scripts;
+  writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+  useRelativeImports(directory);
+}
