@@ -2,8 +2,10 @@ import { generate } from "selfsigned";
 
 const DAY_MS = 86_400_000;
 
-/** A self-signed certificate for localhost, node.test and 127.0.0.1, with its key, in PEM format. */
-export async function selfSignedCertificate(): Promise<{ cert: string; key: string }> {
+/** A self-signed certificate for localhost, node.test, 127.0.0.1 and `names`, with its key, in PEM format. */
+export async function selfSignedCertificate(
+  ...names: string[]
+): Promise<{ cert: string; key: string }> {
   const { cert, private: key } = await generate([{ name: "commonName", value: "localhost" }], {
     keyType: "ec",
     algorithm: "sha256",
@@ -16,6 +18,7 @@ export async function selfSignedCertificate(): Promise<{ cert: string; key: stri
           { type: 7, ip: "127.0.0.1" },
           { type: 2, value: "localhost" },
           { type: 2, value: "node.test" },
+          ...names.map((value) => ({ type: 2 as const, value })),
         ],
       },
     ],

@@ -26,6 +26,8 @@ interface KubeEvent {
 }
 
 export interface KubeApi {
+  /** The flags that connect helm to this server. */
+  readonly helmFlags: readonly string[];
   /** Sends a GET, or a POST if there is a body. */
   call(path: string, body?: object): Promise<Asked>;
   /** Resolves with an array that grows as events arrive. */
@@ -73,6 +75,11 @@ export async function startKubeApi(etcdAddresses: readonly string[]): Promise<Ku
   });
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
   const api: KubeApi = {
+    helmFlags: [
+      `--kube-apiserver=https://127.0.0.1:${port}`,
+      `--kube-token=${token}`,
+      `--kube-ca-file=${join(cwd, "ca")}`,
+    ],
     call: (path, body) =>
       ask(port, path, {
         ca,

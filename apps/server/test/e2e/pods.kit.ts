@@ -1,9 +1,12 @@
 /**
- * Simulates the pods of deploy/kubernetes.yaml and the kubelet, with a private network and hosts
- * file. pods.test.ts runs it with `unshare`. Prints its observations.
+ * Simulates the pods of a file of manifests and the kubelet, with a private network and hosts
+ * file. pods.ts runs it with `unshare`. Prints its observations.
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import * as http from "node:http";
+import * as https from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,24 +14,41 @@ import { promisify } from "node:util";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
+import { scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 const DT = fileURLToPath(new URL("../../../../cli/bin/dt.mjs", import.meta.url));
-const MANIFESTS = new URL("../../../../../deploy/kubernetes.yaml", import.meta.url);
-const [directory = ""] = process.argv.slice(2);
+const [directory = "", manifestFile = ""] = process.argv.slice(2);
 
 interface ConfigMap {
   readonly data: Readonly<Record<string, string>>;
 }
 
+interface Secret {
+  readonly stringData: Readonly<Record<string, string>>;
+}
+
 interface Probe {
-  readonly httpGet: { readonly path: string; readonly port: string };
+  readonly httpGet: { readonly path: string; readonly port: string; readonly scheme?: string };
+}
+
+interface Variable {
+  readonly name: string;
+  readonly value?: string;
+  readonly valueFrom?: { readonly fieldRef: { readonly fieldPath: string } };
+}
+
+interface Volume {
+  readonly name: string;
+  readonly secret?: { readonly secretName: string };
 }
 
 interface Container {
+  readonly env: readonly Variable[];
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
   readonly startupProbe: Probe;
   readonly livenessProbe: Probe;
@@ -38,27 +58,68 @@ interface Container {
 
 interface StatefulSet {
   readonly spec: {
-    readonly template: { readonly spec: { readonly containers: readonly [Container] } };
+    readonly template: {
+      readonly spec: {
+        readonly containers: readonly [Container];
+        readonly volumes: readonly Volume[];
+      };
+    };
   };
 }
 
-const manifests = parseAllDocuments(readFileSync(MANIFESTS, "utf8")).map(
-  (document) => document.toJS() as { readonly kind: string },
+const manifests = parseAllDocuments(readFileSync(manifestFile, "utf8")).map(
+  (document) =>
+    document.toJS() as { readonly kind: string; readonly metadata: { readonly name: string } },
 );
 
-function manifest<T>(kind: string): T {
-  return manifests.find((each) => each.kind === kind) as T;
+function manifest<T>(kind: string, named = "dt"): T {
+  return manifests.find((each) => each.kind === kind && each.metadata.name === named) as T;
 }
 
-const config = manifest<ConfigMap>("ConfigMap").data["server.yaml"];
-const [container] = manifest<StatefulSet>("StatefulSet").spec.template.spec.containers;
+/** Redirects paths to the directory in which the secrets are mounted. */
+const mounted = (text: string): string => text.replaceAll("/etc/", `${directory}/etc/`);
+
+const config = mounted(manifest<ConfigMap>("ConfigMap").data["server.yaml"] ?? "");
+const { containers, volumes } = manifest<StatefulSet>("StatefulSet").spec.template.spec;
+const [container] = containers;
+const { advertise } = parse(config) as { advertise: { host: string } };
+const hostOf = (pod: number): string => advertise.host.replace("${POD_NAME}", `dt-${pod}`);
+
+for (const mount of container.volumeMounts) {
+  const secretName = volumes.find((volume) => volume.name === mount.name)?.secret?.secretName;
+  if (secretName !== undefined) {
+    const path = join(directory, mount.mountPath);
+    mkdirSync(path, { recursive: true });
+    for (const [file, text] of Object.entries(manifest<Secret>("Secret", secretName).stringData)) {
+      writeFileSync(join(path, file), text);
+    }
+  }
+}
+
+function variablesOf(pod: number): NodeJS.ProcessEnv {
+  const fields: NodeJS.ProcessEnv = {
+    "metadata.name": `dt-${pod}`,
+    "metadata.labels['topology.kubernetes.io/zone']": `zone-${pod}`,
+    "spec.nodeName": `host-${pod}`,
+  };
+  const valueOf = ({ value = "", valueFrom }: Variable): string | undefined =>
+    valueFrom
+      ? fields[valueFrom.fieldRef.fieldPath]
+      : mounted(value).replace("$(POD_NAME)", `dt-${pod}`);
+  return Object.fromEntries(container.env.map((each) => [each.name, valueOf(each)]));
+}
+
+const { DT_TLS_CA, DT_PASSWORD_FILE, DT_USER: user = "" } = variablesOf(0);
+const [ca, password] = [DT_TLS_CA, DT_PASSWORD_FILE].map(
+  (file) => file && readFileSync(file, "utf8"),
+);
 
 const hosts = join(directory, "hosts");
 const addresses = new Map<number, string>();
 
 function name(pod: number, address: string): void {
   addresses.set(pod, address);
-  writeFileSync(hosts, Array.from(addresses, ([each, ip]) => `${ip} dt-${each}.dt\n`).join(""));
+  writeFileSync(hosts, Array.from(addresses, ([each, ip]) => `${ip} ${hostOf(each)}\n`).join(""));
 }
 
 function start(pod: number, address: string): ChildProcess {
@@ -66,11 +127,11 @@ function start(pod: number, address: string): ChildProcess {
   mkdirSync(home, { recursive: true });
   const file = join(home, "server.yaml");
   // All pods share one machine here, so each binds to its own address instead of 0.0.0.0.
-  writeFileSync(file, (config ?? "").replaceAll("0.0.0.0", address));
+  writeFileSync(file, config.replaceAll("0.0.0.0", address));
   const child = spawn(
     process.execPath,
     [MAIN, "--config", file, "--data-dir", join(home, "data")],
-    { env: { ...process.env, POD_NAME: `dt-${pod}` }, stdio: ["ignore", "pipe", "inherit"] },
+    { env: { ...process.env, ...variablesOf(pod) }, stdio: ["ignore", "pipe", "inherit"] },
   );
   child.stdout?.on("data", (text: Buffer) => appendFileSync(join(home, "log"), text));
   return child;
@@ -88,10 +149,15 @@ async function untilLogged(pod: number, text: string, count = 1): Promise<void> 
 }
 
 /** Probes by IP address, as the kubelet does. */
-async function probe(pod: number, { httpGet }: Probe): Promise<number> {
+async function probe(pod: number, { httpGet }: Probe, auth?: string): Promise<number> {
   const port = container.ports.find(({ name: each }) => each === httpGet.port)?.containerPort;
-  const response = await fetch(`http://${addresses.get(pod)}:${port}${httpGet.path}`);
-  return response.status;
+  const options = { host: addresses.get(pod), port, path: httpGet.path, auth, agent: false };
+  const request =
+    httpGet.scheme === "HTTPS"
+      ? https.get({ ...options, ca, servername: hostOf(pod) })
+      : http.get(options);
+  const [response] = (await once(request, "response")) as [http.IncomingMessage];
+  return response.resume().statusCode ?? 0;
 }
 
 const bin = join(directory, "bin");
@@ -100,7 +166,7 @@ const drained: boolean[] = [];
 /** Stops a pod as the kubelet does. */
 async function stop(pod: number): Promise<void> {
   const [program = "", ...argv] = container.lifecycle.preStop.exec.command;
-  const env = { ...process.env, PATH: `${bin}:${process.env["PATH"]}`, POD_NAME: `dt-${pod}` };
+  const env = { ...process.env, PATH: `${bin}:${process.env["PATH"]}`, ...variablesOf(pod) };
   await promisify(execFile)(program, argv, { env });
   const id = (await readIdentity(nodeFileSystem, join(directory, `dt-${pod}`, "data")))?.nodeId;
   const { nodes } = await admin.look();
@@ -133,8 +199,12 @@ for (const pod of [2, 0, 1]) {
   name(pod, ips[pod] ?? "");
 }
 await Promise.all([0, 1, 2].map((pod) => untilLogged(pod, '"msg":"serving"')));
-const endpoints = [0, 1, 2].map((pod) => ({ host: `dt-${pod}.dt`, port: 7001 }));
-const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
+const endpoints = [0, 1, 2].map((pod) => ({ host: hostOf(pod), port: 7001 }));
+const rpc = {
+  ...(ca && { tls: { ca } }),
+  ...(password && { auth: scramCredentials(user, password) }),
+};
+const raft = new RaftClient({ endpoints, rpc, timeoutMs: TIMEOUT_MS });
 const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
 const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
 await tree.put("a", "1");
@@ -142,6 +212,12 @@ const { startupProbe, livenessProbe, readinessProbe } = container;
 const probes = await Promise.all(
   [startupProbe, livenessProbe, readinessProbe].map((each) => probe(0, each)),
 );
+const read = { httpGet: { ...readinessProbe.httpGet, path: "/v1/kv/a" } };
+const api = { anonymous: await probe(0, read), user: await probe(0, read, `${user}:${password}`) };
+const zones = await until("the nodes' zones", async () => {
+  const labels = (await admin.look()).nodes.map(({ zone }) => zone);
+  return labels.every(Boolean) ? labels : null;
+});
 
 // A pod moves to another machine with its disk.
 await stop(2);
@@ -171,6 +247,8 @@ process.stdout.write(
     value: value?.kind === "value" ? String(value.value) : null,
     probes,
     drained,
+    zones,
+    api,
   }),
 );
 await raft.close();
