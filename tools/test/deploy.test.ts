@@ -74,3 +74,11 @@ test("the manifests match the Kubernetes schema", () => {
   expect(mistakes).toMatch(/typ\W+does not exist in type 'SeccompProfile'/u);
   expect(mistakes).toContain("Type 'string' is not assignable to type 'number'");
 });
+
+test("actionlint accepts the hosted CI workflow", needsPrograms("actionlint"), () => {
+  const result = spawnSync("actionlint", [".github/workflows/ci.yaml"], {
+    cwd: ROOT,
+    encoding: "utf8",
+  });
+  expect(result).toMatchObject({ status: 0, stdout: "" });
+});

@@ -1,18 +1,17 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { needs } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { expectBookingsSurvive } from "./bookings/bookings.kit.ts";
 import { expectServerWithAllPorts, untilPrinted } from "./start-server.kit.ts";
+import { root, userEnv as env } from "./user-machine.kit.ts";
 
 /** Each builds from scratch, as a user's machine does. */
 vi.setConfig({ testTimeout: 900_000 });
 
-const root = fileURLToPath(new URL("../../../", import.meta.url));
 const LAYERS = [
   "codec",
   "fiber",
@@ -27,13 +26,6 @@ const LAYERS = [
   "mq/broker",
   "server",
 ];
-/** As a user has it: this Node, and nothing of this repository. */
-const env: NodeJS.ProcessEnv = { ...process.env };
-env["PATH"] = [
-  dirname(process.execPath),
-  ...(env["PATH"] ?? "").split(delimiter).filter((each) => !each.startsWith(root)),
-].join(delimiter);
-Reflect.deleteProperty(env, "DT_BOOT");
 
 const pnpmManifest = readFileSync(join(root, "node_modules/pnpm/package.json"), "utf8");
 const { version: pnpmVersion } = JSON.parse(pnpmManifest) as { version: string };
@@ -108,9 +100,8 @@ describe("installed from git", needs("a git checkout", existsSync(join(root, ".g
   });
 });
 
-/** The first program in a package's README, with the import names of a git install. */
+/** The first program in a package's README. */
 function readmeExample(directory: string): string {
   const readme = readFileSync(join(root, directory, "README.md"), "utf8");
-  const program = /```ts\n([\s\S]*?)```/u.exec(readme)?.[1] ?? "";
-  return program.replaceAll('"@dt/', '"dt/');
+  return /```ts\n([\s\S]*?)```/u.exec(readme)?.[1] ?? "";
 }

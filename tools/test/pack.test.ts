@@ -127,13 +127,13 @@ function run(directory: string, file: string, ...args: string[]): string {
   });
 }
 
-/** The first TypeScript block below "## Example" of a package's README. */
+/** The example of a package's README, with the import names that docs/install.md gives for separate libraries. */
 function readmeExample(name: string): string {
   const readme = readFileSync(join(unpacked(name), "README.md"), "utf8");
   const example = readme.slice(readme.indexOf("## Example"));
   const code = /```ts\n([\s\S]*?)```/.exec(example)?.[1];
   assert.ok(code, `the README of ${name} has an example`);
-  return code;
+  return code.replaceAll('"dt/', '"@dt/');
 }
 
 describe("packed packages", () => {
