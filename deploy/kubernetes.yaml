@@ -1,4 +1,5 @@
 # Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.
+# Clients in the same namespace connect to dt:7001. For TLS and logins, use the Helm chart in deploy/chart.
 apiVersion: v1
 kind: Service
 metadata:
@@ -89,7 +90,7 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            # Empty before Kubernetes 1.35, which copies this label from the host.
+            # Empty before Kubernetes 1.35, which copies this label from the host. Set it yourself there.
             - name: DT_ZONE
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
