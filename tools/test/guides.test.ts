@@ -1,16 +1,14 @@
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync } from "node:fs";
 import { needsPrograms } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
-import { follow, root } from "./guides/project.ts";
+import { follow, readGuide, root } from "./guides/project.ts";
 import { missingLine, type Step, stepsOf } from "./guides/steps.ts";
 
-const read = (page: string): string => readFileSync(join(root, page), "utf8");
 const PROGRAMS = ["kcat", "etcdctl", "openssl", "curl", "python3", "kube-apiserver"];
 
 for (const page of globSync("docs/guides/*.md", { cwd: root })) {
-  const text = read(page);
-  const programs = PROGRAMS.filter((name) => new RegExp(`^${name} `, "mu").test(text));
+  const text = readGuide(page);
+  const programs = PROGRAMS.filter((name) => new RegExp(`^ *${name} `, "mu").test(text));
   test(
     `${page} works from top to bottom`,
     { ...needsPrograms(...programs), timeout: 300_000 },
@@ -23,7 +21,7 @@ for (const page of globSync("docs/guides/*.md", { cwd: root })) {
 }
 
 test("the README's examples work", async () => {
-  const [first, ...examples] = stepsOf(read("README.md"));
+  const [first, ...examples] = stepsOf(readGuide("README.md"));
   // The first block has the commands of a clone. checkout.test.ts runs `npm start`, which starts this cluster.
   expect(first).toMatchObject({ text: expect.stringMatching(/^npm start /u) as unknown });
   const start = { text: "npx dt dev --nodes 3", expected: ["The cluster serves"] };
@@ -33,15 +31,15 @@ test("the README's examples work", async () => {
 const READMES = globSync(["packages/*/README.md", "apps/server/README.md"], { cwd: root });
 
 test.each(READMES)("the example of %s runs as printed", async (page) => {
-  const text = /^```ts\n([^]*?)^```/mu.exec(read(page))?.[1] ?? "";
+  const text = /^```ts\n([^]*?)^```/mu.exec(readGuide(page))?.[1] ?? "";
   expect(text).toContain("import ");
-  const servers = (read(page).match(/npx dt dev --\w+/gu) ?? []).map((command): Step => ({
+  const servers = (readGuide(page).match(/npx dt dev --\w+/gu) ?? []).map((command): Step => ({
     line: 0,
     kind: "background",
     text: command,
     expected: ["The cluster serves"],
   }));
-  const expected = read(page).match(/(?<=(?:It|program|run) prints `)[^`]+/gu) ?? [];
+  const expected = readGuide(page).match(/(?<=(?:It|program|run) prints `)[^`]+/gu) ?? [];
   await follow([
     ...servers,
     { line: 0, kind: "save", file: "example.mts", text },

@@ -26,7 +26,7 @@ const AFTER_ROTATION = [
 
 test(
   "docs/operations/security.md secures a cluster and rotates its credentials",
-  { ...needsPrograms("openssl"), timeout: 300_000 },
+  { ...needsPrograms("openssl", "etcdctl", "kcat"), timeout: 300_000 },
   async () => {
     const steps = stepsOf(readFileSync(join(root, "docs/operations/security.md"), "utf8"));
     expect(steps.at(-1)).toMatchObject({ text: expect.stringMatching(/^kill /u) as unknown });

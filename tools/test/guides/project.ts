@@ -28,6 +28,19 @@ const TYPE_CHECK =
   "--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --target esnext --types node " +
   "--allowImportingTsExtensions --erasableSyntaxOnly --verbatimModuleSyntax";
 
+/** Reads a page. `<!-- follow page.md#heading -->` stands for a section that the page sends its reader to, and is replaced by it. */
+export function readGuide(page: string): string {
+  return fs
+    .readFileSync(join(root, page), "utf8")
+    .replaceAll(/<!-- follow (\S+)#(\S+) -->/gu, (comment, path: string, heading: string) => {
+      const section = readGuide(join(dirname(page), path))
+        .split(/^## /mu)
+        .find((text) => text.toLowerCase().replaceAll(" ", "-").startsWith(`${heading}\n`));
+      assert.ok(section !== undefined, `${page}: ${comment} names no section`);
+      return section;
+    });
+}
+
 /** Takes the steps in an empty project that has dt installed. */
 export async function follow(steps: readonly Step[]): Promise<void> {
   const scratch = fs.mkdtempSync(join(tmpdir(), "dt-guide-"));

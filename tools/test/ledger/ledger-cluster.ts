@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Member } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { createProject, root } from "../guides/project.ts";
+import { createProject, readGuide } from "../guides/project.ts";
 import { stepsOf } from "../guides/steps.ts";
 
 const HOST = "127.0.0.1";
@@ -33,7 +33,7 @@ export class LedgerCluster {
     const ports = await freePorts(IDS.length * (IDS.length + 1));
     this.#ports = ports.splice(0, IDS.length);
     createProject(this.#project, this.#scratch);
-    for (const step of stepsOf(readFileSync(join(root, "docs/guides/raft.md"), "utf8"))) {
+    for (const step of stepsOf(readGuide("docs/guides/raft-database.md"))) {
       if (step.kind === "save") {
         writeFileSync(join(this.#project, step.file), step.text);
       }

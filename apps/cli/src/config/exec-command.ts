@@ -1,3 +1,15 @@
+// How `dt config exec` supervises its command:
+// - A release that changes a value restarts the command: dt sends SIGTERM, and SIGKILL after 5 seconds (`--kill-timeout`).
+// - If the restarted command fails within a second (`--min-uptime`), dt rejects the release and runs the previous one again.
+//   Otherwise dt exits when the command exits, with the same code.
+// - During a rolling release, a later crash also rejects the release.
+// - dt does not run a rejected release again, even after its own restart, until the assignment or the command changes.
+// - If a new release fails at dt's own start, dt exits and keeps its local copy. With an explicit `--min-uptime`, it runs
+//   that copy instead.
+// - `--once` runs a job, such as a migration. The job is never restarted and is not listed as an instance.
+// - dt forwards SIGINT, SIGTERM, SIGQUIT, SIGHUP, SIGUSR1 and SIGUSR2.
+// - `--signal HUP --out FILE` replaces a file and sends a signal instead of restarting.
+// - Settings override inherited variables. `--prefix APP_` keeps publishers from setting variables such as `NODE_OPTIONS`.
 import { isDeepStrictEqual } from "node:util";
 import { within } from "@dt/cluster/internal";
 import { ignore } from "@dt/codec/internal";

@@ -1,3 +1,6 @@
+// With outdated permissions, the native port responds with DT_RAFT_NOT_READY. The HTTP and etcd ports respond with 503 or
+// Unavailable after up to 5 seconds, and the Kafka port then closes the connection. After a restart without a leader, stale
+// reads use the stored permissions, unless the log has a permission change that is not known to be committed.
 import { KvError, type KvRight } from "@dt/kv";
 import { describeDenial } from "@dt/kv/internal";
 import { RaftError, type RaftGroup } from "@dt/raft";

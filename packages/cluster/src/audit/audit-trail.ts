@@ -1,3 +1,14 @@
+// What the audit trail records:
+// - The user is the login that the server has verified, on every port. `--author` has no effect on it.
+// - A record is replicated before its change. Its outcome is `ok`, `rejected`, or `unknown` if the leader failed meanwhile.
+// - Records contain no values of keys. They are part of a backup, and remain when their namespace is deleted.
+// - The cluster keeps the newest 100,000 records for `audit.retentionDays`. The leader also logs each one, with the
+//   component `audit`.
+// - Drafts and keys outside `config/` are not recorded. Reads are not recorded either: `reveal` covers the console and
+//   `--reveal`, but any client with read permission can read a secret. Within ten minutes, a user gets one such record for
+//   each of up to 100 namespaces.
+// - The expiry of a leased key, actions on jobs and schedules, and an administrator's direct changes to the trail leave no
+//   record.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { ByteWriter } from "@dt/codec";
 import {

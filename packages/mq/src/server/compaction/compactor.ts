@@ -1,3 +1,19 @@
+// When a pass runs, and what it costs:
+// - When a replica's free space falls below 1.5 times the partition's size, a pass starts as soon as the new data is a
+//   quarter of the compacted data.
+// - While a pass needs the remaining space, sends to its partition fail with `DT_MQ_NO_SPACE`. The space of the old copy is
+//   free about 10 seconds after the pass.
+// - A pass and uncompressed batches of tombstones may use half of the disk reserve.
+// - A pass that does not fit compacts only the oldest messages, if that frees at least 192 MiB, and fails with
+//   `DT_MQ_NO_SPACE`. It is retried as soon as it fits.
+//
+// The leader checks every 10 seconds. It starts a pass when the new data is at least 1 MiB and at least as large as the
+// compacted data. With less new data, or only expired tombstones, it waits about a minute per compacted MiB, and at least
+// half of `minCompactionLagMs`. `dt mq topic compact TOPIC` starts a pass immediately.
+//
+// A node runs one pass at a time. The pass takes up to 48 MiB for keys, plus one bit per message, from the memory budget. It
+// reads the partition once more for every two million new keys. It rewrites Snappy and LZ4 batches as gzip. A failed pass is
+// logged and retried after a minute. That delay doubles with each failure, up to 6 hours.
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@dt/raft";
 import { memoryBudget } from "@dt/rpc";
