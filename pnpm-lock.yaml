@@ -248,9 +248,6 @@ importers:
       turbo:
         specifier: 'catalog:'
         version: 2.11.11
-      typedoc:
-        specifier: 'catalog:'
-        version: 0.28.20
       typescript:
         specifier: 'catalog:'
         version: 7.0.2
@@ -854,9 +851,15 @@ importers:
       '@dt/test-kit':
         specifier: workspace:*
         version: link:../test-kit
+      '@mermaid-js/tiny':
+        specifier: 12.4.0
+        version: 12.4.0
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
+      commander:
+        specifier: 'catalog:'
+        version: 15.1.0
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -866,6 +869,9 @@ importers:
       oxc-parser:
         specifier: 'catalog:'
         version: 0.158.0
+      typedoc:
+        specifier: 'catalog:'
+        version: 0.28.20
       vitest:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
@@ -1057,6 +1063,10 @@ packages:
   '@manypkg/tools@2.1.2':
     resolution: {integrity: sha512-6QEf6yqFbETdwGITKq57aYoPfX/3K8XFNwsAlx0C1M7o8cb79sv1M3w+tWuWvIcSbNqrLF7OD7YpZMVVz335hQ==}
     engines: {node: '>=20.0.0'}
+
+  '@mermaid-js/tiny@12.4.0':
+    resolution: {integrity: sha512-cII7fR5OzFkskAY3AYYOR7q0Hk3ZFEZS4Gu3h5tSxgHnOpoyhpzYScPUifyOx2voCuIGpjkQKPJ2NxjTiozXKQ==}
+    engines: {node: '>=22.12.0'}
 
   '@msgpackr-extract/msgpackr-extract-darwin-arm64@3.0.7':
     resolution: {integrity: sha512-2zPHLn+MuGJ6GP/5jDrwa9Jy0CI+D3Ibpvopf5SFfmc1G9gdofR4uB7YrJAAp4vodn/7iDOciyv8bgkRPLw7cA==}
@@ -3473,6 +3483,8 @@ snapshots:
       jju: 1.4.0
       tinyglobby: 0.2.17
       yaml: 2.9.1
+
+  '@mermaid-js/tiny@12.4.0': {}
 
   '@msgpackr-extract/msgpackr-extract-darwin-arm64@3.0.7':
     optional: true

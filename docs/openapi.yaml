@@ -383,11 +383,13 @@ paths:
           schema: { type: string }
         - name: id
           in: query
-          description: The id of the instance. With it, the instance appears in `dt config who`.
+          description: |
+            The stable, unique id of the instance. The default is its address. With it, the instance appears in
+            `dt config who`, with the release in `If-None-Match` or else the one that it receives.
           schema: { type: string }
         - name: address
           in: query
-          description: The addresses of the instance. The default is the connection's.
+          description: The addresses of the instance. The default is the connection's, so set it behind a proxy.
           schema: { type: array, items: { type: string } }
         - name: label
           in: query
@@ -395,15 +397,17 @@ paths:
           schema: { type: array, items: { type: string } }
         - name: waitMs
           in: query
-          description: How long to wait while `If-None-Match` is current.
+          description: How long to wait while `If-None-Match` is current. An outdated instance gets its release even at the limit of long polls.
           schema: { type: integer, minimum: 0, maximum: 600000, default: 0 }
         - name: problem
           in: query
-          description: Why the instance rejects the release in `If-None-Match`.
+          description: Why the instance rejects the release in `If-None-Match`. Send it until the next release arrives.
           schema: { type: string }
         - name: allowStale
           in: query
-          description: Without a quorum, accept the last known release. The response then has the header `Dt-Stale`.
+          description: |
+            Without a quorum, accept the last known release. The response then has the header `Dt-Stale`. It never replaces
+            a release in `If-None-Match`, which may be newer; that request gets 304 or DT_HTTP_NO_QUORUM.
           schema: { type: boolean, default: false }
         - name: If-None-Match
           in: header
@@ -428,7 +432,13 @@ paths:
     get:
       operationId: getSpringEnvironment
       summary: Read releases as a Spring Cloud Config environment.
-      description: A third path segment is Spring's label, which names a parent directory of the namespaces.
+      description: |
+        A third path segment is Spring's label, which names a parent directory of the namespaces. In a name or label, `(_)`
+        stands for `/`. `main` and `master` mean no label, unless that directory has the application or `application`.
+
+        An application without a namespace gets the shared settings, or 404 if there are none. The caller must be allowed to
+        read each of the application's sources that exists. The shared `application` namespaces are omitted if it may not
+        read them. A stale response has the `state` "stale".
       parameters:
         - name: application
           in: path
@@ -701,7 +711,7 @@ components:
       required: [code, message, mayHaveExecuted]
       properties:
         code:
-          description: A stable code, such as DT_KV_IS_DIRECTORY. See docs/reference/http.md for the list.
+          description: A stable code, such as DT_KV_IS_DIRECTORY. See docs/reference/errors.md for the list.
           type: string
         message:
           description: A human-readable description.

@@ -37,12 +37,15 @@ const build = [
 ];
 const layers = step("layers", "node", "tools/dist/src/layers/main.js");
 const formatting = step("format", "oxfmt", "--check");
-const apiReference = (...flags) => step("api", "node", "scripts/api-reference.mjs", ...flags);
+const docs = (...flags) => [
+  step("references", "node", "tools/dist/src/references/main.js", ...flags),
+  step("site", "node", "tools/dist/src/site/main.js", ...flags),
+];
 const checks = [
   layers,
   step("lint", "oxlint"),
   step("unused", "knip"),
-  apiReference("--check"),
+  ...docs("--check"),
   formatting,
 ];
 // The root manifest names no workspaces, so without --skip-infer turbo sees a single package.
@@ -69,7 +72,7 @@ const commands = {
     formatting,
   ],
   lint: () => [...build, ...checks],
-  docs: () => [...build, apiReference()],
+  docs: () => [...build, ...docs()],
   format: () => [step("format", "oxfmt")],
   publint: () => [
     ...build,

@@ -32,6 +32,7 @@ export const TIERS = {
     "tools/test/layers/",
     "tools/test/queue-histories/",
     "tools/test/pages",
+    "tools/test/references",
     "tools/test/tiers",
     "tools/test/versions",
   ],

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const PAGES = globSync("**/*.md", {
   cwd: root,
-  exclude: (name) => name === "node_modules" || name === "dist" || name === "api",
+  exclude: (name) => ["node_modules", "dist", "api", "site"].includes(name),
 });
 
 interface Link {

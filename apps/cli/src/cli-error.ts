@@ -7,32 +7,32 @@ export { messageOf };
 export type CliFault =
   /**
    * The arguments are invalid or conflict.
-   * @remedy See `--help`.
+   * Remedy: See `--help`.
    */
   | { readonly code: "DT_CLI_USAGE"; readonly message: string }
   /**
    * `--endpoints`, DT_ENDPOINTS or a local cluster's file has invalid addresses.
-   * @remedy Use `host:port,host:port`.
+   * Remedy: Use `host:port,host:port`.
    */
   | { readonly code: "DT_CLI_ENDPOINTS"; readonly from: string; readonly text: string }
   /**
    * The key does not exist.
-   * @remedy Check `dt kv list`.
+   * Remedy: Check `dt kv list`.
    */
   | { readonly code: "DT_CLI_NOT_FOUND"; readonly key: string }
   /**
    * The queue, job or schedule does not exist, or the job cannot be canceled.
-   * @remedy Check `dt mq queue list`.
+   * Remedy: Check `dt mq queue list`.
    */
   | { readonly code: "DT_CLI_NO_JOB"; readonly message: string }
   /**
    * The key is a directory and has no value.
-   * @remedy Use `dt kv list KEY`.
+   * Remedy: Use `dt kv list KEY`.
    */
   | { readonly code: "DT_CLI_IS_DIRECTORY"; readonly key: string }
   /**
    * The key does not match what `cas` expected. Nothing was changed.
-   * @remedy Read the key, and then retry.
+   * Remedy: Read the key, and then retry.
    */
   | {
       readonly code: "DT_CLI_COMPARE_FAILED";
@@ -42,12 +42,12 @@ export type CliFault =
     }
   /**
    * A file cannot be read, written or parsed.
-   * @remedy Fix the reported cause.
+   * Remedy: Fix the reported cause.
    */
   | { readonly code: "DT_CLI_FILE"; readonly file: string; readonly reason: string }
   /**
    * A document cannot be stored as keys, or keys cannot be exported as a document. Nothing was written.
-   * @remedy Fix the listed paths.
+   * Remedy: Fix the listed paths.
    */
   | {
       readonly code: "DT_CLI_TREE";
@@ -56,7 +56,7 @@ export type CliFault =
     }
   /**
    * The cluster rejected some keys, and stored the others.
-   * @remedy Check the listed codes. A retry is safe.
+   * Remedy: Check the listed codes. A retry is safe.
    */
   | {
       readonly code: "DT_CLI_IMPORT";
@@ -65,7 +65,7 @@ export type CliFault =
     }
   /**
    * The import stopped early, after storing the reported number of keys.
-   * @remedy Fix the cause, and retry.
+   * Remedy: Fix the cause, and retry.
    */
   | {
       readonly code: "DT_CLI_IMPORT_BROKEN_OFF";
@@ -79,7 +79,7 @@ export type CliFault =
   /**
    * An input line is invalid, or a send failed. The reported number of messages was stored. After a failed
    * send, those may not be the first ones.
-   * @remedy Send only the rest. A full retry creates duplicates.
+   * Remedy: Send only the rest. A full retry creates duplicates.
    */
   | {
       readonly code: "DT_CLI_PRODUCE_BROKEN_OFF";
@@ -91,13 +91,13 @@ export type CliFault =
     }
   /**
    * Another client changed the keys during a rollback.
-   * @remedy Retry.
+   * Remedy: Retry.
    */
   | { readonly code: "DT_CLI_ROLLBACK"; readonly done: number; readonly total: number }
   /**
    * `--wait` or `--rolling` failed: an instance rejected the release or did not load it in time, no
    * instance runs it, or another change replaced it.
-   * @remedy Fix the listed reasons. After `--wait`, run `dt config rollback`.
+   * Remedy: Fix the listed reasons. After `--wait`, run `dt config rollback`.
    */
   | {
       readonly code: "DT_CLI_ROLLOUT";
@@ -108,23 +108,23 @@ export type CliFault =
   | { readonly code: "DT_CLI_INTERRUPTED" }
   /**
    * The directory is not a node's data directory.
-   * @remedy Pass one such as `.dt-data/node-1/data`.
+   * Remedy: Pass one such as `.dt-data/node-1/data`.
    */
   | { readonly code: "DT_CLI_NO_DATA"; readonly directory: string }
   /**
    * The snapshot does not match the node's log, or came from `dt backup save --data`. Nothing was changed.
-   * @remedy Start the node, and it catches up from the leader. To return to the snapshot's state, use
+   * Remedy: Start the node, and it catches up from the leader. To return to the snapshot's state, use
    * `dt backup restore`.
    */
   | { readonly code: "DT_CLI_OTHER_HISTORY"; readonly file: string; readonly reason: string }
   /**
    * No `dt dev` is running with this data directory.
-   * @remedy Start it, or pass `--data`.
+   * Remedy: Start it, or pass `--data`.
    */
   | { readonly code: "DT_CLI_NO_DEV"; readonly directory: string }
   /**
    * All processes of a local cluster have exited.
-   * @remedy Check the log files.
+   * Remedy: Check the log files.
    */
   | { readonly code: "DT_CLI_CLUSTER_ENDED" };
 

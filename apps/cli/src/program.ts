@@ -14,6 +14,7 @@ import { registerLogCommands } from "./log/log-commands.ts";
 import { registerRpcCommands } from "./rpc/rpc-commands.ts";
 import { registerSnapshotCommands } from "./snapshot/snapshot-commands.ts";
 import { runServer } from "@dt/server";
+import { notes } from "./help-notes.ts";
 
 const EXIT_CODES =
   `\nExit codes: 0 success, 1 failed or rejected, 2 invalid arguments or input, 3 not found, 4 compare failed,\n` +
@@ -27,6 +28,14 @@ export async function createProgram(
 ): Promise<Command> {
   const program = new Command("dt")
     .description("run and manage dt: a replicated config center and message queue on multi-raft")
+    .addHelpText(
+      "after",
+      notes(
+        "In a terminal, destructive commands ask for confirmation unless you pass `--yes`, and control " +
+          "characters are printed as escapes. Raw output to a pipe or file is exact. Most commands print JSON " +
+          "with `-o json`.",
+      ),
+    )
     .version(versionOfPackage(), "-V, --version", "print the version")
     .showHelpAfterError("(add --help for usage)")
     .addHelpText("after", EXIT_CODES);

@@ -18,8 +18,13 @@ import { Security } from "./security/security.ts";
 import { startServer, type ServerDeps } from "./start-server.ts";
 
 /**
- * Runs a server with the arguments of `dt server`, and resolves with its exit code. Nothing is left
- * running when the promise resolves.
+ * Runs a server with the arguments of `dt server`, and resolves with its exit code. Nothing is left running
+ * when the promise resolves.
+ *
+ * @remarks
+ * SIGTERM and SIGINT stop a node gracefully. The node completes or rejects pending requests, syncs its logs
+ * and releases the data directory. A second signal, at least one second later, forces an exit with 128 plus
+ * the signal's number. No acknowledged write is lost. SIGHUP reloads the certificates, users and tokens.
  */
 export async function runServer(argv: readonly string[], deps: ServerDeps = {}): Promise<ExitCode> {
   const command = parseServerCommand(argv);

@@ -443,11 +443,14 @@ it("does everything that docs/openapi.yaml describes", () => {
   expect(starts.flatMap((start) => page.unseen(start))).toEqual([]);
 });
 
-it("has the codes that docs/reference/http.md lists", () => {
-  const text = readFileSync(new URL("../../../../docs/reference/http.md", import.meta.url), "utf8");
+it("has the codes that docs/reference/errors.md lists", () => {
+  const text = readFileSync(
+    new URL("../../../../docs/reference/errors.md", import.meta.url),
+    "utf8",
+  );
   const listed = Array.from(
-    text.matchAll(/^\| `(DT_HTTP_\w+)` \| (\d+) /gmu),
+    text.matchAll(/^\| `(DT_HTTP_\w+)` .* Status: (\d+)/gmu),
     ([, code, status]) => [code, Number(status)],
   );
-  expect(listed).toEqual([...Object.entries(HTTP_REJECTIONS), ["DT_HTTP_FAILED", 500]]);
+  expect(Object.fromEntries(listed)).toEqual({ ...HTTP_REJECTIONS, DT_HTTP_FAILED: 500 });
 });

@@ -186,9 +186,10 @@ it("exports the metrics and labels that docs/reference/metrics.md lists", () => 
   const withDigest = texts.map((text) => `${text}${absent.join("\n")}\n`);
   const shown = Array.from(readSeries(withDigest), ([name, { help, labels }]) => {
     const names = [...labels].filter((label) => label !== "le").map((label) => `\`${label}\``);
-    return `| \`${name}\` | ${names.join(", ")} | ${help} |`;
+    const type = new RegExp(`^# TYPE ${name} (\\w+)`, "mu").exec(texts.join(""))?.[1];
+    return `| \`${name}\` | ${type} | ${names.join(", ") || "None"} | ${help} |`;
   });
-  expect(listed).toEqual(shown);
+  expect(listed.toSorted()).toEqual(shown.toSorted());
 });
 
 it("has every metric and label of the dashboard and of the alerts", () => {

@@ -9,18 +9,13 @@ import { ExitCode } from "../src/index.ts";
 
 const REFERENCE = new URL("../../../../docs/reference/", import.meta.url);
 const PAGE = readFileSync(new URL("server.md", REFERENCE), "utf8");
-const CLUSTER_PAGE = readFileSync(new URL("cluster.md", REFERENCE), "utf8");
-const SOURCE = readFileSync(
-  new URL("../../../../packages/cluster/src/errors.ts", import.meta.url),
-  "utf8",
-);
 
-function section(heading: string, page = PAGE): string {
-  return page.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+function section(heading: string): string {
+  return PAGE.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
 }
 
-function rows(heading: string, page = PAGE): string[][] {
-  return section(heading, page)
+function rows(heading: string): string[][] {
+  return section(heading)
     .split("\n")
     .filter((line, index, lines) => line.startsWith("| ") && !lines[index + 1]?.startsWith("|---"))
     .map((line) => line.split("|").map((cell) => cell.trim().replaceAll("`", "")));
@@ -28,7 +23,7 @@ function rows(heading: string, page = PAGE): string[][] {
 
 describe("the server reference", () => {
   it("has a valid example", () => {
-    const yaml = /```yaml\n([\s\S]*?)```/u.exec(section("Example"))?.[1] ?? "";
+    const yaml = /```yaml\n([\s\S]*?)```/u.exec(PAGE)?.[1] ?? "";
     const config = parseConfig(yaml, "/etc/dt/server.yaml");
     expect(config).toMatchObject({ nodeId: 2, dataDir: "/var/lib/dt", clusterId: "prod" });
     expect(config.members).toHaveLength(3);
@@ -52,19 +47,13 @@ describe("the server reference", () => {
     };
     const documented = rows("Options")
       .filter(([, key = ""]) => /^(?:raft|limits|storage)\./u.test(key))
-      .map(([, key = "", value]) => [key, value]);
+      .map(([, key = "", , value]) => [key, value]);
     const actual = documented.map(([key = ""]) => [key, String(defaults[key.split(".")[1] ?? ""])]);
     expect(documented).toEqual(actual);
   });
 
   it("lists every exit code", () => {
     const codes = rows("Exit codes").map(([, code]) => code);
-    expect(codes).toEqual([...Object.values(ExitCode).map(String), "128 + n"]);
-  });
-
-  it("lists every error code that the cluster reference does not", () => {
-    const codes = [...SOURCE.matchAll(/code: "(DT_SERVER_[A-Z_]+)"/gu)].map(([, code]) => code);
-    const listed = [...rows("Errors"), ...rows("Errors", CLUSTER_PAGE)].map(([, code]) => code);
-    expect(new Set(listed)).toEqual(new Set(codes));
+    expect(codes).toEqual(Object.values(ExitCode).map(String));
   });
 });

@@ -19,7 +19,7 @@ export interface NodeExit {
 export type ServerFault =
   /**
    * The configuration is invalid. `problems` lists every error found.
-   * @remedy Fix the `problems`.
+   * Remedy: Fix the `problems`.
    */
   | {
       readonly code: "DT_SERVER_CONFIG";
@@ -28,12 +28,12 @@ export type ServerFault =
     }
   /**
    * The node cannot start. Nothing is left open. A server process exits with `exitCode`.
-   * @remedy Fix the `cause`.
+   * Remedy: Fix the `cause`.
    */
   | { readonly code: "DT_SERVER_START"; readonly exitCode: ExitCode; readonly action: string }
   /**
    * A process of a local cluster exited before it was ready.
-   * @remedy Check `lastWords` and the node's log file.
+   * Remedy: Check `lastWords` and the node's log file.
    */
   | {
       readonly code: "DT_SERVER_NODE_EXITED";
@@ -45,7 +45,7 @@ export type ServerFault =
     }
   /**
    * Launched nodes did not become ready in time.
-   * @remedy Check the log files, or increase the timeout.
+   * Remedy: Check the log files, or increase the timeout.
    */
   | {
       readonly code: "DT_SERVER_NOT_SERVING";
@@ -54,7 +54,7 @@ export type ServerFault =
     }
   /**
    * An option is not an integer from 1 to `max`.
-   * @remedy Fix the option.
+   * Remedy: Fix the option.
    */
   | {
       readonly code: "DT_SERVER_OPTION";
@@ -66,7 +66,7 @@ export type ServerFault =
     }
   /**
    * The directory holds a local cluster with a different number of nodes.
-   * @remedy Keep the size, or use another directory.
+   * Remedy: Keep the size, or use another directory.
    */
   | {
       readonly code: "DT_SERVER_NODE_COUNT";
@@ -76,12 +76,12 @@ export type ServerFault =
     }
   /**
    * The cluster in the directory is already running.
-   * @remedy Use it, or stop it.
+   * Remedy: Use it, or stop it.
    */
   | { readonly code: "DT_SERVER_RUNNING"; readonly directory: string; readonly address: string }
   /**
    * No node is in this zone.
-   * @remedy Use a zone that the message lists.
+   * Remedy: Use a zone that the message lists.
    */
   | {
       readonly code: "DT_SERVER_NO_ZONE";
@@ -90,7 +90,7 @@ export type ServerFault =
     }
   /**
    * The local cluster has no such node.
-   * @remedy Check `cluster.nodes`.
+   * Remedy: Check `cluster.nodes`.
    */
   | {
       readonly code: "DT_SERVER_NO_NODE";
@@ -99,22 +99,22 @@ export type ServerFault =
     }
   /**
    * The file that describes a local cluster is invalid.
-   * @remedy Fix it, or use another directory.
+   * Remedy: Fix it, or use another directory.
    */
   | { readonly code: "DT_SERVER_CLUSTER_FILE"; readonly file: string }
   /**
    * No port is free at or above the base port.
-   * @remedy Use a lower base port.
+   * Remedy: Use a lower base port.
    */
   | { readonly code: "DT_SERVER_NO_PORT"; readonly host: string; readonly from: number }
   /**
    * The node cannot call the cluster, because it is stopping or is not a member yet. Nothing was sent.
-   * @remedy Retry, or use another node.
+   * Remedy: Retry, or use another node.
    */
   | { readonly code: "DT_SERVER_NOT_READY"; readonly reason: string }
   /**
    * The group description is invalid. Nothing was changed.
-   * @remedy Fix the `problems`.
+   * Remedy: Fix the `problems`.
    */
   | {
       readonly code: "DT_SERVER_GROUP_INVALID";
@@ -123,18 +123,18 @@ export type ServerFault =
     }
   /**
    * The group id is already in use.
-   * @remedy Use another id, or omit it.
+   * Remedy: Use another id, or omit it.
    */
   | { readonly code: "DT_SERVER_GROUP_EXISTS"; readonly groupId: number }
   /**
    * The cluster metadata has no such group.
-   * @remedy Check `GroupAdmin.list`.
+   * Remedy: Check `GroupAdmin.list`.
    */
   | { readonly code: "DT_SERVER_GROUP_UNKNOWN"; readonly groupId: number }
   /**
    * Groups do not yet have the members that the cluster metadata specifies. Their leaders continue the
    * change.
-   * @remedy Retry the call.
+   * Remedy: Retry the call.
    */
   | {
       readonly code: "DT_SERVER_GROUP_PENDING";
@@ -142,7 +142,7 @@ export type ServerFault =
     }
   /**
    * Nodes that must respond or lead groups are unreachable or drained. Nothing was changed.
-   * @remedy Start them, or end the drain.
+   * Remedy: Start them, or end the drain.
    */
   | {
       readonly code: "DT_SERVER_NODES_AWAY";
@@ -150,7 +150,7 @@ export type ServerFault =
     }
   /**
    * A group kind is not registered in this process, or is registered twice.
-   * @remedy Register each kind once on every node.
+   * Remedy: Register each kind once on every node.
    */
   | {
       readonly code: "DT_SERVER_GROUP_KIND";
@@ -159,28 +159,28 @@ export type ServerFault =
     }
   /**
    * The caller lacks the permission for this change. Nothing was changed.
-   * @remedy Ask an administrator.
+   * Remedy: Ask an administrator.
    */
   | { readonly code: "DT_SERVER_RIGHTS_DENIED"; readonly reason: string }
   /**
    * The change to the ACL is invalid. Nothing was changed.
-   * @remedy Fix the change.
+   * Remedy: Fix the change.
    */
   | { readonly code: "DT_SERVER_RIGHTS_INVALID"; readonly reason: string }
   /**
    * An option of a backup, a restore or a recovery does not fit the data, or a recovery plan is outdated.
    * Nothing was changed.
-   * @remedy Fix the call.
+   * Remedy: Fix the call.
    */
   | { readonly code: "DT_SERVER_ARGUMENT"; readonly reason: string }
   /**
    * A file or directory of a backup cannot be read or written, or is invalid.
-   * @remedy Check the `file` and the `reason`.
+   * Remedy: Check the `file` and the `reason`.
    */
   | { readonly code: "DT_SERVER_BACKUP_FILE"; readonly file: string; readonly reason: string }
   /**
    * The state of some `groups` cannot be saved. No file was written.
-   * @remedy Pass their `kinds` or more data directories, or exclude them with `without`.
+   * Remedy: Pass their `kinds` or more data directories, or exclude them with `without`.
    */
   | {
       readonly code: "DT_SERVER_BACKUP_INCOMPLETE";
@@ -189,7 +189,7 @@ export type ServerFault =
   /**
    * A replica on disk is unreadable, or its incarnation differs from the cluster metadata. Its data is
    * kept.
-   * @remedy Remove the group, or add it to the metadata again.
+   * Remedy: Remove the group, or add it to the metadata again.
    */
   | {
       readonly code: "DT_SERVER_GROUP_OTHER";

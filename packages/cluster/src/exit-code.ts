@@ -1,11 +1,27 @@
 /** Exit codes of the server process. They are part of its interface and never change. */
 export const ExitCode = {
+  /** Graceful stop, after a signal or the exit of the launching process. */
   ok: 0,
+  /** Unexpected error, logged with a stack trace. Report a bug. A restart is safe. */
   unexpected: 1,
+  /** Invalid arguments or configuration. Fix the problems listed on standard error. */
   config: 2,
+  /**
+   * The data directory is in use, belongs to another node or cluster, or cannot be opened. It was not
+   * modified. Check `dataDir` and `node.id`, or stop the other process.
+   */
   dataDirectory: 3,
+  /**
+   * The config group's log is corrupt, or failed at runtime. A restart is safe and preserves the corrupt
+   * file. Check the log with `dt log repair`.
+   */
   group: 4,
+  /** The node cannot bind an address. Check the listen addresses, or stop the process that uses the port. */
   listen: 5,
+  /**
+   * A graceful stop, including any startup that it interrupted, exceeded `stop.timeoutMs`. No acknowledged
+   * write is lost.
+   */
   stopTimeout: 6,
 } as const;
 

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@dt/raft/testing";
@@ -19,15 +19,4 @@ test("the example counts, and keeps its counters across runs", async () => {
     const { stdout } = await promisify(execFile)(process.execPath, args);
     expect(stdout).toBe(`counter 2 is ${count}\ncounter 3 is ${count}\n`);
   }
-});
-
-test("the reference lists every error code that this package produces", () => {
-  const sources = readdirSync(new URL("src", PACKAGE), { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".ts") && !name.includes(".test."))
-    .map((name) => read(`src/${name}`))
-    // Declarations and messages also cover the codes of @dt/server.
-    .map((text) => text.replaceAll(/(?:readonly code:|case) "\w+"/gu, ""));
-  const produced = sources.join("").match(/(?<=")DT_SERVER_\w+/gu);
-  const listed = read("../../docs/reference/cluster.md").match(/(?<=^\| `)DT_\w+/gmu);
-  expect(new Set(listed)).toEqual(new Set(produced));
 });

@@ -5,7 +5,7 @@ import { OptionChecker } from "./options/option-checker.ts";
 export type CodecFault =
   /**
    * A field extends beyond the input.
-   * @remedy Reject the input.
+   * Remedy: Reject the input.
    */
   | {
       readonly code: "DT_CODEC_TRUNCATED";
@@ -14,32 +14,32 @@ export type CodecFault =
     }
   /**
    * `expectEnd` found bytes after the last field.
-   * @remedy Reject the input.
+   * Remedy: Reject the input.
    */
   | { readonly code: "DT_CODEC_TRAILING_BYTES"; readonly leftBytes: number }
   /**
    * A number does not fit in a 32-bit message field.
-   * @remedy Fix the caller.
+   * Remedy: Fix the caller.
    */
   | { readonly code: "DT_CODEC_INT32_RANGE"; readonly value: number }
   /**
    * A 64-bit value is not a safe integer.
-   * @remedy Reject the input, or fix the caller.
+   * Remedy: Reject the input, or fix the caller.
    */
   | { readonly code: "DT_CODEC_UINT64_RANGE"; readonly value: string }
   /**
    * A varint is longer than ten bytes.
-   * @remedy Reject the input.
+   * Remedy: Reject the input.
    */
   | { readonly code: "DT_CODEC_VARINT"; readonly offset: number }
   /**
    * The input is not valid UTF-8, or a string to write has a lone surrogate.
-   * @remedy Reject the input or the string.
+   * Remedy: Reject the input or the string.
    */
   | { readonly code: "DT_CODEC_UTF8"; readonly offset: number }
   /**
    * A write would exceed `maxBytes`.
-   * @remedy Flush the writer, or reject the message.
+   * Remedy: Flush the writer, or reject the message.
    */
   | {
       readonly code: "DT_CODEC_WRITER_FULL";
@@ -48,7 +48,7 @@ export type CodecFault =
     }
   /**
    * A frame declares more than `maxFrameBytes`.
-   * @remedy Close the connection.
+   * Remedy: Close the connection.
    */
   | {
       readonly code: "DT_CODEC_FRAME_TOO_LARGE";
@@ -57,7 +57,7 @@ export type CodecFault =
     }
   /**
    * A frame declares less than `minFrameBytes`.
-   * @remedy Close the connection.
+   * Remedy: Close the connection.
    */
   | {
       readonly code: "DT_CODEC_FRAME_TOO_SMALL";
@@ -66,17 +66,17 @@ export type CodecFault =
     }
   /**
    * The bytes are not a valid message of that type; see `cause`.
-   * @remedy Reject the request as invalid.
+   * Remedy: Reject the request as invalid.
    */
   | { readonly code: "DT_CODEC_MESSAGE"; readonly reason: string; readonly offset: number }
   /**
    * No codec is registered for the type number.
-   * @remedy Reject the request as unsupported.
+   * Remedy: Reject the request as unsupported.
    */
   | { readonly code: "DT_CODEC_MESSAGE_TYPE"; readonly type: number }
   /**
    * Options are invalid.
-   * @remedy Fix `fault.problems`.
+   * Remedy: Fix `fault.problems`.
    */
   | {
       readonly code: "DT_CODEC_OPTIONS";
@@ -85,7 +85,9 @@ export type CodecFault =
     };
 
 /**
- * Thrown for bytes that cannot be decoded and for values that cannot be encoded. Match on `code`.
+ * Thrown for bytes that cannot be decoded and for values that cannot be encoded. Match on `code`. Retrying
+ * does not help. API misuse, such as releasing a slab twice, throws a RangeError or fails an assertion
+ * instead.
  */
 export class CodecError extends CodedError<CodecFault> {
   override readonly name = "CodecError" as const;

@@ -63,6 +63,9 @@ type State = (typeof State)[keyof typeof State];
  *
  * A frame within one chunk is delivered without copying; only a frame that spans chunks is copied. If a frame is
  * rejected or the sink throws, `push` throws the error and the decoder stops. It then drops all input until `reset`.
+ *
+ * It does not trust a declared length. For an incomplete frame, it allocates at most four times the bytes
+ * received or 64 KiB, and never more than `maxFrameBytes`.
  */
 export class FrameDecoder {
   readonly #maxFrameBytes: number;

@@ -11,10 +11,3 @@ test("the README example decodes a frame", () => {
   );
   expect(received).toEqual(["42 hello"]);
 });
-
-test("the reference lists every error code once", () => {
-  const declared = new Set(read("src/errors.ts").match(/(?<=code: ")DT_CODEC_\w+/gu));
-  const listed = read("../../docs/reference/codec.md").match(/(?<=^\| `)DT_CODEC_\w+/gmu) ?? [];
-  expect(declared.size).toBeGreaterThan(0);
-  expect(listed.toSorted()).toEqual([...declared].toSorted());
-});

@@ -71,8 +71,9 @@ export interface FiberGroup {
    */
   post(task: () => void): void;
   /**
-   * Requests shutdown and wakes the fibers in `sleepUntilShutdown`. The group ends when all
-   * non-daemon fibers have ended and no task is queued.
+   * Requests shutdown and wakes the fibers in `sleepUntilShutdown`. The group ends when all non-daemon
+   * fibers have ended and no task is queued. To end another wait, close the channel, complete the future or
+   * interrupt the fiber.
    */
   requestShutdown(): void;
   /** Lists the live fibers and what each is waiting for. */
@@ -145,7 +146,11 @@ export interface Fiber<T = unknown> {
 
 /** Options for `FiberGroup.start`. */
 export interface FiberOptions {
-  /** A daemon does not keep its group alive and is cancelled when the group ends. Default false. */
+  /**
+   * A daemon does not keep its group alive and is cancelled when the group ends. Its `finally` blocks then
+   * run and may wait, but its `catch` blocks do not run. A daemon that is already waiting inside a
+   * `finally` block skips the rest of that block. Default false.
+   */
   readonly daemon?: boolean;
   /** For `PriorityPolicy`: 0 high, 1 normal, 2 low. Default: the group's. */
   readonly priority?: number;

@@ -2,77 +2,77 @@
 export type FiberFault =
   /**
    * An argument is out of range.
-   * @remedy Fix the call.
+   * Remedy: Fix the call.
    */
   | { readonly code: "DT_FIBER_ARGUMENT"; readonly argument: string; readonly problem: string }
   /**
    * A fiber yielded something other than its own wait, or its body is not a synchronous generator.
-   * @remedy Use `yield*` in a `function*`.
+   * Remedy: Use `yield*` in a `function*`.
    */
   | { readonly code: "DT_FIBER_BAD_YIELD"; readonly fiber: string }
   /**
    * The joined daemon ended with its group.
-   * @remedy Join it before the shutdown.
+   * Remedy: Join it before the shutdown.
    */
   | { readonly code: "DT_FIBER_CANCELLED"; readonly fiber: string; readonly group: string }
   /**
    * Callbacks keep running while virtual time does not advance.
-   * @remedy Find the loop that never sleeps.
+   * Remedy: Find the loop that never sleeps.
    */
   | { readonly code: "DT_FIBER_CLOCK_LIVELOCK"; readonly callbackCount: number }
   /**
    * A virtual clock was advanced from its own callback.
-   * @remedy Advance it from outside.
+   * Remedy: Advance it from outside.
    */
   | { readonly code: "DT_FIBER_CLOCK_REENTRY"; readonly method: string }
   /**
    * The dispatcher accepts no new groups.
-   * @remedy Create a new dispatcher.
+   * Remedy: Create a new dispatcher.
    */
   | { readonly code: "DT_FIBER_DISPATCHER_CLOSED"; readonly dispatcher: string }
   /**
    * A future was completed twice.
-   * @remedy Use `tryComplete` or `tryFail`.
+   * Remedy: Use `tryComplete` or `tryFail`.
    */
   | { readonly code: "DT_FIBER_FUTURE_COMPLETED"; readonly future: string }
   /**
    * The group has ended. Nothing was started.
-   * @remedy Use another group.
+   * Remedy: Use another group.
    */
   | { readonly code: "DT_FIBER_GROUP_ENDED"; readonly group: string }
   /**
    * The fiber was interrupted; see `cause`.
-   * @remedy Clean up, or wait again.
+   * Remedy: Clean up, or wait again.
    */
   | { readonly code: "DT_FIBER_INTERRUPTED"; readonly fiber: string; readonly group: string }
   /**
    * A lock was acquired twice, released without being held, or never released.
-   * @remedy Use `FiberLock.hold`.
+   * Remedy: Use `FiberLock.hold`.
    */
   | { readonly code: "DT_FIBER_LOCK_MISUSE"; readonly lock: string; readonly problem: string }
   /**
    * Options are invalid.
-   * @remedy Fix `fault.problems`.
+   * Remedy: Fix `fault.problems`.
    */
   | { readonly code: "DT_FIBER_OPTIONS"; readonly problems: readonly string[] }
   /**
    * Code outside a fiber began a wait.
-   * @remedy Start a fiber.
+   * Remedy: Start a fiber.
    */
   | { readonly code: "DT_FIBER_OUTSIDE_FIBER"; readonly operation: string }
   /**
    * The task queue is full. The task was not queued.
-   * @remedy Back off and retry.
+   * Remedy: Back off and retry.
    */
   | { readonly code: "DT_FIBER_TASKS_FULL"; readonly group: string; readonly limit: number }
   /**
    * A `wait` or `join` timed out. The work continues.
-   * @remedy Wait again, or give up.
+   * Remedy: Wait again, or give up.
    */
   | { readonly code: "DT_FIBER_TIMEOUT"; readonly waitingFor: string; readonly timeoutMs: number }
   /**
    * Nothing handled a fiber's error; see `cause` and `virtualStack`.
-   * @remedy Fix the program.
+   * Remedy: Fix the program.
    */
   | {
       readonly code: "DT_FIBER_UNCAUGHT";
@@ -83,14 +83,17 @@ export type FiberFault =
     }
   /**
    * A wait was created but not passed to `yield*`.
-   * @remedy Add the `yield*`.
+   * Remedy: Add the `yield*`.
    */
   | { readonly code: "DT_FIBER_WAIT_UNUSED"; readonly fiber: string; readonly waitingFor: string };
 
 /** The `code` of a `FiberError`. */
 export type FiberErrorCode = FiberFault["code"];
 
-/** The error type of this package. Match on `code`; `fault` has the details. */
+/**
+ * The error type of this package. Match on `code`; `fault` has the details. A virtual stack holds at most
+ * `Error.stackTraceLimit` frames.
+ */
 export class FiberError extends Error {
   override readonly name = "FiberError";
   readonly code: FiberErrorCode;

@@ -18,7 +18,10 @@ export interface FiberDump {
   readonly waitingFor: string | null;
 }
 
-/** Formats a dump with one line for the group and one per fiber. */
+/**
+ * Formats a dump with one line for the group and one per fiber. It shows what each fiber waits for, but not
+ * its stack.
+ */
 export function formatDump(dump: GroupDump): string {
   const lines = [`group ${dump.name}: ${dump.stage}, ${dump.queuedTaskCount} queued tasks`];
   for (const fiber of dump.fibers) {

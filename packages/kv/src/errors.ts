@@ -16,22 +16,22 @@ export type KvFault =
     }
   /**
    * The response could not be decoded. A write may have been applied.
-   * @remedy Use compatible client and server versions.
+   * Remedy: Use compatible client and server versions.
    */
   | { readonly code: "DT_KV_BAD_REPLY" }
   /**
    * `restoreSnapshot` received an invalid snapshot.
-   * @remedy Restore another snapshot.
+   * Remedy: Restore another snapshot.
    */
   | { readonly code: "DT_KV_BAD_SNAPSHOT"; readonly reason: string }
   /**
    * Options are invalid, or the state machine does not belong to the group.
-   * @remedy Fix each item of `fault.problems`.
+   * Remedy: Fix each item of `fault.problems`.
    */
   | { readonly code: "DT_KV_OPTIONS"; readonly problems: readonly string[] }
   /**
    * This client no longer holds the lock or leads the election. Another client may.
-   * @remedy Stop the protected work, and acquire the lock again.
+   * Remedy: Stop the protected work, and acquire the lock again.
    */
   | { readonly code: "DT_KV_LOCK_LOST"; readonly key: string }
   /**
@@ -43,27 +43,27 @@ export type KvFault =
         /**
          * Another client edited, published or assigned first. `fault.problems` names the author and the
          * keys.
-         * @remedy Call `state()` again, and review the changes.
+         * Remedy: Call `state()` again, and review the changes.
          */
         | "DT_KV_RELEASE_CONFLICT"
         /**
          * A release record was edited directly or written by a later version.
-         * @remedy Restore the named key with `dt kv rollback`, or delete it.
+         * Remedy: Restore the named key with `dt kv rollback`, or delete it.
          */
         | "DT_KV_RELEASE_DAMAGED"
         /**
          * A release violates the namespace's JSON Schema, or the schema is invalid or exceeds a limit.
-         * @remedy Fix each item of `fault.problems`.
+         * Remedy: Fix each item of `fault.problems`.
          */
         | "DT_KV_RELEASE_INVALID"
         /**
          * Too many schema checks are pending, or their worker thread failed.
-         * @remedy Retry, or check `cause`.
+         * Remedy: Retry, or check `cause`.
          */
         | "DT_KV_RELEASE_UNCHECKED"
         /**
          * The release does not exist or is no longer kept.
-         * @remedy Check `history()`.
+         * Remedy: Check `history()`.
          */
         | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
@@ -73,22 +73,22 @@ export type KvFault =
       readonly code:
         /**
          * The local settings file is corrupt, unreadable or unwritable.
-         * @remedy Check the file. The next change rewrites it.
+         * Remedy: Check the file. The next change rewrites it.
          */
         | "DT_KV_SETTINGS_FILE"
         /**
          * The stored settings fail validation, or `dt config` cannot export or apply them.
-         * @remedy Fix each item of `fault.problems`.
+         * Remedy: Fix each item of `fault.problems`.
          */
         | "DT_KV_SETTINGS_INVALID"
         /**
          * The settings could not be loaded from the cluster.
-         * @remedy Check `cause`. The client keeps retrying.
+         * Remedy: Check `cause`. The client keeps retrying.
          */
         | "DT_KV_SETTINGS_LOCAL"
         /**
          * A namespace was deleted or never existed.
-         * @remedy Check its name and the `releases` option, or publish it.
+         * Remedy: Check its name and the `releases` option, or publish it.
          */
         | "DT_KV_SETTINGS_MISSING";
       readonly problems: readonly string[];

@@ -36,127 +36,127 @@ export type Rejection = (typeof Rejection)[keyof typeof Rejection];
 export type RejectionCode =
   /**
    * The key contains `//` or ends with `/`.
-   * @remedy Fix the key.
+   * Remedy: Fix the key.
    */
   | "DT_KV_KEY_EMPTY_SEGMENT"
   /**
    * The key exceeds 8192 bytes.
-   * @remedy Shorten the key.
+   * Remedy: Shorten the key.
    */
   | "DT_KV_KEY_TOO_LONG"
   /**
    * The key is invalid UTF-8 or contains a lone surrogate.
-   * @remedy Fix the key.
+   * Remedy: Fix the key.
    */
   | "DT_KV_KEY_UTF8"
   /**
    * The value is too large.
-   * @remedy Split the value, or store it elsewhere.
+   * Remedy: Split the value, or store it elsewhere.
    */
   | "DT_KV_VALUE_TOO_LARGE"
   /**
    * An argument has the wrong type or range, or the server cannot decode the request.
-   * @remedy Fix the call.
+   * Remedy: Fix the call.
    */
   | "DT_KV_REQUEST_MALFORMED"
   /**
    * The batch exceeds 1024 keys or 2 MiB.
-   * @remedy Split the batch.
+   * Remedy: Split the batch.
    */
   | "DT_KV_BATCH_TOO_LARGE"
   /**
    * A member is too old for this command.
-   * @remedy Upgrade all members.
+   * Remedy: Upgrade all members.
    */
   | "DT_KV_UNKNOWN_COMMAND"
   /**
    * The target of a `put` or `cas` is a directory.
-   * @remedy Use another key, or delete the directory.
+   * Remedy: Use another key, or delete the directory.
    */
   | "DT_KV_IS_DIRECTORY"
   /**
    * The target of a `mkdir`, `list`, `listKeys` or `count` is a value.
-   * @remedy Use another key.
+   * Remedy: Use another key.
    */
   | "DT_KV_NOT_DIRECTORY"
   /**
    * A parent of the key is a value.
-   * @remedy Use another key, or delete that value.
+   * Remedy: Use another key, or delete that value.
    */
   | "DT_KV_PARENT_IS_VALUE"
   /**
    * The directory to delete is not empty.
-   * @remedy Pass `recursive: true`.
+   * Remedy: Pass `recursive: true`.
    */
   | "DT_KV_NOT_EMPTY"
   /**
    * The root cannot be deleted.
-   * @remedy Delete its children.
+   * Remedy: Delete its children.
    */
   | "DT_KV_IS_ROOT"
   /**
    * The tree has 10,000,000 nodes, or has reached a size limit.
-   * @remedy Delete keys, or raise the limit.
+   * Remedy: Delete keys, or raise the limit.
    */
   | "DT_KV_STORE_FULL"
   /**
    * The revision is older than the history.
-   * @remedy Read the current state, and watch from its revision plus 1.
+   * Remedy: Read the current state, and watch from its revision plus 1.
    */
   | "DT_KV_COMPACTED"
   /**
    * The node already serves `maxWatches` watches.
-   * @remedy Close watches, or watch a directory instead of its keys.
+   * Remedy: Close watches, or watch a directory instead of its keys.
    */
   | "DT_KV_TOO_MANY_WATCHES"
   /**
    * The caller lacks permission for the key.
-   * @remedy Grant the permission.
+   * Remedy: Grant the permission.
    */
   | "DT_KV_DENIED"
   /**
    * A transaction's `put` has no value or has `keepLease`, and the key is absent.
-   * @remedy Pass a value, and omit `keepLease`.
+   * Remedy: Pass a value, and omit `keepLease`.
    */
   | "DT_KV_KEY_UNKNOWN"
   /**
    * A transaction writes a key more than once.
-   * @remedy Write only the final value.
+   * Remedy: Write only the final value.
    */
   | "DT_KV_KEY_WRITTEN_TWICE"
   /**
    * A transaction has too many operations or comparisons, or scans too many keys.
-   * @remedy Split the transaction or the batch.
+   * Remedy: Split the transaction or the batch.
    */
   | "DT_KV_TOO_MANY_OPERATIONS"
   /**
    * A transaction or a list of leases returns too much data.
-   * @remedy Read less, or read outside the transaction.
+   * Remedy: Read less, or read outside the transaction.
    */
   | "DT_KV_ANSWER_TOO_LARGE"
   /**
    * The lease has ended or never existed.
-   * @remedy Grant a new lease.
+   * Remedy: Grant a new lease.
    */
   | "DT_KV_LEASE_UNKNOWN"
   /**
    * A lease with this id exists.
-   * @remedy Use another id.
+   * Remedy: Use another id.
    */
   | "DT_KV_LEASE_EXISTS"
   /**
    * The TTL is out of range.
-   * @remedy Fix the TTL.
+   * Remedy: Fix the TTL.
    */
   | "DT_KV_LEASE_TTL"
   /**
    * The group has not reached the revision.
-   * @remedy Retry later, or use a revision that you have seen.
+   * Remedy: Retry later, or use a revision that you have seen.
    */
   | "DT_KV_FUTURE_REVISION"
   /**
    * The write would exceed a directory's quota.
-   * @remedy Delete keys, or raise the quota.
+   * Remedy: Delete keys, or raise the quota.
    */
   | "DT_KV_QUOTA";
 

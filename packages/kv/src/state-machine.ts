@@ -51,8 +51,9 @@ const MIN_TURN_WORK = 4096;
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
 /**
- * The raft state machine of the key-value store. It tolerates any payload: an invalid entry changes
- * nothing and returns the same rejection on every replica.
+ * The raft state machine of the key-value store. It tolerates any payload: an invalid entry changes nothing
+ * and returns the same rejection on every replica. Long entries are applied in slices only if this object
+ * itself is the group's state machine, without overridden methods.
  */
 export class KvStateMachine implements StateMachine<KvResult> {
   readonly copiesChunks = true;
@@ -261,7 +262,11 @@ export class KvStateMachine implements StateMachine<KvResult> {
     return decodeResult(bytes);
   }
 
-  /** Returns the SHA-256 hash of the whole state. It is equal on replicas that have applied the same entries. */
+  /**
+   * Returns the SHA-256 hash of the whole state. It is equal on replicas that have applied the same
+   * entries. It blocks the event loop. `digestNext` and `digestPart` compare replicas in parts while writes
+   * continue.
+   */
   digest(): string {
     return digestTrees(this.tree, this.#directory?.tree ?? null);
   }

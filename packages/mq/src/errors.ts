@@ -18,7 +18,7 @@ export type MqFault =
   | { readonly code: RejectionCode; readonly reason: string }
   /**
    * A batch uses an unsupported compression codec or is corrupt. Consumers and workers also name the batch.
-   * @remedy Pass the codec in `codecs`, or skip the batch.
+   * Remedy: Pass the codec in `codecs`, or skip the batch.
    */
   | ({
       readonly code: "DT_MQ_CODEC";
@@ -27,17 +27,17 @@ export type MqFault =
     } & Partial<BatchPosition>)
   /**
    * The topic does not exist.
-   * @remedy Create it with `createTopic` or `dt mq topic create`.
+   * Remedy: Create it with `createTopic` or `dt mq topic create`.
    */
   | { readonly code: "DT_MQ_TOPIC_UNKNOWN"; readonly topic: string }
   /**
    * A topic with this name exists.
-   * @remedy Use it, or choose another name.
+   * Remedy: Use it, or choose another name.
    */
   | { readonly code: "DT_MQ_TOPIC_EXISTS"; readonly topic: string }
   /**
    * The topic settings are invalid. Lists every problem. Nothing was changed.
-   * @remedy Fix each item of `fault.problems`.
+   * Remedy: Fix each item of `fault.problems`.
    */
   | {
       readonly code: "DT_MQ_TOPIC_INVALID";
@@ -46,12 +46,12 @@ export type MqFault =
     }
   /**
    * The consumer group does not exist or has expired.
-   * @remedy Check `dt mq group list`.
+   * Remedy: Check `dt mq group list`.
    */
   | { readonly code: "DT_MQ_GROUP_UNKNOWN"; readonly group: string }
   /**
    * The topic has no such partition.
-   * @remedy Partitions are numbered from 0.
+   * Remedy: Partitions are numbered from 0.
    */
   | {
       readonly code: "DT_MQ_PARTITION_UNKNOWN";
@@ -61,17 +61,17 @@ export type MqFault =
   /**
    * `sendBatch` or `retryDeadLetters` failed partly. `fault.stored` lists the acknowledged messages. The
    * request may have been executed.
-   * @remedy Check `cause`. Sending the whole batch again creates duplicates.
+   * Remedy: Check `cause`. Sending the whole batch again creates duplicates.
    */
   | { readonly code: "DT_MQ_INCOMPLETE"; readonly stored: readonly StoredRun[] }
   /**
    * The producer's queue is full. The message was not accepted.
-   * @remedy Await pending sends before you send more.
+   * Remedy: Await pending sends before you send more.
    */
   | { readonly code: "DT_MQ_PRODUCER_FULL"; readonly messages: number }
   /**
    * The requested messages were deleted. The partition starts at `startOffset`.
-   * @remedy Seek to `fault.startOffset`.
+   * Remedy: Seek to `fault.startOffset`.
    */
   | {
       readonly code: "DT_MQ_OFFSET_TRIMMED";
@@ -83,7 +83,7 @@ export type MqFault =
   /**
    * The codec or schema of a typed topic rejected a value. For a received message, the fault has its
    * position.
-   * @remedy Check `fault.problems`. For a received message, `fault` also has its `partition` and `offset`.
+   * Remedy: Check `fault.problems`. For a received message, `fault` also has its `partition` and `offset`.
    */
   | {
       readonly code: "DT_MQ_VALUE_INVALID";
@@ -94,42 +94,42 @@ export type MqFault =
     }
   /**
    * A schedule has sent occurrences early, because a clock is or was ahead.
-   * @remedy Fix the clock. The schedule continues after those occurrences.
+   * Remedy: Fix the clock. The schedule continues after those occurrences.
    */
   | { readonly code: "DT_MQ_CLOCK"; readonly reason: string }
   /**
    * The topic has work queues, but not this one. Nothing was changed.
-   * @remedy Check `dt mq queue list`, or create the queue with `configure({})`.
+   * Remedy: Check `dt mq queue list`, or create the queue with `configure({})`.
    */
   | { readonly code: "DT_MQ_QUEUE_UNKNOWN"; readonly topic: string; readonly queue: string }
   /**
    * The awaited job has failed for good, or its result is too large.
-   * @remedy Read `fault.reason`.
+   * Remedy: Read `fault.reason`.
    */
   | { readonly code: "DT_MQ_JOB_FAILED"; readonly reason: string }
   /**
    * The awaited job was removed or replaced, was sent without `keepResult`, or its result has expired.
-   * @remedy Send it with `keepResult`, or raise `resultRetentionMs`.
+   * Remedy: Send it with `keepResult`, or raise `resultRetentionMs`.
    */
   | { readonly code: "DT_MQ_JOB_GONE" }
   /**
    * The producer, consumer or worker is closed.
-   * @remedy Create a new one.
+   * Remedy: Create a new one.
    */
   | { readonly code: "DT_MQ_CLOSED" }
   /**
    * The response could not be decoded. A message may have been stored.
-   * @remedy Use compatible client and server versions.
+   * Remedy: Use compatible client and server versions.
    */
   | { readonly code: "DT_MQ_BAD_REPLY" }
   /**
    * The snapshot is malformed. The state is unchanged.
-   * @remedy Check the node with `dt log verify`.
+   * Remedy: Check the node with `dt log verify`.
    */
   | { readonly code: "DT_MQ_BAD_SNAPSHOT"; readonly reason: string }
   /**
    * Options or message fields are invalid.
-   * @remedy Fix each item of `fault.problems`.
+   * Remedy: Fix each item of `fault.problems`.
    */
   | { readonly code: "DT_MQ_OPTIONS"; readonly problems: readonly string[] };
 

@@ -4,7 +4,7 @@ import { Status, type IncomingRequest } from "@dt/rpc";
 const REJECTIONS = {
   /**
    * A work queue's unread messages exceed `--retention-bytes`.
-   * @remedy Start its workers, delete the queue, or raise the limit.
+   * Remedy: Start its workers, delete the queue, or raise the limit.
    */
   DT_MQ_BACKLOG_FULL: [
     Status.denied,
@@ -12,17 +12,17 @@ const REJECTIONS = {
   ],
   /**
    * The bytes are not a record batch, or its records cannot be decompressed.
-   * @remedy Fix the program that built the batch.
+   * Remedy: Fix the program that built the batch.
    */
   DT_MQ_BATCH_MALFORMED: [Status.invalid, "the record batch is malformed"],
   /**
    * The batch checksum is wrong.
-   * @remedy Send the batch again.
+   * Remedy: Send the batch again.
    */
   DT_MQ_BATCH_CRC: [Status.invalid, "the record batch failed its CRC check"],
   /**
    * The record count in the batch header is wrong.
-   * @remedy Fix the program that built the batch.
+   * Remedy: Fix the program that built the batch.
    */
   DT_MQ_BATCH_COUNT: [
     Status.invalid,
@@ -30,7 +30,7 @@ const REJECTIONS = {
   ],
   /**
    * The batch is transactional or has another format version.
-   * @remedy Use magic 2, without transactions.
+   * Remedy: Use magic 2, without transactions.
    */
   DT_MQ_BATCH_NOT_SUPPORTED: [
     Status.notSupported,
@@ -38,7 +38,7 @@ const REJECTIONS = {
   ],
   /**
    * The batch exceeds `--max-batch-bytes`, or is too large after decompression.
-   * @remedy Send less, or raise the limit.
+   * Remedy: Send less, or raise the limit.
    */
   DT_MQ_BATCH_TOO_LARGE: [
     Status.tooLarge,
@@ -46,7 +46,7 @@ const REJECTIONS = {
   ],
   /**
    * A batch for a compacted topic has a message without a key.
-   * @remedy Give every message a key.
+   * Remedy: Give every message a key.
    */
   DT_MQ_KEY_REQUIRED: [
     Status.invalid,
@@ -54,7 +54,7 @@ const REJECTIONS = {
   ],
   /**
    * A topic cannot have both work queues and compaction.
-   * @remedy Use another topic, or delete the queues.
+   * Remedy: Use another topic, or delete the queues.
    */
   DT_MQ_CLEANUP_POLICY: [
     Status.denied,
@@ -62,12 +62,12 @@ const REJECTIONS = {
   ],
   /**
    * The batch's timestamp is too far in the future.
-   * @remedy Fix the producer's clock.
+   * Remedy: Fix the producer's clock.
    */
   DT_MQ_TIMESTAMP_AHEAD: [Status.invalid, "the timestamp is more than an hour in the future"],
   /**
    * A newer producer has the same id.
-   * @remedy Stop this producer.
+   * Remedy: Stop this producer.
    */
   DT_MQ_PRODUCER_FENCED: [
     Status.denied,
@@ -75,7 +75,7 @@ const REJECTIONS = {
   ],
   /**
    * The partition has no record of the producer's earlier batches. The request may have been executed.
-   * @remedy Create a new producer.
+   * Remedy: Create a new producer.
    */
   DT_MQ_PRODUCER_UNKNOWN: [
     Status.denied,
@@ -83,7 +83,7 @@ const REJECTIONS = {
   ],
   /**
    * The topic has too many stored schedules, or the message of one is too large.
-   * @remedy See the limits.
+   * Remedy: See the limits.
    */
   DT_MQ_SCHEDULE_LIMIT: [
     Status.tooLarge,
@@ -91,7 +91,7 @@ const REJECTIONS = {
   ],
   /**
    * An earlier batch of the producer is missing.
-   * @remedy Send the earlier batch first.
+   * Remedy: Send the earlier batch first.
    */
   DT_MQ_SEQUENCE_GAP: [
     Status.denied,
@@ -99,17 +99,17 @@ const REJECTIONS = {
   ],
   /**
    * A replica's disk is almost full. That node logs the condition.
-   * @remedy Free disk space, or shorten retention.
+   * Remedy: Free disk space, or shorten retention.
    */
   DT_MQ_NO_SPACE: [Status.denied, "a replica of the partition is low on disk space"],
   /**
    * The offset is beyond the end of the partition.
-   * @remedy Check `dt mq topic describe`.
+   * Remedy: Check `dt mq topic describe`.
    */
   DT_MQ_OFFSET_AHEAD: [Status.denied, "the offset is past the end of the partition"],
   /**
    * The member's session has expired.
-   * @remedy Nothing; the member rejoins automatically.
+   * Remedy: Nothing; the member rejoins automatically.
    */
   DT_MQ_MEMBER_UNKNOWN: [
     Status.denied,
@@ -117,7 +117,7 @@ const REJECTIONS = {
   ],
   /**
    * A newer member has the same `instanceId`.
-   * @remedy Stop this member, and give each process its own id.
+   * Remedy: Stop this member, and give each process its own id.
    */
   DT_MQ_MEMBER_FENCED: [
     Status.denied,
@@ -125,12 +125,12 @@ const REJECTIONS = {
   ],
   /**
    * The commit was rejected because another member owns the partition.
-   * @remedy Nothing; that member receives the uncommitted messages.
+   * Remedy: Nothing; that member receives the uncommitted messages.
    */
   DT_MQ_NOT_OWNER: [Status.denied, "another member of the consumer group owns the partition"],
   /**
    * The group has rebalanced since the request was made.
-   * @remedy Rejoin the group.
+   * Remedy: Rejoin the group.
    */
   DT_MQ_GENERATION: [
     Status.denied,
@@ -138,12 +138,12 @@ const REJECTIONS = {
   ],
   /**
    * A group with members cannot be moved or deleted.
-   * @remedy Close its members first.
+   * Remedy: Close its members first.
    */
   DT_MQ_GROUP_IN_USE: [Status.denied, "the consumer group has active members; stop them first"],
   /**
    * Native and Kafka clients cannot be members of one group at the same time.
-   * @remedy Use another group, or stop the other clients.
+   * Remedy: Use another group, or stop the other clients.
    */
   DT_MQ_GROUP_PROTOCOL: [
     Status.denied,
@@ -151,12 +151,12 @@ const REJECTIONS = {
   ],
   /**
    * The worker's `tags` differ from the queue's.
-   * @remedy Use the same tags, or another queue.
+   * Remedy: Use the same tags, or another queue.
    */
   DT_MQ_QUEUE_TAGS: [Status.denied, "the work queue was created with different tags"],
   /**
    * A queue has too many unfinished jobs in the partition.
-   * @remedy The queue continues when jobs finish. Check `dt mq queue list`.
+   * Remedy: The queue continues when jobs finish. Check `dt mq queue list`.
    */
   DT_MQ_JOBS_FULL: [
     Status.denied,
@@ -164,7 +164,7 @@ const REJECTIONS = {
   ],
   /**
    * The request requires feature level 2 or 3.
-   * @remedy Upgrade all nodes and remove `raft.maxLevel`.
+   * Remedy: Upgrade all nodes and remove `raft.maxLevel`.
    */
   DT_MQ_LEVEL: [
     Status.denied,
@@ -172,12 +172,12 @@ const REJECTIONS = {
   ],
   /**
    * The partition has too many work queues.
-   * @remedy Delete one with `dt mq queue delete`.
+   * Remedy: Delete one with `dt mq queue delete`.
    */
   DT_MQ_QUEUES_FULL: [Status.denied, "the partition has reached the limit of 64 work queues"],
   /**
    * The server cannot decode the request.
-   * @remedy Use compatible client and server versions.
+   * Remedy: Use compatible client and server versions.
    */
   DT_MQ_REQUEST_MALFORMED: [Status.invalid, "the request is malformed"],
 } as const satisfies Readonly<Record<string, readonly [Status, string]>>;

@@ -3,7 +3,7 @@ import { CodedError, OptionChecker, errorCodeOf } from "@dt/codec/internal";
 export type LogFault =
   /**
    * Acknowledged data is corrupt or missing. `fault` names the file, offset and index. Nothing was changed.
-   * @remedy Restart, so that the group fetches the entries from its peers. If `open` fails, keep the files
+   * Remedy: Restart, so that the group fetches the entries from its peers. If `open` fails, keep the files
    * and replace the replica.
    */
   | {
@@ -16,7 +16,7 @@ export type LogFault =
     }
   /**
    * The file has a newer format version.
-   * @remedy Run the newer version.
+   * Remedy: Run the newer version.
    */
   | {
       readonly code: "DT_LOG_FORMAT";
@@ -26,7 +26,7 @@ export type LogFault =
     }
   /**
    * A file belongs to another group, incarnation or data directory.
-   * @remedy Find out how it got there. Remove the log of an earlier incarnation.
+   * Remedy: Find out how it got there. Remove the log of an earlier incarnation.
    */
   | {
       readonly code: "DT_LOG_FOREIGN_FILE";
@@ -36,7 +36,7 @@ export type LogFault =
     }
   /**
    * The directory belongs to another node or another cluster.
-   * @remedy Check the path and the ids.
+   * Remedy: Check the path and the ids.
    */
   | {
       readonly code: "DT_LOG_IDENTITY";
@@ -46,7 +46,7 @@ export type LogFault =
     }
   /**
    * The directory is a copy: its identity file is not the inode that it was written to.
-   * @remedy Delete it, and add a new node. If the original is gone permanently, use `dt log adopt` or
+   * Remedy: Delete it, and add a new node. If the original is gone permanently, use `dt log adopt` or
    * `adoptCopy`.
    */
   | {
@@ -58,34 +58,34 @@ export type LogFault =
     }
   /**
    * The directory is open in another process or instance. `pid` is 0 if unknown.
-   * @remedy Stop that process.
+   * Remedy: Stop that process.
    */
   | { readonly code: "DT_LOG_IN_USE"; readonly directory: string; readonly pid: number }
   /**
    * The lock cannot be created, because the file system lacks sockets or denies access.
-   * @remedy Use a local file system.
+   * Remedy: Use a local file system.
    */
   | { readonly code: "DT_LOG_LOCK"; readonly directory: string; readonly reason: string }
   /**
    * A write or sync failed, so the state on disk is unknown. All later writes fail, and so may reopening
    * the log.
-   * @remedy Check the disk, and restart the process.
+   * Remedy: Check the disk, and restart the process.
    */
   | { readonly code: "DT_LOG_POISONED"; readonly file: string; readonly operation: string }
   /**
    * The disk is full, or the process is out of file descriptors (`lacks: "files"`). Neither this write nor
    * any queued after it was stored.
-   * @remedy Free space or raise `ulimit -n`, and retry.
+   * Remedy: Free space or raise `ulimit -n`, and retry.
    */
   | { readonly code: "DT_LOG_NO_SPACE"; readonly file: string; readonly lacks?: "files" }
   /**
    * The write does not follow the last entry.
-   * @remedy Fix the caller.
+   * Remedy: Fix the caller.
    */
   | { readonly code: "DT_LOG_GAP"; readonly expectedIndex: number; readonly index: number }
   /**
    * A record exceeds the maximum segment size.
-   * @remedy Write smaller entries.
+   * Remedy: Write smaller entries.
    */
   | {
       readonly code: "DT_LOG_RECORD_TOO_LARGE";
@@ -95,7 +95,7 @@ export type LogFault =
     }
   /**
    * The requested entries are not in the log.
-   * @remedy Fix the range.
+   * Remedy: Fix the range.
    */
   | {
       readonly code: "DT_LOG_NOT_FOUND";
@@ -105,26 +105,30 @@ export type LogFault =
     }
   /**
    * The entries were removed by compaction or replaced by a snapshot.
-   * @remedy Use a snapshot.
+   * Remedy: Use a snapshot.
    */
   | { readonly code: "DT_LOG_COMPACTED"; readonly wantedIndex: number; readonly firstIndex: number }
   /**
    * A read-only operation, such as open, read or list, failed.
-   * @remedy Check the disk, and retry.
+   * Remedy: Check the disk, and retry.
    */
   | { readonly code: "DT_LOG_IO"; readonly file: string; readonly operation: string }
   /**
    * The log or the directory is not open.
-   * @remedy Open it again.
+   * Remedy: Open it again.
    */
   | { readonly code: "DT_LOG_CLOSED"; readonly directory: string }
   /**
    * The options are invalid. Lists every problem with its path.
-   * @remedy Fix `fault.problems`.
+   * Remedy: Fix `fault.problems`.
    */
   | { readonly code: "DT_LOG_OPTIONS"; readonly problems: readonly string[] };
 
-/** An error of a log or data directory. Match on `code`. */
+/**
+ * An error of a log or data directory. Match on `code`. A system error that leaves no doubt about the
+ * stored data, such as a denied permission, is passed through unchanged. Only DT_LOG_POISONED leaves the
+ * outcome of a write unknown.
+ */
 export class LogError extends CodedError<LogFault> {
   override readonly name = "LogError" as const;
 

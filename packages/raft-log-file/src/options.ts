@@ -16,7 +16,10 @@ export interface FileLogOptions {
    * that does not fit gets a larger segment. Existing segments keep their size.
    */
   readonly segmentBytes?: number;
-  /** When entries are acknowledged. Default "fsync". */
+  /**
+   * When entries are acknowledged. The term and vote are always synced. A change applies from the next
+   * segment. Default "fsync".
+   */
   readonly durability?: Durability;
   /** The number of files kept open for readers, 1 to 1024. Default 4. */
   readonly readerFiles?: number;
@@ -25,8 +28,8 @@ export interface FileLogOptions {
   /** Compaction keeps entries younger than this. Default 0. */
   readonly retainMs?: number;
   /**
-   * The delay before the file of a compacted segment is deleted or reused, for readers in other
-   * processes. Default 10 s.
+   * The delay before the file of a compacted segment is deleted or reused, for readers in other processes.
+   * Up to 16 files are kept six times as long, for reuse. Default 10 s.
    */
   readonly dropDelayMs?: number;
   /** Called during `open` after each segment, for progress logging. Default null. */

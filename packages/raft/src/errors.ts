@@ -31,17 +31,17 @@ export interface LeaderHint {
 export type RaftFault =
   /**
    * This node is not the leader. The request was not executed here.
-   * @remedy Call the leader. `RaftClient` does this automatically.
+   * Remedy: Call the leader. `RaftClient` does this automatically.
    */
   | { readonly code: "DT_RAFT_NOT_LEADER"; readonly leader: LeaderHint | null }
   /**
    * The leader stepped down while the request was pending. A write may still be committed.
-   * @remedy Check the state before you retry.
+   * Remedy: Check the state before you retry.
    */
   | { readonly code: "DT_RAFT_LEADERSHIP_LOST"; readonly term: number }
   /**
    * Too many writes are pending, or the leader's disk lags and no voter can take over.
-   * @remedy Back off and retry.
+   * Remedy: Back off and retry.
    */
   | {
       readonly code: "DT_RAFT_PROPOSALS_FULL";
@@ -50,12 +50,12 @@ export type RaftFault =
     }
   /**
    * Too many reads are pending. This read was rejected.
-   * @remedy Back off and retry.
+   * Remedy: Back off and retry.
    */
   | { readonly code: "DT_RAFT_READS_FULL"; readonly pending: number }
   /**
    * The payload exceeds `maxEntryBytes`.
-   * @remedy Send less.
+   * Remedy: Send less.
    */
   | {
       readonly code: "DT_RAFT_ENTRY_TOO_LARGE";
@@ -65,24 +65,24 @@ export type RaftFault =
   /**
    * The leader's disk is full, and no voter can take over. If `taken` is true, the write may still be
    * committed.
-   * @remedy Free space. Writes resume automatically.
+   * Remedy: Free space. Writes resume automatically.
    */
   | { readonly code: "DT_RAFT_NO_SPACE"; readonly taken: boolean }
   /**
    * The group is stopping or has stopped. `taken` is true if the write had already been accepted. Check
    * `mayHaveExecuted`.
-   * @remedy Use another node.
+   * Remedy: Use another node.
    */
   | { readonly code: "DT_RAFT_GROUP_STOPPED"; readonly groupId: number; readonly taken: boolean }
   /**
    * The log failed permanently, and the group has stopped. The request may have been executed.
-   * @remedy Repair the disk, and restart.
+   * Remedy: Repair the disk, and restart.
    */
   | { readonly code: "DT_RAFT_LOG_FAILED"; readonly groupId: number }
   /**
    * Entries that may be committed are corrupt, and no other member has them. The group does not start, and
    * nothing was changed.
-   * @remedy Restore the data of a member that had them.
+   * Remedy: Restore the data of a member that had them.
    */
   | {
       readonly code: "DT_RAFT_LOG_DAMAGED";
@@ -99,7 +99,7 @@ export type RaftFault =
   /**
    * The state machine threw or returned an invalid result. The group has stopped and applies no further
    * entries. The request may have been executed.
-   * @remedy Fix it. Otherwise it fails again at the same index.
+   * Remedy: Fix it. Otherwise it fails again at the same index.
    */
   | {
       readonly code: "DT_RAFT_APPLY_FAILED";
@@ -109,7 +109,7 @@ export type RaftFault =
   /**
    * The group uses a feature level that the nodes `nodeIds` do not support, or this node if the list is
    * empty. `version` is a version that supports it; empty if unknown. Check `mayHaveExecuted`.
-   * @remedy Upgrade that node. Its data is intact.
+   * Remedy: Upgrade that node. Its data is intact.
    */
   | {
       readonly code: "DT_RAFT_LEVEL";
@@ -122,7 +122,7 @@ export type RaftFault =
    * This node does not know the entry's kind. If `index` is 0, the entry was rejected before it reached any
    * log. Otherwise the group has stopped before that entry, and another version is needed to apply it.
    * Check `mayHaveExecuted`.
-   * @remedy Upgrade all members before you use the type.
+   * Remedy: Upgrade all members before you use the type.
    */
   | {
       readonly code: "DT_RAFT_ENTRY_UNKNOWN";
@@ -135,7 +135,7 @@ export type RaftFault =
     }
   /**
    * The nodes `nodeIds` lack a capability of the application, or did not respond. Nothing was executed.
-   * @remedy Finish the upgrade, and start all members.
+   * Remedy: Finish the upgrade, and start all members.
    */
   | {
       readonly code: "DT_RAFT_UNSUPPORTED";
@@ -146,18 +146,18 @@ export type RaftFault =
   /**
    * An internal invariant was violated, and the group has stopped. This is a bug. The request may have been
    * executed.
-   * @remedy Report the bug, with the `cause`.
+   * Remedy: Report the bug, with the `cause`.
    */
   | { readonly code: "DT_RAFT_INTERNAL"; readonly groupId: number }
   /**
    * The group does not support sessions, because its state machine does not keep results.
-   * @remedy Implement `encodeResult` and `decodeResult`.
+   * Remedy: Implement `encodeResult` and `decodeResult`.
    */
   | { readonly code: "DT_RAFT_NO_SESSIONS"; readonly groupId: number }
   /**
    * The session has expired or belongs to another client. This request was not executed, but an earlier
    * attempt of the same call may have been.
-   * @remedy `RaftClient` opens a new session, or reports `DT_RAFT_OUTCOME_UNKNOWN`.
+   * Remedy: `RaftClient` opens a new session, or reports `DT_RAFT_OUTCOME_UNKNOWN`.
    */
   | {
       readonly code: "DT_RAFT_SESSION_EXPIRED";
@@ -167,7 +167,7 @@ export type RaftFault =
   /**
    * The call's sequence number is already acknowledged, is too far ahead, or already has its entry. The
    * request was not executed.
-   * @remedy Fix the client or the handler.
+   * Remedy: Fix the client or the handler.
    */
   | {
       readonly code: "DT_RAFT_SESSION_SEQUENCE";
@@ -178,17 +178,17 @@ export type RaftFault =
   /**
    * The group does not support snapshots: it has no snapshot store, or its state machine cannot create
    * them.
-   * @remedy Provide both.
+   * Remedy: Provide both.
    */
   | { readonly code: "DT_RAFT_NO_SNAPSHOTS"; readonly groupId: number }
   /**
    * A requested snapshot failed. See `cause`.
-   * @remedy Fix the `cause`.
+   * Remedy: Fix the `cause`.
    */
   | { readonly code: "DT_RAFT_SNAPSHOT_FAILED"; readonly groupId: number }
   /**
    * No valid snapshot covers the entries before the start of the log, and no other member could send one.
-   * @remedy Restore from a backup.
+   * Remedy: Restore from a backup.
    */
   | {
       readonly code: "DT_RAFT_SNAPSHOT_MISSING";
@@ -197,28 +197,28 @@ export type RaftFault =
     }
   /**
    * The requested entries were compacted. The log starts at `firstIndex`.
-   * @remedy Read the current state, and continue from its index.
+   * Remedy: Read the current state, and continue from its index.
    */
   | { readonly code: "DT_RAFT_COMPACTED"; readonly groupId: number; readonly firstIndex: number }
   /**
    * The state machine failed to restore a valid snapshot, and the group has stopped.
-   * @remedy Fix `restoreSnapshot`.
+   * Remedy: Fix `restoreSnapshot`.
    */
   | { readonly code: "DT_RAFT_RESTORE_FAILED"; readonly groupId: number; readonly index: number }
   /**
    * The `StateStore` failed to load or sync, or does not belong to the log. The group has stopped or did
    * not start. The request may have been executed.
-   * @remedy Fix `fault.problem`. A deleted store is refilled from the other members.
+   * Remedy: Fix `fault.problem`. A deleted store is refilled from the other members.
    */
   | { readonly code: "DT_RAFT_STORE_FAILED"; readonly groupId: number; readonly problem: string }
   /**
    * The options are invalid. `problems` lists each problem with its path.
-   * @remedy Fix `fault.problems`.
+   * Remedy: Fix `fault.problems`.
    */
   | { readonly code: "DT_RAFT_OPTIONS"; readonly problems: readonly string[] }
   /**
    * The client found no leader before the deadline. Nothing was executed.
-   * @remedy Check that a majority is running.
+   * Remedy: Check that a majority is running.
    */
   | {
       readonly code: "DT_RAFT_NO_LEADER";
@@ -229,7 +229,7 @@ export type RaftFault =
     }
   /**
    * No node in the cluster hosts this group. Nothing was executed.
-   * @remedy Fix the id, or add the group.
+   * Remedy: Fix the id, or add the group.
    */
   | { readonly code: "DT_RAFT_GROUP_NOT_FOUND"; readonly groupId: number }
   /**
@@ -240,7 +240,7 @@ export type RaftFault =
   /**
    * The response was lost, or a retry was rejected after a lost response. If the handler threw,
    * `fault.remoteCode` is `DT_RPC_HANDLER_FAILED`. The request may have been executed.
-   * @remedy Check the state before you retry.
+   * Remedy: Check the state before you retry.
    */
   | {
       readonly code: "DT_RAFT_OUTCOME_UNKNOWN";
@@ -250,39 +250,39 @@ export type RaftFault =
     }
   /**
    * The client is closed.
-   * @remedy Create a new client.
+   * Remedy: Create a new client.
    */
   | { readonly code: "DT_RAFT_CLIENT_CLOSED" }
   /**
    * The leader has not yet committed the entries that the request depends on. This is temporary.
-   * @remedy Retry shortly.
+   * Remedy: Retry shortly.
    */
   | { readonly code: "DT_RAFT_NOT_READY" }
   /**
    * Another membership change is in progress. Its configuration is at `index`.
-   * @remedy Wait, or commit or abort it.
+   * Remedy: Wait, or commit or abort it.
    */
   | { readonly code: "DT_RAFT_CHANGE_PENDING"; readonly index: number }
   /**
    * The leader is transferring leadership to `to`.
-   * @remedy Retry shortly.
+   * Remedy: Retry shortly.
    */
   | { readonly code: "DT_RAFT_TRANSFERRING"; readonly to: NodeId }
   /**
    * The target is not a voter, or is the leader during another transfer.
-   * @remedy Choose another voter.
+   * Remedy: Choose another voter.
    */
   | { readonly code: "DT_RAFT_TRANSFER_TARGET"; readonly to: NodeId }
   /**
    * The target did not become leader within an election timeout, and the current leader continues. 0 = no
    * target was given. With `isStalled`, the transfer did not start, because the target's state machine has
    * stalled.
-   * @remedy Check that it is running and has caught up.
+   * Remedy: Check that it is running and has caught up.
    */
   | { readonly code: "DT_RAFT_TRANSFER_FAILED"; readonly to: NodeId; readonly isStalled?: boolean }
   /**
    * The current members differ from those that the request expects.
-   * @remedy Read the members again.
+   * Remedy: Read the members again.
    */
   | {
       readonly code: "DT_RAFT_OLD_MEMBERS";
@@ -293,18 +293,18 @@ export type RaftFault =
     }
   /**
    * The requested membership is invalid. `problems` lists each problem.
-   * @remedy Fix `fault.problems`.
+   * Remedy: Fix `fault.problems`.
    */
   | { readonly code: "DT_RAFT_MEMBERS_INVALID"; readonly problems: readonly string[] }
   /**
    * New voters are unreachable, or lag by more than `catchUpEntries`.
-   * @remedy Start them, wait, or pass `force`.
+   * Remedy: Start them, wait, or pass `force`.
    */
   | { readonly code: "DT_RAFT_MEMBERS_BEHIND"; readonly ids: readonly NodeId[] }
   /**
    * These voters have not responded within an election timeout. Without them the old or the new voters have
    * no quorum, so the change would make the group unavailable.
-   * @remedy Start them, choose other members, or pass `force`.
+   * Remedy: Start them, choose other members, or pass `force`.
    */
   | {
       readonly code: "DT_RAFT_VOTERS_SILENT";
@@ -314,12 +314,12 @@ export type RaftFault =
     }
   /**
    * No change was prepared at the given index. `active` is the index of the active configuration.
-   * @remedy Read the members again.
+   * Remedy: Read the members again.
    */
   | { readonly code: "DT_RAFT_PREPARE_INDEX"; readonly active: number }
   /**
    * The node is not a voter, has not applied a membership change, or is bound by a leader's lease.
-   * @remedy Use another node.
+   * Remedy: Use another node.
    */
   | { readonly code: "DT_RAFT_CANNOT_CAMPAIGN" };
 

@@ -140,7 +140,9 @@ export interface RequestOptions extends MethodCallOptions {
 /** Options of `close` on a connection, client, pool or server. */
 export interface CloseOptions {
   /**
-   * Milliseconds to wait for calls and requests in flight. Infinity means 24 days, and NaN is a RangeError. Default: 0.
+   * Milliseconds to wait for calls and requests in flight. Infinity means 24 days, and NaN is a RangeError.
+   * `close` completes at most one second later, and leaves no socket or timer behind. The peer gives its
+   * own calls in flight one minute. Default: 0.
    */
   readonly drainMs?: number;
 }

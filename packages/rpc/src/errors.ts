@@ -5,7 +5,7 @@ import type { ResponseCode } from "./wire/response-code.ts";
 export type RpcFault =
   /**
    * The peer responded with an error. Check `mayHaveExecuted`.
-   * @remedy Look up `remoteCode`.
+   * Remedy: Look up `remoteCode`.
    */
   | {
       readonly code: "DT_RPC_REMOTE";
@@ -16,19 +16,19 @@ export type RpcFault =
     }
   /**
    * The deadline expired. The request may have been executed if it was sent.
-   * @remedy Retry if it is safe.
+   * Remedy: Retry if it is safe.
    */
   | { readonly code: "DT_RPC_TIMEOUT"; readonly timeoutMs: number; readonly wasSent: boolean }
   /**
    * The connection failed during the call; see `cause`. The request may have been executed if it was sent.
-   * @remedy Retry if it is safe.
+   * Remedy: Retry if it is safe.
    */
   | { readonly code: "DT_RPC_CONNECTION_LOST"; readonly wasSent: boolean }
   /** This side closed the connection. The request may have been executed if it was sent. */
   | { readonly code: "DT_RPC_CLOSED"; readonly wasSent: boolean }
   /**
    * The peer accepts no new calls on this connection.
-   * @remedy Retry later, or on another server.
+   * Remedy: Retry later, or on another server.
    */
   | { readonly code: "DT_RPC_STOPPING" }
   /** The caller cancelled, or its request iterable threw. The request may have been executed if it was sent. */
@@ -40,37 +40,37 @@ export type RpcFault =
     }
   /**
    * The peer does not support streams.
-   * @remedy Upgrade the peer, or use a unary method.
+   * Remedy: Upgrade the peer, or use a unary method.
    */
   | { readonly code: "DT_RPC_NO_STREAMS" }
   /**
    * The peer violated the stream protocol; see `violation`. The request may have been executed.
-   * @remedy Fix the peer.
+   * Remedy: Fix the peer.
    */
   | { readonly code: "DT_RPC_STREAM"; readonly violation: ResponseCode; readonly fact: string }
   /**
    * A service definition or implementation is invalid.
-   * @remedy Fix the listed `problems`.
+   * Remedy: Fix the listed `problems`.
    */
   | { readonly code: "DT_RPC_SERVICE"; readonly problems: readonly string[] }
   /**
    * The peer does not support groups.
-   * @remedy Use group 0.
+   * Remedy: Use group 0.
    */
   | { readonly code: "DT_RPC_NO_GROUPS"; readonly groupId: number }
   /**
    * There is no connection.
-   * @remedy Retry, or set `waitForConnection`.
+   * Remedy: Retry, or set `waitForConnection`.
    */
   | { readonly code: "DT_RPC_NOT_CONNECTED"; readonly address: string }
   /**
    * `maxWaitingCalls` calls are already waiting.
-   * @remedy Back off and retry.
+   * Remedy: Back off and retry.
    */
   | { readonly code: "DT_RPC_FLOW_CONTROL"; readonly waitingCalls: number; readonly limit: number }
   /**
    * The message exceeds the peer's limit.
-   * @remedy Send less, or raise `maxFrameBytes` or `streamWindowBytes` on the peer.
+   * Remedy: Send less, or raise `maxFrameBytes` or `streamWindowBytes` on the peer.
    */
   | {
       readonly code: "DT_RPC_TOO_LARGE";
@@ -79,17 +79,17 @@ export type RpcFault =
     }
   /**
    * `encode` threw, or the command or group id is out of range.
-   * @remedy Fix the arguments.
+   * Remedy: Fix the arguments.
    */
   | { readonly code: "DT_RPC_ENCODE" }
   /**
    * `decode` threw; see `cause`. The request may have been executed.
-   * @remedy Use the same encoding on both sides.
+   * Remedy: Use the same encoding on both sides.
    */
   | { readonly code: "DT_RPC_BAD_REPLY" }
   /**
    * The connection attempt failed; see `errno`.
-   * @remedy Check the address. The client keeps trying.
+   * Remedy: Check the address. The client keeps trying.
    */
   | {
       readonly code: "DT_RPC_CONNECT";
@@ -100,7 +100,7 @@ export type RpcFault =
     }
   /**
    * No connection was established in time.
-   * @remedy Check the address. The client keeps trying.
+   * Remedy: Check the address. The client keeps trying.
    */
   | {
       readonly code: "DT_RPC_CONNECT_TIMEOUT";
@@ -109,22 +109,22 @@ export type RpcFault =
     }
   /**
    * The server cannot listen; see `errno`. `ECANCELED` means that it was closed.
-   * @remedy Free the address, or use another.
+   * Remedy: Free the address, or use another.
    */
   | { readonly code: "DT_RPC_LISTEN"; readonly address: string; readonly errno: string }
   /**
    * The socket failed or closed; see `errno`.
-   * @remedy Nothing. The client reconnects.
+   * Remedy: Nothing. The client reconnects.
    */
   | { readonly code: "DT_RPC_SOCKET"; readonly errno: string }
   /**
    * The peer did not finish the handshake.
-   * @remedy Check that the peer is a dt server.
+   * Remedy: Check that the peer is a dt server.
    */
   | { readonly code: "DT_RPC_HANDSHAKE_TIMEOUT"; readonly timeoutMs: number }
   /**
    * The peer rejected the connection.
-   * @remedy Look up `remoteCode`.
+   * Remedy: Look up `remoteCode`.
    */
   | {
       readonly code: "DT_RPC_REFUSED";
@@ -134,32 +134,32 @@ export type RpcFault =
     }
   /**
    * A recording cannot be written or read. Calls are not affected.
-   * @remedy Fix the `problem`.
+   * Remedy: Fix the `problem`.
    */
   | { readonly code: "DT_RPC_RECORDING"; readonly problem: string }
   /**
    * The local `onHandshake` rejected the peer.
-   * @remedy Check the address.
+   * Remedy: Check the address.
    */
   | { readonly code: "DT_RPC_REJECTED"; readonly reason: string; readonly fact: string }
   /**
    * The peer violated the protocol; see `violation`.
-   * @remedy Check what listens at the address.
+   * Remedy: Check what listens at the address.
    */
   | { readonly code: "DT_RPC_PROTOCOL"; readonly violation: string; readonly fact: string }
   /**
    * One of your listeners threw, and the connection was closed.
-   * @remedy Fix the `cause`.
+   * Remedy: Fix the `cause`.
    */
   | { readonly code: "DT_RPC_LISTENER" }
   /**
    * For `peerTimeoutMs`, the peer read nothing and sent neither a frame nor 4 KiB.
-   * @remedy Check the peer and the network.
+   * Remedy: Check the peer and the network.
    */
   | { readonly code: "DT_RPC_PEER_SILENT"; readonly silentMs: number }
   /**
    * The peer sends but does not read.
-   * @remedy Find out why the peer is blocked.
+   * Remedy: Find out why the peer is blocked.
    */
   | {
       readonly code: "DT_RPC_SLOW_PEER";
@@ -170,7 +170,7 @@ export type RpcFault =
     }
   /**
    * The server closed a throttled connection at the memory budget.
-   * @remedy Find the slow peer, or raise the budget.
+   * Remedy: Find the slow peer, or raise the budget.
    */
   | {
       readonly code: "DT_RPC_MEMORY_BUDGET";
@@ -180,12 +180,12 @@ export type RpcFault =
     }
   /**
    * The login failed. On a client, the server skipped the login or did not prove its identity.
-   * @remedy Check the address, and `auth` on both sides.
+   * Remedy: Check the address, and `auth` on both sides.
    */
   | { readonly code: "DT_RPC_UNAUTHENTICATED"; readonly address: string; readonly reason: string }
   /**
    * The TLS handshake failed; see `reason`, such as `CERT_HAS_EXPIRED`.
-   * @remedy Fix the certificates, `ca` or `serverName`.
+   * Remedy: Fix the certificates, `ca` or `serverName`.
    */
   | {
       readonly code: "DT_RPC_TLS";
@@ -195,7 +195,7 @@ export type RpcFault =
     }
   /**
    * Options or arguments are invalid.
-   * @remedy Fix the listed `problems`.
+   * Remedy: Fix the listed `problems`.
    */
   | { readonly code: "DT_RPC_OPTIONS"; readonly problems: readonly string[] };
 
@@ -203,7 +203,8 @@ type RpcErrorOptions = ErrorOptions & { readonly method?: string };
 
 /**
  * The error type of this package, thrown or passed to a call's completion. Match on `code`, and for
- * DT_RPC_REMOTE on `status` and `remoteCode`.
+ * DT_RPC_REMOTE on `status` and `remoteCode`. For an application's own codes, `mayHaveExecuted` is true if
+ * the status is `internal` or `timeout`.
  */
 export class RpcError extends Error {
   override readonly name = "RpcError" as const;

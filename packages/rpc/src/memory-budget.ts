@@ -226,5 +226,8 @@ function defaultLimitBytes(): number {
   return Math.floor(Math.min(availableMemoryBytes() / 8, getHeapStatistics().heap_size_limit / 2));
 }
 
-/** The budget of this process. All its servers and ports share it, because they share one heap. */
+/**
+ * The budget of this process. All its servers and ports share it, because they share one heap. It does not
+ * count a connection's read buffer of up to 64 KiB, or unread stream messages.
+ */
 export const memoryBudget: MemoryBudget = new MemoryBudget();

@@ -60,16 +60,26 @@ export interface ConnectionOptions {
    */
   streamWindowBytes?: number;
   /**
-   * Larger bodies are compressed if the peer has also enabled compression. Bodies over 256 KiB are
-   * never compressed. 0 disables compression in both directions. At most 1 GiB. Default: 0.
+   * Larger bodies are compressed if the peer has also enabled compression. Bodies over 256 KiB are never
+   * compressed. 0 disables compression in both directions. At most 1 GiB. Default: 0.
+   *
+   * The peers use zstd if both Node versions support it (22.15, 23.8 and later), and otherwise gzip, at the
+   * fastest level. Limits apply to the uncompressed size, and a body is never expanded beyond its declared
+   * length.
+   *
+   * Do not put secrets and untrusted input in the same body. The compressed length can reveal the secret.
    */
   compressAboveBytes?: number;
-  /** The handshake timeout in milliseconds. At least 1. Default: 5000. */
+  /**
+   * The handshake timeout in milliseconds. At least 1. It includes the login. A server allows the same time
+   * again for TLS. Default: 5000.
+   */
   handshakeTimeoutMs?: number;
   /** A peer that is silent for this many milliseconds is pinged. At least 10. Default: 5000. */
   pingIntervalMs?: number;
   /**
-   * A peer that is silent for this many milliseconds is disconnected. At least twice `pingIntervalMs`. Default: 15,000.
+   * A peer that is silent for this many milliseconds is disconnected. At least twice `pingIntervalMs`.
+   * After the local process was paused, the peer first gets a ping and time to respond. Default: 15,000.
    */
   peerTimeoutMs?: number;
 }
@@ -97,9 +107,12 @@ export interface ClientOptions extends ConnectionOptions {
   address: Address | string;
   /** The timeout for connecting and the handshake together, in milliseconds. At least 1. Default: 5000. */
   connectTimeoutMs?: number;
-  /** The initial reconnect delay in milliseconds. At least 1. Default: 50. */
+  /** The initial reconnect delay in milliseconds. At least 1. Each delay has 50% jitter. Default: 50. */
   reconnectMinMs?: number;
-  /** The reconnect delay doubles up to this many milliseconds. At least `reconnectMinMs`. Default: 5000. */
+  /**
+   * The reconnect delay doubles up to this many milliseconds. At least `reconnectMinMs`. It is also the
+   * delay after rejected credentials or certificates. Default: 5000.
+   */
   reconnectMaxMs?: number;
   /** Resolves the host name for each connection attempt, like `dns.lookup`. Default: the system resolver. */
   lookup?: LookupFunction;

@@ -147,7 +147,8 @@ export class RpcServer {
 
   /**
    * Replaces the keys and certificates for new connections. Existing ones are not affected. Throws
-   * DT_RPC_OPTIONS, in which case nothing has changed.
+   * DT_RPC_OPTIONS, in which case nothing has changed. To start or stop requesting client certificates,
+   * create a new server.
    */
   reloadTls(tls: ServerTls): void {
     checker.check({ tls }, { tls: is.object });

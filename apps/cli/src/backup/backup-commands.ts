@@ -8,6 +8,7 @@ import { outputOption } from "../output.ts";
 import { restoreCommand } from "./restore.ts";
 import { saveCommand } from "./save.ts";
 import { verifyCommand } from "./verify.ts";
+import { notes } from "../help-notes.ts";
 
 export function registerBackupCommands(program: Command, context: CliContext): void {
   const backup = program
@@ -15,6 +16,12 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     .description("back up a running or stopped cluster, and restore it as a new cluster");
   withConnectOptions(backup.command("save"))
     .description("save all groups to one file, including every write acknowledged so far")
+    .addHelpText(
+      "after",
+      notes(
+        "With `--data`, exit code 1 can mean that the file was written, but some group has no readable replica.",
+      ),
+    )
     .argument("<file>", "file to create; must not exist")
     .addOption(
       new Option("--data <dir>", "read the data directory of a stopped node; repeat for each node")

@@ -42,7 +42,11 @@ const CLOSE_TIMEOUT_MS = 250;
 /** Adds the options of every command that talks to a cluster. */
 export function withConnectOptions(command: Command): Command {
   command
-    .option("--endpoints <addresses>", "host:port of some nodes, separated by commas")
+    .option(
+      "--endpoints <addresses>",
+      "host:port or [IPv6]:port of some nodes, separated by commas (or DT_ENDPOINTS); default: the dt dev " +
+        "cluster in ./.dt-data, or else ports 7001 to 7003 on 127.0.0.1",
+    )
     .option(
       "--timeout <ms>",
       "timeout in milliseconds; for import, export and list, the longest wait for a response",

@@ -38,15 +38,25 @@ const VARIABLES: Readonly<Record<keyof SecurityFlags, string>> = {
 export function withSecurityOptions(command: Command): Command {
   return command
     .option("--tls-ca <file>", "connect with TLS and trust this CA certificate (or DT_TLS_CA)")
-    .option("--tls-cert <file>", "client certificate (or DT_TLS_CERT)")
+    .option(
+      "--tls-cert <file>",
+      "client certificate (or DT_TLS_CERT); without a user or token, it is also the login",
+    )
     .option("--tls-key <file>", "private key of the client certificate (or DT_TLS_KEY)")
     .option(
       "--tls-server-name <name>",
-      "name to expect in the nodes' certificates (or DT_TLS_SERVER_NAME)",
+      "name to expect in the nodes' certificates (or DT_TLS_SERVER_NAME); default: the host",
     )
     .option("--user <name>", "log in as this user, with a password (or DT_USER)")
-    .option("--password-file <file>", "file with the password for --user (or DT_PASSWORD_FILE)")
-    .option("--token-file <file>", "log in with the token in this file (or DT_TOKEN_FILE)");
+    .option(
+      "--password-file <file>",
+      "file whose first line is the password for --user (or DT_PASSWORD_FILE); a rejected password is " +
+        "retried without trailing spaces",
+    )
+    .option(
+      "--token-file <file>",
+      "log in with the token in this file (or DT_TOKEN_FILE); requires TLS",
+    );
 }
 
 /**

@@ -9,11 +9,22 @@ import { registerWitnessCommands } from "./witness-commands.ts";
 import { registerReplicasCommand } from "./replicas-command.ts";
 import { registerSnapshotCommand } from "./snapshot-command.ts";
 import { registerStatusCommand } from "./status-command.ts";
+import { notes } from "../help-notes.ts";
 
 export function registerClusterCommands(program: Command, context: CliContext): void {
   const cluster = program
     .command("cluster")
-    .description("inspect and change the nodes and groups of a cluster");
+    .description("inspect and change the nodes and groups of a cluster")
+    .addHelpText(
+      "after",
+      notes(
+        "`remove`, `replace` and `drain` first list the groups that would become unavailable, immediately or after one more failure.",
+        "`remove`, `replace` and `balance` time out only if they make no progress for `--timeout`. Run them again to resume.",
+        "If the config group has no leader, `nodes` and `groups` print what the running nodes know, and exit " +
+          "with 5. `status` also lists the groups and ports that tolerate fewer failures than the number of " +
+          "nodes suggests.",
+      ),
+    );
   registerStatusCommand(cluster, context);
   registerSnapshotCommand(cluster, context);
   registerNodeCommands(cluster, context);

@@ -18,6 +18,7 @@ import { showRollout } from "./rolling-command.ts";
 import { parsePause } from "../amount.ts";
 import { positiveInteger, appendPair } from "../arguments.ts";
 import { GRACE_MS } from "../running-command.ts";
+import { notes } from "../help-notes.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");
 const REVEAL = new Option("--reveal", "show secret values").default(false);
@@ -53,6 +54,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
 
   withDelivery(withConnectOptions(config.command("export")))
     .description("print a release or write it to a file, once or on every change")
+    .addHelpText("after", notes("A release with secret keys is printed only with `--reveal`."))
     .addArgument(NAMESPACE)
     .argument("[reload...]", "with --watch: a command to run after the file changes, after --")
     .option("--watch", "keep the file at --out up to date")
@@ -115,6 +117,14 @@ export function registerConfigCommands(program: Command, context: CliContext): v
 
   withPublishing(withConnectOptions(config.command("publish")))
     .description("publish the draft as a release, to all instances or to some")
+    .addHelpText(
+      "after",
+      notes(
+        "With Spring profiles, all namespaces are checked first, and then published one at a time. Each has " +
+          "its own releases, schema and rollback. A profile that is no longer in the files keeps its release " +
+          "until you run `dt config delete`, and a warning names it.",
+      ),
+    )
     .addArgument(NAMESPACE)
     .option("--from <path>", "publish this document, or all documents in this directory")
     .addOption(
@@ -209,6 +219,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
 
   withConnectOptions(config.command("delete"))
     .description("delete a namespace with its releases, draft and history")
+    .addHelpText("after", notes("A script must pass `--yes`."))
     .addArgument(NAMESPACE)
     .option("--yes", "skip the confirmation", false)
     .addOption(outputOption())

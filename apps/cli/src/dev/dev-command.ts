@@ -8,6 +8,7 @@ import { sendCommand } from "./control-port.ts";
 import { DEV_HELP } from "./dev-commands.ts";
 import { runDev, type DevOptions } from "./run-dev.ts";
 import { positiveInteger } from "../arguments.ts";
+import { notes } from "../help-notes.ts";
 
 const MAX_NODES = 9;
 const MAX_PORT = 65_535;
@@ -16,6 +17,17 @@ export function registerDevCommand(program: Command, context: CliContext): void 
   program
     .command("dev")
     .description("run a local cluster of server processes until Ctrl-C")
+    .addHelpText(
+      "after",
+      notes(
+        "A later start reuses the data. A node that exits is reported, but not restarted. A second Ctrl-C " +
+          "exits without waiting for the nodes.",
+        "`cut` and `isolate` do not affect clients. `delay` applies to raft messages between zones, and half " +
+          "of it to a forwarded request.",
+        "While the cluster runs, type these commands in its terminal, or run `dt dev COMMAND` in another:",
+      ),
+    )
+    .addHelpText("after", `\n${DEV_HELP}`)
     .argument(
       "[command...]",
       "a command for the running cluster, such as stop 2; dt dev help lists them",

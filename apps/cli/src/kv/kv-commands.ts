@@ -12,12 +12,23 @@ import { listKeys } from "./list.ts";
 import { elect, runLocked } from "./lock.ts";
 import { watchKey } from "./watch.ts";
 import { positiveInteger } from "../arguments.ts";
+import { notes } from "../help-notes.ts";
 
 const KEY = new Argument("<key>", "a path separated by slashes, such as app/db/host");
 const VALUE = new Argument("[value]", "the value, or - for stdin");
 
 export function registerKvCommands(program: Command, context: CliContext): void {
-  const kv = program.command("kv").description("read and write the configuration tree");
+  const kv = program
+    .command("kv")
+    .description("read and write the configuration tree")
+    .addHelpText(
+      "after",
+      notes(
+        "If the response to a write is lost, the command exits with 6. `--exactly-once` avoids that, and costs one more round trip.",
+        "The JSON output of `put`, `get`, `del`, `cas` and `txn` has a `header` with the responding member, " +
+          "its revision and its term. The etcd store supports only some of these commands.",
+      ),
+    );
 
   withWriteOptions(kv.command("put"))
     .description("store a value")
@@ -96,12 +107,27 @@ export function registerKvCommands(program: Command, context: CliContext): void 
 
   withLockOptions(kv.command("lock"))
     .description("run a command while holding a lock")
+    .addHelpText(
+      "after",
+      notes(
+        "The command receives the fencing token in DT_LOCK_TOKEN, and dt returns its exit code. It can read " +
+          "standard input. Only on Linux can it also open /dev/tty.",
+        "dt forwards signals to the command's process group, and releases the lock after the whole group has " +
+          "exited. Processes that outlive the command get SIGTERM, and SIGKILL 5 seconds later. The same " +
+          "happens if the lock's key is deleted. If renewals fail, the group gets SIGTERM when a fifth of " +
+          "`--ttl` is left (at most 5 seconds), and SIGKILL before the lease expires.",
+        "If dt gets SIGKILL, a watchdog process kills the command. If dt is killed just as the command " +
+          "starts, this works only on Linux, and only if the command keeps its `DT_COMMAND_*` environment " +
+          "variable.",
+      ),
+    )
     .argument("<name>", "the key of the lock")
     .argument("[command...]", "the command and its arguments, after --")
     .action((name, command, options) => runLocked(context, name, command, options));
 
   withLockOptions(kv.command("elect"))
     .description("run a command while elected leader, or print the current leader")
+    .addHelpText("after", notes("The command is started and stopped as in `dt kv lock`."))
     .argument("<name>", "the key of the election")
     .argument("[command...]", "the command and its arguments, after --")
     .option("--limit <n>", "without a command, exit after n leaders", positiveInteger)
@@ -110,6 +136,20 @@ export function registerKvCommands(program: Command, context: CliContext): void 
 
   withConnectOptions(kv.command("import"))
     .description("import a document, storing each leaf under its path")
+    .addHelpText(
+      "after",
+      notes(
+        "The whole document is validated first. If a key or value is too large or is invalid Unicode, the " +
+          "command lists every problem and changes nothing. An empty file stores nothing.",
+        "An import is idempotent, but not atomic: readers may see part of the document. After Ctrl-C or a " +
+          "failure, the command reports how many keys it stored.",
+        "A list replaces the whole stored list. Replacing a stored map with a list requires `--prune`. " +
+          "Pruning happens after the import, except that conflicting keys are deleted first. Pruning more than " +
+          "10 keys requires confirmation.",
+        "Keys that have a lease or are in a leased directory are neither overwritten nor pruned. Lock keys " +
+          "(`NAME@lock-ID`) in the document are skipped.",
+      ),
+    )
     .argument("<file>", "a document, a directory of documents, or - for stdin")
     .option("--prefix <key>", "store below this key", "")
     .addOption(
@@ -130,6 +170,16 @@ export function registerKvCommands(program: Command, context: CliContext): void 
 
   withConnectOptions(kv.command("export"))
     .description("export keys as one document that import can read")
+    .addHelpText(
+      "after",
+      notes(
+        "An export reflects one revision. If that revision leaves the history too soon, the export starts " +
+          "again. If every attempt fails this way, it warns that the document mixes revisions.",
+        "Keys that have a lease or are in a leased directory are omitted and reported, and `--prefix` must " +
+          "not name one. A directory that mixes list items with map keys cannot be exported. A new file gets " +
+          "mode 0600 if the export can include releases.",
+      ),
+    )
     .argument("<dir>", "directory for tree.yaml or tree.json, or - for stdout")
     .option("--prefix <key>", "export the keys below this key", "")
     .option(

@@ -11,12 +11,21 @@ import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
 import { findDataDirectory } from "./data-directory.ts";
 import { outputOption } from "../output.ts";
+import { notes } from "../help-notes.ts";
 
 export function registerLogCommands(program: Command, context: CliContext): void {
   const log = program
     .command("log")
     .description(
       "inspect and repair raft logs; only repair, adopt and recover write, and only with --yes or --confirm; the others also work on a running node",
+    )
+    .addHelpText(
+      "after",
+      notes(
+        "These commands include entries that exist only in the journal. `recover` always requires a stopped node.",
+        "`repair` exits with 1 if a repair is needed or is not possible on this node. `adopt` and `recover` " +
+          "exit with 1 if they did nothing because `--yes` or `--confirm` is missing.",
+      ),
     );
 
   log

@@ -34,7 +34,7 @@ interface ListOptions extends JobOptions {
 const CHANGES = [
   ["run", "runNow", "promoted", "make a waiting, delayed or retrying job the next one"],
   ["retry", "retry", "retried", "send a dead job back to its queue, or run a failed one now"],
-  ["remove", "remove", "removed", "remove a job that is not running"],
+  ["remove", "remove", "removed", "remove a job that is not running; a dead job needs --at"],
 ] as const;
 
 const TEXT = { encode: (text: string) => text, decode: (bytes: Buffer) => bytes.toString() };

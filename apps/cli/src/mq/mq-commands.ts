@@ -11,11 +11,18 @@ import { registerConsumerGroupCommands } from "./group-commands.ts";
 import { registerTopicCommands } from "./topic-commands.ts";
 import { outputOption } from "../output.ts";
 import { positiveInteger, wholeNumber, appendPair } from "../arguments.ts";
+import { notes } from "../help-notes.ts";
 
 export function registerMqCommands(program: Command, context: CliContext): void {
   const mq = program
     .command("mq")
-    .description("use the message queue: topics, consumer groups and work queues");
+    .description("use the message queue: topics, consumer groups and work queues")
+    .addHelpText(
+      "after",
+      notes(
+        "`work`, `tail`, `consume --follow` and `consume --group` print outages to standard error and keep running.",
+      ),
+    );
   registerTopicCommands(mq, context);
   registerConsumerGroupCommands(mq, context);
   registerQueueCommands(mq, context);
@@ -23,6 +30,14 @@ export function registerMqCommands(program: Command, context: CliContext): void 
   registerScheduleCommands(mq, context);
   withConnectOptions(mq.command("produce"))
     .description("send messages from the arguments, a file or stdin")
+    .addHelpText(
+      "after",
+      notes(
+        "`--format json` reads the output of `dt mq consume -o json`. The line formats accept CRLF, a byte " +
+          "order mark and UTF-16. `--format whole` keeps every byte.",
+        "An invalid line stops the command, which reports the line number and how many messages are stored.",
+      ),
+    )
     .argument("<topic>", "topic name")
     .argument("[values...]", "one message each; default: read stdin")
     .option("--file <file>", "read the messages from this file")

@@ -9,10 +9,18 @@ import { registerQueueControl } from "./queue-control.ts";
 import { withMq } from "./with-mq.ts";
 import { work, type WorkOptions } from "./work.ts";
 import { positiveInteger } from "../arguments.ts";
+import { notes } from "../help-notes.ts";
 
 export function registerQueueCommands(mq: Command, context: CliContext): void {
   withConnectOptions(mq.command("work"))
     .description("run a command for each message of a work queue, and retry on failure")
+    .addHelpText(
+      "after",
+      notes(
+        "The command gets the job's key in DT_MQ_KEY and DT_MQ_KEY_BASE64, its topic/partition/offset in " +
+          "DT_MQ_PLACE, and the number of the attempt in DT_MQ_TRIES.",
+      ),
+    )
     .argument("<topic>", "topic name")
     .argument(
       "[command...]",

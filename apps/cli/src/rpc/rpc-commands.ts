@@ -12,7 +12,7 @@ export function registerRpcCommands(program: Command, context: CliContext): void
     .description(
       "send recorded requests to a server and compare the responses; exits with 1 if they differ, and with 2 if the recording is corrupt",
     )
-    .argument("[file]", "recording written by a TrafficRecorder of @dt/rpc")
+    .argument("[file]", "recording written by a TrafficRecorder of dt/rpc")
     .option("--topic <name>", "read the recording from this topic instead of a file")
     .option("--recording <name>", "name of the recording in the topic; default: the newest")
     .option("--endpoints <addresses>", "host:port of some nodes of the topic's cluster")

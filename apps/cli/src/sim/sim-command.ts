@@ -69,7 +69,11 @@ export function registerSimCommand(program: Command, context: CliContext): void 
       ).choices([...SEED_FOCUSES]),
     )
     .option("--seconds <s>", "stop after this time", positiveInteger)
-    .option("--workers <n>", "processes", positiveInteger, availableParallelism())
+    .addOption(
+      new Option("--workers <n>", "processes")
+        .argParser(positiveInteger)
+        .default(availableParallelism(), "one per core"),
+    )
     .option("--seed <seed>", "replay one run", positiveInteger)
     .option("--trace <file>", "write a trace of the replayed run to this file")
     .action((options: SimOptions) => runSim(context, options));

@@ -6,6 +6,7 @@ import { restoreSnapshot } from "./restore.ts";
 import { saveSnapshot } from "./save.ts";
 import { outputOption } from "../output.ts";
 import { positiveInteger } from "../arguments.ts";
+import { notes } from "../help-notes.ts";
 
 export function registerSnapshotCommands(program: Command, context: CliContext): void {
   const snapshot = program
@@ -13,7 +14,7 @@ export function registerSnapshotCommands(program: Command, context: CliContext):
     .description("inspect, save and restore the snapshots in a data directory");
   snapshot
     .command("list")
-    .description("list a node's snapshots; the node may be running")
+    .description("list a node's snapshots; the node may be running; exits with 1 if one is corrupt")
     .argument("<dir>", "data directory")
     .addOption(outputOption())
     .action((directory, options) => listSnapshots(context, directory, options));
@@ -35,6 +36,12 @@ export function registerSnapshotCommands(program: Command, context: CliContext):
   snapshot
     .command("restore")
     .description("add a saved snapshot to a stopped node's data directory; requires --yes")
+    .addHelpText(
+      "after",
+      notes(
+        "The node's log must contain the snapshot's last entry. Without `--yes`, the command exits with 1.",
+      ),
+    )
     .argument("<dir>", "data directory")
     .argument("<file>", "file written by dt snapshot save")
     .option("--yes", "apply the restore", false)

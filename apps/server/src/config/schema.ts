@@ -96,19 +96,38 @@ const file = z.string().min(1, "empty");
 const identity = z.string().regex(/^[a-z]+:.+$/u, "kind:name, such as scram:alice or mtls:node-1");
 
 const TLS = z.strictObject({
-  certFile: file,
-  keyFile: file,
-  caFile: file,
-  clientCertificates: z.enum(CLIENT_CERTIFICATES).default("ignore"),
-  serverName: host.optional(),
-  minVersion: z.enum(TLS_VERSIONS).default("TLSv1.2"),
+  certFile: file.describe("The node's certificate, followed by any intermediate certificates."),
+  keyFile: file.describe("The node's private key."),
+  caFile: file.describe("The CAs that are trusted for members and clients."),
+  clientCertificates: z
+    .enum(CLIENT_CERTIFICATES)
+    .default("ignore")
+    .describe(
+      "`optional` lets a client certificate serve as an identity. `required` rejects connections without a " +
+        "trusted certificate. Members then present their own.",
+    ),
+  serverName: host
+    .optional()
+    .describe(
+      "The name to expect in the certificates of other members. Default: each member's host.",
+    ),
+  minVersion: z
+    .enum(TLS_VERSIONS)
+    .default("TLSv1.2")
+    .describe("The oldest accepted protocol version."),
 });
 
 const AUTH = z.strictObject({
-  usersFile: file.optional(),
-  tokensFile: file.optional(),
-  certificates: boolean().default(false),
-  anonymous: boolean().default(false),
+  usersFile: file
+    .optional()
+    .describe("A file of `name secret` lines from `dt auth secret`, for password logins."),
+  tokensFile: file.optional().describe("A file of `name digest` lines from `dt auth token`."),
+  certificates: boolean()
+    .default(false)
+    .describe("Use the common name of a client certificate as the identity."),
+  anonymous: boolean()
+    .default(false)
+    .describe("Accept clients without credentials. They can read and write too."),
   self: z
     .strictObject({
       user: z.string().min(1, "empty").optional(),
@@ -116,57 +135,146 @@ const AUTH = z.strictObject({
       tokenFile: file.optional(),
       certificate: boolean().optional(),
     })
-    .optional(),
-  members: z.array(identity).default([]),
-  admins: z.array(identity).optional(),
-  maxLoginFailures: integer(0, MAX_LOGIN_FAILURES).default(10),
-  loginFailureMs: integer(1, MAX_LOGIN_FAILURE_MS).default(1000),
+    .optional()
+    .describe(
+      "This node's login to other members: `user` and `passwordFile`, or `tokenFile`, or `certificate: true`.",
+    ),
+  members: z
+    .array(identity)
+    .default([])
+    .describe("The identities that may act as members, such as `scram:node` or `mtls:node-1`."),
+  admins: z
+    .array(identity)
+    .optional()
+    .describe(
+      "The identities that may administer the cluster. Members may too, but cannot change the cluster " +
+        "metadata or drain nodes. Default: everyone who logs in.",
+    ),
+  maxLoginFailures: integer(0, MAX_LOGIN_FAILURES)
+    .default(10)
+    .describe(
+      "The number of wrong passwords per user and client address before logins are throttled; 0 disables " +
+        "throttling. Certificates and tokens are never throttled.",
+    ),
+  loginFailureMs: integer(1, MAX_LOGIN_FAILURE_MS)
+    .default(1000)
+    .describe("The interval at which one recorded failure expires."),
 });
 
-/** A Kafka or etcd endpoint. */
-const ENDPOINT = z
-  .strictObject({
-    listen: z.strictObject({ host: host.default("127.0.0.1"), port }).optional(),
-    advertise: z.strictObject({ host, port }).optional(),
-  })
-  .prefault({});
+const address = z.strictObject({ host, port }).optional();
+const localAddress = z.strictObject({ host: host.default("127.0.0.1"), port }).optional();
 
 /** The node determines its id from its data, or gets a new one. */
 export const AUTO = "auto";
 
-/** The sections of a configuration. The packages check the ranges and constraints of their own options. */
+/**
+ * The sections of a configuration. The packages check the ranges and constraints of their own options. The
+ * server reference is generated from the descriptions.
+ */
 export const SECTIONS = {
   cluster: z.strictObject({
-    id: name,
-    members: z.array(MEMBER).default([]),
-    join: boolean().default(false),
+    id: name.describe(
+      "The cluster's name: 1 to 63 letters, digits, dots, dashes and underscores. The node rejects members " +
+        "and clients of other clusters.",
+    ),
+    members: z
+      .array(MEMBER)
+      .default([])
+      .describe(
+        "The initial voters, as a list of `{ id, host, port }`. Must be the same on every node. After the " +
+          "first start, only `dt cluster` commands change the membership. Required without `cluster.join`.",
+      ),
+    join: boolean()
+      .default(false)
+      .describe("Start without members, listen on `listen`, and wait for `dt cluster add`."),
   }),
   node: z.strictObject({
-    id: z.union([z.literal(AUTO), integer(1, MAX_NODE_ID)]),
-    zone: label,
-    machine: label,
+    id: z
+      .union([z.literal(AUTO), integer(1, MAX_NODE_ID)])
+      .describe(
+        "This node's id. With `auto`, the node reads the id from its data, or gets a new one from the cluster.",
+      ),
+    zone: label.describe(
+      "The node's availability zone or data center: 1 to 253 letters, digits, dots, dashes and underscores.",
+    ),
+    machine: label.describe(
+      "The node's host, in the same format. Set it if several nodes share a host.",
+    ),
   }),
-  dataDir: z.string().min(1, "empty"),
-  listen: z.strictObject({ host, port }).optional(),
-  advertise: z.strictObject({ host, port }).optional(),
+  dataDir: z
+    .string()
+    .min(1, "empty")
+    .describe(
+      "The data directory, relative to the file. After the first start it belongs to this node and cluster. " +
+        "Only one process can open it.",
+    ),
+  listen: address.describe(
+    "The `{ host, port }` to bind. Default: the node's address in `cluster.members`.",
+  ),
+  advertise: address.describe(
+    "The `{ host, port }` at which members and clients reach the node. Required with `node.id: auto`. " +
+      "Default: the node's address in `cluster.members`, or else `listen`.",
+  ),
   http: z
     .strictObject({
-      listen: z.strictObject({ host: host.default("127.0.0.1"), port }).optional(),
-      api: boolean().default(false),
-      console: boolean().default(false),
-      allowedHosts: z.array(hostName).default([]),
-      maxConnections: integer(1, MAX_HTTP_CONNECTIONS).default(1000),
+      listen: localAddress.describe(
+        "The `{ host, port }` for probes and metrics. Without it, the port is closed. The default host, " +
+          "127.0.0.1, accepts only local clients.",
+      ),
+      api: boolean().default(false).describe("Also serve the HTTP API."),
+      console: boolean().default(false).describe("Also serve the console and the HTTP API."),
+      allowedHosts: z
+        .array(hostName)
+        .default([])
+        .describe("Additional host names that the `Host` header of a request may have."),
+      maxConnections: integer(1, MAX_HTTP_CONNECTIONS)
+        .default(1000)
+        .describe("The number of open HTTP connections."),
     })
     .prefault({}),
-  kafka: ENDPOINT.unwrap()
-    .extend({
-      defaultPartitions: integer(1, 10_000).default(1),
-      autoCreateTopics: boolean().default(true),
+  kafka: z
+    .strictObject({
+      listen: localAddress.describe(
+        "The `{ host, port }` for Kafka clients. Without it, the port is closed. The default host, 127.0.0.1, " +
+          "accepts only local clients.",
+      ),
+      advertise: address.describe(
+        "The address given to Kafka clients. If the port binds `0.0.0.0` or `::`, the default uses the node's " +
+          "host. Default: `kafka.listen`.",
+      ),
+      defaultPartitions: integer(1, 10_000)
+        .default(1)
+        .describe(
+          "The partition count of a topic that a Kafka client creates without specifying a count.",
+        ),
+      autoCreateTopics: boolean()
+        .default(true)
+        .describe("Whether Kafka clients may create a topic by using it."),
     })
     .prefault({}),
-  etcd: ENDPOINT,
-  log: z.strictObject({ level: z.enum(LOG_LEVELS).default("info") }).prefault({}),
-  stop: z.strictObject({ timeoutMs: integer(1, MAX_STOP_TIMEOUT_MS).default(10_000) }).prefault({}),
+  etcd: z
+    .strictObject({
+      listen: localAddress.describe(
+        "The `{ host, port }` for etcd clients. Without it, the port is closed. The default host, 127.0.0.1, " +
+          "accepts only local clients.",
+      ),
+      advertise: address.describe(
+        "The address given to etcd clients, with the same rule as for Kafka. Default: `etcd.listen`.",
+      ),
+    })
+    .prefault({}),
+  log: z
+    .strictObject({
+      level: z.enum(LOG_LEVELS).default("info").describe("The lowest level that is logged."),
+    })
+    .prefault({}),
+  stop: z
+    .strictObject({
+      timeoutMs: integer(1, MAX_STOP_TIMEOUT_MS)
+        .default(10_000)
+        .describe("The time limit for a graceful stop."),
+    })
+    .prefault({}),
   raft: z
     .strictObject({
       ...numbers(RAFT_KEYS),
@@ -174,38 +282,152 @@ export const SECTIONS = {
       checkQuorum: boolean().optional(),
       leaseReads: boolean().optional(),
     })
-    .prefault({}),
+    .prefault({})
+    .describe(
+      "Each key sets the group option of the same name. The defaults suit a local network.",
+    ),
   storage: z
     .strictObject({
-      segmentBytes: integer().optional(),
-      durability: z.enum(DURABILITIES).optional(),
+      segmentBytes: integer()
+        .optional()
+        .describe(
+          "The size of a log file: a multiple of 4096 that can hold `limits.maxEntryBytes`. A larger entry from " +
+            "a topic or another node gets its own file.",
+        ),
+      durability: z
+        .enum(DURABILITIES)
+        .optional()
+        .describe("`os` acknowledges writes before the sync, so a power loss can lose them."),
     })
     .prefault({}),
   snapshot: z
     .strictObject({
-      everySeconds: integer(1, MAX_SNAPSHOT_SECONDS).default(3600),
-      everyBytes: integer(1 << 16).default(1 << 30),
-      everyEntries: integer(1).default(100_000_000),
-      keep: integer(1, MAX_SNAPSHOTS).default(2),
-      tailEntries: integer(0).default(100_000),
+      everySeconds: integer(1, MAX_SNAPSHOT_SECONDS)
+        .default(3600)
+        .describe("The time since the last snapshot, if anything was written."),
+      everyBytes: integer(1 << 16)
+        .default(1 << 30)
+        .describe("The log bytes since the last snapshot."),
+      everyEntries: integer(1)
+        .default(100_000_000)
+        .describe("The entries since the last snapshot."),
+      keep: integer(1, MAX_SNAPSHOTS)
+        .default(2)
+        .describe(
+          "The number of snapshots to keep. If the newest is corrupt, the node uses the previous one.",
+        ),
+      tailEntries: integer(0)
+        .default(100_000)
+        .describe(
+          "The entries to keep before the oldest snapshot, for lagging followers. Fewer are kept if they " +
+            "average over 10 KiB. Older entries are deleted.",
+        ),
+    })
+    .prefault({})
+    .describe(
+      "A node takes a snapshot when it reaches any of the three `every` thresholds. At startup it loads the " +
+        "newest snapshot and replays the later entries.",
+    ),
+  compare: z
+    .strictObject({
+      everySeconds: integer(0, MAX_COMPARE_SECONDS)
+        .default(600)
+        .describe("The interval between consistency checks of the replicas; 0 disables them."),
     })
     .prefault({}),
-  compare: z
-    .strictObject({ everySeconds: integer(0, MAX_COMPARE_SECONDS).default(600) })
+  audit: z
+    .strictObject({
+      retentionDays: integer(0, 3650)
+        .default(90)
+        .describe(
+          "How long the audit trail keeps a record; 0 records nothing. Set it equally on all nodes.",
+        ),
+    })
     .prefault({}),
-  audit: z.strictObject({ retentionDays: integer(0, 3650).default(90) }).prefault({}),
-  reload: z.strictObject({ everySeconds: integer(0, 86_400).default(0) }).prefault({}),
+  reload: z
+    .strictObject({
+      everySeconds: integer(0, 86_400)
+        .default(0)
+        .describe(
+          "The interval of the check for changed certificates, users and tokens; 0 leaves reloads to SIGHUP.",
+        ),
+    })
+    .prefault({}),
   memory: z
     .strictObject({
-      budgetBytes: integer(MIN_MEMORY_BUDGET_BYTES).optional(),
-      treeBytes: integer(1).optional(),
+      budgetBytes: integer(MIN_MEMORY_BUDGET_BYTES)
+        .optional()
+        .describe(
+          "The memory budget for the clients of all ports. Default: an eighth of the memory.",
+        ),
+      treeBytes: integer(1)
+        .optional()
+        .describe("The size limit of all trees on the node. Default: 40% of the memory."),
     })
     .prefault({}),
-  limits: z.strictObject(numbers([...GROUP_LIMIT_KEYS, ...RPC_LIMIT_KEYS])).prefault({}),
-  tls: TLS.optional(),
-  auth: AUTH.optional(),
+  limits: z
+    .strictObject({
+      maxEntryBytes: integer()
+        .optional()
+        .describe("The largest write. Topics use their `maxBatchBytes` instead."),
+      maxPendingProposals: integer()
+        .optional()
+        .describe("The number of writes that are not yet applied. A batch counts as one."),
+      maxPendingBytes: integer()
+        .optional()
+        .describe("The total size of the writes that are not yet applied."),
+      maxPendingReads: integer().optional().describe("The number of waiting reads."),
+      maxUnsyncedBytes: integer()
+        .optional()
+        .describe(
+          "How far the leader's disk may lag. Beyond this, the leader transfers leadership or rejects writes " +
+            "with `DT_RAFT_PROPOSALS_FULL`.",
+        ),
+      maxFrameBytes: integer()
+        .optional()
+        .describe(
+          "The largest message on a connection. Keep it above every node's `raft.maxAppendBytes` and above the " +
+            "largest entry in any log, or this node cannot catch up.",
+        ),
+      maxConnections: integer()
+        .optional()
+        .describe(
+          "The number of open connections. Unless you set it, a small memory budget lowers the limit.",
+        ),
+      maxInFlightRequests: integer()
+        .optional()
+        .describe("The number of in-flight requests per connection."),
+      maxInFlightBytes: integer()
+        .optional()
+        .describe("The total size of in-flight requests per connection."),
+    })
+    .prefault({}),
+  tls: TLS.optional().describe(
+    "With this section, all ports accept only TLS. The files are in PEM format and must not be empty.",
+  ),
+  auth: AUTH.optional().describe(
+    "Without this section, every client may do everything. The users and tokens files may be empty at startup.",
+  ),
 };
 
+/**
+ * `dt server --config FILE` runs one node from a YAML file. Unknown keys are errors, and a file may use at
+ * most 1,000 aliases. The server reports all errors together, each with its path and line.
+ *
+ * Node 2 of a three-node cluster needs:
+ *
+ * ```yaml
+ * cluster:
+ *   id: prod
+ *   members:
+ *     - { id: 1, host: 10.0.0.1, port: 7001 }
+ *     - { id: 2, host: 10.0.0.2, port: 7001 }
+ *     - { id: 3, host: 10.0.0.3, port: 7001 }
+ * node:
+ *   id: 2
+ * dataDir: ${DT_ROOT:/var/lib}/dt
+ * ```
+ */
 export const SCHEMA = z.strictObject(SECTIONS);
 
 export type RawConfig = z.output<typeof SCHEMA>;

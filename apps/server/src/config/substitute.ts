@@ -14,8 +14,17 @@ const DOLLAR = /\$\$(?=\{)|\$\{|(?<![\w$])\$\$?[A-Z_][A-Z\d_]*\b/u;
 const REFERENCE = /^\$\{([A-Za-z_]\w*)(?:(:?[-+?=]|:)(.*))?\}$/su;
 
 /**
- * Returns a copy of `value` with environment variables substituted in every string. References follow
- * the shell, and `${NAME:default}` is short for `${NAME:-default}`. A variable without a value or default is a problem.
+ * Returns a copy of `value` with environment variables substituted. A variable without a value or default
+ * is a problem.
+ *
+ * @remarks
+ * In any string, `${NAME}` expands to an environment variable. As in a shell, `${NAME:-default}` supplies a
+ * default for an unset or empty variable, `${NAME:?message}` requires a value, and `${NAME:+text}` yields
+ * the text only if there is a value. Without the colon, an empty variable counts as set. `${NAME:default}`
+ * is short for `${NAME:-default}`.
+ *
+ * Other shell forms are rejected. So is `$NAME`, if that variable is set or starts a path. Double the
+ * dollar sign to keep such text. A variable can supply a number, but cannot add YAML structure.
  */
 export function substituteVariables(
   value: unknown,

@@ -15,7 +15,8 @@ import type { HostPort } from "@dt/cluster";
 import { memoryBudget, type ServerTls } from "@dt/rpc";
 import { RepeatLog } from "@dt/rpc/internal";
 import type { Logger } from "pino";
-import { gauge, type Family } from "../metrics/family.ts";
+import { metric } from "../metrics/definitions.ts";
+import type { Family } from "../metrics/family.ts";
 import { HttpMetrics } from "../metrics/http-metrics.ts";
 import { tlsMaterial, tlsOptions } from "../security/tls-options.ts";
 import { failureOf } from "./error-response.ts";
@@ -125,7 +126,7 @@ export class HttpPort {
   }
 
   get metrics(): Family[] {
-    const connections = gauge("dt_http_connections", "Open HTTP connections.", this.#sockets.size);
+    const connections = metric("dt_http_connections", this.#sockets.size);
     return [...this.#metrics.collect(), connections];
   }
 

@@ -36,7 +36,7 @@ export interface ClusterOptions {
   readonly etcd?: boolean | number | undefined;
   /** Assigns the nodes in turn to this many zones, named `a`, `b` and so on. Default: as in the existing cluster, otherwise none. */
   readonly zones?: number | undefined;
-  /** The `tls` and `auth` options of @dt/rpc that are needed to connect to nodes with these `settings`. */
+  /** The `tls` and `auth` options of `dt/rpc` that are needed to connect to nodes with these `settings`. */
   readonly connect?: ConnectOptions;
   /** Node flags for every server process. */
   readonly nodeFlags?: readonly string[];
@@ -63,8 +63,9 @@ const STANDARD_PORTS = { kafka: 9092, etcd: 2379 } as const;
 const ZONE_NAMES = "abcdefghijklmnopqrstuvwxyz";
 
 /**
- * Starts a local cluster, and resolves when it is ready. Rejects with a `ServerError` or the reason
- * of `signal`, and then leaves no process running.
+ * Starts a local cluster, and resolves when it is ready. Rejects with a `ServerError` or the reason of
+ * `signal`, and then leaves no process running. The processes exit with their parent, even after `kill -9`.
+ * Of the variables that override a configuration, they inherit only DT_LOG_LEVEL and DT_MEMORY_BUDGET.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   checkDirectory(options?.directory);

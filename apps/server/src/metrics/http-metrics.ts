@@ -1,4 +1,5 @@
-import { counter, type Family } from "./family.ts";
+import { metric } from "./definitions.ts";
+import type { Family } from "./family.ts";
 
 /** Counts the responses of the HTTP port. */
 export class HttpMetrics {
@@ -17,16 +18,14 @@ export class HttpMetrics {
 
   collect(): Family[] {
     return [
-      counter(
+      metric(
         "dt_http_requests_total",
-        "HTTP requests that received a response, by route and status.",
         [...this.#requests].flatMap(([route, byStatus]) =>
           Array.from(byStatus, ([status, value]) => ({ labels: { route, status }, value })),
         ),
       ),
-      counter(
+      metric(
         "dt_http_rejections_total",
-        "HTTP requests that received an error response, by code.",
         Array.from(this.#rejections, ([code, value]) => ({ labels: { code }, value })),
       ),
     ];

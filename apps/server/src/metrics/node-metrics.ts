@@ -5,7 +5,8 @@ import type { DataDirectory } from "@dt/raft-log-file";
 import { RpcMetrics } from "@dt/rpc";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
 import { commandName } from "./command-names.ts";
-import { gauge, counter, histogram, familyOf, type Family } from "./family.ts";
+import { metric } from "./definitions.ts";
+import { familyOf, type Family } from "./family.ts";
 import { NodeMeter } from "./node-meter.ts";
 import { LoopDelay, processMetrics } from "./process-metrics.ts";
 import { QueueMetrics } from "./queue-metrics.ts";
@@ -24,29 +25,16 @@ async function rpcMetrics(
   const sent = counters.bytesOut + dialed.bytesOut;
   return [
     ...(await Promise.all(own.map(familyOf))),
-    counter(
+    metric(
       "dt_rpc_refusals_total",
-      "Requests that received an error response, by code.",
       Array.from(rejections, ([code, value]) => ({ labels: { code }, value })),
     ),
-    gauge("dt_rpc_connections", "Open connections from clients and members.", connections.size),
-    counter(
-      "dt_rpc_connections_opened_total",
-      "Connections that completed the handshake.",
-      counters.connectionsOpened,
-    ),
-    counter(
-      "dt_rpc_handshakes_failed_total",
-      "Connections that closed during the handshake, for example after a wrong password.",
-      counters.handshakesFailed,
-    ),
-    counter(
-      "dt_rpc_closed_at_budget_total",
-      "Connections closed because they stalled or waited too long at the memory budget.",
-      counters.closedAtBudget,
-    ),
-    counter("dt_rpc_received_bytes_total", "Bytes of all frames received.", received),
-    counter("dt_rpc_sent_bytes_total", "Bytes of all frames sent.", sent),
+    metric("dt_rpc_connections", connections.size),
+    metric("dt_rpc_connections_opened_total", counters.connectionsOpened),
+    metric("dt_rpc_handshakes_failed_total", counters.handshakesFailed),
+    metric("dt_rpc_closed_at_budget_total", counters.closedAtBudget),
+    metric("dt_rpc_received_bytes_total", received),
+    metric("dt_rpc_sent_bytes_total", sent),
   ];
 }
 
@@ -64,9 +52,8 @@ function internalErrors(
     completion: counters.completionErrors + dialed.completionErrors,
     callback: counters.callbackErrors + dialed.callbackErrors,
   };
-  return counter(
+  return metric(
     "dt_internal_errors_total",
-    "Unexpected internal errors, by source. The log has their stack traces.",
     Object.entries(bySource).map(([source, value]) => ({ labels: { source }, value })),
   );
 }
@@ -106,9 +93,8 @@ export class NodeMetrics {
     return [
       ...raftMetrics({ groups, transport: raft.transport, check }, meter),
       ...replicaMetrics(underReplicated()),
-      gauge(
+      metric(
         "dt_cluster_groups_at_risk",
-        "Groups whose placement does not survive the loss of a zone or machine.",
         sources.failureDomains().map(({ kind, name, stopped }) => ({
           labels: { domain: kind, name },
           value: stopped.length,
@@ -130,14 +116,9 @@ export class NodeMetrics {
 
 function replicaMetrics(groups: readonly UnderReplicatedGroup[]): Family[] {
   return [
-    gauge(
-      "dt_cluster_under_replicated_groups",
-      "Groups in the cluster that have fewer replicas than desired.",
-      [{ labels: {}, value: groups.length }],
-    ),
-    gauge(
+    metric("dt_cluster_under_replicated_groups", [{ labels: {}, value: groups.length }]),
+    metric(
       "dt_cluster_missing_replicas",
-      "Replicas that an under-replicated group lacks.",
       groups.map(({ groupId, replicas, wantedReplicas }) => ({
         labels: { group: groupId },
         value: wantedReplicas - replicas,
@@ -154,27 +135,11 @@ async function logMetrics(
 ): Promise<Family[]> {
   const space = await disk.read();
   return [
-    histogram("dt_log_flush_seconds", "Duration of a log flush: one write and one sync.", flushes),
-    counter("dt_log_flushed_bytes_total", "Bytes of log entries flushed.", flushedBytes),
-    counter(
-      "dt_log_shared_syncs_total",
-      "Syncs shared by the flushes of several groups.",
-      sharedSyncs.syncs,
-    ),
-    counter(
-      "dt_log_shared_flushes_total",
-      "Flushes made durable by a shared sync.",
-      sharedSyncs.flushes,
-    ),
-    gauge(
-      "dt_disk_free_bytes",
-      "Space available to this process on the data directory's file system.",
-      space === null ? [] : [{ labels: {}, value: space.freeBytes }],
-    ),
-    gauge(
-      "dt_disk_size_bytes",
-      "Size of the data directory's file system.",
-      space === null ? [] : [{ labels: {}, value: space.sizeBytes }],
-    ),
+    metric("dt_log_flush_seconds", flushes),
+    metric("dt_log_flushed_bytes_total", flushedBytes),
+    metric("dt_log_shared_syncs_total", sharedSyncs.syncs),
+    metric("dt_log_shared_flushes_total", sharedSyncs.flushes),
+    metric("dt_disk_free_bytes", space === null ? [] : [{ labels: {}, value: space.freeBytes }]),
+    metric("dt_disk_size_bytes", space === null ? [] : [{ labels: {}, value: space.sizeBytes }]),
   ];
 }

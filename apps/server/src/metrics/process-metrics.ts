@@ -1,6 +1,7 @@
 import { getHeapStatistics } from "node:v8";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
-import { counter, gauge, histogram, type Family } from "./family.ts";
+import { metric } from "./definitions.ts";
+import type { Family } from "./family.ts";
 import { treeMemory } from "@dt/kv";
 import { LatencyHistogram, memoryBudget } from "@dt/rpc";
 
@@ -34,57 +35,23 @@ export function processMetrics(
   const { user, system } = process.cpuUsage();
   const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
   return [
-    gauge(
+    metric(
       "dt_certificate_end_timestamp_seconds",
-      "Expiry of a certificate in use, in seconds since the epoch, by configuration option.",
       validities.map(({ path, toMs }) => ({ labels: { option: path }, value: toMs / 1000 })),
     ),
-    histogram(
-      "dt_event_loop_delay_seconds",
-      "Event loop delay, which every request also waits for.",
-      delays,
-    ),
-    gauge("dt_heap_used_bytes", "JavaScript heap in use.", usedBytes),
-    gauge("dt_heap_limit_bytes", "Heap size limit, at which the process exits.", limitBytes),
-    gauge(
-      "dt_memory_budget_limit_bytes",
-      "Size of the memory budget for clients.",
-      memoryBudget.limitBytes,
-    ),
-    gauge(
+    metric("dt_event_loop_delay_seconds", delays),
+    metric("dt_heap_used_bytes", usedBytes),
+    metric("dt_heap_limit_bytes", limitBytes),
+    metric("dt_memory_budget_limit_bytes", memoryBudget.limitBytes),
+    metric(
       "dt_memory_budget_used_bytes",
-      "Memory budget in use, by purpose.",
       Object.entries(memoryBudget.used).map(([use, value]) => ({ labels: { use }, value })),
     ),
-    counter(
-      "dt_memory_budget_exhausted_total",
-      "Times that a client was delayed or rejected at the memory budget.",
-      memoryBudget.exhaustedCount,
-    ),
-    gauge(
-      "dt_tree_memory_limit_bytes",
-      "Size limit of all trees on the node.",
-      treeMemory.limitBytes,
-    ),
-    gauge(
-      "dt_tree_memory_used_bytes",
-      "Approximate size of all trees on the node.",
-      treeMemory.usedBytes,
-    ),
-    counter(
-      "process_cpu_seconds_total",
-      "User and system CPU time of all threads.",
-      (user + system) / 1e6,
-    ),
-    gauge(
-      "process_resident_memory_bytes",
-      "Resident memory, including buffers.",
-      process.memoryUsage.rss(),
-    ),
-    gauge(
-      "process_start_time_seconds",
-      "Start time of the process, in seconds since the epoch.",
-      performance.timeOrigin / 1000,
-    ),
+    metric("dt_memory_budget_exhausted_total", memoryBudget.exhaustedCount),
+    metric("dt_tree_memory_limit_bytes", treeMemory.limitBytes),
+    metric("dt_tree_memory_used_bytes", treeMemory.usedBytes),
+    metric("process_cpu_seconds_total", (user + system) / 1e6),
+    metric("process_resident_memory_bytes", process.memoryUsage.rss()),
+    metric("process_start_time_seconds", performance.timeOrigin / 1000),
   ];
 }

@@ -4,7 +4,8 @@ import { CoordinatorState, PartitionState, readPartitionName, type QueueDescript
 import { LocalTopics } from "@dt/mq/broker";
 import { describeQueues } from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
-import { counter, gauge, type Family, type Labels, type Value } from "./family.ts";
+import { metric } from "./definitions.ts";
+import type { Family, Labels, Value } from "./family.ts";
 
 type Groups = ReturnType<RaftServer["groups"]>;
 
@@ -30,59 +31,46 @@ export class QueueMetrics {
       stateMachine instanceof CoordinatorState ? [...stateMachine.groups] : [],
     );
     return [
-      counter(
+      metric(
         "dt_mq_messages_total",
-        "Messages appended to a partition.",
         of(({ nextOffset }) => nextOffset),
       ),
-      counter(
+      metric(
         "dt_mq_message_bytes_total",
-        "Stored bytes of the messages appended to a partition.",
         of(({ bytes }) => bytes),
       ),
-      gauge(
+      metric(
         "dt_mq_retained_messages",
-        "Messages that consumers can still read.",
         of(({ messageCount }) => messageCount),
       ),
-      gauge(
+      metric(
         "dt_mq_retained_bytes",
-        "Approximate disk usage of the retained messages.",
         of(({ retainedBytes }) => retainedBytes),
       ),
-      gauge(
-        "dt_mq_queue_jobs",
-        "Unfinished jobs of a work queue, by state: unread, delayed, running or retrying.",
-        [
-          ...ofQueues(({ left }) => left, { state: "unread" }),
-          ...ofQueues(({ delayed }) => delayed, { state: "delayed" }),
-          ...ofQueues(({ running }) => running, { state: "running" }),
-          ...ofQueues(({ retrying }) => retrying, { state: "retrying" }),
-        ],
-      ),
-      gauge(
+      metric("dt_mq_queue_jobs", [
+        ...ofQueues(({ left }) => left, { state: "unread" }),
+        ...ofQueues(({ delayed }) => delayed, { state: "delayed" }),
+        ...ofQueues(({ running }) => running, { state: "running" }),
+        ...ofQueues(({ retrying }) => retrying, { state: "retrying" }),
+      ]),
+      metric(
         "dt_mq_queue_oldest_due_seconds",
-        "How long the oldest due job has waited for a worker.",
         ofQueues(({ oldestDueAgeMs }) => oldestDueAgeMs / 1000),
       ),
-      counter(
+      metric(
         "dt_mq_queue_retries_total",
-        "Deliveries of a job after its first one.",
         ofQueues(({ retries }) => retries),
       ),
-      counter(
+      metric(
         "dt_mq_queue_dead_letters_total",
-        "Jobs that were moved to a dead-letter topic.",
         ofQueues(({ deadLetters }) => deadLetters),
       ),
-      gauge(
+      metric(
         "dt_mq_queue_held_messages",
-        "Messages that retention must keep for a work queue.",
         ofQueues(({ heldMessages }) => heldMessages),
       ),
-      gauge(
+      metric(
         "dt_mq_consumer_offset",
-        "Committed offset of a consumer group in a partition.",
         consumers.flatMap(([name, { positions }]) =>
           Array.from(positions, ([partition, { offset }]) => ({
             labels: { consumer_group: name, ...readPartitionName(partition) },
@@ -90,9 +78,8 @@ export class QueueMetrics {
           })),
         ),
       ),
-      gauge(
+      metric(
         "dt_mq_consumer_members",
-        "Members of a consumer group.",
         consumers.map(([name, { members, classic }]) => ({
           labels: { consumer_group: name },
           value: members.size + (classic?.members.length ?? 0),

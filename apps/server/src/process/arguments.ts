@@ -16,7 +16,7 @@ export type ServerCommand =
 
 export const USAGE = `usage: dt server --config FILE [options]
 
-Runs one node until it receives SIGTERM or SIGINT.
+Runs one node until it receives SIGTERM or SIGINT. A flag overrides its variable.
 
   --config FILE      configuration file in YAML
   --check            check the configuration and exit

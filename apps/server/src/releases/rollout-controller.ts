@@ -3,7 +3,8 @@ import { KvError, Releases } from "@dt/kv";
 import { localNamespaces, RolloutDriver, type LocalNamespace } from "@dt/kv/internal";
 import { RepeatLog } from "@dt/rpc/internal";
 import type { Logger } from "pino";
-import { gauge, type Family, type Value } from "../metrics/family.ts";
+import { metric } from "../metrics/definitions.ts";
+import type { Family, Value } from "../metrics/family.ts";
 
 const STEP_MS = 1000;
 /** The instance counts are at least this old when a scrape has them counted again. */
@@ -45,16 +46,8 @@ export class RolloutController {
       void this.#count(namespaces);
     }
     return [
-      gauge(
-        "dt_config_instances",
-        "Instances that run, have not loaded or have rejected their assigned release.",
-        namespaces.length === 0 ? [] : this.#instances,
-      ),
-      gauge(
-        "dt_config_rollouts",
-        "Rolling releases in progress.",
-        namespaces.filter(({ isRolling }) => isRolling).length,
-      ),
+      metric("dt_config_instances", namespaces.length === 0 ? [] : this.#instances),
+      metric("dt_config_rollouts", namespaces.filter(({ isRolling }) => isRolling).length),
     ];
   }
 

@@ -43,9 +43,17 @@ export interface SavedBackup extends Omissions {
 }
 
 /**
- * Saves all groups of a running or stopped cluster to a new file, and changes nothing else. Leaves no file on failure. Rejects with
- * DT_SERVER_BACKUP_INCOMPLETE if the state of a group cannot be saved; `without` excludes such a group. Also rejects with
- * DT_SERVER_BACKUP_FILE, DT_SERVER_ARGUMENT, DT_LOG_IN_USE, DT_MQ_TOPIC_UNKNOWN and the errors of calls.
+ * Saves all groups of a running or stopped cluster to a new file, and changes nothing else. Leaves no file
+ * on failure. Rejects with DT_SERVER_BACKUP_INCOMPLETE if the state of a group cannot be saved; `without`
+ * excludes such a group. Also rejects with DT_SERVER_BACKUP_FILE, DT_SERVER_ARGUMENT, DT_LOG_IN_USE,
+ * DT_MQ_TOPIC_UNKNOWN and the errors of calls.
+ *
+ * The result lists the excluded groups in `leftOut`, and the groups that were saved from a minority of
+ * their replicas in `warnings`.
+ *
+ * dt reads the store of each kind in `kinds`, commits nothing to it, and then calls `onStopped`. Kinds
+ * without a store are optional: with a synchronous state machine that takes snapshots, the backup holds one
+ * snapshot instead of the entries after the newest one.
  */
 export async function saveBackup(file: string, options: SaveOptions): Promise<SavedBackup> {
   const { endpoints = [], dataDirs = [], rpc = {}, timeoutMs = TIMEOUT_MS } = options;

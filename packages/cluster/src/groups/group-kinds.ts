@@ -37,7 +37,7 @@ export interface GroupParts<R = unknown> {
   readonly stateMachine: StateMachine<R>;
   /** Adds the commands for clients. Called before the first request arrives. Command numbers from 256 up are free. */
   commands?(table: CommandTable, group: RaftGroup<R>): void;
-  /** Same as the `onLeading` option of `addGroup` in `@dt/raft`. */
+  /** Same as the `onLeading` option of `addGroup` in `dt/raft`. */
   onLeading?(term: number | null): void;
   /** Receives the log before the replica starts. @internal */
   onLog?(log: { roll(): void }): void;

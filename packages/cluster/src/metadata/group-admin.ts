@@ -45,7 +45,7 @@ export interface NewGroup {
   /** The wanted replica count. `ClusterAdmin.widen` adds the replicas that are missing. Default: the number of `members`. */
   readonly replicas?: number | undefined;
   readonly options?: GroupOptions | undefined;
-  /** The `@dt/mq` topic that the group belongs to. */
+  /** The `dt/mq` topic that the group belongs to. */
   readonly topic?: string | undefined;
   /** Use two members and a witness instead of three members. Default: false. */
   readonly hasWitness?: boolean | undefined;
@@ -222,9 +222,13 @@ export class GroupAdmin {
   }
 
   /**
-   * Adds a group. For the id of a removed group, it waits until the nodes have deleted the old data. Rejects with
-   * DT_SERVER_GROUP_EXISTS if the id is in use, and with DT_SERVER_GROUP_INVALID. The latter includes a member that is
-   * unreachable or lacks the kind, and unreachable nodes that may still have data of an earlier group with this id.
+   * Adds a group. For the id of a removed group, it waits until the nodes have deleted the old data.
+   * Rejects with DT_SERVER_GROUP_EXISTS if the id is in use, and with DT_SERVER_GROUP_INVALID. The latter
+   * includes a member that is unreachable or lacks the kind, and unreachable nodes that may still have data
+   * of an earlier group with this id.
+   *
+   * Those nodes block the id only if they could elect a leader for the old group. Otherwise they delete the
+   * old data when they return.
    */
   async add(group: NewGroup): Promise<ListedGroup> {
     const endMs = performance.now() + this.#timeoutMs;

@@ -54,7 +54,20 @@ const ENTRY = z
     message: "must be less than incarnation",
   });
 
-/** The entry of a group in the cluster metadata. Unknown fields are preserved. */
+/**
+ * The entry of a group in the cluster metadata. Unknown fields are preserved.
+ *
+ * It is stored as JSON at `groups/<id>`.
+ *
+ * - `kind`: the name of the kind.
+ * - `members`: the wanted voters. The leader changes the actual voters to match, one node at a time.
+ * - `founders`: the initial members, which never change.
+ * - `leaderZones`: the group's own preferred leader zones.
+ * - `replicas`: the wanted replica count, which can exceed the number of `members`.
+ * - `options`: group options, which override those of the kind and the server.
+ * - `state`: `wanted` or `removed`.
+ * - `incarnation` and `previous`: this use of the group id, and the removed group that used it before.
+ */
 export type GroupEntry = Readonly<z.output<typeof ENTRY>>;
 
 /** A group in the cluster metadata. */

@@ -53,6 +53,7 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
   /** The default options of all groups. */
   readonly group?: GroupOptions | undefined;
+  /** The options of each group's log. */
   readonly storage?: FileLogOptions | undefined;
   /** Options of the node's RPC server. */
   readonly rpc?: Omit<ServerOptions, "tls" | "auth" | "authorize"> | undefined;

@@ -28,11 +28,11 @@ export type OfflineKind = (
 export interface OfflineOptions {
   /** Your group kinds, by name. Only a kind whose state machine has a `store` must be here. */
   readonly kinds?: Readonly<Record<string, OfflineKind>> | undefined;
-  /** `offlineQueue` of `@dt/mq/broker`. Required if the cluster has topics. */
+  /** `offlineQueue` of `dt/mq/broker`. Required if the cluster has topics. */
   readonly queue?: OfflineQueue | undefined;
 }
 
-/** The type of `offlineQueue` in `@dt/mq/broker`. Its members can change in any release. */
+/** The type of `offlineQueue` in `dt/mq/broker`. Its members can change in any release. */
 export interface OfflineQueue {
   /** @internal */
   readonly kinds: Readonly<Record<string, OfflineKind>>;

@@ -25,8 +25,9 @@ export class ByteWriter {
   readonly #allocate: (bytes: number) => Buffer;
 
   /**
-   * A write that would exceed `maxBytes` throws DT_CODEC_WRITER_FULL and leaves the writer unchanged. When the buffer
-   * is full, `allocate` must return one of at least the given size; the writer then copies its contents.
+   * A write that would exceed `maxBytes` throws DT_CODEC_WRITER_FULL and leaves the writer unchanged. When
+   * the buffer is full, `allocate` must return one of at least the given size; the writer then copies its
+   * contents. By default, the buffer starts at 256 bytes and doubles up to 2^31-1.
    */
   constructor(
     initialBytes: number = INITIAL_BYTES,

@@ -61,8 +61,15 @@ export function encodeMessage<T>(writer: ByteWriter, codec: MessageCodec<T>, mes
 }
 
 /**
- * Decodes the message that occupies exactly buf[start, end). Its bytes fields are views of `buf`; copy any that
- * must outlive it. Throws DT_CODEC_MESSAGE for malformed input, with the underlying error as `cause`.
+ * Decodes the message that occupies exactly buf[start, end). Its bytes fields are views of `buf`; copy any
+ * that must outlive it. Throws DT_CODEC_MESSAGE for malformed input, with the underlying error as `cause`.
+ *
+ * - Protobuf groups are rejected, and messages may nest 100 levels deep.
+ * - A nested message is read only within its declared length. A tag or length over 32 bits is truncated, as
+ *   in other runtimes.
+ * - Generated code tolerates a packed value that overruns its field, and a stray end-group tag or zero byte
+ *   after the last field.
+ * - A generated map field is a plain object, so the key `__proto__` is lost.
  */
 export function decodeMessage<T>(
   codec: MessageCodec<T>,

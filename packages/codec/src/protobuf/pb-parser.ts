@@ -41,6 +41,8 @@ const TOO_LONG = -2;
  *
  * On malformed input, the parser calls `end(false)` and throws DT_CODEC_MESSAGE. If the sink throws, the parser calls
  * `end(false)` and rethrows. The sink may call `abort`. After `end`, the parser is idle and can be reused.
+ *
+ * It calls `end` exactly once per message, and rejects a tag or length over 32 bits.
  */
 export class PbParser {
   #sink: PbSink | null = null;

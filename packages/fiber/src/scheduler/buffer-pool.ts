@@ -1,6 +1,6 @@
 /**
  * Provides scratch buffers to the fibers of one dispatcher. The caller owns a buffer from `acquire` until `release`,
- * and must release it only once. Releasing invalidates all views of it. `SlabPool` in `@dt/codec` implements this.
+ * and must release it only once. Releasing invalidates all views of it. `SlabPool` in `dt/codec` implements this.
  */
 export interface BufferPool {
   /** Returns a buffer of the pool's size, with unspecified contents. */

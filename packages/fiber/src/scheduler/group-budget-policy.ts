@@ -3,8 +3,9 @@ import { RingQueue } from "./ring-queue.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 
 /**
- * Schedules groups round-robin. Each group runs up to `resumesPerTurn` of its runnables in order,
- * so a group with thousands of ready fibers delays another by at most one turn.
+ * Schedules groups round-robin. Each group runs up to `resumesPerTurn` of its runnables in order, so a
+ * group with thousands of ready fibers delays another by at most one turn. The default of `resumesPerTurn`
+ * is 32.
  */
 export class GroupBudgetPolicy implements SchedulingPolicy {
   readonly #queues = new WeakMap<object, RingQueue<Runnable>>();

@@ -3,8 +3,8 @@ import { RingQueue } from "./ring-queue.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 
 /**
- * Runs the highest priority first, and FIFO within a priority. To prevent starvation, a priority
- * that has been skipped `fairnessLimit` times in a row runs next.
+ * Runs the highest priority first, and FIFO within a priority. To prevent starvation, a priority that has
+ * been skipped `fairnessLimit` times in a row runs next. The default limit is 64.
  */
 export class PriorityPolicy implements SchedulingPolicy {
   readonly #levels: readonly RingQueue<Runnable>[] = [

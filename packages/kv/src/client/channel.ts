@@ -42,7 +42,7 @@ export interface ChannelStreamOptions {
   readonly anyMember?: boolean | undefined;
 }
 
-/** The transport from a `KvClient` to its group. `RaftClient` from `@dt/raft` implements it and finds the leader. */
+/** The transport from a `KvClient` to its group. `RaftClient` from `dt/raft` implements it and finds the leader. */
 export interface KvChannel {
   /** The client's zone. If it is set, watches default to `replica: true`. */
   readonly zone?: string | undefined;

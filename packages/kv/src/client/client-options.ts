@@ -19,6 +19,15 @@ export interface KvClientOptions {
    * Sends the puts without options from one event loop turn in a single request, if the group supports it.
    * This raises the throughput of a busy client. Each put keeps its order, its own revision and its own
    * error. Default true. Not available with `session` or for the cluster metadata.
+   *
+   * - Up to 128 puts share one log entry and one deadline. An error that affects the request, such as a
+   *   full disk, fails all of them. Their values are copied at the call.
+   * - Permissions and quotas apply to each put. Interceptors, call metrics, and limits on calls and entries
+   *   count the request once.
+   * - The group needs feature level 1 and a `maxEntryBytes` of at least 100 KiB. If you lower that limit
+   *   later, an oversized request fails with DT_RAFT_ENTRY_TOO_LARGE, and the client stops joining.
+   * - Puts are sent singly while calls wait for a leader or for capacity, and while 50,000 joined puts are
+   *   in flight.
    */
   readonly joinPuts?: boolean | undefined;
   /**
@@ -108,6 +117,10 @@ export interface PutOptions extends LeaseOption {
 
 /** Makes a `put` or `delete` return the previous state. */
 export interface PreviousOption {
+  /**
+   * The result is `{ revision, previous }`, with the replaced node or null for a put, and the deleted
+   * entries for a delete.
+   */
   readonly previous: true;
 }
 

@@ -77,6 +77,8 @@ export interface Replaced<T> {
  * A call rejects with a `KvError` if the store rejects it. Other failures are channel errors (`RaftError`,
  * `RpcError`), whose `mayHaveExecuted` reports whether a write may have been applied. Reads are retried until
  * the deadline. Without `session`, a write is retried only if it was certainly not applied.
+ *
+ * Do not modify a buffer that you have passed until the call completes. Most calls do not copy it.
  */
 export class KvClient {
   /** Grants, renews and revokes leases. */
@@ -106,8 +108,8 @@ export class KvClient {
   }
 
   /**
-   * The highest revision that this client has seen in responses and watches. Pass it as
-   * `minRevision` to get monotonic reads from any replica.
+   * The highest revision that this client has seen in responses and watches. Pass it as `minRevision` to
+   * get monotonic reads from any replica. A `get` that finds nothing does not advance it.
    */
   get seenRevision(): number {
     return this.#calls.responses.revision;
@@ -262,8 +264,8 @@ export class KvClient {
   }
 
   /**
-   * Stores values in order, in one log entry. The puts are independent: a rejected put does not
-   * affect the others. The limits are 1024 values and 2 MiB.
+   * Stores values in order, in one log entry. The puts are independent: a rejected put does not affect the
+   * others. The limits are 1024 values and 2 MiB. A malformed item rejects the whole call.
    */
   async batchPut(
     puts: readonly PutRequest[],
@@ -372,8 +374,11 @@ export class KvClient {
   }
 
   /**
-   * Changes the history retention limits on all replicas. Omitted limits are unchanged. Resolves with
-   * all limits and the oldest retained revision. Not available for the cluster metadata.
+   * Changes the history retention limits on all replicas. Omitted limits are unchanged. Resolves with all
+   * limits and the oldest retained revision. Not available for the cluster metadata.
+   *
+   * A write that exceeds these limits, such as a large delete, does not end running watches. The node
+   * retains their changes until they are sent, unless a watch lags too far or `compact` passes it.
    */
   keepHistory(limits: Partial<HistoryLimits> = {}, options?: KvCallOptions): Promise<KeptHistory> {
     return this.#calls.call(

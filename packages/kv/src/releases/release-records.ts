@@ -96,7 +96,14 @@ export interface InstanceReport extends Instance {
 export interface Policy {
   /** The keys whose values are masked, including everything below them. */
   readonly secrets: readonly string[];
-  /** The JSON Schema that a release must satisfy, or null. */
+  /**
+   * The JSON Schema that a release must satisfy, or null.
+   *
+   * It may use draft 2020-12, 2019-09 or 07, and have at most 5,000 JSON values. `format` is not checked.
+   *
+   * The check runs in a worker thread, so a bundled program that publishes with a schema must keep `dt`
+   * external. Reading settings needs no thread.
+   */
   readonly schema: object | null;
 }
 

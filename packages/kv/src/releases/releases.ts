@@ -137,7 +137,10 @@ export class Releases {
     await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, schema)]);
   }
 
-  /** Adds edits to the draft. Safe to call while other clients edit it. */
+  /**
+   * Adds edits to the draft. Safe to call while other clients edit it. An edit replaces everything at and
+   * below its key.
+   */
   async edit(edits: readonly DraftEdit[], author: string): Promise<void> {
     checkNote({ author });
     const timeMs = Date.now();

@@ -2,7 +2,7 @@ import type { Freshness, Proposal, ReadWaiter } from "@dt/raft";
 import type { KvResult } from "../state-machine.ts";
 
 /**
- * The interface that the request handlers need from a group. `RaftGroup` from `@dt/raft` implements
+ * The interface that the request handlers need from a group. `RaftGroup` from `dt/raft` implements
  * it, as can anything else that orders entries.
  */
 export interface GroupHandle {

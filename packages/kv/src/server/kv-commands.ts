@@ -106,8 +106,12 @@ export function addKvCommands(
 }
 
 /**
- * Like `addKvCommands`, but for the cluster metadata (`stateMachine.directory`), a second tree with its own command
- * numbers. A `KvClient` with `tree: "directory"` calls these commands. Restrict them to administrators.
+ * Like `addKvCommands`, but for the cluster metadata (`stateMachine.directory`), a second tree with its own
+ * command numbers. A `KvClient` with `tree: "directory"` calls these commands. Restrict them to
+ * administrators.
+ *
+ * The numbers are 72 to 79 and 84 to 95. Below feature level 1, writes fail with DT_KV_UNKNOWN_COMMAND or
+ * DT_RAFT_ENTRY_UNKNOWN.
  */
 export function addDirectoryCommands(
   table: CommandTable,

@@ -8,7 +8,7 @@ export interface KvServerOptions {
   readonly maxListEntries?: number;
   /**
    * A response to list or batchGet ends with the value that reaches this many bytes. Default 1 MiB.
-   * The limit, plus one value and the keys of a page, must fit in a frame of `@dt/rpc`.
+   * The limit, plus one value and the keys of a page, must fit in a frame of `dt/rpc`.
    */
   readonly maxReplyBytes?: number;
   /**
@@ -21,7 +21,10 @@ export interface KvServerOptions {
    * DT_KV_STORE_FULL. Default null: only `treeMemory.limitBytes`, the limit for all trees of the process, applies.
    */
   readonly maxTreeBytes?: number | null;
-  /** Access control and quotas. Default null: any client that reaches the group may read and write every key. */
+  /**
+   * Access control and quotas. It allows or denies a batch as a whole. Default null: any client that
+   * reaches the group may read and write every key.
+   */
   readonly guard?: KvGuard | null;
   /**
    * Called for each write. While it returns false, writes that need space are rejected with

@@ -57,8 +57,15 @@ export class TreeMemory {
   proposedCount = 0;
 
   /**
-   * The size limit of all trees together. At the limit, writes that add data fail with DT_KV_STORE_FULL. Default: 40%
-   * of the container's or machine's memory. Setting anything but a non-negative number throws DT_KV_OPTIONS.
+   * The size limit of all trees together. At the limit, writes that add data fail with DT_KV_STORE_FULL.
+   * Default: 40% of the container's or machine's memory. Setting anything but a non-negative number throws
+   * DT_KV_OPTIONS.
+   *
+   * A write counts as adding data if it could create a key or enlarge a value, even if it also deletes
+   * keys. Leases and their values of up to 4 KiB may add another 4 MiB.
+   *
+   * Close to the limit, a write can also fail with DT_RAFT_PROPOSALS_FULL while other writes are in flight;
+   * retry it.
    */
   get limitBytes(): number {
     return this.#limitBytes;
@@ -70,7 +77,10 @@ export class TreeMemory {
     this.#limitBytes = bytes;
   }
 
-  /** The approximate memory of the keys, values and leases of all trees, excluding their histories. */
+  /**
+   * The approximate memory of the keys, values and leases of all trees, excluding their histories. It
+   * counts the keys and values, plus 240 bytes per value, 640 per directory and 400 per lease.
+   */
   get usedBytes(): number {
     return this.#total.bytes;
   }

@@ -10,11 +10,14 @@ export interface SettingsOptions<T> {
   readonly namespace: string | readonly string[];
   /** Follows published releases (see `Releases`) instead of individual key writes. Default false. */
   readonly releases?: boolean | undefined;
-  /** With `releases`: the identity of this process, which canary rules match and `Releases.instances` reports. */
+  /**
+   * With `releases`: the identity of this process, which canary rules match and `Releases.instances`
+   * reports. Default: the host name and the IP addresses, without labels.
+   */
   readonly instance?: Partial<Instance> | undefined;
   /**
-   * The path of a file that caches the last valid settings, for starting while the cluster is
-   * unavailable. Default: none.
+   * The path of a file that caches the last valid settings, for starting while the cluster is unavailable.
+   * It has a checksum, and only its owner can read it. Default: none.
    */
   readonly file?: string | undefined;
   /** Milliseconds to wait for the cluster at startup before falling back to the file or the defaults. Default 5000. */

@@ -5,7 +5,10 @@ import { LZ4_ID, readLz4, verifyLz4 } from "./read-lz4.ts";
 import { readSnappy } from "./read-snappy.ts";
 import { runSlices } from "./slices.ts";
 
-/** A compression codec for record batches. */
+/**
+ * A compression codec for record batches. If a codec does not write the standard format of its `id`, the
+ * producer emits a warning and sends its messages uncompressed.
+ */
 export interface BatchCodec {
   /** The format that the codec writes: 1 gzip, 2 Snappy, 3 LZ4 frame, 4 zstd. Brokers accept no other format. */
   readonly id: 1 | 2 | 3 | 4;

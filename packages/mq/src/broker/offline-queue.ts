@@ -8,7 +8,7 @@ import { planOffsets } from "./recovered-offsets.ts";
 
 const CHUNK_BYTES = 64 << 10;
 
-/** Lets the backup and recovery functions of `@dt/cluster` handle topics. Pass it as their `queue` option. */
+/** Lets the backup and recovery functions of `dt/cluster` handle topics. Pass it as their `queue` option. */
 export const offlineQueue: OfflineQueue = {
   kinds: {
     [COORDINATOR_KIND]: () => ({ stateMachine: new CoordinatorState() }),

@@ -66,8 +66,13 @@ const RULES = {
 };
 
 /**
- * Starts a durable broker in this process, as the only node of a cluster. It accepts every client on the loopback
- * interface and installs no signal handlers. Rejects with DT_MQ_OPTIONS or DT_SERVER_START, and then leaves nothing open.
+ * Starts a durable broker in this process, as the only node of a cluster. It accepts every client on the
+ * loopback interface and installs no signal handlers. Rejects with DT_MQ_OPTIONS or DT_SERVER_START, and
+ * then leaves nothing open.
+ *
+ * Under `node:cluster`, the directory and the port belong to one worker until it closes the broker or
+ * exits. `worker.disconnect()` does not close the broker, so call `close()` on the worker's `disconnect`
+ * event, and start the next broker after that.
  */
 export async function startBroker(options: BrokerOptions): Promise<EmbeddedBroker> {
   const settings = checker.resolve(options, DEFAULTS, RULES);

@@ -14,7 +14,7 @@ export interface ChannelCallOptions {
   readonly isEarlyRejection?: ((error: RpcError) => boolean) | undefined;
 }
 
-/** Sends calls to the leader of a raft group. `RaftClient` from @dt/raft implements it. */
+/** Sends calls to the leader of a raft group. `RaftClient` from `dt/raft` implements it. */
 export interface MqChannel {
   call<A, T>(
     command: number,

@@ -8,9 +8,21 @@ import { resolveOptions } from "./check-options.ts";
 export interface MqClientOptions {
   /** The raft group that stores topic metadata. Default 1, the config group of a `dt` cluster. */
   readonly groupId?: number;
-  /** Compression codecs in addition to the built-in gzip and zstd. */
+  /**
+   * Compression codecs in addition to the built-in gzip and zstd. Snappy and LZ4 are built in for reading
+   * only.
+   */
   readonly codecs?: readonly BatchCodec[];
-  /** Creates a span for each sent message and each call of a handler, with the hooks of `tracing` in @dt/rpc. Default: none. */
+  /**
+   * Creates a span for each sent message and each call of a handler, with the hooks of `tracing` in
+   * `dt/rpc`. Default: none.
+   *
+   * The `client` span `send TOPIC` ends when the send succeeds or fails. The `server` span `process TOPIC`
+   * covers one call of a `run` handler. A `for await` loop creates no spans.
+   *
+   * An error in a hook becomes a process warning. Without this option, only messages with a `parent` get a
+   * `traceparent` header.
+   */
   readonly tracing?: TracingOptions | null;
 }
 

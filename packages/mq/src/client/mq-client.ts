@@ -40,7 +40,7 @@ export class MqClient {
   readonly #deadLetters: DeadLetters;
   readonly #schedules = new Set<Schedule>();
 
-  /** `channel` is a `RaftClient` from @dt/raft. Throws DT_MQ_OPTIONS. */
+  /** `channel` is a `RaftClient` from `dt/raft`. Throws DT_MQ_OPTIONS. */
   constructor(channel: MqChannel, options: MqClientOptions = {}) {
     const { groupId, codecs, tracing } = resolveClientOptions(channel, options);
     this.#channel = channel;
@@ -67,13 +67,19 @@ export class MqClient {
     return new Producer(this.#channel, this.#topics, resolved, this.#tracer);
   }
 
-  /** Creates a consumer that reads one or more topics without a group. Throws DT_MQ_OPTIONS. */
+  /**
+   * Creates a consumer that reads one or more topics without a group. Throws DT_MQ_OPTIONS. In a topic
+   * name, `*` matches any characters.
+   */
   consumer(topics: string | readonly string[], options: ConsumerOptions = {}): Consumer {
     const names = [topics].flat();
     return new Consumer(this.#channel, this.#topics, this.#codecs, names, options, this.#tracer);
   }
 
-  /** Creates a member of a consumer group. The members share the partitions of the topics. Throws DT_MQ_OPTIONS. */
+  /**
+   * Creates a member of a consumer group. The members share the partitions of the topics. Throws
+   * DT_MQ_OPTIONS. In a topic name, `*` matches any characters.
+   */
   group(
     group: string,
     topics: string | readonly string[],
@@ -152,8 +158,16 @@ export class MqClient {
   }
 
   /**
-   * Sends the dead letters that `deadLetters` yields back to the queues in which they failed, and resolves with their number.
-   * After a failure, call it again to continue. Rejects with DT_MQ_LEVEL below feature level 2.
+   * Sends the dead letters that `deadLetters` yields back to the queues in which they failed, and resolves
+   * with their number. After a failure, call it again to continue. Rejects with DT_MQ_LEVEL below feature
+   * level 2.
+   *
+   * It requires `write` on both topics. A retried job is a new message with its attempts reset, which
+   * consumers also receive. Its `deliver-to` header makes the other queues skip it. After an interrupted
+   * call, queues skip the second copies while they remember the ids.
+   *
+   * A hidden queue of the dead-letter topic, `(retried dead letters)`, records the retries. That topic
+   * cannot be compacted until you delete the queue.
    */
   retryDeadLetters(topic: string, filter: DeadLetterFilter = {}): Promise<number> {
     return this.#deadLetters.retry(topic, filter);

@@ -69,8 +69,10 @@ export class MqConnection extends MqClient implements AsyncDisposable {
   }
 
   /**
-   * Creates a topic. Resolves with false if it exists and `ifNotExists` is set, which needs no permission. Rejects with
-   * DT_MQ_TOPIC_EXISTS or DT_MQ_TOPIC_INVALID.
+   * Creates a topic. Resolves with false if it exists and `ifNotExists` is set, which needs no permission.
+   * Rejects with DT_MQ_TOPIC_EXISTS or DT_MQ_TOPIC_INVALID. Several processes can call it with
+   * `ifNotExists` at the same time. Such a call also restarts a creation that is still unfinished after
+   * `timeoutMs`.
    */
   async createTopic(name: string, options: CreateTopicOptions = {}): Promise<boolean> {
     const defaults = { ...SETTINGS, ifNotExists: false };

@@ -15,7 +15,10 @@ export interface ScheduleOptions {
   readonly name: string;
   /** A cron expression with five fields, or six with the seconds first, or a name such as `@daily`. */
   readonly cron: string;
-  /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
+  /**
+   * An IANA time zone, such as `Europe/Berlin`. A fixed time that daylight saving skips or repeats occurs
+   * once. Default `UTC`.
+   */
   readonly timeZone?: string | undefined;
   /** At its start, the schedule sends the latest occurrence within this time, unless it was sent already. Default 300,000; at most 12 hours. */
   readonly catchUpMs?: number | undefined;
@@ -43,7 +46,17 @@ const RULES = {
   onError: is.nullable(is.func),
 };
 
-/** Sends a message at each occurrence of a cron expression. The partition stores an occurrence once, however many processes send it. */
+/**
+ * Sends a message at each occurrence of a cron expression. The partition stores an occurrence once, however
+ * many processes send it.
+ *
+ * - If several occurrences are overdue, only the latest is sent. A failed send is retried for up to 12
+ *   hours.
+ * - If the clock jumps ahead and is corrected, the schedule sends the occurrences that the jump skipped,
+ *   each at its time. It repeats none.
+ * - A schedule is an idempotent producer, so the partition's limit on producers applies to its
+ *   deduplication.
+ */
 export class Schedule implements AsyncDisposable {
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;

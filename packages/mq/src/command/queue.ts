@@ -18,11 +18,22 @@ const MAX_REQUEST_BYTES = 256 << 10;
 export interface QueueSettings {
   /** The most jobs that run at once, across all workers. Each partition enforces an equal share. Default null. */
   readonly concurrency: number | null;
-  /** The most attempts that start in a period, across all workers. Each partition enforces an equal share. Default null. */
+  /**
+   * The most attempts that start in a period, across all workers. Each partition enforces an equal share. A
+   * period starts with its first attempt, so up to twice `max` attempts can start around the boundary of
+   * two periods. After a failover, a period is off by the difference between the leaders' clocks. Default
+   * null.
+   */
   readonly rate: { readonly max: number; readonly perMs: number } | null;
   /**
-   * The most jobs with the same message key that have started and not finished. A job that waits for a retry counts. With 1,
-   * the jobs of a key and priority run in order. With any limit, the keys take turns. Default null.
+   * The most jobs with the same message key that have started and not finished. A job that waits for a
+   * retry counts. With 1, the jobs of a key and priority run in order. With any limit, the keys take turns.
+   * Default null.
+   *
+   * A delayed job joins its key's order when it is due. A postponed job keeps its key's slot. Jobs without
+   * a key share one turn and have no limit.
+   *
+   * Set `deadLetterTopic`, or a job that always fails blocks its key.
    */
   readonly keyConcurrency: number | null;
   /** How long the result of a job is kept. Default one hour. */

@@ -10,11 +10,15 @@ export interface ScheduleTiming {
   readonly name: string;
   /** A cron expression with five fields, or six with the seconds first, or a name such as `@daily`. */
   readonly cron: string;
-  /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
+  /**
+   * An IANA time zone, such as `Europe/Berlin`. A fixed time that daylight saving skips or repeats occurs
+   * once. Default `UTC`.
+   */
   readonly timeZone: string;
   /**
-   * Which occurrences are sent after the cluster was down: the `latest` one, `all` of the last 7 days, or none that is more than a
-   * minute late (`skip`). Default `latest`.
+   * Which occurrences are sent after the cluster was down: the `latest` one, `all` of the last 7 days, or
+   * none that is more than a minute late (`skip`). `all` sends them in order, and at least the latest one.
+   * Default `latest`.
    */
   readonly missed: (typeof MISSED_POLICIES)[number];
 }

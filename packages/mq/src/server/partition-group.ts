@@ -19,7 +19,7 @@ export interface PartitionHooks {
   onError?(error: unknown): void;
 }
 
-/** What a partition requires of its raft group. `RaftGroup` from @dt/raft implements it. */
+/** What a partition requires of its raft group. `RaftGroup` from `dt/raft` implements it. */
 export interface PartitionGroup {
   readonly groupId: number;
   readonly nodeId: number;

@@ -47,7 +47,7 @@ function expire(batch: LocalBatch): void {
   batch.fail(new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: MqCommand.produce }));
 }
 
-/** The parts of a partition, for `addGroup` of @dt/raft. */
+/** The parts of a partition, for `addGroup` of `dt/raft`. */
 export interface PartitionParts {
   readonly stateMachine: PartitionState;
   commands(table: CommandTable, group: PartitionGroup): void;

@@ -7,7 +7,11 @@ export interface PartitionOptions {
    * The maximum size of a batch as sent, compressed or not. Must be below the group's `maxEntryBytes`. Default 1 MiB.
    */
   readonly maxBatchBytes: number;
-  /** Messages may be deleted this long after they were appended. Null keeps them indefinitely. Default 7 days. */
+  /**
+   * Messages may be deleted this long after they were appended. Null keeps them indefinitely. Retention
+   * pauses while a partition cannot confirm its settings with the config group. On a nearly full disk, a
+   * partition that was never compacted uses its last known settings. Default 7 days.
+   */
   readonly retentionMs: number | null;
   /** The oldest messages may be deleted when a partition exceeds this size. Null means no limit. Default null. */
   readonly retentionBytes: number | null;

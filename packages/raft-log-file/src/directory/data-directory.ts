@@ -95,8 +95,12 @@ export class DataDirectory {
   }
 
   /**
-   * Opens or creates a data directory. Throws DT_LOG_IDENTITY, DT_LOG_CLONED, DT_LOG_FORMAT or DT_LOG_CORRUPT
-   * before changing anything. Also throws DT_LOG_IN_USE, DT_LOG_LOCK, DT_LOG_OPTIONS and DT_LOG_IO.
+   * Opens or creates a data directory. Throws DT_LOG_IDENTITY, DT_LOG_CLONED, DT_LOG_FORMAT or
+   * DT_LOG_CORRUPT before changing anything. Also throws DT_LOG_IN_USE, DT_LOG_LOCK, DT_LOG_OPTIONS and
+   * DT_LOG_IO.
+   *
+   * Directories get mode 0700 and files 0600. It removes other users' access from existing files, and from
+   * the directory unless that contains unrelated files.
    */
   static async open(
     options: DataDirectoryOptions,

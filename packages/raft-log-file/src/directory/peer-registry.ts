@@ -11,7 +11,7 @@ const STARTS = { name: "peer-starts", magic: "DTRFTPST", valueBytes: 4 + START_I
 /**
  * Records the store ids and starts of the other members, to detect a directory that was wiped,
  * swapped or restored from an old copy. It also provides those of this directory. Implements
- * `StoreRegistry` from `@dt/raft`. Layout in docs/internals/log-format.md.
+ * `StoreRegistry` from `dt/raft`. Layout in docs/internals/log-format.md.
  */
 export class PeerRegistry {
   /** The store id of this directory, as 32 hexadecimal digits. */

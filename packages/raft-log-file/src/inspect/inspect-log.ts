@@ -32,9 +32,13 @@ export interface InspectedRecord {
 }
 
 /**
- * Yields and verifies every record of the group in `directory` (`<data>/<group id>`), in order. Read-only, and needs no
- * lock. On the local file system, it includes entries that are only in the journal or in bundles, at the location that
- * recovery would give them. Throws DT_LOG_CORRUPT after the last valid record if later ones are corrupt or missing.
+ * Yields and verifies every record of the group in `directory` (`<data>/<group id>`), in order. Read-only,
+ * and needs no lock. On the local file system, it includes entries that are only in the journal or in
+ * bundles, at the location that recovery would give them. Throws DT_LOG_CORRUPT after the last valid record
+ * if later ones are corrupt or missing.
+ *
+ * It runs crash recovery in memory, and needs as much memory as that recovery would write. So do
+ * `verifyLogs` and `planRepair`.
  */
 export async function* inspectLog(
   directory: string,

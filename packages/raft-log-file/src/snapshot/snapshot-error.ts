@@ -4,12 +4,12 @@ import { CodedError } from "@dt/codec/internal";
 export type SnapshotFault =
   /**
    * The store has no snapshot with this id.
-   * @remedy Use another one.
+   * Remedy: Use another one.
    */
   | { readonly code: "DT_SNAPSHOT_NOT_FOUND"; readonly id: string }
   /**
    * The snapshot is corrupt or unreadable. No corrupt bytes were returned.
-   * @remedy Remove it. Use the previous one, or fetch one from a peer.
+   * Remedy: Remove it. Use the previous one, or fetch one from a peer.
    */
   | {
       readonly code: "DT_SNAPSHOT_DAMAGED";
@@ -20,22 +20,22 @@ export type SnapshotFault =
     }
   /**
    * The limit of concurrent snapshot writers is reached.
-   * @remedy Retry later.
+   * Remedy: Retry later.
    */
   | { readonly code: "DT_SNAPSHOT_BUSY"; readonly directory: string; readonly maxWriters: number }
   /**
    * The disk is full. The snapshot was not stored, and earlier snapshots are unchanged.
-   * @remedy Free space, and retry.
+   * Remedy: Free space, and retry.
    */
   | { readonly code: "DT_SNAPSHOT_NO_SPACE"; readonly file: string }
   /**
    * A file system operation failed. The snapshot was not stored.
-   * @remedy Check the disk, and retry.
+   * Remedy: Check the disk, and retry.
    */
   | { readonly code: "DT_SNAPSHOT_IO"; readonly file: string; readonly operation: string }
   /**
    * The store, reader or writer is closed, or the snapshot was aborted.
-   * @remedy Open it again.
+   * Remedy: Open it again.
    */
   | { readonly code: "DT_SNAPSHOT_CLOSED"; readonly directory: string };
 

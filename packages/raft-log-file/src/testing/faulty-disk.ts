@@ -12,7 +12,7 @@ import {
 } from "./disk-operation.ts";
 import { FaultyFile } from "./faulty-file.ts";
 
-/** The simulated latency of operations. `clock` can be a `VirtualClock` from `@dt/fiber` or a simulator's clock. */
+/** The simulated latency of operations. `clock` can be a `VirtualClock` from `dt/fiber` or a simulator's clock. */
 export interface DiskLatency {
   readonly clock: {
     nowMs(): number;

@@ -67,7 +67,12 @@ export class RaftAdmin {
     return status;
   }
 
-  /** Performs a complete membership change. Resolves when the final configuration is committed. */
+  /**
+   * Performs a complete membership change. Resolves when the final configuration is committed. Only one
+   * change runs at a time, and only after the leader has committed an entry in its term. A leader that is
+   * being removed transfers leadership first. A removed node stops campaigning once another member informs
+   * it of the removal.
+   */
   async changeMembers(target: MemberTarget, options: ChangeMembersOptions = {}): Promise<void> {
     const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     const responseMs = Math.min(timeoutMs * RESPONSE_PART, MAX_RESPONSE_MS);
@@ -86,7 +91,11 @@ export class RaftAdmin {
     await this.#call({ ...NOTHING, change }, timeoutMs);
   }
 
-  /** Enters a joint configuration. Resolves with its index when it is committed. */
+  /**
+   * Enters a joint configuration. Resolves with its index when it is committed. Until you commit or abort
+   * it, commits need a majority of both the old and the new voters. A new leader finishes only a joint
+   * configuration that `changeMembers` started. All three steps are idempotent.
+   */
   async prepareConfigChange(change: PreparedChange, options?: AdminCallOptions): Promise<number> {
     const prepare = {
       oldVoters: [...change.oldVoters],

@@ -49,7 +49,10 @@ const MAX_TIMER_MS = 0x7fff_ffff;
 
 /** Options for a `RaftClient`. */
 export interface RaftClientOptions {
-  /** One or more cluster nodes, as objects or as a string such as `"db-1:7001,db-2:7001"`. The client discovers the others. */
+  /**
+   * One or more cluster nodes, as objects or as a string such as `"db-1:7001,db-2:7001"`. The client
+   * discovers the others. A host name may resolve to several nodes, and its addresses may change.
+   */
   readonly endpoints: string | readonly Endpoint[];
   /** Default timeout of a call in milliseconds, including retries. Default 10,000. */
   readonly timeoutMs?: number | undefined;
@@ -65,7 +68,7 @@ export interface RaftClientOptions {
    * members while the client knows none, which includes its first calls. Default: none.
    */
   readonly zone?: string | undefined;
-  /** Connection options; see `@dt/rpc`. */
+  /** Connection options; see `dt/rpc`. */
   readonly rpc?: LinkOptions | undefined;
 }
 
@@ -156,6 +159,9 @@ export class RaftClient {
    * - DT_RAFT_OPTIONS: the timeout is NaN.
    * - The `RpcError` of a coded rejection. If the group rejected the call, `code` is the group's,
    *   such as DT_RAFT_NO_SPACE.
+   *
+   * Each attempt of a session or idempotent call gets a quarter of the deadline, and at most 2.5 seconds.
+   * Any other write waits for its response until the deadline.
    */
   call<A, T>(
     command: number,
@@ -231,6 +237,10 @@ export class RaftClient {
    *
    * Iteration ends when the node ends the stream normally. It throws the same errors as `call`;
    * `mayHaveExecuted` refers to the last attempt.
+   *
+   * For a request stream, `request` returns a new iterable for each attempt, and requests of an earlier
+   * attempt may have been executed. The client pings an idle connection every second, and leaves a node
+   * that is silent for 2 seconds.
    */
   stream<D extends ServiceDefinition, K extends StreamingKey<D>>(
     method: ServiceMethod<D, K>,
@@ -291,7 +301,7 @@ export class RaftClient {
 
   /**
    * Returns a channel for calling a specific node's services. Pass it to `createClient` of
-   * `@dt/rpc` with `waitForConnection: true`.
+   * `dt/rpc` with `waitForConnection: true`.
    */
   channelTo(endpoint: Endpoint): Channel {
     return this.#links.hold(endpoint).client;

@@ -4,7 +4,10 @@ export interface CoreOptions {
   readonly electionTimeoutMinMs: number;
   /** Maximum election timeout. Each round picks a random timeout in [min, max). Default 3000. */
   readonly electionTimeoutMaxMs: number;
-  /** Heartbeat interval, at most a third of `electionTimeoutMinMs`. Default 300. */
+  /**
+   * Heartbeat interval, at most a third of `electionTimeoutMinMs`. Only every third heartbeat is sent while
+   * followers acknowledge writes more often. Default 300.
+   */
   readonly heartbeatMs: number;
   /** How much the lease is shortened to allow for clock drift, in percent of `electionTimeoutMinMs`. Default 10. */
   readonly leaseDriftPercent: number;
@@ -31,8 +34,9 @@ export interface CoreOptions {
    */
   readonly windowBytes: number;
   /**
-   * Maximum bytes of durable, applied entries that stay in memory for followers, for up to two
-   * seconds. Reduced while more than four groups on the node are busy. Default 16 MiB.
+   * Maximum bytes of durable, applied entries that stay in memory for followers, for up to two seconds.
+   * Reduced while more than four groups on the node are busy. A node with less than 4 GiB reduces it
+   * earlier. Default 16 MiB.
    */
   readonly tailBytes: number;
   /**

@@ -3,12 +3,12 @@
  * level, such as entry types, their meaning and the snapshot format. Read CONTRIBUTING.md before you raise it.
  *
  * - 0: the first release, which has no feature levels
- * - 1: sessions age by the differences between entry timestamps. `@dt/kv` adds cluster metadata in
+ * - 1: sessions age by the differences between entry timestamps. `dt/kv` adds cluster metadata in
  *   entries and snapshots, history, transactions, leases, and values above 1 MiB.
- * - 2: `@dt/kv` limits the keys that one request of transactions scans, and its flat stores accept leases of more than 366
- *   days. `@dt/mq` adds compacted topics, retries of dead letters and the deletion of committed offsets. It extends the entries
+ * - 2: `dt/kv` limits the keys that one request of transactions scans, and its flat stores accept leases of more than 366
+ *   days. `dt/mq` adds compacted topics, retries of dead letters and the deletion of committed offsets. It extends the entries
  *   and snapshots of work queues with ranges of delayed jobs, lease states, cancellations and counters.
- * - 3: the additions since release 2cc2ba62, which docs/reference/raft.md lists.
+ * - 3: the additions since release 2cc2ba62, which docs/operations/upgrade.md lists.
  */
 export const KNOWN_LEVEL = 3;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */

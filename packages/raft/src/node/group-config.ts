@@ -20,7 +20,15 @@ import type { RaftTransport } from "./transport.ts";
 
 export type { Member } from "../entry/config-payload.ts";
 
-/** The witness of a group with two replicas: a tie-breaking voter that stores no log. */
+/**
+ * The witness of a group with two replicas: a tie-breaking voter that stores no log.
+ *
+ * - A witness has no address and never leads. Adding one to a running group requires feature level 1.
+ * - Change the replicas and the witness in separate steps.
+ * - A leader that is removed releases the witness and transfers leadership. If the store does not respond,
+ *   it keeps trying. If that node exits first while one replica is down, writes are unavailable until the
+ *   replica returns or you call `takeOver()`.
+ */
 export interface GroupWitness {
   readonly store: WitnessStore;
   /** The id of the group's initial witness. Applies only while the log has no configuration. Default: none. */

@@ -3,7 +3,10 @@ import { KNOWN_LEVEL } from "../entry/level-payload.ts";
 import { DEFAULT_CORE_OPTIONS, type CoreOptions } from "../core/options.ts";
 import { checker } from "../errors.ts";
 
-/** Timing and limits of a group. All are optional. Unknown names are rejected. */
+/**
+ * Timing and limits of a group. All are optional. Unknown names are rejected. `maxEntryBytes`,
+ * `maxAppendBytes` and `snapshotChunkBytes` must each be at least 4 KiB below `rpcServer.maxFrameBytes`.
+ */
 export interface GroupOptions extends Partial<CoreOptions> {
   /**
    * Interval between timer checks in milliseconds, at most half of `heartbeatMs`. The group ticks
@@ -31,9 +34,15 @@ export interface GroupOptions extends Partial<CoreOptions> {
   readonly snapshotEveryBytes?: number;
   /** Takes a snapshot after this many entries. Default 100,000,000. */
   readonly snapshotEveryEntries?: number;
-  /** Number of snapshots to keep. Default 2, which leaves a fallback if the latest is corrupt. */
+  /**
+   * Number of snapshots to keep. With `firstRetainedIndex`, only snapshots before that index count. Default
+   * 2, which leaves a fallback if the latest is corrupt.
+   */
   readonly snapshotKeep?: number;
-  /** Number of log entries to keep before the oldest snapshot, for lagging followers. Default 100,000. */
+  /**
+   * Number of log entries to keep before the oldest snapshot, for lagging followers. Ignored with
+   * `firstRetainedIndex`. Default 100,000.
+   */
   readonly snapshotTailEntries?: number;
   /** Limits those entries to this many bytes, estimated from the mean size of applied entries. Default: no limit. */
   readonly snapshotTailBytes?: number;
@@ -41,7 +50,10 @@ export interface GroupOptions extends Partial<CoreOptions> {
   readonly snapshotChunkBytes?: number;
   /** Maximum number of unacknowledged chunks in a snapshot transfer. Default 4. */
   readonly snapshotWindowChunks?: number;
-  /** A snapshot transfer fails after this many milliseconds without a response. Default 3000. */
+  /**
+   * A snapshot transfer fails after this many milliseconds without a response. The next attempt resumes it.
+   * Default 3000.
+   */
   readonly snapshotTimeoutMs?: number;
 }
 

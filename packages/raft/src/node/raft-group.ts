@@ -163,9 +163,12 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Proposes an entry with payload[start, end), which is copied before the call returns. Entries are applied in
-   * call order. An immediate rejection calls `proposal.fail` synchronously with DT_RAFT_NOT_LEADER,
-   * DT_RAFT_PROPOSALS_FULL, DT_RAFT_ENTRY_TOO_LARGE, DT_RAFT_NO_SPACE or DT_RAFT_GROUP_STOPPED.
+   * Proposes an entry with payload[start, end), which is copied before the call returns. Entries are
+   * applied in call order. An immediate rejection calls `proposal.fail` synchronously with
+   * DT_RAFT_NOT_LEADER, DT_RAFT_PROPOSALS_FULL, DT_RAFT_ENTRY_TOO_LARGE, DT_RAFT_NO_SPACE or
+   * DT_RAFT_GROUP_STOPPED.
+   *
+   * If a callback of `propose` or `read` throws, the error is logged, and that request gets no response.
    */
   propose(
     bizType: number,
@@ -244,7 +247,10 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       : Promise.reject(this.stopped);
   }
 
-  /** Like `entries`, but returns raw batches, for high-volume readers that parse the records themselves. */
+  /**
+   * Like `entries`, but returns raw batches, for high-volume readers that parse the records themselves.
+   * Call `release()` on the result when you are done.
+   */
   batches(firstIndex: number, maxBytes: number): Promise<GroupBatches> {
     return this.stopped === null
       ? readBatches(this.#entrySource, firstIndex, maxBytes)
@@ -472,8 +478,15 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Takes a snapshot now, regardless of the snapshot policy. Resolves with its metadata when it is
-   * durable. Rejects with DT_RAFT_NO_SNAPSHOTS, DT_RAFT_SNAPSHOT_FAILED or DT_RAFT_GROUP_STOPPED.
+   * Takes a snapshot now, regardless of the snapshot policy. Resolves with its metadata when it is durable.
+   * Rejects with DT_RAFT_NO_SNAPSHOTS, DT_RAFT_SNAPSHOT_FAILED or DT_RAFT_GROUP_STOPPED.
+   *
+   * A snapshot that cannot be built is retried after 2 seconds, and the delay doubles up to 1 minute. This
+   * call does not wait for that delay. The node logs the first, second, fourth and eighth failure, and so
+   * on.
+   *
+   * After three failures, a leader transfers leadership if a follower is waiting for the snapshot. For the
+   * next 5 minutes, it is not chosen as a preferred leader or as the successor of a failing leader.
    */
   takeSnapshot(): Promise<SnapshotMeta> {
     if (this.stopped !== null) {

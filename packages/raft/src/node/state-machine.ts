@@ -49,6 +49,10 @@ export interface StateMachine<R = unknown> {
    * Returns a point-in-time view of the state, which is read while later entries are applied. Must return
    * immediately. Only one snapshot is open at a time. `level` is the group's feature level, which every
    * recipient supports. Without this method, the group takes no snapshots and never compacts its log.
+   *
+   * dt reads the view in chunks of 64 KiB, and runs other work between them. It switches to 2 MiB while the
+   * bytes applied since the start exceed an eighth of the snapshot so far. This keeps a copy-on-write state
+   * small under heavy writes.
    */
   takeSnapshot?(level: number): SnapshotSource;
 
@@ -105,7 +109,18 @@ export interface StateMachine<R = unknown> {
 /** The chunks of a snapshot. About 64 KiB is a good size. */
 export type SnapshotChunks = AsyncIterable<Buffer> | Iterable<Buffer>;
 
-/** A state machine that waits for I/O, or that keeps its state in a database. A group accepts it wherever it accepts a `StateMachine`. */
+/**
+ * A state machine that waits for I/O, or that keeps its state in a database. A group accepts it wherever it
+ * accepts a `StateMachine`.
+ *
+ * The state machine has stalled if one call takes 5 seconds, or if a follower's backlog or restore is that
+ * old. The node logs a warning, for a backlog or a restore after a minute.
+ *
+ * - A stalled or slow leader transfers leadership to a voter that is five times as fast, if there is one.
+ *   Writes that it has not applied fail with DT_RAFT_LEADERSHIP_LOST.
+ * - A slow follower leaves its backlog on disk, and campaigns later than the others. Preferred leaders skip
+ *   it, and a leader that shuts down picks the fastest voter.
+ */
 export interface AsyncStateMachine<R = unknown> extends Omit<StateMachine<R>, "applyBatch"> {
   /** Enables the members of this interface. Read once. */
   readonly appliesAsync: true;
@@ -125,8 +140,12 @@ export interface AsyncStateMachine<R = unknown> extends Omit<StateMachine<R>, "a
   readonly store?: StateStore;
 
   /**
-   * Replaces `takeSnapshot`, usually as a generator. Nothing is applied until it yields its first chunk, and it must have a
-   * point-in-time view by then. Unless `copiesChunks` is set, `restoreSnapshot` receives the chunks with the same boundaries.
+   * Replaces `takeSnapshot`, usually as a generator. Nothing is applied until it yields its first chunk,
+   * and it must have a point-in-time view by then. Unless `copiesChunks` is set, `restoreSnapshot` receives
+   * the chunks with the same boundaries.
+   *
+   * Sender and receiver store the snapshot until compaction passes it, so leave disk space for
+   * `snapshotKeep` copies.
    */
   streamSnapshot?(level: number): SnapshotChunks;
 }
@@ -185,8 +204,8 @@ export interface Freshness {
   /** The last index applied to the state machine. */
   readonly appliedIndex: number;
   /**
-   * Milliseconds since this node was last known to have every committed entry. Infinity if it has
-   * never heard from a leader.
+   * Milliseconds since this node was last known to have every committed entry. Infinity if it has never
+   * heard from a leader. It grows while a store has a backlog, and is infinite during a restore.
    */
   readonly ageMs: number;
 }

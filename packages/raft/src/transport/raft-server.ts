@@ -254,10 +254,13 @@ export class RaftServer {
   }
 
   /**
-   * Stops hosting a group. Transfers leadership if possible, completes pending requests, rejects new
-   * ones with DT_RAFT_GROUP_STOPPED, and deletes the data unless `keepData` is set. The id is free
-   * once this resolves; an unknown id is not an error. Rejects with DT_RAFT_OPTIONS, or with the
-   * log's error if closing or deleting fails; call it again to retry.
+   * Stops hosting a group. Transfers leadership if possible, completes pending requests, rejects new ones
+   * with DT_RAFT_GROUP_STOPPED, and deletes the data unless `keepData` is set. The id is free once this
+   * resolves; an unknown id is not an error. Rejects with DT_RAFT_OPTIONS, or with the log's error if
+   * closing or deleting fails; call it again to retry.
+   *
+   * The node keeps its term, its vote and its last log position, so it can safely rejoin. Until it has
+   * caught up to that position, it does not lead, and it does not vote for a node with a shorter log.
    */
   async removeGroup(groupId: number, options: RemoveOptions = {}): Promise<void> {
     const { keepData = false, drainMs = 1000 } = options;

@@ -89,24 +89,26 @@ export interface RaftServerConfig {
    * different directory or an old copy is rejected. Default: the registry of the first log that has one.
    */
   readonly stores?: StoreRegistry;
-  /** Options for incoming connections; see `@dt/rpc`. */
+  /** Options for incoming connections; see `dt/rpc`. */
   readonly rpcServer?: Omit<ServerOptions, "identity">;
-  /** Options for connections to other members; see `@dt/rpc`. */
+  /** Options for connections to other members; see `dt/rpc`. */
   readonly rpcClient?: Omit<ClientOptions, "address" | "identity">;
   /**
-   * Whether a peer with this authenticated identity may act as a member; see `auth` in `@dt/rpc`.
-   * Default: any peer that claims to be one.
+   * Whether a peer with this authenticated identity may act as a member; see `auth` in `dt/rpc`. It must
+   * be synchronous, and only `true` allows the peer. Default: any peer that claims to be one.
    */
   readonly isMember?: IsMember | undefined;
   /** This node's zone. Clients with the same `zone` prefer it for calls that any member may serve. */
   readonly zone?: string | undefined;
   /**
-   * Makes each leader transfer its group to the voter of the highest priority, once that voter has kept up for two
-   * maximum election timeouts. Called twice a second for the groups that this node leads. Default: all voters are equal.
+   * Makes each leader transfer its group to the voter of the highest priority, once that voter has kept up
+   * for two maximum election timeouts. Called twice a second for the groups that this node leads. It must
+   * be the same on all nodes. Default: all voters are equal.
    */
   readonly leaderPriority?: LeaderPriority | undefined;
   /** Maximum numbers of concurrent snapshot sends and receives across all groups. Default 2 each. */
   readonly maxSnapshotSends?: number;
+  /** See `maxSnapshotSends`. Default 2. */
   readonly maxSnapshotReceives?: number;
 }
 
@@ -114,7 +116,7 @@ export interface RaftServerConfig {
 export interface RaftServerDeps {
   readonly clock?: Clock;
   readonly logger?: Logger;
-  /** Interceptors for the requests of all connections, such as `RpcMetrics`; see `@dt/rpc`. Default: none. */
+  /** Interceptors for the requests of all connections, such as `RpcMetrics`; see `dt/rpc`. Default: none. */
   readonly interceptors?: readonly Interceptor[];
   /** Receives the commit and apply durations of all groups. Default: none. */
   readonly meter?: GroupMeter;

@@ -14,7 +14,7 @@ export interface LoginOptions {
   readonly password?: string | undefined;
   /** A bearer token. It requires `tls`. */
   readonly token?: string | undefined;
-  /** Other credentials of `@dt/rpc`, such as `certificateCredentials()`. */
+  /** Other credentials of `dt/rpc`, such as `certificateCredentials()`. */
   readonly auth?: ClientCredentials | undefined;
 }
 

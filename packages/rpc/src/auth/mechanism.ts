@@ -36,7 +36,11 @@ export interface ServerExchange {
   step(data: Buffer): ServerStep | Promise<ServerStep>;
 }
 
-/** A mechanism with which a server authenticates its clients. */
+/**
+ * A mechanism with which a server authenticates its clients. It may exchange any number of challenges
+ * within `handshakeTimeoutMs` and 64 KiB. Its failures are counted per address, and also per user if the
+ * exchange sets `user`.
+ */
 export interface ServerMechanism {
   /** The SASL name on the wire: 1 to 20 upper-case letters, digits, dashes and underscores. */
   readonly name: string;

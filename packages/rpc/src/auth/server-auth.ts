@@ -11,8 +11,9 @@ export interface ServerAuthOptions {
    */
   readonly mechanisms: readonly ServerMechanism[];
   /**
-   * The failed logins allowed per user and address before logins are delayed. At most 2^20, and 0
-   * disables the limit. Certificates and tokens cannot be guessed and are exempt. Default: 10.
+   * The failed logins allowed per user and address before logins are delayed. At most 2^20, and 0 disables
+   * the limit. Certificates and tokens cannot be guessed and are exempt. An IPv6 /64 network counts as one
+   * address. Default: 10.
    */
   readonly maxLoginFailures?: number;
   /** One failed login expires after this many milliseconds. At least 1. Default: 1000. */

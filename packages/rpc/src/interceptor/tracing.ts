@@ -47,9 +47,11 @@ const SPAN_ID_BYTES = 8;
 const IDS_AT_A_TIME = 64;
 
 /**
- * An interceptor for W3C Trace Context. It gives each request and call a span, as a child of the
- * caller's span if there is one. A call that has a request as its parent joins that request's
- * trace; any other call starts a new one. A malformed traceparent is ignored.
+ * An interceptor for W3C Trace Context. It gives each request and call a span, as a child of the caller's
+ * span if there is one. A call that has a request as its parent joins that request's trace; any other call
+ * starts a new one. A malformed traceparent is ignored.
+ *
+ * Without this interceptor, a received `traceparent` still propagates through `parent`.
  */
 export function tracing(options: TracingOptions = {}): Interceptor {
   checkOptions(options, { onSpan: CALLBACK, sample: CALLBACK });

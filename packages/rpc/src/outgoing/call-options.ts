@@ -5,8 +5,9 @@ import type { CallParent } from "./call-parent.ts";
 /** Options of one method call. */
 export interface MethodCallOptions {
   /**
-   * Milliseconds until the call fails with DT_RPC_TIMEOUT. For a stream, this limits the whole
-   * stream. 0 means no deadline. Default: the option of `createClient`.
+   * Milliseconds until the call fails with DT_RPC_TIMEOUT. For a stream, this limits the whole stream. 0
+   * means no deadline. The peer receives the remaining time, and drops a request that has expired. Default:
+   * the option of `createClient`.
    */
   readonly timeoutMs?: number;
   /** Aborting cancels the call. It fails with DT_RPC_CANCELLED, and the peer is notified. */

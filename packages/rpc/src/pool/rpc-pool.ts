@@ -23,15 +23,17 @@ export interface PoolOptions extends Omit<ClientOptions, "address"> {
   /** The addresses of 1 to 1024 equivalent servers, without duplicates. A string has the form `"a:7001,b:7001"`. */
   addresses: string | readonly Address[];
   /**
-   * An endpoint is excluded after this many consecutive calls time out, or are rejected because the
-   * server is not ready or stopping. 1 to 2^20. Default: 5.
+   * An endpoint is excluded after this many consecutive calls time out, or are rejected because the server
+   * is not ready or stopping. 1 to 2^20. The timeout of a stream does not count. Default: 5.
    */
   unhealthyAfter?: number;
   /** How long an endpoint is excluded, in milliseconds. At least 1. Default: 1000. */
   unhealthyMs?: number;
   /**
-   * How often host names are resolved again, in milliseconds. The pool connects to every address of a name. With 0, it
-   * keeps one connection for each name. Default: 5000.
+   * How often host names are resolved again, in milliseconds. The pool connects to every address of a name.
+   * With 0, it keeps one connection for each name. TLS verifies the name. When an address leaves DNS, its
+   * calls in flight get 60 seconds to complete. The pool keeps its connections while DNS fails, or while no
+   * current address is reachable. Default: 5000.
    */
   resolveEveryMs?: number;
 }
@@ -45,8 +47,10 @@ const RULES = {
 
 /**
  * Balances calls round-robin over equivalent servers, with one connection to each. Only connected and
- * healthy servers are used. A call that a server did not accept is retried on the next one; a call that
- * may have executed is never retried. A pool can be the channel of `createClient`.
+ * healthy servers are used. A call that a server did not accept is retried on the next one; a call that may
+ * have executed is never retried. A pool can be the channel of `createClient`.
+ *
+ * A stream moves to another server only before its first message in either direction.
  */
 export class RpcPool extends Caller implements PoolRouter {
   /** One endpoint for each of `addresses`. Handlers on its client also serve the other addresses of its host name. */

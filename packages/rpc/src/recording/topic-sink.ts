@@ -1,6 +1,6 @@
 import type { RecordingSink } from "./traffic-recorder.ts";
 
-/** The part of a queue producer that `TopicSink` uses. `Producer` of @dt/mq implements it. */
+/** The part of a queue producer that `TopicSink` uses. `Producer` of `dt/mq` implements it. */
 export interface TopicProducer {
   /** Stores messages in call order. Resolves with their partitions once they are durable. */
   sendBatch(

@@ -42,9 +42,9 @@ const MIN_BUFFER_BYTES = 64 * 1024;
 const MAX_CODE_BYTES = 0xffff - 3;
 
 /**
- * An interceptor that records incoming requests and their responses. It never delays traffic: records that the sink
- * cannot accept in time are dropped and counted. Bodies are recorded unchanged, so protect the file like the data in
- * it.
+ * An interceptor that records incoming requests and their responses. It never delays traffic: records that
+ * the sink cannot accept in time are dropped and counted. Bodies are recorded unchanged, so protect the
+ * file like the data in it. Streams are not recorded.
  */
 export class TrafficRecorder implements RequestInterceptor {
   readonly #sink: RecordingSink;

@@ -54,8 +54,11 @@ export type ServiceClient<D extends ServiceDefinition> = {
 };
 
 /**
- * Creates a typed client for a service. The channel is an RpcClient, an RpcPool or a single connection, over
- * which a server can call a service of its client. Throws DT_RPC_SERVICE like `addService`.
+ * Creates a typed client for a service. The channel is an RpcClient, an RpcPool or a single connection,
+ * over which a server can call a service of its client. Throws DT_RPC_SERVICE like `addService`.
+ *
+ * If the implementation returns or throws early, the caller stops reading its request iterable. If that
+ * iterable throws, the call fails with DT_RPC_CANCELLED, with the exception as `cause`.
  */
 export function createClient<D extends ServiceDefinition>(
   definition: D,

@@ -38,10 +38,14 @@ function isHostName(name: unknown): name is string {
 
 /** The keys and certificates of one side, in PEM format. */
 export interface TlsMaterial {
-  /** The trusted CAs. An empty list, or data without a certificate, is rejected. Default: Node's CAs. */
+  /**
+   * The trusted CAs. An empty list, or data without a certificate, is rejected. Required on a server that
+   * requests client certificates. Default: Node's CAs.
+   */
   readonly ca?: Pem | Pem[];
   /** The local certificate, followed by its intermediate certificates. Required for a server. */
   readonly cert?: Pem;
+  /** The private key of `cert`. Required for a server. */
   readonly key?: Pem;
   /** The passphrase of the key. */
   readonly passphrase?: string;
@@ -64,7 +68,7 @@ export interface ServerTls extends TlsMaterial {
   readonly clientCertificate?: "ignore" | "optional" | "required";
 }
 
-/** The TLS options of a client. */
+/** The TLS options of a client. Clients do not resume TLS sessions, so every connection is fully verified. */
 export interface ClientTls extends TlsMaterial {
   /**
    * The host name or IP address that the server's certificate must match. Only a host name is sent

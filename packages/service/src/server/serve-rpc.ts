@@ -23,7 +23,7 @@ export interface RpcServeOptions extends ServerOptions {
   readonly listen: string | HostPort;
   /** A logger such as pino. Default: errors go to standard error. */
   readonly logger?: Logger | undefined;
-  /** Interceptors of `@dt/rpc`, such as `RpcMetrics`. Default: none. */
+  /** Interceptors of `dt/rpc`, such as `RpcMetrics`. Default: none. */
   readonly interceptors?: readonly Interceptor[] | undefined;
 }
 

@@ -14,6 +14,7 @@ import { rollBack } from "./rollback.ts";
 import { drawTree } from "./tree.ts";
 import { print } from "../../terminal.ts";
 import { positiveInteger } from "../../arguments.ts";
+import { notes } from "../../help-notes.ts";
 
 interface KeepOptions extends WriteOptions {
   readonly revisions?: number;
@@ -87,6 +88,13 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
 
   withWriteOptions(kv.command("rollback"))
     .description("restore keys to their values at a revision")
+    .addHelpText(
+      "after",
+      notes(
+        "One write restores up to 128 keys. Concurrent changes are not overwritten. A key that has a lease, " +
+          "or had one at the revision, is skipped and reported.",
+      ),
+    )
     .addArgument(REVISION)
     .addArgument(KEY)
     .option("--dry-run", "show what would change without writing", false)

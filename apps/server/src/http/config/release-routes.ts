@@ -2,7 +2,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { NodeClient } from "@dt/cluster/internal";
 import { ReleaseKeys } from "@dt/kv/internal";
 import type { Logger } from "pino";
-import { counter, gauge, type Family } from "../../metrics/family.ts";
+import { metric } from "../../metrics/definitions.ts";
+import type { Family } from "../../metrics/family.ts";
 import type { Admission } from "../console/admission.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpResponse } from "../response.ts";
@@ -63,12 +64,8 @@ export class ReleaseRoutes {
   get metrics(): Family[] {
     const { waiting } = this.#reader.assignments;
     return [
-      gauge("dt_config_waiting_polls", "Long polls that wait for a release.", waiting),
-      counter(
-        "dt_config_stale_responses_total",
-        "Responses with the last known release, served without a quorum.",
-        this.#staleResponses,
-      ),
+      metric("dt_config_waiting_polls", waiting),
+      metric("dt_config_stale_responses_total", this.#staleResponses),
     ];
   }
 

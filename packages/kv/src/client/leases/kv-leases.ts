@@ -40,8 +40,8 @@ export class KvLeases {
   }
 
   /**
-   * Grants a lease and renews it until it is released. If the lease is lost, its `signal` is
-   * aborted. `ttlMs` ranges from 1 second to 366 days.
+   * Grants a lease and renews it until it is released. If the lease is lost, its `signal` is aborted.
+   * `ttlMs` ranges from 1 second to 366 days. A client renews all its leases in one message.
    */
   async hold(ttlMs: number, options?: GrantOptions): Promise<HeldLease> {
     const sinceMs = performance.now();
@@ -64,7 +64,10 @@ export class KvLeases {
     return id;
   }
 
-  /** Revokes a lease. Resolves with the revision that deleted its keys, or 0 if it had none. */
+  /**
+   * Revokes a lease. Resolves with the revision that deleted its keys, or 0 if it had none. It requires
+   * write permission on all those keys.
+   */
   revoke(id: bigint, options?: KvCallOptions): Promise<number> {
     return this.#calls.call(
       badId(id),
@@ -77,7 +80,10 @@ export class KvLeases {
     );
   }
 
-  /** Resets the TTL of each lease. Resolves with the remaining milliseconds of each, or 0 for an unknown lease. */
+  /**
+   * Resets the TTL of each lease. Resolves with the remaining milliseconds of each, or 0 for an unknown
+   * lease. It requires only the IDs, and no permission.
+   */
   renew(ids: readonly bigint[], options?: KvCallOptions): Promise<readonly number[]> {
     return this.#calls.call(
       badIds(ids),
@@ -90,7 +96,11 @@ export class KvLeases {
     );
   }
 
-  /** Returns those of the given leases that exist, with their keys. Without IDs, returns all leases without keys. */
+  /**
+   * Returns those of the given leases that exist, with their keys. Without IDs, returns all leases without
+   * keys. With permissions enabled, it returns only the keys that the user may read, and their leases. A
+   * lease without keys is returned only by ID, or to a user who may read all keys.
+   */
   list(ids: readonly bigint[] = [], options?: KvCallOptions): Promise<readonly LeaseInfo[]> {
     return this.#calls.call(
       badIds(ids),

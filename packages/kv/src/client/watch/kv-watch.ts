@@ -33,6 +33,9 @@ export interface WatchLimits {
  *
  * The loop throws if the watch cannot continue: DT_KV_COMPACTED if it fell behind the retained
  * history, or DT_RAFT_CANCELLED if its signal was aborted.
+ *
+ * About 4 MiB of changes are buffered for a slow reader. Further changes are read from the history when the
+ * reader catches up.
  */
 export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   readonly #stream: WatchStream;

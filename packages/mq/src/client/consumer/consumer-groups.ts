@@ -46,7 +46,7 @@ export class ConsumerGroups {
   readonly #topics: TopicCache;
 
   /**
-   * `channel` is a `RaftClient` from @dt/raft. `groupId` is the raft group that stores topic
+   * `channel` is a `RaftClient` from `dt/raft`. `groupId` is the raft group that stores topic
    * metadata. Throws DT_MQ_OPTIONS.
    */
   constructor(channel: MqChannel, options: { readonly groupId?: number } = {}) {

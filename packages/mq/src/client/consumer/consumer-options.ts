@@ -22,8 +22,8 @@ export interface ConsumerOptions {
    */
   readonly onError?: (error: unknown) => void;
   /**
-   * Called with DT_MQ_CODEC for a stored batch that cannot be read. If it returns, the batch is skipped. Default: none, so
-   * the error ends the loop.
+   * Called with DT_MQ_CODEC for a stored batch that cannot be read. If it returns, the batch is skipped. To
+   * skip a batch once, seek to the error's `fault.nextOffset`. Default: none, so the error ends the loop.
    */
   readonly onUnreadable?: (error: UnreadableError) => void;
   /**

@@ -36,8 +36,14 @@ const handling = new AsyncLocalStorage<ReceivedMessage>();
 /** Options of `GroupConsumer.run`. */
 export interface RunOptions {
   /**
-   * The number of messages processed concurrently, across all partitions and topics. The messages of a partition that have
-   * the same key are processed in order. One of several partitions never occupies all slots. Default 1.
+   * The number of messages processed concurrently, across all partitions and topics. The messages of a
+   * partition that have the same key are processed in order. One of several partitions never occupies all
+   * slots. Default 1.
+   *
+   * A free slot goes to the partition with the fewest running handlers. A slow key does not block the
+   * partition's other keys, until 1,000 messages or 16 fetch responses are waiting.
+   *
+   * If a handler throws, no more handlers start, and `run` rejects when the running ones have ended.
    */
   readonly concurrency?: number;
 }
@@ -301,6 +307,15 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * It does not wait for a handler of `run` that calls it, and waits at most 60 seconds for the others. If the body of a
    * `for await` loop calls it or is still busy after 10 seconds, the promise resolves after a commit.
    * The member then leaves when the body ends.
+   *
+   * - If a `run` handler awaits this call, its message is delivered again. To commit that message, end the
+   *   handler with `void member.close()`.
+   * - The current message of a loop counts as processed if the body runs to its end. After `break`, it is
+   *   delivered again.
+   * - After a call from outside the loop, a busy body delays the leave by at most another
+   *   `sessionTimeoutMs`. A loop over a generator or stream that wraps the member counts as outside.
+   * - If you advance an iterator manually, call its `return()` first.
+   * - It rejects after the timeout if the member cannot commit or leave.
    */
   close(): Promise<void> {
     const closing = this.#startClosing(null);

@@ -9,13 +9,16 @@ import type { UnreadableError } from "./read-messages.ts";
 /** Options of `MqClient.group`. */
 export interface GroupConsumerOptions {
   /**
-   * Where the group starts in a partition without a committed offset: `earliest`, `latest` or `{ timestampMs }`. With `latest`, a
-   * partition that is created after the group's start is read from its first message. Default `earliest`.
+   * Where the group starts in a partition without a committed offset: `earliest`, `latest` or
+   * `{ timestampMs }`. With `latest`, a partition that is created after the group's start is read from its
+   * first message. With `latest` or a timestamp, the group commits its start position before the first
+   * delivery, so it misses nothing during a restart. Default `earliest`.
    */
   readonly from?: SeekTarget;
   /**
    * A static member id that survives restarts. The member keeps its partitions if it returns within
-   * `sessionTimeoutMs`, even after `close()`. Default: none.
+   * `sessionTimeoutMs`, even after `close()`. A new member with this id replaces the previous one, which
+   * fails with DT_MQ_MEMBER_FENCED. Default: none.
    */
   readonly instanceId?: string;
   /** A label shown when the group is described. Default: empty. */
@@ -39,8 +42,9 @@ export interface GroupConsumerOptions {
    */
   readonly onUnreadable?: (error: UnreadableError) => void;
   /**
-   * Called when retention or a trim has deleted the group's next messages. If it returns, the member continues with the
-   * oldest remaining message; an error thrown here ends its loop instead. Default: a process warning.
+   * Called when retention or a trim has deleted the group's next messages. If it returns, the member
+   * continues with the oldest remaining message; an error thrown here ends its loop instead. Gaps that
+   * compaction leaves are not reported. Default: a process warning.
    */
   readonly onSkipped?: (skipped: SkippedMessages) => void;
   /**
@@ -49,9 +53,15 @@ export interface GroupConsumerOptions {
    */
   readonly onAssigned?: (partitions: readonly MemberPosition[]) => Promise<void> | void;
   /**
-   * Called with the partitions that the member gives up in a rebalance or in `close()`, after their handlers have ended.
-   * The member commits and releases them when it has resolved. With `isLost`, another member may own them already, and
-   * their handlers may still be running. An error prevents the commit, and closes the member. Default: none.
+   * Called with the partitions that the member gives up in a rebalance or in `close()`, after their
+   * handlers have ended. The member commits and releases them when it has resolved. With `isLost`, another
+   * member may own them already, and their handlers may still be running. An error prevents the commit, and
+   * closes the member. Default: none.
+   *
+   * The member waits at most 60 seconds for it. `isLost` means that the member was evicted, fenced or cut
+   * off for `sessionTimeoutMs`, or that the topic was deleted.
+   *
+   * The loop rejects with an error of either callback, or `close()` does if it was called first.
    */
   readonly onRevoked?: (
     partitions: readonly MemberPosition[],

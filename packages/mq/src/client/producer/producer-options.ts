@@ -14,14 +14,24 @@ export interface ProducerOptions {
   readonly batchBytes?: number;
   /** The total size of buffered batches. Further messages wait before they are added to a batch. Default 32 MiB. */
   readonly maxBufferedBytes?: number;
-  /** `gzip`, `zstd` or the name of a codec passed to the client. Default `none`. */
+  /**
+   * `gzip`, `zstd` or the name of a codec passed to the client. Default `none`.
+   *
+   * The leader decompresses and checks each batch before it stores it. A broker on Node.js before 22.15
+   * stores zstd batches without this check.
+   *
+   * A batch with a delayed job stays uncompressed, unless it is a single message larger than `batchBytes`.
+   */
   readonly compression?: string;
   /**
    * Stores each message exactly once and in call order, even if responses are lost. If false, a
    * lost response fails the send immediately. Default true.
    */
   readonly idempotent?: boolean;
-  /** How long to wait for an acknowledgment before a message fails, in milliseconds. Default 30 000. */
+  /**
+   * How long to wait for an acknowledgment before a message fails, in milliseconds. The lookup of a topic
+   * before its first send has the same limit. Default 30 000.
+   */
   readonly timeoutMs?: number;
 }
 

@@ -262,7 +262,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     await this.#configure(await this.#checkName(MqCommand.manageQueue), { isPaused: false });
   }
 
-  /** Removes the jobs in these states, and resolves with their number. Jobs that arrive meanwhile may stay. After a failure, call it again. */
+  /**
+   * Removes the jobs in these states, and resolves with their number. Jobs that arrive meanwhile may stay.
+   * After a failure, call it again. By default, it removes the waiting jobs.
+   */
   async drain(
     states: readonly ("waiting" | "delayed" | "retrying")[] = ["waiting"],
   ): Promise<number> {
@@ -290,8 +293,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   /**
-   * Changes the given settings for all workers, and creates the queue if necessary. `concurrency` and `rate.max` must be at least
-   * the number of partitions. After the topic has gained partitions, call it again to extend the settings and a pause to them.
+   * Changes the given settings for all workers, and creates the queue if necessary. `concurrency` and
+   * `rate.max` must be at least the number of partitions. After the topic has gained partitions, call it
+   * again to extend the settings and a pause to them. New partitions can move keys and ids, so let the
+   * queue empty before you add them.
    */
   async configure(settings: Partial<QueueSettings>): Promise<void> {
     const change = definedFields(resolveOptions(settings, NO_SETTINGS, SETTINGS_RULES));

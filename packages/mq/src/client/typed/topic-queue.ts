@@ -16,14 +16,20 @@ import type { ValueFormat } from "./value-format.ts";
 
 /** Options of `TopicQueue.send`. The three that `Topic.send` lacks require feature level 3, and create the queue. */
 export interface QueueSendOptions extends Omit<Message, "value">, JobOptions {
-  /** Default "normal". */
+  /**
+   * Default "normal". A job starts before the waiting jobs of a lower priority in its partition. Due
+   * retries start first. The header is `dt-priority`.
+   */
   readonly priority?: JobPriority | undefined;
   /**
-   * Makes `id` unique while the job is unfinished, and free afterwards. If such a job exists, this one is ignored or replaces it.
-   * A running job is never replaced. Jobs with one id must have the same `key`, or none. Default: `id` deduplicates for an hour.
+   * Makes `id` unique while the job is unfinished, and free afterwards. If such a job exists, this one is
+   * ignored or replaces it. A running job is never replaced. Jobs with one id must have the same `key`, or
+   * none. For an ignored job, `send` returns the position of the existing one. A dead job frees its id, and
+   * does not claim it again when it is retried. The header is `dt-unique`. Default: `id` deduplicates for
+   * an hour.
    */
   readonly unique?: "ignore" | "replace" | undefined;
-  /** Stores the job's result or failure for `result`. Default false. */
+  /** Stores the job's result or failure for `result`. The header is `dt-keep-result`. Default false. */
   readonly keepResult?: boolean | undefined;
 }
 

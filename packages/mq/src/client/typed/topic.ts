@@ -23,7 +23,11 @@ export interface SendOptions extends Omit<Message, "value">, JobOptions {}
 /** The fields of a message that a schedule accepts. */
 type ScheduledFields = Pick<SendOptions, "key" | "headers" | "partition" | "tag">;
 
-/** A topic whose messages have typed values. Senders pass an `In`, and readers receive an `Out`. */
+/**
+ * A topic whose messages have typed values. Senders pass an `In`, and readers receive an `Out`. Sends use a
+ * producer with default options. Readers and workers pass DT_MQ_VALUE_INVALID to `onError`, or emit a
+ * process warning without that option. A missing value is invalid unless `tombstones` is set.
+ */
 export class Topic<In, Out = In> {
   readonly name: string;
   readonly #format: ValueFormat<In, Out>;

@@ -31,7 +31,11 @@ interface Issue {
 
 /** Options of `MqConnection.topic`. Senders pass an `In`, and readers receive an `Out`. */
 export interface TopicOptions<In, Out = In> {
-  /** Validates each value when it is sent and when it is received. Default: none. */
+  /**
+   * Validates each value when it is sent and when it is received. The topic stores the value that you pass,
+   * and readers receive the schema's output. A send validates the value after encoding and decoding it, so
+   * it rejects what readers would reject, such as a `Date` in JSON. Default: none.
+   */
   readonly schema?: StandardSchema<In, Out> | undefined;
   /** Default: JSON. */
   readonly codec?: ValueCodec<In> | undefined;

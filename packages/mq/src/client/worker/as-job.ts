@@ -16,7 +16,10 @@ export interface JobOptions {
   readonly delayMs?: number;
   /** Queues that filter on other tags skip the job. */
   readonly tag?: string;
-  /** A deduplication id. Queues skip the job if they have seen the same id within an hour. */
+  /**
+   * A deduplication id. Queues skip the job if they have seen the same id within an hour. Each partition
+   * remembers its own ids. The header is `message-id`.
+   */
   readonly id?: string;
 }
 

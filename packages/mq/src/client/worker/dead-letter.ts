@@ -25,7 +25,10 @@ export interface DeadLetter {
   readonly tries: number;
   /** The message of the last error. */
   readonly reason: string;
-  /** The stack of the last error and of up to three causes, each cut to 2,000 characters. Empty if there is none. */
+  /**
+   * The stack of the last error and of up to three causes, each cut to 2,000 characters. Empty if there is
+   * none. It is omitted if it would make the dead letter too large.
+   */
   readonly stack: string;
 }
 

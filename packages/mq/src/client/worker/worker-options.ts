@@ -12,7 +12,11 @@ export const MAX_TIMER_MS = 0x7fff_ffff;
 
 /** Options of `Worker.close`. */
 export interface WorkerCloseOptions {
-  /** After this time, the running jobs are aborted and returned to the queue. They have not failed, and use no attempt from feature level 3 on. Default: no limit. */
+  /**
+   * After this time, the running jobs are aborted and returned to the queue. They have not failed, and use
+   * no attempt from feature level 3 on. The worker then waits at most one second for the cluster. Default:
+   * no limit.
+   */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -44,7 +48,15 @@ export interface WorkerOptions {
   readonly retryMs?: number;
   /** The number of attempts before a message goes to `deadLetterTopic`. Without that topic, it only causes a warning. Default 5. */
   readonly maxTries?: number;
-  /** The topic that receives messages after `maxTries` attempts. Default: none, so jobs are retried indefinitely. */
+  /**
+   * The topic that receives messages after `maxTries` attempts. Default: none, so jobs are retried
+   * indefinitely.
+   *
+   * It must exist, and must not be one of the worker's topics.
+   *
+   * A dead letter that exceeds the topic's `maxBatchBytes` is sent compressed. If it is still too large,
+   * the worker passes DT_MQ_BATCH_TOO_LARGE to `onError`, and the job stays in its queue.
+   */
   readonly deadLetterTopic?: string;
   /**
    * Called when a job fails, when the queue is full (DT_MQ_JOBS_FULL), and when a request fails because the cluster is unavailable.

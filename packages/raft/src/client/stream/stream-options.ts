@@ -28,7 +28,7 @@ export type StreamingKey<D extends ServiceDefinition> = {
   [K in MethodKey<D>]: D["methods"][K]["responseStream"] extends true ? K : never;
 }[MethodKey<D>];
 
-/** Identifies a method of a service defined for `addService` and `createClient` of `@dt/rpc`. */
+/** Identifies a method of a service defined for `addService` and `createClient` of `dt/rpc`. */
 export interface ServiceMethod<D extends ServiceDefinition, K extends StreamingKey<D>> {
   readonly service: D;
   readonly method: K;

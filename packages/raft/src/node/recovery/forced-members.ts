@@ -62,10 +62,13 @@ export interface ForcedPlan {
 }
 
 /**
- * Plans the write that makes the survivors the entire group (scenario M14), bypassing consensus. Use
- * it only if a majority is permanently lost; it is safe only if no removed member ever restarts.
- * Writes that only those members had are lost, even if acknowledged, and uncommitted entries in this
- * log become committed. Throws DT_RAFT_MEMBERS_INVALID listing every problem.
+ * Plans the write that makes the survivors the entire group (scenario M14), bypassing consensus. Use it
+ * only if a majority is permanently lost; it is safe only if no removed member ever restarts. Writes that
+ * only those members had are lost, even if acknowledged, and uncommitted entries in this log become
+ * committed. Throws DT_RAFT_MEMBERS_INVALID listing every problem.
+ *
+ * Use the survivor with the newest log. The term advances by 1000, and the ids of the lost nodes are
+ * banned.
  */
 export function planForcedMembers(state: LogState, wanted: ForcedMembers): ForcedPlan {
   const before = activeIn(state, wanted);

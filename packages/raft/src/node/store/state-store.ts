@@ -11,6 +11,9 @@ export type StoreRecord = readonly [key: string, value: Uint8Array];
  * For each batch, the group calls `begin`, then `applyBatch` one or more times, then `commit`. These calls never overlap with each
  * other, with `sync` or with `restoreSnapshot`. An error stops the group. Close the database after the group has closed.
  * If a call hangs, or is much slower than on other members, a leader transfers leadership.
+ *
+ * A batch has up to about 128 KiB of entries, and is split after each session call. Closing a group waits
+ * for the call in flight. Reopen the database after a failure.
  */
 export interface StateStore {
   /** Returns all committed records, in any order. Called first when the group opens. No transaction may be left open by then. */

@@ -1,0 +1,102 @@
+import { Command, Help, type Option } from "commander";
+import { exitCodes } from "./exit-codes.ts";
+import { capitalize, code, codeBlock, described, page, table } from "./markdown.ts";
+import { importBuilt } from "./source.ts";
+
+const HEADINGS = ["Argument or option", "Meaning"];
+const EMPTY_DEFAULT = / \(default: (?:false|\[\]|\{\}|"")\)$/u;
+const help = new Help();
+
+export async function commandsPage(): Promise<string> {
+  const { createProgram } = await importBuilt<{
+    createProgram: (argv: string[], context: object) => Promise<Command>;
+  }>("apps/cli/src/program.ts");
+  const { withConnectOptions } = await importBuilt<{
+    withConnectOptions: (command: Command) => Command;
+  }>("apps/cli/src/client/connect.ts");
+  const { USAGE } = await importBuilt<{ USAGE: string }>("apps/server/src/process/arguments.ts");
+  const program = await createProgram([], { terminal: process });
+  const connecting = withConnectOptions(new Command()).options.map(optionRow);
+  return page("Command line reference", "the help texts in apps/cli/src", [
+    // The table of exit codes replaces their summary.
+    ...notesOf(program).map((text) => text.replace(/^Exit codes:[^.]*\.\s*/u, "")),
+    subcommandTable(program),
+    "## Connecting",
+    table(["Option", "Meaning"], connecting),
+    await exitCodes("CliExit", "apps/cli/src/exit-code.ts"),
+    ...subcommandsOf(program).flatMap((command) => {
+      switch (command.name()) {
+        case "server": // It parses its own arguments.
+          return ["## dt server", "See [Server configuration](server.md).", codeBlock(USAGE)];
+        case "bench": // Its options are mostly for maintainers, and some defaults depend on the machine.
+          return [
+            "## dt bench",
+            "`dt bench COMMAND --help` lists the options of each [benchmark](../../apps/bench/README.md).",
+            subcommandTable(command, code),
+          ];
+        default:
+          return commandSections(command, connecting);
+      }
+    }),
+  ]);
+}
+
+/** Describes a command and its subcommands. A link replaces the rows in `connecting`. */
+export function commandSections(command: Command, connecting: readonly string[][]): string[] {
+  const path = pathOf(command);
+  const options = command.options.filter(({ hidden }) => !hidden);
+  const rows = [
+    ...command.registeredArguments.map((each) => [
+      code(each.name()),
+      help.argumentDescription(each).replace(EMPTY_DEFAULT, ""),
+    ]),
+    ...options.map(optionRow),
+  ];
+  const own = rows.filter((row) => !connecting.some((each) => each.join() === row.join()));
+  const connects = rows.length - own.length === connecting.length;
+  const required = options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags);
+  return [
+    `${path.split(" ").length > 2 ? "###" : "##"} ${path}`,
+    `${capitalize(described(path, command.description()))}.`,
+    subcommandTable(command) || codeBlock([path, ...required, command.usage()].join(" ")),
+    table(HEADINGS, connects ? own : rows),
+    connects ? "It also takes the [connection options](#connecting)." : "",
+    ...notesOf(command),
+    ...subcommandsOf(command).flatMap((child) => commandSections(child, connecting)),
+  ];
+}
+
+function optionRow(option: Option): string[] {
+  described(option.flags, option.description);
+  return [code(option.flags), help.optionDescription(option).replace(EMPTY_DEFAULT, "")];
+}
+
+function link(path: string): string {
+  return `[${code(path)}](#${path.replaceAll(" ", "-")})`;
+}
+
+function subcommandTable(command: Command, format = link): string {
+  const rows = subcommandsOf(command).map((child) => [
+    format(pathOf(child)),
+    capitalize(child.description().replace(/;.*/su, "")),
+  ]);
+  return table(["Command", "Purpose"], rows);
+}
+
+function subcommandsOf(command: Command): Command[] {
+  return help.visibleCommands(command).filter((child) => child.name() !== "help");
+}
+
+function pathOf(command: Command): string {
+  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
+}
+
+/** Returns the paragraphs that `addHelpText` appends to the help. Those with indented lines become code. */
+function notesOf(command: Command): string[] {
+  const written: string[] = [];
+  command.configureOutput({ writeOut: (text) => void written.push(text) }).outputHelp();
+  return written
+    .slice(1)
+    .flatMap((text) => text.replaceAll(/^\n+|\n+$/gu, "").split("\n\n"))
+    .map((text) => (/^ {2}/mu.test(text) ? codeBlock(text) : text));
+}

@@ -1,0 +1,66 @@
+import {
+  Comment,
+  DocumentReflection,
+  IndexEvent,
+  KindRouter,
+  Slugger,
+  type Application,
+  type RouterTarget,
+} from "typedoc";
+
+/** A heading with its text. Code blocks are matched whole, because they can contain lines that start with `#`. */
+const SECTION = /^#+ (.+)((?:```[^]*?```|(?!^#+ )[^])*)/gmu;
+/** The first cell of a table row, if it is an error code, a metric or a setting. */
+const ENTRY = /(?<=^\| `)\w+[._]\w+(?=` \|)/gmu;
+/** The weight of a folder's sections. A name of the API has the weight 1. */
+const WEIGHTS: Readonly<Record<string, number>> = { Guides: 5, Operations: 5, Reference: 3 };
+/** An entry should come first only if the query is its whole name. */
+const ENTRY_WEIGHT = 0.4;
+
+/** A search result that leads to a heading of a page. */
+class Section extends DocumentReflection {
+  readonly page: DocumentReflection;
+  readonly slug: string;
+
+  constructor(page: DocumentReflection, slug: string, title: string, text: string) {
+    super(title, page, [{ kind: "text", text }], {});
+    this.page = page;
+    this.slug = slug;
+    this.relevanceBoost = text === "" ? ENTRY_WEIGHT : (WEIGHTS[page.parent?.name ?? ""] ?? 1);
+  }
+}
+
+class SectionRouter extends KindRouter {
+  override getFullUrl(target: RouterTarget): string {
+    return target instanceof Section
+      ? `${super.getFullUrl(target.page)}#${target.slug}`
+      : super.getFullUrl(target);
+  }
+}
+
+/** Makes the search find the sections of the manual instead of whole pages, and each member of the API once. */
+export function useSectionSearch(app: Application): void {
+  app.renderer.defineRouter("dt", SectionRouter);
+  app.options.setValue("router", "dt");
+  app.renderer.on(IndexEvent.PREPARE_INDEX, (event) => {
+    event.searchResults = event.searchResults.flatMap((each): typeof event.searchResults => {
+      if (each.isDocument()) {
+        return each.relevanceBoost === 0 ? [] : sectionsOf(each);
+      }
+      return each.inheritedFrom?.reflection === undefined ? [each] : [];
+    });
+  });
+}
+
+function sectionsOf(page: DocumentReflection): Section[] {
+  const slugger = new Slugger({ lowercase: true });
+  const sections = Comment.combineDisplayParts(page.content).matchAll(SECTION);
+  return [...sections].flatMap(([, heading = "", text = ""]) => {
+    const title = heading.replaceAll("`", "");
+    const slug = slugger.slug(title);
+    // The search would count the words in the target of a link.
+    const prose = text.replaceAll(/\]\([^)]*\)/gu, " ");
+    const entries = (text.match(ENTRY) ?? []).map((name) => new Section(page, slug, name, ""));
+    return [new Section(page, slug, title, prose), ...entries];
+  });
+}

@@ -1,0 +1,115 @@
+import { globSync } from "node:fs";
+import { Command } from "commander";
+import { expect, test } from "vitest";
+import { commandSections } from "../src/references/commands.ts";
+import { checkCodes, errorRows } from "../src/references/errors.ts";
+import { table } from "../src/references/markdown.ts";
+import { metricRow } from "../src/references/metrics.ts";
+import { settingTables } from "../src/references/settings.ts";
+import { docComment, importBuilt, readSource, ROOT } from "../src/references/source.ts";
+
+test("reads the description of a code from each kind of declaration", () => {
+  const source = [
+    '/**\n * In a union.\n * Remedy: Retry.\n */\n| {\n readonly code: "DT_KV_A" }',
+    '/** A literal. */\n| "DT_KV_B"',
+    '/** A constant. */\nexport const C = "DT_KV_C";',
+    "/** A key. */\n  DT_KV_D: 404,",
+    "/**\n * - `DT_KV_E`: In a list.\n */",
+    '/** The same code in another package. */\nconst A = "DT_KV_A";',
+  ];
+  expect(errorRows(source)).toEqual([
+    ["`DT_KV_A`", "In a union.", "Retry."],
+    ["`DT_KV_B`", "A literal.", ""],
+    ["`DT_KV_C`", "A constant.", ""],
+    ["`DT_KV_D`", "A key. Status: 404.", ""],
+    ["`DT_KV_E`", "In a list.", ""],
+  ]);
+});
+
+test.each(['| { readonly code: "DT_KV_NEW" }', 'fail("DT_KV_NEW")', "  DT_KV_NEW: 400,"])(
+  "rejects the undescribed code in %s",
+  (line) => {
+    expect(() => checkCodes([`/** Old. */\n| "DT_KV_OLD"\n${line}`])).toThrow(
+      "DT_KV_NEW needs a description",
+    );
+  },
+);
+
+test("rejects a code that no section would list", () => {
+  expect(() => checkCodes(['/** New. */\n| { readonly code: "DT_NEW_FULL" }'])).toThrow(
+    "needs a title",
+  );
+});
+
+test("rejects a setting, a metric, a command and a flag without a description", () => {
+  const schema = { properties: { http: { properties: { api: { type: "boolean" } } } } };
+  expect(() => settingTables(schema, {})).toThrow("http.api needs a description");
+  expect(() => metricRow({ name: "dt_up", type: "gauge", help: "", labels: [] })).toThrow(
+    "dt_up needs",
+  );
+  expect(() => commandSections(new Command("put"), [])).toThrow("put needs");
+  expect(() =>
+    commandSections(new Command("put").description("store").option("--now"), []),
+  ).toThrow("--now needs");
+});
+
+test("shows a command's mandatory options, defaults and notes", () => {
+  const command = new Command("dt")
+    .command("seek <group>")
+    .description("move a group")
+    .requiredOption("--to <offset>", "the target")
+    .option("--wait <ms>", "time limit", "5")
+    .addHelpText("after", "\nStop it first.");
+  const text = commandSections(command, [["`--user`", "login"]]).join("\n");
+  expect(text).toContain("dt seek --to <offset> [options] <group>");
+  expect(text).toContain('| `--wait <ms>` | time limit (default: "5") |');
+  expect(text).toContain("Stop it first.");
+  expect(text).not.toContain("connection options");
+});
+
+test("keeps a cell with a line break or a bar in its row", () => {
+  expect(table(["A", "Empty"], [["x |\ny", ""]])).toBe("| A |\n|---|\n| x \\| y |");
+});
+
+const UNITS: Readonly<Record<string, number>> = {
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+  s: 1000,
+  day: 86_400_000,
+  days: 86_400_000,
+};
+
+test.each([
+  ["rpc", "DEFAULTS", "(Connection|Client|Server|Pool)Options"],
+  ["raft", "DEFAULT_GROUP_OPTIONS", "(Core|Group)Options"],
+  ["raft-log-file", "DEFAULT_FILE_LOG_OPTIONS", "FileLogOptions"],
+  ["kv", "DEFAULT_KV_SERVER_OPTIONS", "KvServerOptions"],
+  ["mq", "DEFAULT_PARTITION_OPTIONS", "PartitionOptions"],
+  ["fiber", "DISPATCHER_DEFAULTS", "DispatcherOptions"],
+  ["fiber", "GROUP_DEFAULTS", "FiberGroupOptions"],
+  ["fiber", "VIRTUAL_CLOCK_DEFAULTS", "VirtualClockOptions"],
+])("the doc comments of %s state the values of %s", async (name, constant, options) => {
+  const module = await importBuilt<Record<string, object>>(`packages/${name}/src/index.ts`);
+  const files = globSync(`packages/${name}/src/**/*.ts`, { cwd: ROOT }).filter((path) =>
+    new RegExp(`interface ${options}\\b`, "u").test(readSource(path)),
+  );
+  // These defaults are stated in words or as a date.
+  const defaults = Object.entries(module[constant] ?? {}).filter(
+    ([key, value]) =>
+      value !== null &&
+      !["bufferBytes", "maxLevel", "snapshotTailBytes", "wallStartMs"].includes(key),
+  );
+  const stated = defaults.map(([key, value]) => {
+    const [, text = "", unit = ""] =
+      /Default:?\s["`]?(\d+(?:[,\s]\d{3})*|\w+)\s?(\w*)/u.exec(docComment(key, ...files)) ?? [];
+    return [
+      key,
+      typeof value === "number"
+        ? String(Number(text.replaceAll(/\D/gu, "") || NaN) * (UNITS[unit] ?? 1))
+        : text,
+    ];
+  });
+  expect(defaults).not.toEqual([]);
+  expect(stated).toEqual(defaults.map(([key, value]) => [key, String(value)]));
+});
