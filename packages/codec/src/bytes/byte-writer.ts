@@ -5,6 +5,7 @@ import { utf8Length, writeUtf8 } from "./utf8.ts";
 import { MAX_VARINT_BYTES, varintLength, writeVarint } from "./varint.ts";
 
 const INITIAL_BYTES = 256;
+const EMPTY: Buffer = Buffer.alloc(0);
 const MAX_BYTES = 0x7fff_ffff;
 /** A loop is faster than a native copy up to this many bytes. */
 const LOOP_MAX_BYTES = 32;
@@ -34,7 +35,7 @@ export class ByteWriter {
     maxBytes: number = MAX_BYTES,
     allocate: (bytes: number) => Buffer = newBuffer,
   ) {
-    this.buf = Buffer.allocUnsafeSlow(initialBytes);
+    this.buf = initialBytes === 0 ? EMPTY : Buffer.allocUnsafeSlow(initialBytes);
     this.pos = 0;
     this.maxBytes = maxBytes;
     this.#allocate = allocate;

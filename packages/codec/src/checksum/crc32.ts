@@ -16,7 +16,7 @@ const [T0, T1, T2, T3, T4, T5, T6, T7, T8, T9, T10, T11, T12, T13, T14, T15] = s
  */
 export function crc32(buf: Buffer, start: number, end: number, seed: number = 0): number {
   if (end - start >= NATIVE_MIN_BYTES) {
-    return native(buf.subarray(start, end), seed);
+    return native(start === 0 && end === buf.length ? buf : buf.subarray(start, end), seed);
   }
   let crc = ~seed;
   let pos = start;

@@ -220,6 +220,8 @@ export class Appender implements FlushListener {
         callOnFlush(onFlush, clock.nowMs() - this.#flushStartMs, writer.buffer.recordBytes);
       }
       this.#stager.commit(this.#reports);
+      // An idle log must not keep the memory of its last entries.
+      writer.buffer.clear();
       this.#cut.clear();
     } else if (error.code !== "DT_LOG_NO_SPACE") {
       this.#isBusy = false;

@@ -5,7 +5,7 @@ import type { StoredFile, Done } from "../fs/file-system.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
 import type { Segment } from "../segment/segment.ts";
-import type { FlushSync, SyncListener } from "../journal/flush-sync.ts";
+import type { FlushSync, SyncListener, WrittenFlush } from "../journal/flush-sync.ts";
 import type { FlushBuffer } from "./flush-buffer.ts";
 import { SegmentTail, type TailPiece } from "./segment-tail.ts";
 import type { FilledFile } from "./segment-filler.ts";
@@ -52,6 +52,8 @@ export class CurrentSegment implements SyncListener {
   readonly #isSynced: boolean;
   readonly #sync: FlushSync;
   readonly #tail: SegmentTail;
+  /** Describes the flush that is being synced. There is one at a time, so the object is reused. */
+  readonly #written: { -readonly [Field in keyof WrittenFlush]: WrittenFlush[Field] };
   /** The flush that was placed in the tail buffer instead of being written. */
   #staged: Buffer | null = null;
   /** The allocated size of the file before the flush. */
@@ -73,6 +75,16 @@ export class CurrentSegment implements SyncListener {
     this.#tail = new SegmentTail(file.file, (error) => {
       onBroken(poisoned(segment.path, "write", error));
     });
+    this.#written = {
+      file: this.#tail,
+      seed: segment.seed,
+      segmentFirstIndex: segment.header.firstIndex,
+      firstIndex: 0,
+      lastIndex: 0,
+      lastChain: 0,
+      position: 0,
+      bytes: null,
+    };
   }
 
   /** The record bytes that fit into allocated space. */
@@ -93,7 +105,6 @@ export class CurrentSegment implements SyncListener {
     const { segment, file } = this;
     const position = segment.endOffset;
     this.#flushed = flushed;
-    this.#staged = null;
     this.#filledBefore = file.filledBytes;
     file.filledBytes = Math.max(file.filledBytes, position + bytes);
     segment.lastFlush++;
@@ -172,20 +183,13 @@ export class CurrentSegment implements SyncListener {
   #makeDurable(): void {
     const first = this.#buffer.parts[0] as EntryBatch;
     const last = this.#buffer.parts.at(-1) as EntryBatch;
-    const { seed, header, endOffset } = this.segment;
-    this.#sync.sync(
-      {
-        file: this.#tail,
-        seed,
-        segmentFirstIndex: header.firstIndex,
-        firstIndex: first.firstIndex,
-        lastIndex: last.lastIndex,
-        lastChain: last.chain,
-        position: endOffset,
-        bytes: this.#staged ?? this.#buffer.written,
-      },
-      this,
-    );
+    const written = this.#written;
+    written.firstIndex = first.firstIndex;
+    written.lastIndex = last.lastIndex;
+    written.lastChain = last.chain;
+    written.position = this.segment.endOffset;
+    written.bytes = this.#staged ?? this.#buffer.written;
+    this.#sync.sync(written, this);
   }
 
   onSynced(error: Error | null): void {
@@ -220,6 +224,8 @@ export class CurrentSegment implements SyncListener {
   #end(error: LogError | null): void {
     const flushed = this.#flushed;
     this.#flushed = null;
+    this.#staged = null;
+    this.#written.bytes = null;
     this.#tail.endStage();
     flushed?.onFlushed(error);
   }

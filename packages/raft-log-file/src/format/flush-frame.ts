@@ -1,5 +1,6 @@
 // Hot path: per flush. No closures, no promises.
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
+import { writeInt32 } from "@dt/codec/internal";
 
 /**
  * Every flush, which is one write and one sync, starts with a frame:
@@ -31,12 +32,12 @@ export function writeFrame(
   prevChain: number,
   recordBytes: number,
 ): void {
-  buf.writeUInt32BE(FRAME_MARKER, at);
+  writeInt32(buf, at, FRAME_MARKER);
   writeUint64(buf, at + 8, flush);
   writeUint64(buf, at + 16, firstIndex);
-  buf.writeUInt32BE(prevChain, at + 24);
-  buf.writeUInt32BE(recordBytes, at + 28);
-  buf.writeUInt32BE(crc32(buf, at + 8, at + FRAME_BYTES, seed), at + 4);
+  writeInt32(buf, at + 24, prevChain);
+  writeInt32(buf, at + 28, recordBytes);
+  writeInt32(buf, at + 4, crc32(buf, at + 8, at + FRAME_BYTES, seed));
 }
 
 /** Returns true for an intact frame of this segment. */

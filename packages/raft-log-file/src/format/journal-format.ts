@@ -1,5 +1,6 @@
 // Hot path: per journal batch. Bench: dt bench log --groups 100.
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
+import { writeInt32 } from "@dt/codec/internal";
 import { checkVersion, STORE_ID_BYTES } from "./log-identity.ts";
 import { SALT_BYTES } from "./segment-header.ts";
 
@@ -23,13 +24,13 @@ export interface JournalHeader {
 export function encodeJournalHeader(header: JournalHeader, into: Buffer, at: number): number {
   into.fill(0, at, at + JOURNAL_BLOCK_BYTES);
   MAGIC.copy(into, at);
-  into.writeUInt32BE(JOURNAL_FORMAT_VERSION, at + 8);
+  writeInt32(into, at + 8, JOURNAL_FORMAT_VERSION);
   header.storeId.copy(into, at + 12);
   writeUint64(into, at + 28, header.epoch);
   writeUint64(into, at + 36, header.framesBefore);
   header.salt.copy(into, at + 44);
   const crc = crc32(into, at, at + HEADER_CRC_AT);
-  into.writeUInt32BE(crc, at + HEADER_CRC_AT);
+  writeInt32(into, at + HEADER_CRC_AT, crc);
   return crc;
 }
 
@@ -118,14 +119,14 @@ export function writeExtent(
   crc: number,
 ): void {
   const entry = at + HEAD_BYTES + number * EXTENT_BYTES;
-  into.writeUInt32BE(groupId, entry);
-  into.writeUInt32BE(extent.seed, entry + 4);
+  writeInt32(into, entry, groupId);
+  writeInt32(into, entry + 4, extent.seed);
   writeUint64(into, entry + 8, extent.segmentFirstIndex);
   writeUint64(into, entry + 16, extent.firstIndex);
-  into.writeUInt32BE(extent.position, entry + 24);
-  into.writeUInt32BE(length, entry + 28);
-  into.writeUInt32BE(crc, entry + 32);
-  into.writeUInt32BE(extent.lastChain, entry + 36);
+  writeInt32(into, entry + 24, extent.position);
+  writeInt32(into, entry + 28, length);
+  writeInt32(into, entry + 32, crc);
+  writeInt32(into, entry + 36, extent.lastChain);
   writeUint64(into, entry + 40, extent.lastIndex);
 }
 
@@ -140,19 +141,19 @@ export function sealFrame(
 ): void {
   const table = tableBytes(extentCount);
   const frameBytes = journalFrameBytes(extentCount, contentBytes);
-  into.writeUInt32BE(FRAME_MARKER, at);
+  writeInt32(into, at, FRAME_MARKER);
   writeUint64(into, at + 8, frame);
-  into.writeUInt32BE(extentCount, at + 16);
-  into.writeUInt32BE(frameBytes, at + 20);
-  into.writeUInt32BE(crc32(into, at + 8, at + table, seed), at + 4);
+  writeInt32(into, at + 16, extentCount);
+  writeInt32(into, at + 20, frameBytes);
+  writeInt32(into, at + 4, crc32(into, at + 8, at + table, seed));
   const end = at + frameBytes;
   const copyAt = end - TRAILER_BYTES - table;
   into.fill(0, at + table + contentBytes, copyAt);
   into.copyWithin(copyAt, at, at + table);
-  into.writeUInt32BE(TRAILER_MARKER, end - TRAILER_BYTES);
-  into.writeUInt32BE(table, end - 12);
-  into.writeUInt32BE(frameBytes, end - 8);
-  into.writeUInt32BE(crc32(into, end - TRAILER_BYTES, end - 4, seed), end - 4);
+  writeInt32(into, end - TRAILER_BYTES, TRAILER_MARKER);
+  writeInt32(into, end - 12, table);
+  writeInt32(into, end - 8, frameBytes);
+  writeInt32(into, end - 4, crc32(into, end - TRAILER_BYTES, end - 4, seed));
 }
 
 /** Recovers the seed from the trailer of the frame at `at`. Returns null if the frame's length is invalid. */

@@ -29,9 +29,10 @@ const FILL_BYTES = 1 << 20;
  */
 const PARTS = 2;
 
-/** A flush whose bytes are contiguous. */
-export interface JournaledFlush extends WrittenFlush {
-  readonly bytes: Buffer;
+/** A log and its flush, whose bytes are contiguous. */
+export interface JournaledFlush {
+  readonly groupId: number;
+  readonly flush: WrittenFlush & { readonly bytes: Buffer };
 }
 
 /**
@@ -99,22 +100,22 @@ export class JournalFile {
   }
 
   /** Writes flushes as one frame and syncs it. The previous append must have completed. */
-  append(groupIds: readonly number[], flushes: readonly JournaledFlush[], done: Done): void {
+  append(flushes: readonly JournaledFlush[], done: Done): void {
     const at = this.#headerBytes;
     let contentBytes = 0;
-    for (const { bytes } of flushes) {
-      contentBytes += bytes.length;
+    for (const { flush } of flushes) {
+      contentBytes += flush.bytes.length;
     }
     const end = at + journalFrameBytes(flushes.length, contentBytes);
     this.#reserve(end);
     const staged = this.#staged;
     let contentAt = at + tableBytes(flushes.length);
     for (let i = 0; i < flushes.length; i++) {
-      const flush = flushes[i] as JournaledFlush;
+      const { groupId, flush } = flushes[i] as JournaledFlush;
       const length = flush.bytes.length;
       staged.set(flush.bytes, contentAt);
-      const crc = crc32(staged, contentAt, contentAt + length);
-      writeExtent(staged, at, i, groupIds[i] as number, flush, length, crc);
+      const crc = crc32(flush.bytes, 0, length);
+      writeExtent(staged, at, i, groupId, flush, length, crc);
       contentAt += length;
     }
     this.frameCount++;

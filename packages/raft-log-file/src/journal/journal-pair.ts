@@ -141,15 +141,11 @@ export class JournalPair {
   /** Makes the flushes of these logs durable with one write. Call it after `makeRoom`, one call at a time. */
   append(wave: readonly Participant[], done: Done): void {
     const { file, dirty } = this.#parts[0] as JournalPart;
-    const groupIds: number[] = [];
-    const flushes: JournaledFlush[] = [];
     for (const participant of wave) {
       dirty.add(participant);
       participant.isJournaled = true;
-      groupIds.push(participant.groupId);
-      flushes.push(participant.flush as JournaledFlush);
     }
-    file.append(groupIds, flushes, done);
+    file.append(wave as readonly JournaledFlush[], done);
   }
 
   /** After `giveUp`, removes the flushes of the failed `append` from the file. */

@@ -136,7 +136,7 @@ function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
   parts.push(peer.hasRejected, ...(peer.witness?.values() ?? []));
   parts.push(peer.state, peer.matchIndex, peer.nextIndex);
   parts.push(peer.isCommitAwaited ? peer.sentCommitIndex : -1);
-  parts.push(peer.isProbeSent, peer.isProbeBare, peer.isProbeWanted);
+  parts.push(peer.isProbeSent, peer.isProbeBare, peer.isProbeWanted, peer.entriesSentMs);
   parts.push(peer.isReplyDue, peer.logReadIndex, peer.isLogReadHeld);
   parts.push(
     peer.promiseMs,

@@ -16,7 +16,7 @@ import { nextTimestamp } from "./log/timestamp.ts";
 import { STALLED_MS } from "./election/succession.ts";
 import { successors } from "./election/transfer.ts";
 import { step } from "./step.ts";
-import { hasOutput, takeOutput } from "./take.ts";
+import { emptyOutput, hasOutput, type OutputTarget, takeOutput } from "./take.ts";
 import { tickDueMs } from "./tick-due.ts";
 import type { WitnessRecord } from "./witness/witness-record.ts";
 import { accepts } from "./witness/witnessing.ts";
@@ -379,7 +379,12 @@ export class RaftCore {
 
   /** Returns the actions that result from the steps since the last call. */
   take(): Output {
-    return takeOutput(this.#s);
+    return this.takeInto(emptyOutput());
+  }
+
+  /** Like `take`, but overwrites an output that the host has finished with. @internal */
+  takeInto(output: OutputTarget): Output {
+    return takeOutput(this.#s, output);
   }
 
   /** Throws if the state is inconsistent, which indicates a bug. */

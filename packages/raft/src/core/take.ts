@@ -16,11 +16,33 @@ export function hasOutput(s: CoreState): boolean {
   );
 }
 
+/** An `Output` that `takeOutput` overwrites. */
+export type OutputTarget = { -readonly [Field in keyof Output]: Output[Field] };
+
+export function emptyOutput(): OutputTarget {
+  return {
+    messages: NONE,
+    write: null,
+    readGrants: NONE,
+    readDrops: NONE,
+    proposeDrops: NONE,
+    logReads: NONE,
+    witnessCalls: NONE,
+    snapshots: null,
+    answers: NONE,
+    roleChange: null,
+    leadershipLost: false,
+    configuration: null,
+    level: null,
+    commitIndex: 0,
+  };
+}
+
 /**
  * Appends and heartbeats are created here rather than in the steps, so that all entries and reads
  * of a turn share messages.
  */
-export function takeOutput(s: CoreState): Output {
+export function takeOutput(s: CoreState, output: OutputTarget): Output {
   if (s.isHeartbeatWanted) {
     flushHeartbeats(s);
     noteRound(s, true);
@@ -34,22 +56,22 @@ export function takeOutput(s: CoreState): Output {
     notifyCommit(s);
   }
   const out = s.out;
-  const output: Output = {
-    messages: out.messages ?? NONE,
-    write: hasUnwritten(s) ? takeWrite(s) : null,
-    readGrants: out.readGrants ?? NONE,
-    readDrops: out.readDrops ?? NONE,
-    proposeDrops: out.proposeDrops ?? NONE,
-    logReads: out.logReads ?? NONE,
-    witnessCalls: out.witnessCalls ?? NONE,
-    snapshots: out.snapshotWork,
-    answers: out.answers ?? NONE,
-    roleChange: out.hasRoleChange ? { role: s.role, term: s.term, leaderId: s.leaderId } : null,
-    leadershipLost: out.hasLostLeadership,
-    configuration: out.hasConfigurationChange ? s.configs.active : null,
-    level: out.hasLevelChange ? s.levels.level : null,
-    commitIndex: s.commitIndex,
-  };
+  output.messages = out.messages ?? NONE;
+  output.write = hasUnwritten(s) ? takeWrite(s) : null;
+  output.readGrants = out.readGrants ?? NONE;
+  output.readDrops = out.readDrops ?? NONE;
+  output.proposeDrops = out.proposeDrops ?? NONE;
+  output.logReads = out.logReads ?? NONE;
+  output.witnessCalls = out.witnessCalls ?? NONE;
+  output.snapshots = out.snapshotWork;
+  output.answers = out.answers ?? NONE;
+  output.roleChange = out.hasRoleChange
+    ? { role: s.role, term: s.term, leaderId: s.leaderId }
+    : null;
+  output.leadershipLost = out.hasLostLeadership;
+  output.configuration = out.hasConfigurationChange ? s.configs.active : null;
+  output.level = out.hasLevelChange ? s.levels.level : null;
+  output.commitIndex = s.commitIndex;
   out.reset();
   s.reportedCommitIndex = s.commitIndex;
   return output;

@@ -1,5 +1,6 @@
 // Hot path: per record of a long run. Bench: dt bench kv --nodes 3, dt bench restart. No closures, no views.
 import { crc32 } from "@dt/codec";
+import { readInt32 } from "@dt/codec/internal";
 import { RECORD_HEADER_BYTES, storedBytes } from "./record.ts";
 
 const POWER_COUNT = 25;
@@ -78,7 +79,7 @@ export function haveValidChecksums(
   let sum = 0;
   let at = start;
   while (at + RECORD_HEADER_BYTES <= end) {
-    const length = wordAt(buf, at);
+    const length = readInt32(buf, at);
     const payloadBytes = length - RECORD_HEADER_BYTES;
     const next = at + storedBytes(length);
     if (payloadBytes < 0 || payloadBytes > MAX_SHIFT_BYTES || next > end) {
@@ -86,11 +87,11 @@ export function haveValidChecksums(
     }
     // The header CRC covers the length and the bytes after the CRC field, seeded with the previous chain
     // checksum. The running sum differs from it by the effect of its own seed and of the CRC field.
-    const headerCrc = wordAt(buf, at + HEADER_CRC_AT);
+    const headerCrc = readInt32(buf, at + HEADER_CRC_AT);
     const afterLength = shiftBy(BY_WORD, sum ^ reversed(length)) ^ OF_ZERO_WORD;
     const apart = afterLength ^ reversed(headerCrc) ^ chain ^ reversed(length);
     sum = headerCrc ^ shiftBy(BY_REST_OF_HEADER, apart);
-    sum = wordAt(buf, at + PAYLOAD_CRC_AT) ^ shiftCrc(sum, payloadBytes);
+    sum = readInt32(buf, at + PAYLOAD_CRC_AT) ^ shiftCrc(sum, payloadBytes);
     if (at + length < next) {
       sum = crc32(buf, at + length, next, sum) | 0;
     }
@@ -98,16 +99,6 @@ export function haveValidChecksums(
     at = next;
   }
   return at === end && (crc32(buf, start, end) | 0) === sum;
-}
-
-/** Reads a signed big-endian 32-bit word. */
-function wordAt(buf: Buffer, at: number): number {
-  return (
-    ((buf[at] as number) << 24) |
-    ((buf[at + 1] as number) << 16) |
-    ((buf[at + 2] as number) << 8) |
-    (buf[at + 3] as number)
-  );
 }
 
 /** Swaps the byte order, because a CRC treats the first byte as the least significant. */

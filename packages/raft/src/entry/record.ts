@@ -1,5 +1,6 @@
 // Hot path: per entry. No closures, no promises, no views.
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
+import { writeInt32 } from "@dt/codec/internal";
 
 /**
  * The size of a log record's header. Records have the same layout on the wire and on disk. Integers are big-endian.
@@ -124,7 +125,7 @@ export function draftRecord(
   bizType: number,
 ): void {
   const length = RECORD_HEADER_BYTES + payloadBytes;
-  buf.writeUInt32BE(length, at);
+  writeInt32(buf, at, length);
   buf[at + 8] = type;
   buf[at + 9] = 0;
   buf.writeUInt16BE(bizType, at + 10);
@@ -147,6 +148,6 @@ export function sealDraft(
   writeUint64(buf, at + 20, index);
   writeUint64(buf, at + 28, timestampMs);
   const chain = chainAfter(buf, at, prevChain);
-  buf.writeUInt32BE(chain, at + 4);
+  writeInt32(buf, at + 4, chain);
   return chain;
 }

@@ -4,6 +4,7 @@ import { InputKind } from "../core/input.ts";
 import type { IoId } from "../core/log/log-state.ts";
 import { type Message, MessageKind } from "../core/message.ts";
 import { type Output, Role, type SnapshotWork } from "../core/output.ts";
+import { emptyOutput } from "../core/take.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { TurnTimes } from "./scheduler/group-meter.ts";
 import type { GroupParts } from "./group-parts.ts";
@@ -13,6 +14,10 @@ import type { GroupQuiescence } from "./quiesce/group-quiescence.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { TurnTaker } from "./scheduler/turn-signal.ts";
 import type { WriteListener } from "./pipeline/write-stage.ts";
+
+/** Turns never overlap, and the core keeps no input, so all groups share these. */
+const OUTPUT = emptyOutput();
+const APPLIED = { kind: InputKind.applied, index: 0 };
 
 /**
  * Runs a group in turns. A turn steps the core with everything that arrived since the last turn, executes the core's output, applies
@@ -137,7 +142,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     executor.isAwaited = core.role !== Role.leader && this.#stateMachine.isAwaited === true;
     reads.step(nowMs, wallMs);
     while (availability.stopped === null && core.hasOutput) {
-      const output = core.take();
+      const output = core.takeInto(OUTPUT);
       if (output.leadershipLost) {
         // Respond to the proposals that are already committed.
         this.#apply(nowMs, wallMs, true);
@@ -246,7 +251,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       this.#times === null ? applies.run(isHurried) : this.#times.run(applies, isHurried);
     const index = applies.appliedIndex;
     if (index > before) {
-      core.step({ kind: InputKind.applied, index }, nowMs, wallMs);
+      APPLIED.index = index;
+      core.step(APPLIED, nowMs, wallMs);
       this.#parts.inspector.afterApply();
     }
     reads.queue.serve(applies.readableIndex);

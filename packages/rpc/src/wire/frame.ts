@@ -1,4 +1,7 @@
 // Hot path: per frame. Bench: bench/echo.bench.ts. No closures, no allocation.
+import { readInt32, writeInt32 as writeUint32 } from "@dt/codec/internal";
+
+export { readInt32, writeUint32 };
 
 /** The kind of a frame, stored in the low four bits of the byte after the length field. */
 export const Kind = { request: 1, response: 2, oneWay: 3 } as const;
@@ -93,26 +96,9 @@ export function writeHeader(
   }
 }
 
-export function writeUint32(buf: Uint8Array, at: number, value: number): void {
-  buf[at] = value >>> 24;
-  buf[at + 1] = value >>> 16;
-  buf[at + 2] = value >>> 8;
-  buf[at + 3] = value;
-}
-
 /** Reads two bytes. The caller must check the bounds. */
 export function readUint16(buf: Uint8Array, at: number): number {
   return ((buf[at] as number) << 8) | (buf[at + 1] as number);
-}
-
-/** Reads four bytes as a signed integer, which V8 stores without allocation. The caller must check the bounds. */
-export function readInt32(buf: Uint8Array, at: number): number {
-  return (
-    ((buf[at] as number) << 24) |
-    ((buf[at + 1] as number) << 16) |
-    ((buf[at + 2] as number) << 8) |
-    (buf[at + 3] as number)
-  );
 }
 
 /** Reads four bytes. The caller must check the bounds. */

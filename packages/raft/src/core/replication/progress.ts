@@ -60,6 +60,8 @@ export class Peer {
   isProbeBare = false;
   /** Replicate state: the follower is alive but has not acknowledged all appends, so send an empty one. */
   isProbeWanted = false;
+  /** Replicate state: when entries were last sent to it. */
+  entriesSentMs = 0;
   /** No heartbeat reply has arrived in the current interval. */
   isReplyDue = true;
   /** First index of the log read that is in flight for it; 0 = none. */
@@ -200,6 +202,7 @@ export class Peer {
     copy.isProbeSent = this.isProbeSent;
     copy.isProbeBare = this.isProbeBare;
     copy.isProbeWanted = this.isProbeWanted;
+    copy.entriesSentMs = this.entriesSentMs;
     copy.isReplyDue = this.isReplyDue;
     copy.logReadIndex = this.logReadIndex;
     copy.isLogReadHeld = this.isLogReadHeld;

@@ -88,6 +88,7 @@ describe("replicating", () => {
   test("no empty append is sent together with entries", () => {
     const node = leaderOfTwo();
     node.propose();
+    node.tick(100);
     node.feed({ kind: InputKind.message, message: heartbeatReply(1) });
     expect(sentRanges(node.propose())).toEqual([[[3, 3]]]);
   });
@@ -97,10 +98,28 @@ describe("replicating", () => {
     expect(appends(node.receive(heartbeatReply(1)))).toEqual([]);
   });
 
+  test("no empty append follows entries that were sent less than an interval ago", () => {
+    const node = leaderOfTwo();
+    node.tick(100);
+    node.propose();
+    node.tick(99);
+    expect(appends(node.receive(heartbeatReply(1)))).toEqual([]);
+  });
+
+  test("an acknowledgement of committed entries produces no output", () => {
+    const node = leaderOfTwo();
+    node.propose();
+    node.persistAll();
+    node.receive(accepted(1, 2, { from: 3 }));
+    node.feed({ kind: InputKind.message, message: accepted(1, 2) });
+    expect(node.core.hasOutput).toBe(false);
+  });
+
   test("the next heartbeat detects lost appends", () => {
     const node = leaderOfTwo();
     node.propose();
     node.propose();
+    node.tick(100);
     expect(appends(node.receive(heartbeatReply(1)))).toMatchObject([{ prevIndex: 3, batches: [] }]);
     const output = node.receive(rejected(1, 3, 1, 1));
     expect(appends(output)).toMatchObject([{ prevIndex: 1 }]);

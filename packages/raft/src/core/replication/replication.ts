@@ -54,7 +54,7 @@ function onAccepted(s: CoreState, peer: Peer, index: number): void {
   } else if (peer.nextIndex <= index) {
     peer.nextIndex = index + 1;
   }
-  s.isAppendWanted = true;
+  s.isAppendWanted ||= maySend(s, peer);
   if (hasAdvanced) {
     advanceCommit(s);
     if (s.transferTo === peer.id) {
@@ -98,9 +98,17 @@ export function onPeerAlive(s: CoreState, peer: Peer): void {
     peer.isProbeBare = peer.isProbeSent;
     peer.isProbeSent = false;
   } else if (peer.state === ProgressState.replicate) {
-    peer.isProbeWanted = peer.matchIndex < peer.nextIndex - 1;
+    // Heartbeats overtake appends and do not wait for the disk, so a recent append is probably still in flight.
+    const isOverdue = s.nowMs - peer.entriesSentMs >= s.options.heartbeatMs;
+    peer.isProbeWanted = isOverdue && peer.matchIndex < peer.nextIndex - 1;
   }
-  s.isAppendWanted = true;
+  s.isAppendWanted ||= maySend(s, peer);
+}
+
+/** Whether the next `take` may have a message for this follower. */
+function maySend(s: CoreState, peer: Peer): boolean {
+  const isCaughtUp = peer.state === ProgressState.replicate && peer.nextIndex > s.log.lastIndex;
+  return !isCaughtUp || peer.isProbeWanted || peer.isCommitAwaited;
 }
 
 /** Messages to the follower were lost, so pipelined appends cannot be relied on. */
@@ -230,6 +238,7 @@ function sendEntries(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): 
   const lastIndex = (batches[batches.length - 1] as EntryBatch).lastIndex;
   peer.inflight.add(lastIndex, byteLength(batches));
   peer.nextIndex = lastIndex + 1;
+  peer.entriesSentMs = s.nowMs;
 }
 
 /** Returns false if the entry before `nextIndex` was compacted. */

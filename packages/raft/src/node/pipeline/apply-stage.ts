@@ -1,6 +1,7 @@
 import { asError } from "@dt/codec/internal";
 import { EntryType, recordLength, recordTimestamp, storedBytes } from "../../entry/record.ts";
 import { recordOffset, sliceBatch, type EntryBatch } from "../../entry/entry-batch.ts";
+import { roomForOne } from "../../entry/short-lists.ts";
 import type { Configuration } from "../../core/membership/membership.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
@@ -311,7 +312,7 @@ export class ApplyStage<R> {
   #applyAll(batches: readonly EntryBatch[]): boolean {
     for (const batch of batches) {
       this.#cursor.reset(batch);
-      if (!this.#apply(batch, [])) {
+      if (!this.#apply(batch, roomForOne())) {
         return false;
       }
       if (this.#cursor.hasYielded) {

@@ -7,12 +7,19 @@ import { added } from "../../entry/short-lists.ts";
 
 /** The inputs that arrived since the group's last turn. An empty list is null. */
 export class Inbox {
+  /** The first message, which is usually the only one, and the later ones. */
+  #message: Input | null = null;
   #messages: Input[] | null = null;
   #inputs: Input[] | null = null;
   #persisted: IoId | null = null;
 
   message(message: Message): void {
-    this.#messages = added(this.#messages, { kind: InputKind.message, message });
+    const input = { kind: InputKind.message, message };
+    if (this.#message === null) {
+      this.#message = input;
+    } else {
+      this.#messages = added(this.#messages, input);
+    }
   }
 
   input(input: Input): void {
@@ -26,12 +33,17 @@ export class Inbox {
 
   /** Steps the core with all inputs. Messages go before ticks, so that their senders do not time out. */
   stepInto(core: RaftCore, nowMs: number, wallMs: number): void {
+    const message = this.#message;
     const messages = this.#messages;
     const inputs = this.#inputs;
     const io = this.#persisted;
+    this.#message = null;
     this.#messages = null;
     this.#inputs = null;
     this.#persisted = null;
+    if (message !== null) {
+      core.step(message, nowMs, wallMs);
+    }
     stepAll(core, messages, nowMs, wallMs);
     if (io !== null) {
       core.step({ kind: InputKind.persisted, io }, nowMs, wallMs);

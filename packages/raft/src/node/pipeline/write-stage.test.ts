@@ -68,6 +68,17 @@ function setUp() {
 }
 
 describe("write stage", () => {
+  test("does not report a write as durable whose rejection overtakes an earlier write", () => {
+    const { log, events, stage, submit } = setUp();
+    submit(1);
+    submit(2);
+    log.queued.pop()?.done(NO_SPACE);
+    log.complete(null);
+    assert.deepEqual(events, ["full", "persisted 1"]);
+    stage.retry();
+    assert.deepEqual(log.sequences(), [2]);
+  });
+
   test("reports writes in order", () => {
     const { log, events, submit } = setUp();
     submit(1);

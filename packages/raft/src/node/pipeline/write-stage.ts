@@ -5,6 +5,8 @@ import { isNoSpace, type RaftLog } from "../../log/raft-log.ts";
 import { DiskLatency } from "../disk/disk-latency.ts";
 import { byteLength } from "../../entry/entry-batch.ts";
 
+type Done = (error: Error | null) => void;
+
 export interface WriteListener {
   /** This write and all earlier ones are durable. */
   onPersisted(io: IoId): void;
@@ -31,6 +33,8 @@ export class WriteStage {
   #rejected: Write[] = [];
   /** Writes queued after the rejected ones. */
   #held: Write[] = [];
+  /** The write that uses `#onSharedDone`. Only writes that overlap it need their own callback. */
+  #shared: Write | null = null;
   readonly #latency = new DiskLatency();
   readonly #clock: Pick<Clock, "nowMs">;
   #bytes = 0;
@@ -76,8 +80,23 @@ export class WriteStage {
       return;
     }
     this.#latency.started(this.#clock.nowMs());
-    const bytes = byteLength(write.batches);
-    this.#log.write(write, (error) => this.#onDone(write, bytes, error));
+    this.#log.write(write, this.#shared === null ? this.#share(write) : this.#callbackOf(write));
+  }
+
+  #share(write: Write): Done {
+    this.#shared = write;
+    return this.#onSharedDone;
+  }
+
+  readonly #onSharedDone: Done = (error) => {
+    const write = this.#shared as Write;
+    this.#shared = null;
+    this.#onDone(write, error);
+  };
+
+  /** A callback must identify its write, because `LevelGate` can reject one before the earlier ones complete. */
+  #callbackOf(write: Write): Done {
+    return (error) => this.#onDone(write, error);
   }
 
   /** Retries the rejected writes. Called periodically while `isFull`. */
@@ -93,13 +112,13 @@ export class WriteStage {
     }
   }
 
-  #onDone(write: Write, bytes: number, error: Error | null): void {
+  #onDone(write: Write, error: Error | null): void {
     if (this.#failed) {
       return;
     }
     this.#latency.ended(this.#clock.nowMs());
     if (error === null) {
-      this.#bytes -= bytes;
+      this.#bytes -= byteLength(write.batches);
       if (this.#isFull && this.#rejected.length === 0) {
         this.#isFull = false;
         this.#events.onSpaceReturned();

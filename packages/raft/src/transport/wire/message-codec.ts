@@ -1,5 +1,6 @@
 // Hot path: per append message (a batch of entries), not per entry. Bench: apps/bench raft.
 import { readUint64, type ByteWriter } from "@dt/codec";
+import { readDouble } from "@dt/codec/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { MessageKind, type Append, type DiskSpace, type Message } from "../../core/message.ts";
 import { NOT_CONFIRMED } from "../../core/read/remote-reads.ts";
@@ -169,7 +170,7 @@ function encodeAppend(writer: ByteWriter, message: Append): void {
   writeDouble(writer, message.sentAtMs);
   writer.u64(message.readToken);
   for (const batch of message.batches) {
-    writer.range(batch.bytes, 0, batch.bytes.length);
+    writer.bytes(batch.bytes);
   }
 }
 
@@ -236,7 +237,7 @@ function isOpenEnded(kind: MessageKind): boolean {
 }
 
 function isMessageKind(kind: number): kind is MessageKind {
-  return Object.hasOwn(BODY_BYTES, kind);
+  return kind in BODY_BYTES;
 }
 
 /** Offsets of the 64-bit integers in each body, excluding the term. */
@@ -292,7 +293,7 @@ function decodeAppend(
     prevTerm,
     batches: run.batches,
     commitIndex: readUint64(buf, start + 36),
-    sentAtMs: buf.readDoubleBE(start + 44),
+    sentAtMs: readDouble(buf, start + 44),
     readToken: readUint64(buf, start + 52),
     clockMs: tailNumber(buf, tailAt, end, 0),
     clockRun: tailNumber(buf, tailAt, end, 8),
@@ -351,7 +352,7 @@ function decodeFixed(
         index: readUint64(buf, at + 1),
         hintIndex: readUint64(buf, at + 9),
         hintTerm: readUint64(buf, at + 17),
-        sentAtMs: buf.readDoubleBE(at + 25),
+        sentAtMs: readDouble(buf, at + 25),
         readToken: readUint64(buf, at + 33),
         clockMs: tailNumber(buf, tailAt, end, 0),
         clockRun: tailNumber(buf, tailAt, end, 8),
@@ -365,7 +366,7 @@ function decodeFixed(
         to,
         term,
         commitIndex: readUint64(buf, at),
-        sentAtMs: buf.readDoubleBE(at + 8),
+        sentAtMs: readDouble(buf, at + 8),
         readToken: readUint64(buf, at + 16),
         leaderCommitIndex: readUint64(buf, at + 24),
         clockMs: tailNumber(buf, tailAt, end, 0),
@@ -393,7 +394,7 @@ function decodeFixed(
         from,
         to,
         term,
-        sentAtMs: buf.readDoubleBE(at),
+        sentAtMs: readDouble(buf, at),
         readToken: readUint64(buf, at + 8),
         wallMs: tailNumber(buf, tailAt, end, 0),
         diskSpace: tailNumber(buf, tailAt, end, 8) as DiskSpace,

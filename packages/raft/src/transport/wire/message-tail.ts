@@ -1,4 +1,5 @@
 import type { ByteWriter } from "@dt/codec";
+import { readDouble } from "@dt/codec/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { DiskSpace, MessageKind, type Message } from "../../core/message.ts";
 import { HEADER_BYTES } from "./message-header.ts";
@@ -103,8 +104,10 @@ export function writeTail(writer: ByteWriter, message: Message): void {
 
 /** Reads the trailing number at offset `at`. Returns 0 if the field is absent or not finite. */
 export function tailNumber(buf: Buffer, tailAt: number, end: number, at: number): number {
-  const value = tailAt + at + 8 <= end ? buf.readDoubleBE(tailAt + at) : 0;
-  return Number.isFinite(value) ? value : 0;
+  const value = tailAt + at + 8 <= end ? readDouble(buf, tailAt + at) : 0;
+  // V8 stores an integer in a field directly, but allocates a double of the same value.
+  const integer = value | 0;
+  return integer === value || !Number.isFinite(value) ? integer : value;
 }
 
 function writeClock(
