@@ -98,7 +98,9 @@ export class LocalTopics implements TopicSource {
         this.#set(name, toKnown(name, value.modRevision, value.copyValue(), this.#maxEntryBytes));
       }
     }
-    missing.forEach((name) => this.#set(name, null));
+    for (const name of missing) {
+      this.#set(name, null);
+    }
   }
 
   #set(name: string, known: KnownTopic | null): void {

@@ -56,8 +56,6 @@ export function requireCurrentAcl(table: CommandTable, guard: AclGuard): void {
 
 /** Wraps the command handlers of a partition in permission checks for its topic. */
 export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
-  const allows = (request: IncomingRequest, permission: Permission, groupId: number): boolean =>
-    guard.allowsTopic(request.connection.peer, permission, topics.nameOf(groupId));
   for (const [command, permission] of REQUIRED_PERMISSIONS) {
     const handler = table.find(command);
     if (handler !== null) {
@@ -67,18 +65,14 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
         }
         // One fetch request can cover many partitions.
         const parts = command === MqCommand.fetch ? readFetch(body, start, end)?.parts : undefined;
-        const denied = (parts ?? [request]).find(
-          ({ groupId }) => !allows(request, permission, groupId),
-        );
-        if (denied === undefined) {
-          return handler(request, body, start, end);
+        for (const { groupId } of parts ?? [request]) {
+          const topic = topics.nameOf(groupId);
+          if (!guard.allowsTopic(request.connection.peer, permission, topic)) {
+            const action = ACTIONS.get(command) ?? permission;
+            return deny(request, `${action} the topic ${JSON.stringify(topic)}`, permission);
+          }
         }
-        const topic = JSON.stringify(topics.nameOf(denied.groupId));
-        return deny(
-          request,
-          `${ACTIONS.get(command) ?? permission} the topic ${topic}`,
-          permission,
-        );
+        return handler(request, body, start, end);
       };
       table.off(command);
       table.on(command, guarded);

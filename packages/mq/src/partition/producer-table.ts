@@ -40,6 +40,9 @@ export class ProducerTable {
   #producers = new Map<number, KnownProducer>();
   /** The time of the first producer when it was last checked. No producer expires before that one would. */
   #oldestMs = -Infinity;
+  /** The most recently active producer, if known. Its next batch needs no lookup and does not change the order. */
+  #newest: KnownProducer | undefined;
+  #newestId = -1;
 
   get all(): ReadonlyMap<number, KnownProducer> {
     return this.#producers;
@@ -47,28 +50,31 @@ export class ProducerTable {
 
   restore(producers: Map<number, KnownProducer>): void {
     this.#producers = producers;
+    this.#newest = undefined;
+    this.#newestId = -1;
     this.#oldestMs = -Infinity;
   }
 
   get(id: number): KnownProducer | null {
-    return this.#producers.get(id) ?? null;
+    return (id === this.#newestId ? this.#newest : this.#producers.get(id)) ?? null;
   }
 
   stored(id: number, epoch: number, batch: StoredBatch, stampMs: number): void {
-    const producer = this.#producers.get(id);
-    if (producer === undefined || producer.epoch !== epoch) {
-      this.#producers.delete(id);
-      this.#producers.set(id, { epoch, stampMs, batches: [batch] });
+    let producer = this.get(id);
+    if (producer === null || producer.epoch !== epoch) {
+      producer = { epoch, stampMs, batches: [batch] };
     } else {
       producer.stampMs = stampMs;
       producer.batches.push(batch);
       if (producer.batches.length > REMEMBERED_BATCHES) {
         producer.batches.shift();
       }
-      if (this.#producers.size > 1) {
-        this.#producers.delete(id);
-        this.#producers.set(id, producer);
-      }
+    }
+    if (producer !== this.#newest) {
+      this.#newest = producer;
+      this.#newestId = id;
+      this.#producers.delete(id);
+      this.#producers.set(id, producer);
     }
     this.#oldestMs = Math.min(this.#oldestMs, stampMs);
     if (this.#producers.size > MAX_PRODUCERS || stampMs - this.#oldestMs > MAX_IDLE_MS) {

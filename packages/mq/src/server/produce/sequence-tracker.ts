@@ -71,6 +71,8 @@ export class SequenceTracker {
   readonly #state: PartitionState;
   readonly #whyFull: () => RejectionCode | null;
   readonly #active = new Map<number, ActiveProducer>();
+  /** The last producer that was admitted. It stays in `#active` without batches, because it usually sends the next one. */
+  #newest: ActiveProducer | null = null;
   /** The term in which it admits batches. */
   term = 0;
 
@@ -84,6 +86,7 @@ export class SequenceTracker {
   clear(term: number): void {
     this.term = term;
     this.#active.clear();
+    this.#newest = null;
   }
 
   /**
@@ -123,13 +126,16 @@ export class SequenceTracker {
     if (last !== undefined && sequence !== sequenceAfter(last)) {
       return "DT_MQ_SEQUENCE_GAP";
     }
-    return this.#propose(waiter, active ?? { id, epoch, batches: [] }, sequence, count);
+    return this.#propose(waiter, active ?? this.#idle(id, epoch), sequence, count);
   }
 
   ended(producer: ActiveProducer, batch: PendingBatch): void {
-    const at = producer.batches.indexOf(batch);
-    if (at >= 0) {
-      producer.batches.splice(at, 1);
+    const { batches } = producer;
+    if (batches.at(-1) === batch) {
+      // Unlike `splice`, this keeps the array's capacity.
+      batches.pop();
+    } else if (batches.includes(batch)) {
+      batches.splice(batches.indexOf(batch), 1);
     }
     this.#release(producer);
   }
@@ -147,8 +153,21 @@ export class SequenceTracker {
     }
     const batch = new PendingBatch(this, producer, sequence, count, waiter);
     producer.batches.push(batch);
-    this.#active.set(producer.id, producer);
+    const before = this.#newest;
+    if (producer !== before) {
+      this.#newest = producer;
+      this.#active.set(producer.id, producer);
+      if (before !== null) {
+        this.#release(before);
+      }
+    }
     return batch;
+  }
+
+  /** Returns the entry for a producer without batches in flight. */
+  #idle(id: number, epoch: number): ActiveProducer {
+    const newest = this.#newest;
+    return newest?.id === id && newest.epoch === epoch ? newest : { id, epoch, batches: [] };
   }
 
   #retry(pending: PendingBatch, waiter: BatchWaiter): void {
@@ -161,8 +180,8 @@ export class SequenceTracker {
 
   /** Drops orphans that have been committed since. */
   #activeOf(id: number): ActiveProducer | null {
-    const active = this.#active.get(id);
-    if (active === undefined) {
+    const active = this.#newest?.id === id ? this.#newest : this.#active.get(id);
+    if (active === undefined || active.batches.length === 0) {
       return null;
     }
     const stored = this.#state.producers.get(id);
@@ -179,7 +198,8 @@ export class SequenceTracker {
   }
 
   #release(producer: ActiveProducer): void {
-    if (producer.batches.length === 0 && this.#active.get(producer.id) === producer) {
+    const isUnused = producer.batches.length === 0 && producer !== this.#newest;
+    if (isUnused && this.#active.get(producer.id) === producer) {
       this.#active.delete(producer.id);
     }
   }
