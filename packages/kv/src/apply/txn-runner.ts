@@ -38,7 +38,7 @@ export class TxnRunner implements Meter {
   /** The request that holds the values. */
   readonly #buf: Buffer;
   readonly #timestampMs: number;
-  readonly #writer = new ByteWriter(256);
+  readonly #writer = new ByteWriter(0);
   #workLeft: number;
 
   constructor(tree: Tree, buf: Buffer, timestampMs: number, maxWork: number) {

@@ -24,7 +24,7 @@ export class LeaseManager {
   /** The entry kind for this tree's leases. */
   readonly #entryKind: number;
   readonly #now: () => number;
-  readonly #writer = new ByteWriter();
+  readonly #writer = new ByteWriter(0);
   /** The term in which this node manages the leases, or 0. */
   #term = 0;
   #isConfirming = false;

@@ -14,6 +14,7 @@ import { keyStart, keyText, readKey, type ByteKey } from "../store/byte-key.ts";
 import { Scope } from "../store/query/selection.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
+import { ProposalFilter } from "./proposal-filter.ts";
 import { commonPrefix } from "./txn-access.ts";
 
 /** One write of a request. */
@@ -50,43 +51,39 @@ export function observeWrites(tree: Tree, observer: WriteObserver): void {
 /** Returns a handle whose `propose` calls the tree's observer, or `group` if it has none. */
 export function withObserver(group: GroupHandle, tree: Tree): GroupHandle {
   const observer = observers.get(tree);
-  if (observer === undefined) {
-    return group;
+  return observer === undefined ? group : new ObservedGroup(group, tree, observer);
+}
+
+class ObservedGroup extends ProposalFilter {
+  readonly #observer: WriteObserver;
+  readonly #finder: WriteFinder;
+
+  constructor(group: GroupHandle, tree: Tree, observer: WriteObserver) {
+    super(group);
+    this.#observer = observer;
+    this.#finder = new WriteFinder(tree, observer.prefix);
   }
-  const finder = new WriteFinder(tree, observer.prefix);
-  return {
-    get stopped() {
-      return group.stopped;
-    },
-    get options() {
-      return group.options ?? {};
-    },
-    ...(group.status !== undefined && { status: group.status.bind(group) }),
-    isRetry: () => group.isRetry?.() === true,
-    canReadNow: () => group.canReadNow(),
-    read: (waiter, mayAskLeader) => group.read(waiter, mayAskLeader),
-    freshness: () => group.freshness(),
-    propose(kind, body, start, end, proposal: RequestProposal) {
-      const { request } = proposal;
-      const found =
-        request === undefined ? null : finder.find(kind % DIRECTORY_KINDS, body, start, end);
-      const onOutcome =
-        found === null || group.isRetry?.() === true
-          ? null
-          : observer.begin(request as IncomingRequest, found);
-      if (onOutcome instanceof Error) {
-        proposal.fail(onOutcome);
-      } else {
-        group.propose(
-          kind,
-          body,
-          start,
-          end,
-          onOutcome === null ? proposal : reporting(proposal, found ?? [], onOutcome),
-        );
-      }
-    },
-  };
+
+  propose(kind: number, body: Buffer, start: number, end: number, proposal: RequestProposal): void {
+    const { request } = proposal;
+    const found =
+      request === undefined ? null : this.#finder.find(kind % DIRECTORY_KINDS, body, start, end);
+    const onOutcome =
+      found === null || this.isRetry()
+        ? null
+        : this.#observer.begin(request as IncomingRequest, found);
+    if (onOutcome instanceof Error) {
+      proposal.fail(onOutcome);
+    } else {
+      this.group.propose(
+        kind,
+        body,
+        start,
+        end,
+        onOutcome === null ? proposal : reporting(proposal, found ?? [], onOutcome),
+      );
+    }
+  }
 }
 
 /** A write in a transaction has the position of that transaction in the batch, and its branch. */
@@ -123,13 +120,17 @@ class WriteFinder {
       const key = readKey(body, deleteKeyStart(body, start, end), end);
       this.#add(key, { kind: isRecursiveDelete(body, start) ? "delete below" : "delete" });
     } else if (kind === EntryKind.txn) {
-      const txns = readTxns(body, start, end, this.#tree.rules);
-      (typeof txns === "number" ? [] : txns).forEach(({ success, failure }, at) => {
-        this.#operations(body, success, [at, true]);
-        this.#operations(body, failure, [at, false]);
-      });
+      this.#txns(body, start, end);
     }
     return this.#found;
+  }
+
+  #txns(body: Buffer, start: number, end: number): void {
+    const txns = readTxns(body, start, end, this.#tree.rules);
+    (typeof txns === "number" ? [] : txns).forEach(({ success, failure }, at) => {
+      this.#operations(body, success, [at, true]);
+      this.#operations(body, failure, [at, false]);
+    });
   }
 
   #put(

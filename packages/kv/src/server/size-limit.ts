@@ -15,6 +15,7 @@ import { leads } from "./disk-space.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { Growth, growthOf } from "./growth.ts";
 import type { RequestProposal } from "./observed-writes.ts";
+import { ProposalFilter } from "./proposal-filter.ts";
 import { treeMemory } from "./tree-memory.ts";
 
 /** The minimum time between two searches for stopped groups. */
@@ -30,38 +31,19 @@ export function withSizeLimit(group: GroupHandle, tree: Tree, maxTreeBytes: numb
   return new SizeLimit(group, tree, maxTreeBytes);
 }
 
-class SizeLimit implements GroupHandle {
+class SizeLimit extends ProposalFilter {
   /** The most that this tree's proposed writes can add. */
   proposedBytes = 0;
-  readonly #group: GroupHandle;
   readonly #tree: Tree;
   readonly #maxBytes: number;
   #sweptMs = -Infinity;
   /** The smallest size of the tree since it became full. It may be far above a limit that was lowered. */
   #fullBytes = Infinity;
-  readonly canReadNow: GroupHandle["canReadNow"];
-  readonly read: GroupHandle["read"];
-  readonly freshness: GroupHandle["freshness"];
-  readonly status?: NonNullable<GroupHandle["status"]>;
 
   constructor(group: GroupHandle, tree: Tree, maxBytes: number) {
-    this.#group = group;
+    super(group);
     this.#tree = tree;
     this.#maxBytes = maxBytes;
-    this.canReadNow = () => group.canReadNow();
-    this.read = (waiter, mayAskLeader) => group.read(waiter, mayAskLeader);
-    this.freshness = () => group.freshness();
-    if (group.status !== undefined) {
-      this.status = group.status.bind(group);
-    }
-  }
-
-  get stopped(): unknown {
-    return this.#group.stopped;
-  }
-
-  get options(): NonNullable<GroupHandle["options"]> {
-    return this.#group.options ?? {};
   }
 
   propose(
@@ -71,7 +53,7 @@ class SizeLimit implements GroupHandle {
     end: number,
     proposal: Proposal<KvResult>,
   ): void {
-    const group = this.#group;
+    const { group } = this;
     const isOversized = end - start > (group.options?.maxEntryBytes ?? Infinity);
     const heapBytes = isOversized ? 0 : maxOverhead(this.#tree, kind, body, start, end);
     if (heapBytes === 0) {
@@ -120,9 +102,9 @@ class SizeLimit implements GroupHandle {
     const leftBytes = this.#fullBytes + LEASE_ALLOWANCE_BYTES - tree.bytes - this.proposedBytes;
     const growth = growthOf(tree, kind, body, start, end);
     if (growth === Growth.none) {
-      this.#group.propose(kind, body, start, end, proposal);
+      this.group.propose(kind, body, start, end, proposal);
     } else if (growth === Growth.leases && bytes <= leftBytes) {
-      this.#group.propose(kind, body, start, end, new GrowingProposal(this, bytes, proposal));
+      this.group.propose(kind, body, start, end, new GrowingProposal(this, bytes, proposal));
     } else {
       proposal.succeed(Rejection.storeFull, 0);
     }

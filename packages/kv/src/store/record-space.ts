@@ -21,15 +21,13 @@ import {
   type RecordHolder,
 } from "./record.ts";
 
-/** The slabs of a size class start at the first size and double up to the second. */
-const FIRST_SLAB_BYTES = 4096;
+/** The slabs of a size class start at the smallest power of two that fits a slot, and double up to this size. */
 const SLAB_BYTES = 1 << 20;
 const SHARED_MIN_BYTES = 16 << 10;
 /** Larger records get their own buffer. */
 export const SLOT_MAX_BYTES = 4096;
 /** Size classes are 16 bytes apart up to this size. Above it, the step is an eighth of the next lower power of two. */
 const FINE_MAX_BYTES = 512;
-const CLASS_COUNT = 96;
 const OWN_BUFFER = -1;
 
 /** The record buffer of a node that is not in a tree. */
@@ -44,7 +42,7 @@ const LOOP_MAX_BYTES = 48;
  * Slabs are never freed. See docs/internals/decisions.md.
  */
 export class RecordSpace {
-  readonly #classes: (SizeClass | null)[] = Array.from({ length: CLASS_COUNT }, () => null);
+  readonly #classes: (SizeClass | undefined)[] = [];
   /** The last class used. With thousands of small trees, `#classes` is not in the CPU cache. */
   #lastClass = OWN_BUFFER;
   #last: SizeClass | null = null;
@@ -132,7 +130,7 @@ export class RecordSpace {
 class SizeClass {
   readonly #slotBytes: number;
   #slab: Buffer = NO_RECORD;
-  #nextSlabBytes = FIRST_SLAB_BYTES;
+  #nextSlabBytes: number;
   /** The offset of the next unused slot in the slab. */
   #next = 0;
   /** The length of both free lists, cached so that they are not touched while empty. */
@@ -142,6 +140,7 @@ class SizeClass {
 
   constructor(slotBytes: number) {
     this.#slotBytes = slotBytes;
+    this.#nextSlabBytes = 1 << (32 - Math.clz32(slotBytes - 1));
   }
 
   take(node: RecordHolder): void {

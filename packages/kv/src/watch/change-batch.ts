@@ -24,7 +24,7 @@ export interface EncodedChange {
 
 /** The changes being delivered to watches in one turn. Its objects are reused. */
 export class ChangeBatch {
-  writer: ByteWriter = new ByteWriter();
+  writer: ByteWriter = new ByteWriter(0);
   readonly #changes: EncodedChange[] = [];
   count = 0;
 
@@ -67,7 +67,7 @@ export class ChangeBatch {
     this.count = 0;
     this.writer.pos = 0;
     if (this.writer.buf.length > KEPT_BYTES) {
-      this.writer = new ByteWriter();
+      this.writer = new ByteWriter(0);
     }
   }
 

@@ -1,4 +1,5 @@
 import { ByteWriter, type ByteReader } from "@dt/codec";
+import { readInt32 } from "@dt/codec/internal";
 import {
   Rejection,
   rejectionCode,
@@ -118,12 +119,7 @@ export class BatchPutWalk {
     if (this.valueStart > this.#end) {
       return false;
     }
-    // Decoded manually, because the argument checks of Buffer's methods cost more than the rest of this method.
-    const length =
-      ((buf[keyEnd] as number) << 24) |
-      ((buf[keyEnd + 1] as number) << 16) |
-      ((buf[keyEnd + 2] as number) << 8) |
-      (buf[keyEnd + 3] as number);
+    const length = readInt32(buf, keyEnd);
     if (length < 0 || length > this.#end - this.valueStart) {
       return false;
     }
