@@ -24,6 +24,7 @@ test.for([
   ["groups", groupsLoad, "/"],
   ["tail", tailLoad, "/"],
   ["rounds", roundsLoad, "/"],
+  ["JetStream", roundsLoad, "/usr/sbin/nats-server"],
   ["footprint", footprintLoad, "/"],
   ["kafka", kafkaLoad, "/usr/include/librdkafka"],
   ["etcd", etcdLoad, "/usr/share/gocode/src/go.etcd.io/etcd/clientv3"],
@@ -36,7 +37,7 @@ test.for([
     const { opsPerSec, errors } = await load({
       ...OPTIONS,
       seconds: name === "kafka" ? 3 : 1,
-      peer: name === "Redis",
+      peer: name === "Redis" || name === "JetStream",
     });
     expect(errors).toBe(0);
     expect(opsPerSec).toBeGreaterThan(0);

@@ -11,6 +11,7 @@ import {
   measure,
   type Measured,
 } from "./standard-workloads.ts";
+import { saveMedianRun } from "./record.ts";
 import { runRounds } from "../harness/rounds.ts";
 
 /** Medians of the rounds. */
@@ -43,6 +44,7 @@ interface AllFlags {
   readonly rounds: number;
   readonly seconds: number;
   readonly only: string;
+  readonly out?: string;
 }
 
 export function allCommand(): Workload {
@@ -54,11 +56,12 @@ export function allCommand(): Workload {
     .count("--rounds <n>", "number of runs per workload and build; medians are reported", 3)
     .duration("--seconds <s>", "duration of each run", 4)
     .option("--only <text>", "run only workloads whose name contains this text", "")
+    .option("--out <dir>", "also save the median runs of this build, as record does")
     .output()
     .runs(runAll, format);
 }
 
-async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<AllReport> {
+async function runAll({ against, rounds, seconds, only, out }: AllFlags): Promise<AllReport> {
   const other = against === undefined ? null : await buildOther(against);
   const [, program = ""] = process.argv;
   const benches: Record<string, Bench> = {};
@@ -71,6 +74,9 @@ async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<All
       other === null ? null : await sideOf(other, own),
       rounds,
     );
+    if (out !== undefined) {
+      saveMedianRun(out, name, command, sides.ours);
+    }
     const ours = figures(sides.ours);
     const theirs = sides.theirs.length === 0 ? null : figures(sides.theirs);
     benches[name] = { command: `dt bench ${command}`, ours, theirs };

@@ -23,15 +23,23 @@ interface Recorded extends Measured {
 export async function recordResults(options: RecordOptions): Promise<void> {
   const { out: directory, rounds, seconds, only } = options;
   const [, program = ""] = process.argv;
-  mkdirSync(directory, { recursive: true });
   await forEachWorkload(only, async (name, text) => {
     const command = `${text} --seconds ${seconds}`;
     const [runs = []] = await runRounds(rounds, [command], (args) => measure(program, args));
-    const median = medianRun(runs);
-    const kept = { command: `dt bench ${command}`, rounds, ...median };
-    writeFileSync(join(directory, `${name}.json`), `${JSON.stringify(kept, null, 2)}\n`);
-    printProgress(`${name}: ${grouped(median.opsPerSec)}/s`);
+    saveMedianRun(directory, name, command, runs);
+    printProgress(`${name}: ${grouped(medianRun(runs).opsPerSec)}/s`);
   });
+}
+
+export function saveMedianRun(
+  directory: string,
+  name: string,
+  command: string,
+  runs: readonly Measured[],
+): void {
+  const kept = { command: `dt bench ${command}`, rounds: runs.length, ...medianRun(runs) };
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, `${name}.json`), `${JSON.stringify(kept, null, 2)}\n`);
 }
 
 /** Formats the recorded results as a Markdown table. */

@@ -43,6 +43,7 @@ const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ["load-connections", "load connections --nodes 1"],
   ["load-groups", "load groups"],
   ["load-tail", "load tail"],
+  ["load-rounds", "load rounds"],
   ["load-footprint", "load footprint --value-size 1024"],
   ...[1, 100, 1000].map((n) => [`load-kafka-${n}`, `load kafka --partitions ${n}`] as const),
   ...["put", "get", "update"].map((op) => [`load-etcd-${op}`, `load etcd --op ${op}`] as const),
