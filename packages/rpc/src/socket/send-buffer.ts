@@ -39,6 +39,11 @@ export function afterCallback(callback: () => void): void {
   process.nextTick(callback);
 }
 
+/** Like `shift`, which would free the storage of a list that it empties, so that the next `push` allocates. */
+function takeFirst<T>(list: T[]): T | undefined {
+  return list.length === 1 ? list.pop() : list.shift();
+}
+
 /** The part of a socket that a send buffer uses. */
 export interface WriteTarget {
   /** `bytes` is not modified until `onWritten` is called. Callbacks run in write order. */
@@ -353,8 +358,8 @@ export class SendBuffer {
     if (this.#isClosed || (error !== null && error !== undefined)) {
       return;
     }
-    const slab = this.#slabsInSocket.shift();
-    const byteCount = this.#slabBytesInSocket.shift();
+    const slab = takeFirst(this.#slabsInSocket);
+    const byteCount = takeFirst(this.#slabBytesInSocket);
     if (slab === undefined || byteCount === undefined) {
       throw new Error("the socket confirmed a write that was never made");
     }
