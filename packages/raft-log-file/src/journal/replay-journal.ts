@@ -1,5 +1,14 @@
 // Frames use at most half of a file. If the disk is full, recovery truncates the files after their frames to free space for
 // the segments.
+//
+// The result of corruption, by its place:
+// - file header: The seed is recovered from the first frame's trailer, and the frames are replayed.
+// - both copies of a frame header: The file ends there. If a later frame or the other file's header proves that the frame
+//   was synced, the directory is rejected.
+// - a flush in a synced frame, which the segment also lacks: The durable mark is set to the group's last synced flush, so
+//   the log opens with a gap. Version 1 lacks that information, so the group gets a damage marker.
+// - a file is missing, ends inside a block, belongs to another store, or has lost both its header and first frame: The
+//   journal id identifies the logs that get a lost end.
 import { crc32 } from "@dt/codec";
 import { basename, join } from "node:path";
 import { unlessMissing } from "@dt/codec/internal";

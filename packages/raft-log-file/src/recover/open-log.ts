@@ -1,3 +1,5 @@
+// Before `open` resolves, it rewrites the last flush and syncs the segment and the directory. A crashed process or a failed
+// sync may have left data in the page cache that is not on disk.
 import { dirname } from "node:path";
 import { unlessMissing } from "@dt/codec/internal";
 import { hasHeardCommit } from "../directory/heard-commit-file.ts";

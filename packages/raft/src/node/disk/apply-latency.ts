@@ -1,3 +1,10 @@
+// A member samples the latency of the state machine twice a second, and reports it in heartbeat replies. The reported disk
+// latency includes it. The core uses the latency only to decide who leads:
+//
+// The state machine:
+// - Is slow on a follower: The follower delays its campaign by four times the latency, up to `electionTimeoutMaxMs`.
+// - Has stalled on a follower: The follower is not chosen as a successor.
+// - Is slow on the leader: A transfer waits for it for half an election timeout, and then continues with entries unapplied.
 import { STALLED_MS } from "../../core/election/succession.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";

@@ -1,3 +1,9 @@
+// At startup, the store is:
+// - Within the log: Replay continues after it, even if a snapshot is newer. The commit index rises to it.
+// - Before the log, or marked by an unfinished restore: The group restores a local snapshot, or waits for one from the
+//   leader.
+// - After the end of a removed or unsynced log: The store is synced, and the log is reset to it.
+// - From another group or log: The group does not start.
 import type { LogState } from "../../core/log/log-state.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 import {
