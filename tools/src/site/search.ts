@@ -2,6 +2,7 @@ import {
   Comment,
   DocumentReflection,
   IndexEvent,
+  JSX,
   KindRouter,
   Slugger,
   type Application,
@@ -16,6 +17,11 @@ const ENTRY = /(?<=^\| `)\w+[._]\w+(?=` \|)/gmu;
 const WEIGHTS: Readonly<Record<string, number>> = { Guides: 5, Operations: 5, Reference: 3 };
 /** An entry should come first only if the query is its whole name. */
 const ENTRY_WEIGHT = 0.4;
+
+/** TypeDoc leaves its dialog open after a click on a result on the current page. */
+const CLOSE_DIALOG = `document.getElementById("tsd-search-results").addEventListener("click", () => {
+  document.getElementById("tsd-search").dispatchEvent(new Event("cancel"));
+});`;
 
 /** A search result that leads to a heading of a page. */
 class Section extends DocumentReflection {
@@ -42,6 +48,9 @@ class SectionRouter extends KindRouter {
 export function useSectionSearch(app: Application): void {
   app.renderer.defineRouter("dt", SectionRouter);
   app.options.setValue("router", "dt");
+  app.renderer.hooks.on("body.end", () =>
+    JSX.createElement(JSX.Raw, { html: `<script>${CLOSE_DIALOG}</script>` }),
+  );
   app.renderer.on(IndexEvent.PREPARE_INDEX, (event) => {
     event.searchResults = event.searchResults.flatMap((each): typeof event.searchResults => {
       if (each.isDocument()) {
