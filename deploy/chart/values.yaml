@@ -7,6 +7,8 @@ replicas: 3
 # The number of nodes that create the cluster. Never change it after the install.
 initialMembers: 3
 
+# Choose TLS and logins at the install. Nodes that differ in them cannot connect, so a later change needs all pods
+# to be deleted together.
 tls:
   # Enables TLS on all ports. The Secret needs tls.crt, tls.key and ca.crt, as cert-manager writes them.
   # The certificate must cover *.RELEASE.NAMESPACE.svc and RELEASE-client.NAMESPACE.svc.

@@ -90,6 +90,13 @@ test("turbo builds, lints and tests every workspace after its dependencies", () 
   ]);
 });
 
+test.each(["test:unit", "test:system"])("a package's %s script selects tests", (script) => {
+  const cwd = join(root, "packages/fiber");
+  const env = { ...process.env, DT_TALLY_FILE: undefined };
+  const output = execFileSync("npm", ["run", script], { cwd, env, encoding: "utf8" });
+  expect(output).toMatch(/[1-9]\d* passed, 0 failed/u);
+});
+
 function readManifest(directory: string): Manifest {
   return JSON.parse(readFileSync(join(directory, "package.json"), "utf8")) as Manifest;
 }
