@@ -4,6 +4,13 @@ const REWORDED = "it matches the wording of a text that 2cc2ba62 changed";
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
+    releases: ["2cc2ba62"],
+    file: "apps/cli/test/arguments.test.ts",
+    tests: ["--version prints the package version"],
+    kind: "internals",
+    reason: "it compares the current version with the manifest of the release",
+  },
+  {
     releases: ["bdf1e77", "a21dfb20", "2cc2ba62"],
     file: "apps/cli/test/property/tree-round-trip.test.ts",
     tests: [],
