@@ -5,7 +5,7 @@ const SMALL_NODE_BYTES = 2048 * MIB;
 const HEAP = {
   name: "--initial-heap-size",
   minMiB: 16,
-  maxMiB: 1024,
+  maxMiB: 256,
   shareOfMemory: 1 / 8,
 } as const;
 /** The young generation gets twice this size. V8 would double that for a large heap, but not for a small one. */
@@ -13,7 +13,7 @@ const SEMI_SPACE = { flag: "--max-semi-space-size=16", fromHeapMiB: 256 } as con
 
 /**
  * Returns the Node flags for a server process. A large initial heap reduces garbage collection
- * during warm-up, and its memory is only committed when used. SIGUSR1 is disabled because it would
+ * during warm-up, but V8 lets garbage fill it before the first full collection. SIGUSR1 is disabled because it would
  * let another process of this user open Node's debugger to every local user.
  */
 export function serverNodeFlags(): string[] {
