@@ -1,5 +1,6 @@
 import type { Clock } from "@dt/fiber";
 import type { GroupDispatcher } from "@dt/rpc";
+import { membersOf } from "../core/membership/membership.ts";
 import type { Logger } from "../node/logger.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { RpcTransport } from "./peers/rpc-transport.ts";
@@ -41,7 +42,8 @@ export class GroupShutdown {
   }
 
   async #transfer(group: RaftGroup<never>): Promise<void> {
-    if (group.status().role !== "leader" || group.stopped !== null) {
+    const isOnlyMember = membersOf(group.configuration).every((id) => id === group.nodeId);
+    if (isOnlyMember || group.status().role !== "leader" || group.stopped !== null) {
       return;
     }
     try {
