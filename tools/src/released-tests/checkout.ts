@@ -8,7 +8,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
 
 /** The parts of a package that come from the current build. */
@@ -20,6 +20,7 @@ const CURRENT = [
   "dist/testing",
   "dist/bench",
   "dist/examples",
+  "dist/test/src/gen",
 ];
 
 /**
@@ -31,6 +32,8 @@ export function checkOutTests(root: string, commit: string, directory: string): 
   execFileSync("git", ["archive", "--output", archive, commit], { cwd: root });
   execFileSync("tar", ["-xf", archive], { cwd: directory });
   symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+  // The history checkers.
+  symlinkSync(join(root, "tools", "dist"), join(directory, "tools", "dist"));
   const packages = ["apps", "packages"].flatMap((group) =>
     readdirSync(join(directory, group)).map((name) => join(group, name)),
   );
@@ -41,6 +44,7 @@ export function checkOutTests(root: string, commit: string, directory: string): 
     tests.forEach((file) => awaitCurrentLevel(file));
     for (const part of CURRENT.filter((each) => existsSync(join(root, name, each)))) {
       rmSync(join(there, part), { recursive: true, force: true });
+      mkdirSync(dirname(join(there, part)), { recursive: true });
       symlinkSync(join(root, name, part), join(there, part));
     }
     return tests.map((file) => relative(directory, file));
