@@ -7,6 +7,11 @@ import { PeerServers } from "./peer-servers.ts";
 export const NATS_MISSING = "nats-server is not installed. On Debian: apt-get install nats-server";
 
 const READY_TIMEOUT_MS = 30_000;
+const API_TIMEOUT_MS = 2000;
+/** JetStream can drop a message without a response while a stream has no leader. */
+const PUBLISH_TIMEOUT_MS = 10_000;
+/** Streams are created concurrently, because each waits for its election. */
+const CREATORS = 20;
 const STREAM = "BENCH";
 const SUBJECT = "bench";
 /** The inbox for API responses and for the acknowledgements of each slot. */
@@ -15,7 +20,9 @@ const INBOX = "_INBOX.bench";
 /** NATS servers on loopback with file-based JetStream. They acknowledge messages without syncing. */
 export class NatsTarget extends PeerServers {
   #connection: NatsConnection | null = null;
-  #onResponse: (text: string) => void = () => {};
+  /** The callbacks of the requests in flight, by reply subject. */
+  readonly #requests = new Map<string, (text: string) => void>();
+  #requestCount = 0;
   readonly #waiting = new Map<string, { left: number; readonly resolve: () => void }>();
   #batch: Buffer = Buffer.alloc(0);
   #onConsumed: (reply: string) => void = () => {};
@@ -49,22 +56,21 @@ export class NatsTarget extends PeerServers {
 
   /** Creates the streams for `publishTo`. */
   async addStreams(count: number, replicas: number): Promise<void> {
-    for (let stream = 0; stream < count; stream++) {
-      await poll(READY_TIMEOUT_MS, 200, () =>
-        this.#createStream(0, replicas, String(stream)).catch(
-          (cause: unknown) => new Error(`cannot create stream ${stream}`, { cause }),
-        ),
-      );
-    }
+    const create = async (_: unknown, first: number): Promise<void> => {
+      for (let stream = first; stream < count; stream += CREATORS) {
+        await poll(READY_TIMEOUT_MS, 200, () =>
+          this.#createStream(0, replicas, String(stream)).catch(
+            (cause: unknown) => new Error(`cannot create stream ${stream}`, { cause }),
+          ),
+        );
+      }
+    };
+    await Promise.all(Array.from({ length: CREATORS }, create));
   }
 
-  /** Sends one message to a stream that has no other in flight. */
+  /** Sends one message to a stream. Rejects unless the stream has stored it. */
   publishTo(stream: number, value: Buffer): Promise<void> {
-    const head = `PUB ${SUBJECT}${stream} ${INBOX}.${stream} ${value.length}\r\n`;
-    return new Promise((resolve) => {
-      this.#waiting.set(`${INBOX}.${stream}`, { left: 1, resolve });
-      this.#connection?.write(Buffer.concat([Buffer.from(head), value, Buffer.from("\r\n")]));
-    });
+    return this.#send(SUBJECT + String(stream), value, PUBLISH_TIMEOUT_MS);
   }
 
   /**
@@ -142,10 +148,7 @@ export class NatsTarget extends PeerServers {
       storage: "file",
       num_replicas: replicas,
     };
-    const response = await this.#request(`$JS.API.STREAM.CREATE.${config.name}`, config);
-    if (response.includes('"error"')) {
-      throw new Error(response);
-    }
+    await this.#request(`$JS.API.STREAM.CREATE.${config.name}`, config);
   }
 
   async #connect(port: number): Promise<NatsConnection> {
@@ -162,24 +165,29 @@ export class NatsTarget extends PeerServers {
         // A pulled message keeps its original subject.
         this.#onConsumed(reply);
       } else {
-        // An API response. Status messages for a pull also arrive here and are ignored.
-        this.#onResponse(buf.toString("utf8", start, end));
+        // A response. Status messages for a pull also arrive here and are ignored.
+        this.#requests.get(subject)?.(buf.toString("utf8", start, end));
       }
     });
     return connection;
   }
 
-  #request(subject: string, request: object): Promise<string> {
-    const text = JSON.stringify(request);
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`no response to ${subject}`)), 2000);
-      this.#onResponse = (response) => {
-        clearTimeout(timer);
-        resolve(response);
-      };
-      this.#connection?.write(
-        `PUB ${subject} ${INBOX}.response ${Buffer.byteLength(text)}\r\n${text}\r\n`,
-      );
-    });
+  #request(subject: string, request: object): Promise<void> {
+    return this.#send(subject, Buffer.from(JSON.stringify(request)), API_TIMEOUT_MS);
+  }
+
+  async #send(subject: string, body: Buffer, timeoutMs: number): Promise<void> {
+    const inbox = `${INBOX}.r${this.#requestCount++}`;
+    const { promise, resolve } = Promise.withResolvers<string>();
+    const timer = setTimeout(resolve, timeoutMs, "");
+    this.#requests.set(inbox, resolve);
+    const head = `PUB ${subject} ${inbox} ${body.length}\r\n`;
+    this.#connection?.write(Buffer.concat([Buffer.from(head), body, Buffer.from("\r\n")]));
+    const response = await promise;
+    clearTimeout(timer);
+    this.#requests.delete(inbox);
+    if (response === "" || response.includes('"error"')) {
+      throw new Error(`${subject}: ${response || "no response"}`);
+    }
   }
 }
