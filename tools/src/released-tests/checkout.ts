@@ -21,6 +21,7 @@ const CURRENT = [
   "dist/bench",
   "dist/examples",
   "dist/test/src/gen",
+  "test/src/gen",
 ];
 
 /**
