@@ -2,6 +2,7 @@ import { globSync, existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { GENERATED } from "../src/references/markdown.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const PAGES = globSync("**/*.md", {
@@ -66,4 +67,18 @@ test("each test that the failure page cites has the cited title", () => {
     ({ text, file }) => text !== basename(file) && !readFileSync(file, "utf8").includes(text),
   );
   expect(wrong).toEqual([]);
+});
+
+test("no handwritten user page has more than 2,500 words of prose", () => {
+  const counts = PAGES.filter((page) => /^docs\/(?!internals\/)|README\.md$/u.test(page))
+    .map((page) => ({ page, text: readFileSync(join(root, page), "utf8") }))
+    .filter(({ text }) => !text.startsWith(GENERATED))
+    .map(({ page, text }) => {
+      const prose = text.replaceAll(/^\s*```[^]*?^\s*```/gmu, "");
+      return { page, words: prose.split(/\s+/u).filter((word) => /\w/u.test(word)).length };
+    });
+  expect(counts.find(({ page }) => page === "docs/reference/limits.md")?.words).toBeGreaterThan(
+    1000,
+  );
+  expect(counts.filter(({ words }) => words > 2500)).toEqual([]);
 });
