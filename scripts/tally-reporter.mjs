@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 
 /**
  * Vitest reporter that prints a line when a workspace has finished. At the end it names each skipped test with its
- * reason, and prints `N passed, N failed`.
+ * reason and each failure with its error, and prints `N passed, N failed`.
  *
  * A test file that fails without a failed test (an import error, a failing hook) counts as one failure, as does each
  * error outside a test. So does a test that is skipped without a reason. If DT_TALLY_FILE is set, the totals go to that
@@ -13,6 +13,7 @@ export default class TallyReporter {
   /** For each workspace: the files that have not finished, and the totals of the others. */
   #workspaces = new Map();
   #skipped = [];
+  #failures = [];
   #errors = 0;
 
   onInit(vitest) {
@@ -23,6 +24,7 @@ export default class TallyReporter {
   onTestRunStart(specifications) {
     this.#workspaces.clear();
     this.#skipped = [];
+    this.#failures = [];
     for (const { moduleId } of specifications) {
       const name = this.#workspaceOf(moduleId);
       const totals = this.#workspaces.get(name) ?? { files: 0, passed: 0, failed: 0, ms: 0 };
@@ -35,23 +37,30 @@ export default class TallyReporter {
     const name = this.#workspaceOf(module.moduleId);
     const totals = this.#workspaces.get(name);
     const hasFailed = module.state() === "failed";
+    const file = module.relativeModuleId.replace("/dist/", "/").replace(/js$/, "ts");
     let failed = 0;
     for (const test of module.children.allTests()) {
-      const { state, note = test.meta().skipReason } = test.result();
+      const { state, errors, note = test.meta().skipReason } = test.result();
       if (state === "passed") {
         totals.passed += 1;
       } else if (state === "failed") {
         failed += 1;
+        this.#addFailure(`${file} > ${test.fullName}`, errors[0]);
       } else if (!hasFailed && this.#vitest.config.testNamePattern === undefined) {
-        const file = module.relativeModuleId.replace("/dist/", "/").replace(/js$/, "ts");
         this.#skipped.push(`${file} > ${test.fullName}: ${note ?? "NO REASON GIVEN"}`);
         if (note === undefined) {
           failed += 1;
+          this.#addFailure(`${file} > ${test.fullName}`, { message: "skipped without a reason" });
           process.exitCode = 1;
         }
       }
     }
-    totals.failed += hasFailed ? Math.max(failed, 1) : failed;
+    if (hasFailed && failed === 0) {
+      failed = 1;
+      const suites = [module, ...module.children.allSuites()];
+      this.#addFailure(file, suites.flatMap((suite) => suite.errors())[0]);
+    }
+    totals.failed += failed;
     totals.ms += module.diagnostic().duration;
     totals.files -= 1;
     if (totals.files === 0) {
@@ -67,6 +76,16 @@ export default class TallyReporter {
 
   onTestRunEnd(_modules, unhandledErrors) {
     this.#errors = unhandledErrors.length;
+    unhandledErrors.forEach((error) =>
+      this.#addFailure(error.VITEST_TEST_PATH ?? "no test", error),
+    );
+  }
+
+  /** A failure takes one line, so that the end of a long log has all of them. */
+  #addFailure(name, error) {
+    const position = /[\w.-]+\.test\.[jt]s:\d+/.exec(error?.stack ?? "")?.[0] ?? "no position";
+    const message = String(error?.message).replaceAll(/\s+/g, " ").slice(0, 500);
+    this.#failures.push(`${name} (${position}): ${message}`);
   }
 
   #workspaceOf(moduleId) {
@@ -75,6 +94,7 @@ export default class TallyReporter {
 
   #printTotals() {
     this.#skipped.forEach((test) => process.stdout.write(`skipped: ${test}\n`));
+    this.#failures.forEach((failure) => process.stdout.write(`failed: ${failure}\n`));
     const sum = (key) => [...this.#workspaces.values()].reduce((all, each) => all + each[key], 0);
     const line = `${sum("passed")} passed, ${sum("failed") + this.#errors} failed\n`;
     const file = process.env.DT_TALLY_FILE;
