@@ -3,7 +3,8 @@ export { checkNames, definedFields, OptionChecker } from "./options/option-check
 export * as is from "./options/rules.ts";
 export { checkFields, describeValue, type Rule, type Rules } from "./options/rules.ts";
 export { encodeBytes, encodeNothing, writeBigUint64 } from "./bytes/encoders.ts";
-export { readDouble, readInt32, writeInt32 } from "./bytes/words.ts";
+export { checkUnsigned } from "./bytes/uint64.ts";
+export { readInt32, writeInt32 } from "./bytes/words.ts";
 export { bisect } from "./util/bisect.ts";
 export { CodedError } from "./util/coded-error.ts";
 export {

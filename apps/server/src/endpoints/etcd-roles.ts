@@ -19,7 +19,7 @@ export class ClusterRoles implements EtcdRoles {
   }
 
   async users(): Promise<readonly EtcdUser[]> {
-    const { users } = await this.#acl.show();
+    const { users } = await this.#acl().show();
     return this.#access.userNames.map((name) => ({
       name,
       roles: users.find((user) => user.name === `${KIND}${name}`)?.roles ?? [],
@@ -28,7 +28,7 @@ export class ClusterRoles implements EtcdRoles {
 
   async all(): Promise<readonly EtcdRole[]> {
     const groupId = await this.#groupId();
-    const { roles } = await this.#acl.show();
+    const { roles } = await this.#acl().show();
     return roles.map(({ name, grants }) => ({
       name,
       grants: grants
@@ -38,26 +38,30 @@ export class ClusterRoles implements EtcdRoles {
   }
 
   async add(name: string): Promise<void> {
-    await this.#acl.addRole(name).catch(toEtcdError);
+    await this.#acl().addRole(name).catch(toEtcdError);
   }
 
   async remove(name: string): Promise<void> {
-    await this.#acl.removeRole(name).catch(toEtcdError);
+    await this.#acl().removeRole(name).catch(toEtcdError);
   }
 
   async grant(role: string, right: "read" | "write", prefix: string): Promise<void> {
-    await this.#acl.grant(role, right, prefix, await this.#groupId()).catch(toEtcdError);
+    await this.#acl()
+      .grant(role, right, prefix, await this.#groupId())
+      .catch(toEtcdError);
   }
 
   async revoke(role: string, prefix: string): Promise<void> {
-    await this.#acl.revoke(role, prefix, await this.#groupId()).catch(toEtcdError);
+    await this.#acl()
+      .revoke(role, prefix, await this.#groupId())
+      .catch(toEtcdError);
   }
 
   async assign(user: string, added: readonly string[], removed: readonly string[]): Promise<void> {
-    await this.#acl.assign(`${KIND}${user}`, added, removed).catch(toEtcdError);
+    await this.#acl().assign(`${KIND}${user}`, added, removed).catch(toEtcdError);
   }
 
-  get #acl(): ClusterAcl {
+  #acl(): ClusterAcl {
     return new ClusterAcl(this.#client());
   }
 }

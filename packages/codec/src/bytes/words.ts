@@ -2,8 +2,6 @@
 // Buffer's methods validate their arguments and are often not inlined, so V8 allocates the numbers that they pass.
 // The callers of these functions must check the bounds. All values are big-endian.
 
-const DOUBLE = new DataView(new ArrayBuffer(8));
-
 export function readInt32(buf: Uint8Array, pos: number): number {
   return (buf[pos]! << 24) | (buf[pos + 1]! << 16) | (buf[pos + 2]! << 8) | buf[pos + 3]!;
 }
@@ -14,10 +12,4 @@ export function writeInt32(buf: Uint8Array, pos: number, value: number): void {
   buf[pos + 1] = value >>> 16;
   buf[pos + 2] = value >>> 8;
   buf[pos + 3] = value;
-}
-
-export function readDouble(buf: Uint8Array, pos: number): number {
-  DOUBLE.setInt32(0, readInt32(buf, pos));
-  DOUBLE.setInt32(4, readInt32(buf, pos + 4));
-  return DOUBLE.getFloat64(0);
 }

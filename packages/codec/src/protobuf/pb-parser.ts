@@ -102,7 +102,7 @@ export class PbParser {
     let pos: number;
     try {
       pos = this.#parse(buf, start, Math.min(end, messageEnd), messageEnd, sink);
-      if (pos === messageEnd && epoch === this.#epoch && !this.#isBetweenFields) {
+      if (pos === messageEnd && epoch === this.#epoch && !this.#isBetweenFields()) {
         throw malformed("truncated field", this.#length);
       }
     } catch (error) {
@@ -123,7 +123,7 @@ export class PbParser {
     this.#end(this.#epoch, false);
   }
 
-  get #isBetweenFields(): boolean {
+  #isBetweenFields(): boolean {
     return this.#state === State.tag && this.#filled === 0;
   }
 

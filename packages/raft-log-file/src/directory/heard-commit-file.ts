@@ -77,7 +77,7 @@ export class HeardCommitFile {
   /** Records a commit index. Writes are rate-limited, so it can be called at any frequency. */
   keep(heard: HeardCommit, nowMs: number = performance.now()): void {
     this.#latest = heard;
-    if (!this.#isDirty || nowMs < this.#nextMs) {
+    if (!this.#isDirty() || nowMs < this.#nextMs) {
       return;
     }
     this.#turnMs ??= this.#files.nextTurnMs(nowMs);
@@ -89,14 +89,14 @@ export class HeardCommitFile {
   }
 
   async close(): Promise<void> {
-    if (this.#isDirty) {
+    if (this.#isDirty()) {
       this.#write();
     }
     await this.#writing;
     await this.#files.release(this.#path);
   }
 
-  get #isDirty(): boolean {
+  #isDirty(): boolean {
     const { index, own } = this.#written;
     const latest = this.#latest;
     return latest.index > index || (latest.own !== undefined && latest.own.index !== own?.index);

@@ -99,7 +99,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
 
   onMessage(message: Message): void {
     const { inbox, disk, signal, availability } = this.#parts;
-    if (message.kind === MessageKind.heartbeatReply) {
+    const { kind } = message;
+    if (kind === MessageKind.heartbeatReply) {
       disk.onReply(message);
     }
     try {
@@ -107,7 +108,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
         if (this.#quiescence.isQuiescent) {
           this.#quiescence.wake();
         }
-        if (this.#readFastPath.tryHandle(message)) {
+        const isHeartbeat = kind === MessageKind.heartbeat || kind === MessageKind.heartbeatReply;
+        if (isHeartbeat && this.#readFastPath.tryHandle(message)) {
           return;
         }
       }
@@ -140,7 +142,9 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     this.#stepArrived(nowMs, wallMs);
     proposals.step(core.role === Role.leader, nowMs, wallMs);
     executor.isAwaited = core.role !== Role.leader && this.#stateMachine.isAwaited === true;
-    reads.step(nowMs, wallMs);
+    if (reads.queue.count > 0) {
+      reads.step(nowMs, wallMs);
+    }
     while (availability.stopped === null && core.hasOutput) {
       const output = core.takeInto(OUTPUT);
       if (output.leadershipLost) {

@@ -241,7 +241,7 @@ export class RaftServer {
     }
     const isTaken = this.#hosted.get(groupId)?.isOver === false;
     const faults = memberProblems(this.nodeId, members);
-    checkGroup(groupId, options, isTaken, this.#maxFrameBytes, faults, incarnation);
+    checkGroup(groupId, options, isTaken, this.#maxFrameBytes(), faults, incarnation);
     this.#assertOpen(groupId);
     const hosted = new HostedGroup<R>(served, {
       open: (_, ending, onClosed) => this.#open(served, options, ending, onClosed),
@@ -279,7 +279,7 @@ export class RaftServer {
       throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
     }
     const group = await hosted.whenOpen();
-    group.updateOptions(options, (next) => checkGroup(groupId, next, false, this.#maxFrameBytes));
+    group.updateOptions(options, (next) => checkGroup(groupId, next, false, this.#maxFrameBytes()));
   }
 
   /** An explicit `maxConnections` replaces the limit that the memory budget implies. */
@@ -295,7 +295,7 @@ export class RaftServer {
       .find((member) => addressText(member) === address);
   }
 
-  get #maxFrameBytes(): number {
+  #maxFrameBytes(): number {
     return this.#config.rpcServer?.maxFrameBytes ?? DEFAULTS.maxFrameBytes;
   }
 

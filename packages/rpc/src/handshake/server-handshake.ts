@@ -144,30 +144,30 @@ export class ServerHandshake extends Handshake {
   }
 
   #onRejected(reason: string, options: ErrorOptions = {}): void {
-    const user = this.#limitedUser;
+    const user = this.#limitedUser();
     if (user !== null) {
-      this.#auth?.limit.failed(this.#host, user, performance.now());
+      this.#auth?.limit.failed(this.#host(), user, performance.now());
     }
     this.rejectUnauthenticated(this.#helloSeq, reason, FAILED, options);
   }
 
   /** Rejects the client if its user and address have too many failed logins. */
   #mustWait(): boolean {
-    const user = this.#limitedUser;
+    const user = this.#limitedUser();
     const waitMs =
-      user === null ? 0 : (this.#auth?.limit.waitMs(this.#host, user, performance.now()) ?? 0);
+      user === null ? 0 : (this.#auth?.limit.waitMs(this.#host(), user, performance.now()) ?? 0);
     if (waitMs <= 0) {
       return false;
     }
     const code: ConnectionRejectionCode = "DT_RPC_LOGIN_LIMIT";
     const message = `too many failed logins for this user and address, wait ${Math.ceil(waitMs)} ms`;
-    const error = new RpcError({ code: "DT_RPC_REJECTED", reason: code, fact: this.#host });
+    const error = new RpcError({ code: "DT_RPC_REJECTED", reason: code, fact: this.#host() });
     this.reject(this.#helloSeq, { status: Status.flowControl, code, message }, error);
     return true;
   }
 
   /** The user that failures count against. Null if the mechanism is exempt, or the user is not known yet. */
-  get #limitedUser(): string | null {
+  #limitedUser(): string | null {
     const user = this.#exchange?.user;
     return this.#isGuessable ? (user === undefined ? "" : user) : null;
   }
@@ -182,7 +182,7 @@ export class ServerHandshake extends Handshake {
     });
   }
 
-  get #host(): string {
+  #host(): string {
     return this.deps.socket.remoteAddress ?? "unix";
   }
 }

@@ -85,7 +85,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
   async #begin(): Promise<void> {
     await this.#open(this.#options.from);
-    if (!this.#isClosed) {
+    if (!this.#isClosed()) {
       // A failed refresh is retried at the next interval.
       this.#refreshTimer = setInterval(
         () => void this.#open("earliest").catch(() => {}),
@@ -175,7 +175,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     this.close();
   }
 
-  get #isClosed(): boolean {
+  #isClosed(): boolean {
     return this.#closing.signal.aborted;
   }
 
@@ -188,7 +188,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
       }
     });
     this.#fetcher.schedule();
-    while (!this.#isClosed) {
+    while (!this.#isClosed()) {
       const run = this.#take();
       if (run !== null) {
         try {

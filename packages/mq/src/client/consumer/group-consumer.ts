@@ -106,7 +106,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#channel = channel;
     this.#options = resolveGroupOptions(group, names, options);
     this.#member = new GroupMember(channel, topics, group, names, this.#options, {
-      isClosed: () => this.#isClosed,
+      isClosed: () => this.#isClosed(),
       isFree: (name) => this.#isFree(name),
       onAssigned: (parts) => {
         this.#fetcher.follow(parts);
@@ -136,7 +136,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   /** Joins the group. Reading does this automatically. */
   open(): void {
-    if (!this.#isClosed) {
+    if (!this.#isClosed()) {
       this.#member.open();
     }
   }
@@ -216,7 +216,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#fetcher.schedule();
     for (;;) {
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
-      if (this.#isClosed || this.#error !== null) {
+      if (this.#isClosed() || this.#error !== null) {
         run.stop();
       }
       run.poll();
@@ -243,12 +243,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   /** A closing member no longer waits for the handler of this message. */
   #releaseHandler(message: ReceivedMessage): void {
     this.#handlers.delete(message);
-    if (this.#isIdle) {
+    if (this.#isIdle()) {
       this.#onIdle?.();
     }
   }
 
-  get #isIdle(): boolean {
+  #isIdle(): boolean {
     return (
       this.#active.length === 0 ||
       (this.#closing?.state === "inHandler" && this.#handlers.size === 0)
@@ -364,14 +364,14 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#fetcher.close();
     this.#notify();
     // A handler or callback may hang, and an iterator may never be advanced again.
-    const isInBody = this.#runCalls === 0 && !this.#isIdle;
+    const isInBody = this.#runCalls === 0 && !this.#isIdle();
     const waitMs = isInBody ? LOOP_WAIT_MS + this.#options.sessionTimeoutMs : HANDLER_WAIT_MS;
     const late = Promise.withResolvers<void>();
     const timer = setTimeout(late.resolve, waitMs).unref();
-    if (!this.#isIdle) {
+    if (!this.#isIdle()) {
       await Promise.race([late.promise, new Promise<void>((resolve) => (this.#onIdle = resolve))]);
     }
-    callbacks.revoke([...parts.values()], !this.#isIdle);
+    callbacks.revoke([...parts.values()], !this.#isIdle());
     await Promise.race([late.promise, callbacks.settled]);
     clearTimeout(timer);
     await this.#member.close();
@@ -382,7 +382,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   #onCallback(parts: readonly AssignedPartition[]): void {
     const { failure } = this.#member.callbacks;
-    if (failure !== null && !this.#isClosed) {
+    if (failure !== null && !this.#isClosed()) {
       this.#startClosing(failure);
       // The loop reports the callback's error, and a later call of `close()` reports this one.
       this.close().catch(() => {});
@@ -398,14 +398,14 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return this.close();
   }
 
-  get #isClosed(): boolean {
+  #isClosed(): boolean {
     return this.#closing !== null;
   }
 
   async *#runs(): AsyncGenerator<GroupRun, void, void> {
     this.open();
     this.#fetcher.schedule();
-    while (!this.#isClosed) {
+    while (!this.#isClosed()) {
       const part = this.#acquire();
       if (part !== null) {
         try {
@@ -428,7 +428,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       throw this.#closing.cause.error;
     }
     const error = this.#error;
-    if (error !== null && !this.#isClosed) {
+    if (error !== null && !this.#isClosed()) {
       // A final error also ends every later loop.
       this.#error = isFinal(error) ? error : null;
       throw error;

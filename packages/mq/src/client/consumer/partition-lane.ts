@@ -90,22 +90,22 @@ export class PartitionLane {
 
   #hasNext(): boolean {
     // A lane without handlers ends with its messages, so that the other partitions get their turn.
-    while (this.#next === this.#messages.length && this.running > 0 && this.#canRefill) {
+    while (this.#next === this.#messages.length && this.running > 0 && this.#canRefill()) {
       this.#refill();
     }
-    return this.#next < this.#messages.length && this.#hasRoom;
+    return this.#next < this.#messages.length && this.#hasRoom();
   }
 
-  get #hasRoom(): boolean {
+  #hasRoom(): boolean {
     return !this.isOver && this.#unfinished.size - this.running < MAX_WAITING;
   }
 
-  get #canRefill(): boolean {
+  #canRefill(): boolean {
     return (
       this.part.isReady &&
       !this.part.isPaused &&
       this.failure === null &&
-      this.#hasRoom &&
+      this.#hasRoom() &&
       this.#runCount - this.running < MAX_WAITING_RUNS
     );
   }

@@ -115,7 +115,7 @@ export class Compactor {
     if (this.#running !== null || !isCompacted(this.#options())) {
       return;
     }
-    if (this.#spareBytes > this.#neededBytes) {
+    if (this.#spareBytes() > this.#neededBytes) {
       this.#running = this.#retry();
     } else if (
       performance.now() >= this.#retryAtMs &&
@@ -124,7 +124,7 @@ export class Compactor {
         this.#options(),
         this.#deferredStampMs,
         Date.now(),
-        this.#isSpaceShort,
+        this.#isSpaceShort(),
       )
     ) {
       this.#running = this.#run();
@@ -139,16 +139,16 @@ export class Compactor {
     const nowMs = performance.now();
     if (nowMs >= this.#spaceCheckMs && this.#term !== 0) {
       this.#spaceCheckMs = nowMs + SPACE_CHECK_MS;
-      if (this.#isSpaceShort || this.#neededBytes < Infinity) {
+      if (this.#isSpaceShort() || this.#neededBytes < Infinity) {
         this.check();
       }
     }
-    if (this.#claimedBytes > 0 && this.#spareBytes < this.#claimedBytes) {
+    if (this.#claimedBytes > 0 && this.#spareBytes() < this.#claimedBytes) {
       return false;
     }
     return (
       !this.#group.lacksSpace ||
-      (this.#spareBytes > end - start &&
+      (this.#spareBytes() > end - start &&
         isCompacted(this.#options()) &&
         hasOnlyTombstones(body, start, end))
     );
@@ -158,12 +158,12 @@ export class Compactor {
     this.#claimedBytes = bytes + Math.min(bytes / 2, MAX_MARGIN_BYTES);
   }
 
-  get #spareBytes(): number {
+  #spareBytes(): number {
     return this.#group.spareBytes ?? (this.#group.lacksSpace ? 0 : Infinity);
   }
 
-  get #isSpaceShort(): boolean {
-    return this.#spareBytes < this.#state.retainedBytes * SHORT_FACTOR;
+  #isSpaceShort(): boolean {
+    return this.#spareBytes() < this.#state.retainedBytes * SHORT_FACTOR;
   }
 
   /**
@@ -197,7 +197,7 @@ export class Compactor {
       // The next check tries again.
       () => false,
     );
-    if (isAwake && this.#spareBytes > this.#neededBytes) {
+    if (isAwake && this.#spareBytes() > this.#neededBytes) {
       await this.#run();
     } else {
       this.#running = null;
@@ -207,7 +207,7 @@ export class Compactor {
 
   async #run(): Promise<void> {
     const term = this.#term;
-    const spareBytes = this.#spareBytes;
+    const spareBytes = this.#spareBytes();
     const keptBytes = spareBytes > this.#neededBytes ? spareBytes : spareBytes * KEPT_SHARE;
     this.#claim(Math.min(this.#state.retainedBytes, keptBytes));
     this.#neededBytes = Infinity;
@@ -295,13 +295,13 @@ export class Compactor {
         minGainBytes: MIN_GAIN_BYTES,
         room: (survivingBytes) => {
           neededBytes = survivingBytes;
-          const roomBytes = survivingBytes <= reserveBytes ? Infinity : this.#spareBytes;
+          const roomBytes = survivingBytes <= reserveBytes ? Infinity : this.#spareBytes();
           this.#claim(Math.min(survivingBytes, roomBytes));
           return roomBytes;
         },
         write: (payload) => {
           this.#require(term);
-          if (this.#spareBytes === 0 && neededBytes > reserveBytes) {
+          if (this.#spareBytes() === 0 && neededBytes > reserveBytes) {
             throw rejected("DT_MQ_NO_SPACE");
           }
           this.#claimedBytes -= payload.length;

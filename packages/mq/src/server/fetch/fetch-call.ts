@@ -184,7 +184,7 @@ export class FetchCall implements CancelTarget {
       this.run();
       return;
     }
-    if (!memoryBudget.tryReserve("responses", this.#waitingBytes)) {
+    if (!memoryBudget.tryReserve("responses", this.#waitingBytes())) {
       this.#fail(overBudget());
       return;
     }
@@ -194,7 +194,7 @@ export class FetchCall implements CancelTarget {
     connection.streams.listen(seq, this);
   }
 
-  get #waitingBytes(): number {
+  #waitingBytes(): number {
     return CALL_BYTES + this.#wanted.parts.length * PART_BYTES;
   }
 
@@ -202,7 +202,7 @@ export class FetchCall implements CancelTarget {
     if (this.#timer !== null) {
       clearTimeout(this.#timer);
       this.#timer = null;
-      memoryBudget.release("responses", this.#waitingBytes);
+      memoryBudget.release("responses", this.#waitingBytes());
       const { connection, seq } = this.#request;
       connection.streams.unlisten(seq, this);
     }

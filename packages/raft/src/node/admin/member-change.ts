@@ -74,7 +74,7 @@ export class MemberChange {
     this.#assertMembers();
   }
 
-  get #isOver(): boolean {
+  #isOver(): boolean {
     const { deadlineMs, signal } = this.#rules;
     return signal?.aborted === true || this.#parts.nowMs() >= deadlineMs;
   }
@@ -101,7 +101,7 @@ export class MemberChange {
       // A transfer to a stalled member fails immediately, so retrying it would spin.
       if (successors.every((id) => core.isStalled(id))) {
         await adminRequests.until(() =>
-          this.#isOver || !successors.every((id) => core.isStalled(id)) ? DONE : null,
+          this.#isOver() || !successors.every((id) => core.isStalled(id)) ? DONE : null,
         );
       }
       try {
@@ -109,7 +109,7 @@ export class MemberChange {
         return;
       } catch (error) {
         const isFailed = error instanceof RaftError && error.code === "DT_RAFT_TRANSFER_FAILED";
-        if (!isFailed || this.#isOver) {
+        if (!isFailed || this.#isOver()) {
           throw error;
         }
       }
@@ -136,7 +136,7 @@ export class MemberChange {
       }
       const isWorthWaiting =
         response.refusal.reason === "behind" || response.refusal.reason === "notReady";
-      if (!isWorthWaiting || this.#isOver) {
+      if (!isWorthWaiting || this.#isOver()) {
         throw this.#parts.adminRequests.errorOf(response.refusal);
       }
       await this.#untilLater();

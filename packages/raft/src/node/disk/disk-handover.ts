@@ -107,7 +107,7 @@ export class DiskHandover {
     return this.#decision === DiskDecision.full;
   }
 
-  get #isFull(): boolean {
+  #isFull(): boolean {
     return this.#parts.writes.isFull || this.#parts.tasks?.isFull === true;
   }
 
@@ -156,16 +156,16 @@ export class DiskHandover {
   withDiskStatus(reply: HeartbeatReply): HeartbeatReply {
     const { core, stateMachine, nowMs } = this.#parts;
     const now = nowMs();
-    if (this.#isFull) {
+    if (this.#isFull()) {
       this.#fullMs = now;
     }
-    const isLow = this.#isFull || stateMachine.lacksSpace === true;
+    const isLow = this.#isFull() || stateMachine.lacksSpace === true;
     const left = isLow ? DiskSpace.low : DiskSpace.free;
     const unfit = isLow ? DiskSpace.fullAndLow : DiskSpace.full;
     const isAvoided =
       now - this.#fullMs < FULL_LASTS_MS || now - this.#noSnapshotMs < NO_SNAPSHOT_LASTS_MS;
     const diskSpace = isAvoided ? unfit : left;
-    const spare = this.#isFull ? 0 : stateMachine.spareBytes;
+    const spare = this.#isFull() ? 0 : stateMachine.spareBytes;
     const spareBytes = spare === undefined ? 0 : Math.max(1, spare);
     return { ...reply, diskSpace, diskWriteMs: this.#ownMs(), spareBytes, applyMs: core.applyMs };
   }
@@ -197,7 +197,7 @@ export class DiskHandover {
       this.#nextTryMs = nowMs + RETRY_MS;
     }
     this.unsyncedBytes = writes.byteLength - sealedBytes;
-    if (this.#isFull) {
+    if (this.#isFull()) {
       return this.#transfer("full", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.full;
     }
     // Resume accepting writes at half the limit.

@@ -49,7 +49,7 @@ export class DiskPeers {
   spareBytes(nowMs: number): number {
     let lowest = Infinity;
     for (const { heardMs, spareBytes } of this.#disks.values()) {
-      if (nowMs - heardMs < this.#freshMs) {
+      if (nowMs - heardMs < this.#freshMs()) {
         lowest = Math.min(lowest, spareBytes);
       }
     }
@@ -58,7 +58,7 @@ export class DiskPeers {
 
   /** Whether a follower recently reported low space. Silent followers do not count, because they receive no entries. */
   isLow(nowMs: number): boolean {
-    return nowMs - this.#lowMs < this.#freshMs;
+    return nowMs - this.#lowMs < this.#freshMs();
   }
 
   /** Returns the most up-to-date voter that has space, or 0. */
@@ -92,7 +92,7 @@ export class DiskPeers {
     const disk = this.#disks.get(id);
     return (
       disk !== undefined &&
-      nowMs - disk.heardMs < this.#freshMs &&
+      nowMs - disk.heardMs < this.#freshMs() &&
       (disk.space === DiskSpace.full ||
         disk.space === DiskSpace.fullAndLow ||
         disk.writeMs >= slowMs)
@@ -104,13 +104,13 @@ export class DiskPeers {
   }
 
   /** How long a report stays valid. Longer than the maximum heartbeat interval. */
-  get #freshMs(): number {
+  #freshMs(): number {
     const { electionTimeoutMinMs, heartbeatMs } = this.#options;
     return Math.max(electionTimeoutMinMs, (MOST_INTERVALS + 1) * heartbeatMs);
   }
 
   #first(nowMs: number, isFit: (disk: PeerDisk, id: NodeId) => boolean): NodeId {
-    const freshMs = this.#freshMs;
+    const freshMs = this.#freshMs();
     const { voters, nextVoters } = this.#core.configuration;
     const eligible = nextVoters.length > 0 ? nextVoters : voters;
     const [best] = this.#core

@@ -1,11 +1,6 @@
 // Hot path: per round of reads. Bench: dt bench kv --op get. No closures, no promises.
 import type { Clock } from "@dt/fiber";
-import {
-  type Heartbeat,
-  type HeartbeatReply,
-  type Message,
-  MessageKind,
-} from "../../core/message.ts";
+import { type Heartbeat, type HeartbeatReply, MessageKind } from "../../core/message.ts";
 import type { GroupParts } from "../group-parts.ts";
 import { type GroupTicks, TICK } from "../scheduler/group-ticks.ts";
 import { outsideCalls } from "../sessions/session-call.ts";
@@ -55,12 +50,10 @@ export class ReadFastPath<R> {
   }
 
   /** Handles a heartbeat or heartbeat response of the current term. Returns false for a message that needs a turn. */
-  tryHandle(message: Message): boolean {
+  tryHandle(message: Heartbeat | HeartbeatReply): boolean {
     const { core, adminRequests, signal } = this.#parts;
     const isHandled =
-      message.kind === MessageKind.heartbeat
-        ? this.#reply(message)
-        : message.kind === MessageKind.heartbeatReply && this.#confirm(message);
+      message.kind === MessageKind.heartbeat ? this.#reply(message) : this.#confirm(message);
     if (isHandled && core.isRoundDue) {
       this.#requestRound();
     } else if (isHandled && (core.hasOutput || adminRequests.isBusy)) {

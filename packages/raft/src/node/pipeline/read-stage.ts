@@ -66,7 +66,7 @@ export class ReadStage {
       waiter.fail(availability.rejection);
     } else if (
       core.role !== Role.leader &&
-      (!mayAskLeader || core.leaderId === 0 || this.#completeIndex < this.#overdueIndex)
+      (!mayAskLeader || core.leaderId === 0 || this.#completeIndex() < this.#overdueIndex)
     ) {
       waiter.fail(availability.notLeader);
     } else if (this.queue.count >= options.maxPendingReads) {
@@ -121,7 +121,7 @@ export class ReadStage {
   }
 
   /** The applied index, or 0 during a restore. */
-  get #completeIndex(): number {
+  #completeIndex(): number {
     const { applies } = this.#parts;
     return applies.isIncomplete ? 0 : applies.appliedIndex;
   }
@@ -129,7 +129,11 @@ export class ReadStage {
   /** Sends the reads of a lagging or restoring replica to the leader. Clients of every version follow NOT_LEADER. */
   #rejectOverdue(nowMs: number): void {
     const { availability, options } = this.#parts;
-    const index = this.queue.overdueIndex(this.#completeIndex, nowMs, options.electionTimeoutMinMs);
+    const index = this.queue.overdueIndex(
+      this.#completeIndex(),
+      nowMs,
+      options.electionTimeoutMinMs,
+    );
     if (index > 0) {
       this.#overdueIndex = index;
       this.queue.failAll(availability.notLeader);

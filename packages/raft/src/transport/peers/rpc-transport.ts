@@ -238,21 +238,22 @@ export class RpcTransport implements RaftTransport {
   }
 
   send(groupId: number, message: Message, incarnation = FIRST_INCARNATION): boolean {
-    const link = this.#links.to(message.to);
+    const { kind, to } = message;
+    const link = this.#links.to(to);
     let isSent = false;
     try {
       if (link === null) {
-        this.#links.redial(message.to);
+        this.#links.redial(to);
       } else {
         const hasTails = (link.features & Feature.tails) !== 0;
         const encode = hasTails ? this.#encodeWithTail : encodeMessageBody;
         this.#incarnation = incarnation;
-        const client = isBulk(message.kind) || !link.urgent.isConnected ? link.client : link.urgent;
-        isSent = client.oneWay(messageCommand(message.kind), groupId, encode, message);
+        const client = isBulk(kind) || !link.urgent.isConnected ? link.client : link.urgent;
+        isSent = client.oneWay(messageCommand(kind), groupId, encode, message);
       }
     } catch (err) {
       // The message exceeds the peer's frame limit, which may differ from this node's. That must not stop the group.
-      this.#logger.error({ peer: message.to, groupId, err }, "failed to send a message");
+      this.#logger.error({ peer: to, groupId, err }, "failed to send a message");
     }
     if (!isSent) {
       this.counters.dropped++;

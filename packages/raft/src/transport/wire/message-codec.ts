@@ -1,13 +1,13 @@
 // Hot path: per append message (a batch of entries), not per entry. Bench: apps/bench raft.
-import { readUint64, type ByteWriter } from "@dt/codec";
-import { readDouble } from "@dt/codec/internal";
+import type { ByteWriter } from "@dt/codec";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { MessageKind, type Append, type DiskSpace, type Message } from "../../core/message.ts";
 import { NOT_CONFIRMED } from "../../core/read/remote-reads.ts";
 import { BatchMemory, isReusable, takeOnce } from "../../entry/batch-memory.ts";
 import { scanRecords, type RecordFault } from "../../entry/entry-batch.ts";
+import { fields, getUint64, viewOf } from "./fields.ts";
 import { HEADER_BYTES, hasSafeTerm, hasSafeUint64, readTerm } from "./message-header.ts";
-import { TAIL_BYTES, tailNumber, writeDouble, writeTail } from "./message-tail.ts";
+import { TAIL_BYTES, tailNumber, writeTail } from "./message-tail.ts";
 import {
   CHUNK_UINT64_AT,
   decodeChunk,
@@ -76,7 +76,8 @@ export type DecodedMessage =
 
 /** Writes a message body in the format that all versions read. The kind is sent as the frame's command. */
 export function encodeMessageBody(writer: ByteWriter, message: Message): void {
-  encodeBody(writer, message, 0);
+  encodeBody(writer, message, false);
+  fields.flushTo(writer);
 }
 
 /** Writes a message body with trailing fields, for a peer that announces `has:tails`. */
@@ -85,90 +86,79 @@ export function encodeWithTail(
   message: Message,
   incarnation: number = FIRST_INCARNATION,
 ): void {
-  const tailBytes = TAIL_BYTES[message.kind];
-  encodeBody(writer, message, tailBytes);
-  writer.ensure(tailBytes);
-  writeTail(writer, message);
-  writeDouble(writer, incarnation);
-  if (message.kind === MessageKind.appendReply) {
-    writeDouble(writer, message.isCommitAwaited === true ? 1 : 0);
-  } else if (message.kind === MessageKind.append || message.kind === MessageKind.heartbeat) {
-    writeDouble(writer, message.commitTerm ?? 0);
-  } else if (message.kind === MessageKind.preVoteReply || message.kind === MessageKind.voteReply) {
-    writeDouble(writer, message.level ?? 0);
-  } else if (message.kind === MessageKind.heartbeatReply) {
-    writeDouble(writer, message.spareBytes ?? 0);
-    writeDouble(writer, message.applyMs ?? 0);
-  }
+  encodeBody(writer, message, true);
+  writeTail(message, incarnation);
+  fields.flushTo(writer);
 }
 
-function encodeBody(writer: ByteWriter, message: Message, tailBytes: number): void {
-  writer.ensure(BODY_BYTES[message.kind]);
-  writer.u32(message.from);
-  writer.u32(message.to);
-  writer.u64(message.term);
-  writer.buf[writer.pos - 8] = tailBytes;
-  switch (message.kind) {
+/** May leave the end of the body in `fields`. */
+function encodeBody(writer: ByteWriter, message: Message, hasTail: boolean): void {
+  const { kind, from, to, term } = message;
+  fields.begin(from, to, term, hasTail ? TAIL_BYTES[kind] : 0);
+  switch (kind) {
     case MessageKind.preVote:
     case MessageKind.vote:
-      writer.u64(message.lastIndex);
-      writer.u64(message.lastTerm);
-      writer.u8(message.isSuccessor ? 1 : 0);
+      fields.u64(message.lastIndex);
+      fields.u64(message.lastTerm);
+      fields.flag(message.isSuccessor);
       return;
     case MessageKind.preVoteReply:
     case MessageKind.voteReply:
-      writer.u8(message.granted ? 1 : 0);
-      writer.u64(message.removedAtIndex);
+      fields.flag(message.granted);
+      fields.u64(message.removedAtIndex);
       return;
     case MessageKind.append:
       encodeAppend(writer, message);
       return;
     case MessageKind.appendReply:
-      writer.u8(message.accepted ? 1 : 0);
-      writer.u64(message.index);
-      writer.u64(message.hintIndex);
-      writer.u64(message.hintTerm);
-      writeDouble(writer, message.sentAtMs);
-      writer.u64(message.readToken);
+      fields.flag(message.accepted);
+      fields.u64(message.index);
+      fields.u64(message.hintIndex);
+      fields.u64(message.hintTerm);
+      fields.double(message.sentAtMs);
+      fields.u64(message.readToken);
       return;
     case MessageKind.heartbeat:
-      writer.u64(message.commitIndex);
-      writeDouble(writer, message.sentAtMs);
-      writer.u64(message.readToken);
-      writer.u64(message.leaderCommitIndex);
+      fields.u64(message.commitIndex);
+      fields.double(message.sentAtMs);
+      fields.u64(message.readToken);
+      fields.u64(message.leaderCommitIndex);
       return;
     case MessageKind.heartbeatReply:
-      writeDouble(writer, message.sentAtMs);
-      writer.u64(message.readToken);
+      fields.double(message.sentAtMs);
+      fields.u64(message.readToken);
       return;
     case MessageKind.snapshotChunk:
+      fields.flushTo(writer);
       encodeChunk(writer, message);
       return;
     case MessageKind.snapshotReply:
+      fields.flushTo(writer);
       encodeSnapshotReply(writer, message);
       return;
     case MessageKind.timeoutNow:
       return;
     case MessageKind.readIndex:
-      writer.u32(message.run);
-      writer.u64(message.token);
+      fields.u32(message.run);
+      fields.u64(message.token);
       return;
     case MessageKind.readIndexReply:
-      writer.u8(message.index === NOT_CONFIRMED ? 0 : 1);
-      writer.u32(message.run);
-      writer.u64(message.token);
-      writer.u64(Math.max(message.index, 0));
+      fields.flag(message.index !== NOT_CONFIRMED);
+      fields.u32(message.run);
+      fields.u64(message.token);
+      fields.u64(Math.max(message.index, 0));
       return;
   }
 }
 
 function encodeAppend(writer: ByteWriter, message: Append): void {
-  writer.u64(message.prevIndex);
-  writer.u64(message.prevTerm);
-  writer.u32(message.batches[0]?.prevChain ?? 0);
-  writer.u64(message.commitIndex);
-  writeDouble(writer, message.sentAtMs);
-  writer.u64(message.readToken);
+  fields.u64(message.prevIndex);
+  fields.u64(message.prevTerm);
+  fields.u32(message.batches[0]?.prevChain ?? 0);
+  fields.u64(message.commitIndex);
+  fields.double(message.sentAtMs);
+  fields.u64(message.readToken);
+  fields.flushTo(writer);
   for (const batch of message.batches) {
     writer.bytes(batch.bytes);
   }
@@ -202,14 +192,15 @@ export function decodeMessageBody(
   if (!isMessageKind(kind)) {
     return { message: null, fault: { reason: "kind", kind } };
   }
-  const tailBytes = end - start < HEADER_BYTES ? 0 : buf.readUInt8(start + 8);
+  const view = viewOf(buf);
+  const tailBytes = end - start < HEADER_BYTES ? 0 : view.getUint8(start + 8);
   const tailAt = end - tailBytes;
   const bytes = tailAt - start;
   const want = BODY_BYTES[kind];
   if (isOpenEnded(kind) ? bytes < want : bytes !== want) {
     return { message: null, fault: { reason: "length", bytes } };
   }
-  if (!uint64sAreSafe(kind, buf, start)) {
+  if (!uint64sAreSafe(kind, view, start)) {
     return { message: null, fault: { reason: "range" } };
   }
   if (kind === MessageKind.append) {
@@ -218,13 +209,13 @@ export function decodeMessageBody(
   if (kind === MessageKind.snapshotChunk || kind === MessageKind.snapshotReply) {
     const message =
       kind === MessageKind.snapshotChunk
-        ? decodeChunk(buf, start, tailAt, tailNumber(buf, tailAt, end, 0))
+        ? decodeChunk(buf, start, tailAt, tailNumber(view, tailAt, end, 0))
         : decodeSnapshotReply(buf, start, tailAt);
     return message === null
       ? { message: null, fault: { reason: "snapshot" } }
       : { message, fault: null };
   }
-  return { message: decodeFixed(kind, buf, start, tailAt, end), fault: null };
+  return { message: decodeFixed(kind, view, start, tailAt, end), fault: null };
 }
 
 /** Whether a variable part follows the fixed bytes. */
@@ -257,13 +248,13 @@ const UINT64_AT: Record<MessageKind, readonly number[]> = {
   [MessageKind.readIndexReply]: [21, 29],
 };
 
-function uint64sAreSafe(kind: MessageKind, buf: Buffer, start: number): boolean {
+function uint64sAreSafe(kind: MessageKind, view: DataView, start: number): boolean {
   for (const at of UINT64_AT[kind]) {
-    if (!hasSafeUint64(buf, start + at)) {
+    if (!hasSafeUint64(view, start + at)) {
       return false;
     }
   }
-  return hasSafeTerm(buf, start);
+  return hasSafeTerm(view, start);
 }
 
 function decodeAppend(
@@ -273,31 +264,32 @@ function decodeAppend(
   end: number,
   isReused: boolean,
 ): DecodedMessage {
-  const prevIndex = readUint64(buf, start + 16);
-  const prevTerm = readUint64(buf, start + 24);
+  const view = viewOf(buf);
+  const prevIndex = getUint64(view, start + 16);
+  const prevTerm = getUint64(view, start + 24);
   const bytes = tailAt - start - APPEND_HEADER_BYTES;
   const memory = isReused && isReusable(bytes) ? BatchMemory.take(bytes) : undefined;
   const records = memory?.buf ?? (isReused ? takeOnce(bytes) : Buffer.allocUnsafeSlow(bytes));
   buf.copy(records, 0, start + APPEND_HEADER_BYTES, tailAt);
-  const prevChain = buf.readUInt32BE(start + 32);
+  const prevChain = view.getUint32(start + 32);
   const run = scanRecords(records, 0, bytes, prevIndex, prevTerm, prevChain, memory);
   if (run.fault !== null) {
     return { message: null, fault: { reason: "records", record: run.fault } };
   }
   const message: Append = {
     kind: MessageKind.append,
-    from: buf.readUInt32BE(start),
-    to: buf.readUInt32BE(start + 4),
-    term: readTerm(buf, start),
+    from: view.getUint32(start),
+    to: view.getUint32(start + 4),
+    term: readTerm(view, start),
     prevIndex,
     prevTerm,
     batches: run.batches,
-    commitIndex: readUint64(buf, start + 36),
-    sentAtMs: readDouble(buf, start + 44),
-    readToken: readUint64(buf, start + 52),
-    clockMs: tailNumber(buf, tailAt, end, 0),
-    clockRun: tailNumber(buf, tailAt, end, 8),
-    commitTerm: tailNumber(buf, tailAt, end, 24),
+    commitIndex: getUint64(view, start + 36),
+    sentAtMs: view.getFloat64(start + 44),
+    readToken: getUint64(view, start + 52),
+    clockMs: tailNumber(view, tailAt, end, 0),
+    clockRun: tailNumber(view, tailAt, end, 8),
+    commitTerm: tailNumber(view, tailAt, end, 24),
   };
   return { message, fault: null };
 }
@@ -309,14 +301,14 @@ type FixedKind = Exclude<
 
 function decodeFixed(
   kind: FixedKind,
-  buf: Buffer,
+  view: DataView,
   start: number,
   tailAt: number,
   end: number,
 ): Extract<Message, { kind: FixedKind }> {
-  const from = buf.readUInt32BE(start);
-  const to = buf.readUInt32BE(start + 4);
-  const term = readTerm(buf, start);
+  const from = view.getUint32(start);
+  const to = view.getUint32(start + 4);
+  const term = readTerm(view, start);
   const at = start + HEADER_BYTES;
   switch (kind) {
     case MessageKind.preVote:
@@ -326,9 +318,9 @@ function decodeFixed(
         from,
         to,
         term,
-        lastIndex: readUint64(buf, at),
-        lastTerm: readUint64(buf, at + 8),
-        isSuccessor: buf.readUInt8(at + 16) === 1,
+        lastIndex: getUint64(view, at),
+        lastTerm: getUint64(view, at + 8),
+        isSuccessor: view.getUint8(at + 16) === 1,
       };
     case MessageKind.preVoteReply:
     case MessageKind.voteReply:
@@ -337,10 +329,10 @@ function decodeFixed(
         from,
         to,
         term,
-        granted: buf.readUInt8(at) === 1,
-        removedAtIndex: readUint64(buf, at + 1),
-        wallMs: tailNumber(buf, tailAt, end, 0),
-        level: tailNumber(buf, tailAt, end, 16),
+        granted: view.getUint8(at) === 1,
+        removedAtIndex: getUint64(view, at + 1),
+        wallMs: tailNumber(view, tailAt, end, 0),
+        level: tailNumber(view, tailAt, end, 16),
       };
     case MessageKind.appendReply:
       return {
@@ -348,16 +340,16 @@ function decodeFixed(
         from,
         to,
         term,
-        accepted: buf.readUInt8(at) === 1,
-        index: readUint64(buf, at + 1),
-        hintIndex: readUint64(buf, at + 9),
-        hintTerm: readUint64(buf, at + 17),
-        sentAtMs: readDouble(buf, at + 25),
-        readToken: readUint64(buf, at + 33),
-        clockMs: tailNumber(buf, tailAt, end, 0),
-        clockRun: tailNumber(buf, tailAt, end, 8),
-        promiseMs: tailNumber(buf, tailAt, end, 16),
-        isCommitAwaited: tailNumber(buf, tailAt, end, 32) === 1,
+        accepted: view.getUint8(at) === 1,
+        index: getUint64(view, at + 1),
+        hintIndex: getUint64(view, at + 9),
+        hintTerm: getUint64(view, at + 17),
+        sentAtMs: view.getFloat64(at + 25),
+        readToken: getUint64(view, at + 33),
+        clockMs: tailNumber(view, tailAt, end, 0),
+        clockRun: tailNumber(view, tailAt, end, 8),
+        promiseMs: tailNumber(view, tailAt, end, 16),
+        isCommitAwaited: tailNumber(view, tailAt, end, 32) === 1,
       };
     case MessageKind.heartbeat:
       return {
@@ -365,28 +357,28 @@ function decodeFixed(
         from,
         to,
         term,
-        commitIndex: readUint64(buf, at),
-        sentAtMs: readDouble(buf, at + 8),
-        readToken: readUint64(buf, at + 16),
-        leaderCommitIndex: readUint64(buf, at + 24),
-        clockMs: tailNumber(buf, tailAt, end, 0),
-        clockRun: tailNumber(buf, tailAt, end, 8),
-        isLeaseless: tailNumber(buf, tailAt, end, 16) === 1,
-        commitTerm: tailNumber(buf, tailAt, end, 32),
+        commitIndex: getUint64(view, at),
+        sentAtMs: view.getFloat64(at + 8),
+        readToken: getUint64(view, at + 16),
+        leaderCommitIndex: getUint64(view, at + 24),
+        clockMs: tailNumber(view, tailAt, end, 0),
+        clockRun: tailNumber(view, tailAt, end, 8),
+        isLeaseless: tailNumber(view, tailAt, end, 16) === 1,
+        commitTerm: tailNumber(view, tailAt, end, 32),
       };
     case MessageKind.timeoutNow:
       return { kind, from, to, term };
     case MessageKind.readIndex:
-      return { kind, from, to, term, run: buf.readUInt32BE(at), token: readUint64(buf, at + 4) };
+      return { kind, from, to, term, run: view.getUint32(at), token: getUint64(view, at + 4) };
     case MessageKind.readIndexReply:
       return {
         kind,
         from,
         to,
         term,
-        run: buf.readUInt32BE(at + 1),
-        token: readUint64(buf, at + 5),
-        index: buf.readUInt8(at) === 1 ? readUint64(buf, at + 13) : NOT_CONFIRMED,
+        run: view.getUint32(at + 1),
+        token: getUint64(view, at + 5),
+        index: view.getUint8(at) === 1 ? getUint64(view, at + 13) : NOT_CONFIRMED,
       };
     case MessageKind.heartbeatReply:
       return {
@@ -394,17 +386,17 @@ function decodeFixed(
         from,
         to,
         term,
-        sentAtMs: readDouble(buf, at),
-        readToken: readUint64(buf, at + 8),
-        wallMs: tailNumber(buf, tailAt, end, 0),
-        diskSpace: tailNumber(buf, tailAt, end, 8) as DiskSpace,
-        diskWriteMs: tailNumber(buf, tailAt, end, 16),
-        clockMs: tailNumber(buf, tailAt, end, 24),
-        clockRun: tailNumber(buf, tailAt, end, 32),
-        level: tailNumber(buf, tailAt, end, 40),
-        promiseMs: tailNumber(buf, tailAt, end, 48),
-        spareBytes: tailNumber(buf, tailAt, end, 64),
-        applyMs: tailNumber(buf, tailAt, end, 72),
+        sentAtMs: view.getFloat64(at),
+        readToken: getUint64(view, at + 8),
+        wallMs: tailNumber(view, tailAt, end, 0),
+        diskSpace: tailNumber(view, tailAt, end, 8) as DiskSpace,
+        diskWriteMs: tailNumber(view, tailAt, end, 16),
+        clockMs: tailNumber(view, tailAt, end, 24),
+        clockRun: tailNumber(view, tailAt, end, 32),
+        level: tailNumber(view, tailAt, end, 40),
+        promiseMs: tailNumber(view, tailAt, end, 48),
+        spareBytes: tailNumber(view, tailAt, end, 64),
+        applyMs: tailNumber(view, tailAt, end, 72),
       };
   }
 }

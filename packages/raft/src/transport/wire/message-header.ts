@@ -10,14 +10,14 @@ const MAX_SAFE_HIGH = 0x1f_ffff;
 const TERM_HIGH = 0x00ff_ffff;
 
 /** Reads the term of the message at `start`, without the length in its first byte. */
-export function readTerm(buf: Buffer, start: number): number {
-  return joinUint64(buf.readUInt32BE(start + 8) & TERM_HIGH, buf.readUInt32BE(start + 12));
+export function readTerm(view: DataView, start: number): number {
+  return joinUint64(view.getUint32(start + 8) & TERM_HIGH, view.getUint32(start + 12));
 }
 
-export function hasSafeTerm(buf: Buffer, start: number): boolean {
-  return (buf.readUInt32BE(start + 8) & TERM_HIGH) <= MAX_SAFE_HIGH;
+export function hasSafeTerm(view: DataView, start: number): boolean {
+  return (view.getUint32(start + 8) & TERM_HIGH) <= MAX_SAFE_HIGH;
 }
 
-export function hasSafeUint64(buf: Buffer, at: number): boolean {
-  return buf.readUInt32BE(at) <= MAX_SAFE_HIGH;
+export function hasSafeUint64(view: DataView, at: number): boolean {
+  return view.getUint32(at) <= MAX_SAFE_HIGH;
 }

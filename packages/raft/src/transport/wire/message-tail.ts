@@ -1,7 +1,6 @@
-import type { ByteWriter } from "@dt/codec";
-import { readDouble } from "@dt/codec/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { DiskSpace, MessageKind, type Message } from "../../core/message.ts";
+import { fields, viewOf } from "./fields.ts";
 import { HEADER_BYTES } from "./message-header.ts";
 
 /**
@@ -25,7 +24,7 @@ import { HEADER_BYTES } from "./message-header.ts";
  * heartbeat reply:       64  8  spare disk space    72  8  latency of a slow state machine
  * ```
  *
- * To add a field, make it optional in core/message.ts, write it last in `encodeWithTail`, add its size
+ * To add a field, make it optional in core/message.ts, write it last in `writeTail`, add its size
  * here, and read it with `tailNumber`, which returns 0 (unknown) if the sender lacks the field. Never move
  * or remove a field: a decoder reads the fields that it knows and ignores the rest.
  */
@@ -64,62 +63,66 @@ const INCARNATION_AT: Record<MessageKind, number> = {
 
 /** Returns the group incarnation of a message of a known kind, or the first incarnation if the sender omits it. */
 export function incarnationOf(kind: MessageKind, buf: Buffer, start: number, end: number): number {
-  const tailBytes = end - start < HEADER_BYTES ? 0 : buf.readUInt8(start + 8);
+  const view = viewOf(buf);
+  const tailBytes = end - start < HEADER_BYTES ? 0 : view.getUint8(start + 8);
   const tailAt = Math.max(start, end - tailBytes);
-  return tailNumber(buf, tailAt, end, INCARNATION_AT[kind]) || FIRST_INCARNATION;
+  return tailNumber(view, tailAt, end, INCARNATION_AT[kind]) || FIRST_INCARNATION;
 }
 
-/** Writes the trailing fields that precede the incarnation. */
-export function writeTail(writer: ByteWriter, message: Message): void {
+/** Adds the trailing fields to `fields`. */
+export function writeTail(message: Message, incarnation: number): void {
   switch (message.kind) {
     case MessageKind.preVoteReply:
     case MessageKind.voteReply:
-      writeDouble(writer, message.wallMs ?? 0);
-      return;
-    case MessageKind.heartbeatReply:
-      writeDouble(writer, message.wallMs ?? 0);
-      writeDouble(writer, message.diskSpace ?? DiskSpace.unknown);
-      writeDouble(writer, message.diskWriteMs ?? 0);
-      writeClock(writer, message);
-      writeDouble(writer, message.level ?? 0);
-      writeDouble(writer, message.promiseMs ?? 0);
-      return;
-    case MessageKind.snapshotChunk:
-      writeDouble(writer, message.level ?? 0);
+      fields.double(message.wallMs ?? 0);
+      fields.double(incarnation);
+      fields.double(message.level ?? 0);
       return;
     case MessageKind.append:
-      writeClock(writer, message);
+      fields.double(message.clockMs ?? 0);
+      fields.double(message.clockRun ?? 0);
+      fields.double(incarnation);
+      fields.double(message.commitTerm ?? 0);
       return;
     case MessageKind.appendReply:
-      writeClock(writer, message);
-      writeDouble(writer, message.promiseMs ?? 0);
+      fields.double(message.clockMs ?? 0);
+      fields.double(message.clockRun ?? 0);
+      fields.double(message.promiseMs ?? 0);
+      fields.double(incarnation);
+      fields.double(message.isCommitAwaited === true ? 1 : 0);
       return;
     case MessageKind.heartbeat:
-      writeClock(writer, message);
-      writeDouble(writer, message.isLeaseless === true ? 1 : 0);
+      fields.double(message.clockMs ?? 0);
+      fields.double(message.clockRun ?? 0);
+      fields.double(message.isLeaseless === true ? 1 : 0);
+      fields.double(incarnation);
+      fields.double(message.commitTerm ?? 0);
+      return;
+    case MessageKind.heartbeatReply:
+      fields.double(message.wallMs ?? 0);
+      fields.double(message.diskSpace ?? DiskSpace.unknown);
+      fields.double(message.diskWriteMs ?? 0);
+      fields.double(message.clockMs ?? 0);
+      fields.double(message.clockRun ?? 0);
+      fields.double(message.level ?? 0);
+      fields.double(message.promiseMs ?? 0);
+      fields.double(incarnation);
+      fields.double(message.spareBytes ?? 0);
+      fields.double(message.applyMs ?? 0);
+      return;
+    case MessageKind.snapshotChunk:
+      fields.double(message.level ?? 0);
+      fields.double(incarnation);
       return;
     default:
+      fields.double(incarnation);
   }
 }
 
 /** Reads the trailing number at offset `at`. Returns 0 if the field is absent or not finite. */
-export function tailNumber(buf: Buffer, tailAt: number, end: number, at: number): number {
-  const value = tailAt + at + 8 <= end ? readDouble(buf, tailAt + at) : 0;
+export function tailNumber(view: DataView, tailAt: number, end: number, at: number): number {
+  const value = tailAt + at + 8 <= end ? view.getFloat64(tailAt + at) : 0;
   // V8 stores an integer in a field directly, but allocates a double of the same value.
   const integer = value | 0;
   return integer === value || !Number.isFinite(value) ? integer : value;
-}
-
-function writeClock(
-  writer: ByteWriter,
-  { clockMs = 0, clockRun = 0 }: { readonly clockMs?: number; readonly clockRun?: number },
-): void {
-  writeDouble(writer, clockMs);
-  writeDouble(writer, clockRun);
-}
-
-export function writeDouble(writer: ByteWriter, value: number): void {
-  writer.ensure(8);
-  writer.buf.writeDoubleBE(value, writer.pos);
-  writer.pos += 8;
 }

@@ -1,5 +1,6 @@
 import { readUint64, type ByteWriter } from "@dt/codec";
 import type { NodeHeartbeat, QuiescenceNotice } from "../../node/quiesce/node-heartbeat.ts";
+import { viewOf } from "./fields.ts";
 import { hasSafeUint64 } from "./message-header.ts";
 
 /**
@@ -40,13 +41,17 @@ export function encodeNodeHeartbeat(writer: ByteWriter, heartbeat: NodeHeartbeat
 /** Returns null for a malformed body. */
 export function decodeNodeHeartbeat(buf: Buffer, start: number, end: number): NodeHeartbeat | null {
   const noticeBytes = end - start - HEAD_BYTES;
-  if (noticeBytes < 0 || noticeBytes % NOTICE_BYTES !== 0 || !hasSafeUint64(buf, start + 4)) {
+  if (
+    noticeBytes < 0 ||
+    noticeBytes % NOTICE_BYTES !== 0 ||
+    !hasSafeUint64(viewOf(buf), start + 4)
+  ) {
     return null;
   }
   const times = [13, 21, 29, 37].map((at) => buf.readDoubleBE(start + at));
   const notices: QuiescenceNotice[] = [];
   for (let at = start + HEAD_BYTES; at < end; at += NOTICE_BYTES) {
-    if (![4, 12, 20].every((offset) => hasSafeUint64(buf, at + offset))) {
+    if (![4, 12, 20].every((offset) => hasSafeUint64(viewOf(buf), at + offset))) {
       return null;
     }
     notices.push({

@@ -5,6 +5,7 @@ import {
   type SnapshotChunk,
   type SnapshotReply,
 } from "../../core/message.ts";
+import { viewOf } from "./fields.ts";
 import { readTerm } from "./message-header.ts";
 
 /**
@@ -93,7 +94,7 @@ export function decodeChunk(
         kind: MessageKind.snapshotChunk,
         from: buf.readUInt32BE(start),
         to: buf.readUInt32BE(start + 4),
-        term: readTerm(buf, start),
+        term: readTerm(viewOf(buf), start),
         id: buf.toString("utf8", idAt, membershipAt),
         index: readUint64(buf, start + 16),
         indexTerm: readUint64(buf, start + 24),
@@ -117,7 +118,7 @@ export function decodeSnapshotReply(buf: Buffer, start: number, end: number): Sn
     kind: MessageKind.snapshotReply,
     from: buf.readUInt32BE(start),
     to: buf.readUInt32BE(start + 4),
-    term: readTerm(buf, start),
+    term: readTerm(viewOf(buf), start),
     status,
     id: buf.toString("utf8", start + REPLY_HEADER_BYTES, end),
     offset: readUint64(buf, start + 17),
