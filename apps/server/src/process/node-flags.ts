@@ -5,7 +5,7 @@ const SMALL_NODE_BYTES = 2048 * MIB;
 const HEAP = {
   name: "--initial-heap-size",
   minMiB: 16,
-  maxMiB: 256,
+  maxMiB: 1024,
   shareOfMemory: 1 / 8,
 } as const;
 /** The young generation gets twice this size. V8 would double that for a large heap, but not for a small one. */
