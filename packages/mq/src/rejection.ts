@@ -163,13 +163,10 @@ const REJECTIONS = {
     "the work queue has reached the limit of 100 000 open jobs in this partition",
   ],
   /**
-   * The request requires feature level 2 or 3.
+   * The request requires a higher feature level, which the message names.
    * Remedy: Upgrade all nodes and remove `raft.maxLevel`.
    */
-  DT_MQ_LEVEL: [
-    Status.denied,
-    "the request requires feature level 2 or higher; upgrade all nodes and remove raft.maxLevel",
-  ],
+  DT_MQ_LEVEL: [Status.denied, levelReason(2)],
   /**
    * The partition has too many work queues.
    * Remedy: Delete one with `dt mq queue delete`.
@@ -195,6 +192,16 @@ function rejectionStatus(code: RejectionCode): Status {
 
 export function rejectionReason(code: RejectionCode): string {
   return REJECTIONS[code][1];
+}
+
+/** The message of DT_MQ_LEVEL. */
+export function levelReason(level: number): string {
+  return `the request requires feature level ${level} or higher; upgrade all nodes and remove raft.maxLevel`;
+}
+
+/** Responds with DT_MQ_LEVEL. */
+export function rejectBelowLevel(request: IncomingRequest, level: number): void {
+  request.fail(rejectionStatus("DT_MQ_LEVEL"), "DT_MQ_LEVEL", levelReason(level));
 }
 
 /** Responds to a request with a rejection. */

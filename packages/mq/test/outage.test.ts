@@ -22,6 +22,8 @@ let mq: MqClient;
 /** A client whose requests fail immediately with the error of a channel timeout. */
 let cutOff: MqClient;
 let isDown: (command: number, groupId: number) => boolean;
+/** The most partitions in one fetch. */
+let widestFetch = 0;
 const errors: unknown[] = [];
 const onError = (error: unknown): void => void errors.push(error);
 
@@ -36,6 +38,7 @@ beforeEach(async () => {
       const { parts = [{ groupId }] } = (command === MqCommand.fetch ? request : {}) as {
         parts?: { groupId: number }[];
       };
+      widestFetch = Math.max(widestFetch, parts.length);
       return parts.some((part) => isDown(command, part.groupId))
         ? Promise.reject(new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs: 1, tried: 1 }))
         : cluster.client.call(command, groupId, encode, request, ...rest);
@@ -108,6 +111,19 @@ for (const [name, open] of Object.entries(READERS)) {
     await running;
   });
 }
+
+it("a consumer splits a fetch of several partitions when one of them becomes unavailable", async () => {
+  const seen: string[] = [];
+  widestFetch = 0;
+  using consumer = cutOff.consumer("orders", { from: "earliest", onError });
+  void consumer.run((message) => void seen.push(message.text()));
+  await until("a combined fetch", () => widestFetch === 2);
+  isDown = (command, groupId) => groupId === 7 && command === MqCommand.fetch;
+  await until(() => errors.length > 0);
+  await send("available", 1);
+  await until(() => seen.includes("available"));
+  expect(seen).toEqual(["available"]);
+});
 
 it("warns when there is no onError", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});

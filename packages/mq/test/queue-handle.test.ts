@@ -176,7 +176,8 @@ describe("a queue handle", () => {
     const jobs = await take();
     expect(jobs.map(({ offset }) => offset)).toEqual([0, 1]);
     await settle(jobs, { pauseMs: 1000, kind: "postponed", error: "no paper" });
-    const level = { code: "DT_MQ_LEVEL", mayHaveExecuted: false };
+    const message = expect.stringContaining("requires feature level 3");
+    const level = { code: "DT_MQ_LEVEL", mayHaveExecuted: false, message };
     await Promise.all([
       expect(queue.pause()).rejects.toMatchObject(level),
       expect(queue.send("", { priority: "high" })).rejects.toMatchObject(level),
@@ -207,6 +208,21 @@ describe("a call that changes a job", () => {
     // The worker has not reached this partition yet.
     expect(await mq.cancelJob("orders", "mail", "a")).toBe(true);
     expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
+  });
+
+  it("cancels a job for a queue whose first worker comes later, and retains nothing for it", async () => {
+    const { mq, queue, finish, take, states } = await startQueue();
+    await take();
+    await queue.sendBatch(["a", "b"].map((id) => ({ value: id, id })));
+    expect(await mq.cancelJob("orders", "sms", "a")).toBe(false);
+    expect(await finish()).toEqual([0, 1]);
+    expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
+    const options = { ...DEFAULT_PARTITION_OPTIONS, retentionMs: 1000 };
+    expect(retainedOffset(states()[0]!, options, Date.now() + HOUR_MS)).toBe(2);
+    await using worker = mq.worker("sms", "orders");
+    const first = await new Promise((resolve) => void worker.run(({ offset }) => resolve(offset)));
+    expect(first).toBe(1);
+    expect(await mq.queues("orders")).toHaveLength(2);
   });
 
   it.each([

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startNode } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
-import type { GroupOptions } from "@dt/raft";
+import { RaftError, type GroupOptions } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { QUICK, STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
@@ -195,6 +195,22 @@ test("a new leader does not repeat an occurrence that the old one sent and did n
   expect(await stored(mq)).toEqual(["01:00", "02:00"]);
 });
 
+test("a leader sends nothing until it has confirmed its leadership", async () => {
+  const { nodes, mq } = await cluster(1, STEADY);
+  await mq.schedules("ticks").set("tick", HOURLY);
+  const cause = new RaftError({ code: "DT_RAFT_NOT_READY" });
+  const { configGroup } = nodes[0]!;
+  const proposals = vi.spyOn(configGroup, "propose");
+  const reads = vi.spyOn(configGroup, "read").mockImplementation((read) => read.fail(cause));
+  setClock("01:00");
+  await until(() => reads.mock.calls.length + proposals.mock.calls.length > 0);
+  reads.mockRestore();
+  const failed = { lastMs: null, lastError: cause.message };
+  expect(await mq.schedules("ticks").list()).toMatchObject([failed]);
+  await untilNext(mq, "02:00");
+  expect(await stored(mq)).toEqual(["01:00"]);
+});
+
 test("reports why an occurrence cannot be sent, and sends it later", async () => {
   const { mq } = await embedded();
   const value = "x".repeat(2000);
@@ -234,7 +250,7 @@ test("rejects a schedule that could never be sent, and lists more than a page", 
 
 test("requires feature level 3, because a leader of an earlier version would send nothing", async () => {
   const { mq } = await cluster(1, { ...STEADY, maxLevel: 2 });
-  await expect(mq.schedules("ticks").set("tick", HOURLY)).rejects.toThrow("DT_MQ_LEVEL");
+  await expect(mq.schedules("ticks").set("tick", HOURLY)).rejects.toThrow(/DT_MQ_LEVEL.*level 3/u);
 });
 
 test("reads the stored format", async () => {

@@ -191,7 +191,8 @@ export class MqClient {
 
   /**
    * Cancels the jobs of a queue that were sent with this `id`, unless they are running or finished. The id can then be used
-   * again. Resolves with false if there was no such job, or if the topic has queues but not this one. Rejects with
+   * again. Resolves with false if there was no such job, or if the topic has queues but not this one. Such a queue still
+   * skips the jobs if it is created later. Rejects with
    * DT_RAFT_OUTCOME_UNKNOWN if it cannot tell after a lost response, and with DT_MQ_LEVEL below feature level 2.
    */
   cancelJob(topic: string, queue: string, id: BytesInput): Promise<boolean> {

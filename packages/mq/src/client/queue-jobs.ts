@@ -20,7 +20,7 @@ import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { ReceivedMessage } from "./consumer/received-message.ts";
 import { isBytesInput } from "./producer/message.ts";
-import { changeAll, JOB_CALL, QueueCalls } from "./queue/queue-calls.ts";
+import { changeAll, JOB_CALL, unlessLevel, QueueCalls } from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 
 /** An unfinished job of a work queue. */
@@ -72,21 +72,17 @@ export class QueueJobs {
     const wanted = requestOf(topic, queue, id);
     const calls = new QueueCalls(this.#channel, this.#topics, topic, queue);
     const groupIds = await calls.groupIds();
-    const isUnknown = await calls
-      .isUnknown(MqCommand.changeJobs, groupIds)
-      .catch((error: unknown) => {
-        // A server of an earlier version cannot tell.
-        if (error instanceof MqError && error.code === "DT_MQ_LEVEL") {
-          return false;
-        }
-        throw error;
-      });
+    // A server of an earlier version cannot tell.
+    if (await calls.isUnknown(MqCommand.changeJobs, groupIds).catch(unlessLevel)) {
+      const ahead = { id: Buffer.from(wanted.id).toString("base64") };
+      await Promise.all(
+        groupIds.map((each) => calls.call(each, "cancelAhead", ahead).catch(unlessLevel)),
+      );
+      return false;
+    }
     const { cancelJob } = MqCommand;
-    return (
-      !isUnknown &&
-      changeAll(cancelJob, groupIds, (groupId, options) =>
-        this.#channel.call(cancelJob, groupId, encodeJobRequest, wanted, decodeOffset, options),
-      )
+    return changeAll(cancelJob, groupIds, (groupId, options) =>
+      this.#channel.call(cancelJob, groupId, encodeJobRequest, wanted, decodeOffset, options),
     );
   }
 

@@ -4,6 +4,7 @@ import { MqCommand } from "../command/numbers.ts";
 import {
   decodeMessage,
   MISSED_POLICIES,
+  SCHEDULE_LEVEL,
   type EncodedMessage,
   type ListedSchedule,
   type ScheduledMessage,
@@ -18,7 +19,7 @@ import { Timetable } from "../schedule/timetable.ts";
 import type { MqChannel } from "./channel.ts";
 import { NAME, resolveOptions } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
-import { JOB_CALL } from "./queue/queue-calls.ts";
+import { callAtLevel } from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
 
@@ -104,7 +105,7 @@ export class StoredSchedules {
   }
 
   async #call<T>(request: ScheduleRequest): Promise<T> {
-    const options = { ...JOB_CALL, idempotent: request.action !== "remove" };
+    const options = callAtLevel(SCHEDULE_LEVEL, { idempotent: request.action !== "remove" });
     const { schedules } = MqCommand;
     const decode = decodeJson<T | null>;
     const response = await this.#channel.call(

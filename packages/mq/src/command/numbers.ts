@@ -35,6 +35,11 @@ export const MqCommand = {
 /** The feature level that compacted topics require. */
 export const COMPACTION_LEVEL = 2;
 
+/** The feature level at which a queue may have a `QueueControl`. */
+export const CONTROL_LEVEL = 3;
+/** The feature level at which a queue records finished jobs, `runNow` and the cancellation of a running job. */
+export const HISTORY_LEVEL = 4;
+
 /**
  * The payload of a log entry: a producer's batch, a new start offset, a `WorkChange`, the name of a work queue to delete,
  * a chunk of compacted messages, or a step that prepares the log for compaction.

@@ -1,6 +1,6 @@
 import type { ByteWriter } from "@dt/codec";
 import { is, type Rule, type Rules } from "@dt/codec/internal";
-import { MqCommand } from "./numbers.ts";
+import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "./numbers.ts";
 import { decodeWhole, JOB_STATES, MAX_PAUSE_MS, readList, type JobStatus } from "./work.ts";
 
 /*
@@ -100,6 +100,8 @@ export interface QueueOperations {
     { readonly offset: number; readonly progress: string | null },
     { isFinished: boolean; result: string | null; progress: string | null },
   ];
+  /** Cancels the jobs with an id, in base64, for a queue that may be created later. */
+  cancelAhead: [{ readonly id: string }, { count: number }];
   /** Creates the queue. */
   prepare: [{ readonly isIndexed: boolean }, object];
   /** Returns the `duplicate` notes of stored messages. A message without one is a new job, unless it is before `floor`. */
@@ -146,6 +148,7 @@ export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rul
   status: [inspectQueue, {}],
   list: [inspectQueue, { ...SPAN, limit: is.integer(1, MAX_PAGE) }],
   result: [inspectQueue, { offset: OFFSET, progress: is.nullable(is.string) }],
+  cancelAhead: [changeJobs, { id: is.string }],
   prepare: [changeJobs, { isIndexed: is.boolean }],
   duplicates: [changeJobs, { offsets: upTo(MAX_OFFSETS, OFFSET) }],
   runNow: [changeJobs, { offset: OFFSET }],
@@ -153,6 +156,14 @@ export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rul
   configure: [manageQueue, { settings: SETTINGS }],
   drain: [manageQueue, SPAN],
 };
+
+/** The operations that version 0.3.0 does not know. */
+const NEWER_OPS: ReadonlySet<QueueOp> = new Set(["cancelAhead"] as const);
+
+/** The feature level that proves a server's support of a request. */
+export function levelOf(request: QueueRequest): number {
+  return NEWER_OPS.has(request.op) ? HISTORY_LEVEL : CONTROL_LEVEL;
+}
 
 /** An object without other fields, because it is stored. */
 function only(rules: Rules): Rule {

@@ -3,9 +3,6 @@ import { DEFAULT_SETTINGS, type StoredSettings } from "../command/queue.ts";
 import { JobNotes, type JobNote } from "./job-notes.ts";
 import { OffsetSet, readWords, writeWords, type OffsetWords } from "./offset-set.ts";
 
-/** The feature level at which a queue may have a `QueueControl`. */
-export const CONTROL_LEVEL = 3;
-
 /** Their positions are stored. */
 const NOTE_KINDS = ["error", "progress", "result", "duplicate"] as const;
 export type NoteKind = (typeof NOTE_KINDS)[number];

@@ -4,6 +4,7 @@ import {
   firstUndelivered,
   firstUnfinished,
   isAbandoned,
+  isTentative,
   newQueue,
   PLACEHOLDER_QUEUE,
   RETRIED_QUEUE,
@@ -93,7 +94,7 @@ export function sumQueues(
 function listed({ queues, startOffset }: QueuePartition): (readonly [string, WorkQueue])[] {
   return [...queues.all].flatMap(([name, queue]) => {
     if (name !== PLACEHOLDER_QUEUE) {
-      return name === RETRIED_QUEUE ? [] : [[name, queue] as const];
+      return name === RETRIED_QUEUE || isTentative(queue) ? [] : [[name, queue] as const];
     }
     const empty = { ...newQueue([]), nextOffset: queue.nextOffset };
     return queues.hasObsoletePlaceholder(startOffset) ? [] : [[name, empty] as const];

@@ -9,9 +9,20 @@ export const PLACEHOLDER_QUEUE = "(no worker yet)";
 /** Its ranges are the dead letters of the partition that were retried. It has no jobs, and retention ignores it. */
 export const RETRIED_QUEUE = "(retried dead letters)";
 
+/** The limit per partition, because each queue holds its own state. */
+export const MAX_QUEUES = 64;
+
 /** Clients cannot use these queue names. */
 export function isReserved(name: string): boolean {
   return name === PLACEHOLDER_QUEUE || name === RETRIED_QUEUE;
+}
+
+/** The tags of a tentative queue. A queue without a worker has no other use for them. */
+export const TENTATIVE_TAGS: readonly string[] = ["(tentative)"];
+
+/** A tentative queue only records cancellations for a worker that may come. Its name may be misspelt, so it retains nothing and is not listed. */
+export function isTentative({ hasWorker, tags }: WorkQueue): boolean {
+  return !hasWorker && tags.length > 0;
 }
 
 /** The progress of one work queue in a partition. */
@@ -65,8 +76,9 @@ export class WorkQueues {
   /** The queues that have lost no unread message, whether they are in use or not. */
   intact(startOffset: number): WorkQueue[] {
     return [...this.#queues]
-      .filter(([name, { nextOffset }]) => !isReserved(name) && nextOffset >= startOffset)
-      .map(([, queue]) => queue);
+      .filter(([name, queue]) => !isReserved(name) && !isTentative(queue))
+      .map(([, queue]) => queue)
+      .filter(({ nextOffset }) => nextOffset >= startOffset);
   }
 
   /** An active queue replaces the placeholder: it started at the oldest message, so it keeps everything that the placeholder kept. */

@@ -9,8 +9,9 @@
  *   days. `dt/mq` adds compacted topics, retries of dead letters and the deletion of committed offsets. It extends the entries
  *   and snapshots of work queues with ranges of delayed jobs, lease states, cancellations and counters.
  * - 3: the additions since release 2cc2ba62, which docs/operations/upgrade.md lists.
+ * - 4: the additions since release b04252e8, which that page lists too.
  */
-export const KNOWN_LEVEL = 3;
+export const KNOWN_LEVEL = 4;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */
 export const WITNESS_LEVEL = 1;
 

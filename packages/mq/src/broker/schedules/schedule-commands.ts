@@ -11,7 +11,7 @@ import {
   type ListedSchedule,
 } from "../../command/schedules.ts";
 import { encodeJson, readJson } from "../../group/group-request.ts";
-import { rejectRequest, type RejectionCode } from "../../rejection.ts";
+import { rejectBelowLevel, rejectRequest, type RejectionCode } from "../../rejection.ts";
 import { startAt, Timetable } from "../../schedule/timetable.ts";
 import type { TopicSource } from "../../server/topic-commands.ts";
 import { fail } from "../../server/work/queue-dispatcher.ts";
@@ -99,7 +99,9 @@ class ScheduleHandler {
     } else {
       response = await this.#change(wanted.action, wanted.topic, wanted.name);
     }
-    if (typeof response === "string") {
+    if (response === "DT_MQ_LEVEL") {
+      rejectBelowLevel(request, SCHEDULE_LEVEL);
+    } else if (typeof response === "string") {
       rejectRequest(request, response);
     } else {
       request.reply(encodeJson, response);

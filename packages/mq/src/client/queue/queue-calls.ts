@@ -1,26 +1,48 @@
 import { RaftError } from "@dt/raft";
 import { isDtError, Status, type Decode } from "@dt/rpc";
+import { CONTROL_LEVEL, HISTORY_LEVEL } from "../../command/numbers.ts";
 import {
+  levelOf,
   OPERATIONS,
+  type QueueRequest,
   type QueueOp,
   type QueueOperations,
   type QueueReply,
 } from "../../command/queue.ts";
 import { MqError } from "../../errors.ts";
 import { decodeJson, encodeJson } from "../../group/group-request.ts";
-import { rejectionReason } from "../../rejection.ts";
+import { levelReason } from "../../rejection.ts";
 import type { ChannelCallOptions, MqChannel } from "../channel.ts";
 import { toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
 
-/** A server of an earlier version does not know the newer commands. */
-export const JOB_CALL: ChannelCallOptions = {
-  idempotent: true,
-  toError: (cause) =>
-    cause.status === Status.notSupported
-      ? new MqError({ code: "DT_MQ_LEVEL", reason: rejectionReason("DT_MQ_LEVEL") }, { cause })
-      : toMqError(cause),
-};
+/** The options of a call that requires this feature level. A server of an earlier version does not know the command, or names another level. */
+export function callAtLevel(
+  level: number,
+  options: ChannelCallOptions = { idempotent: true },
+): ChannelCallOptions {
+  return {
+    ...options,
+    toError(cause) {
+      const { status, remoteCode } = cause;
+      // Version 0.3.0 knows the commands, but not their newer operations.
+      const isNewer = level >= HISTORY_LEVEL && remoteCode === "DT_MQ_REQUEST_MALFORMED";
+      return isNewer || status === Status.notSupported || remoteCode === "DT_MQ_LEVEL"
+        ? new MqError({ code: "DT_MQ_LEVEL", reason: levelReason(level) }, { cause })
+        : toMqError(cause);
+    },
+  };
+}
+
+/** Returns null for DT_MQ_LEVEL, and throws any other error. */
+export function unlessLevel(error: unknown): null {
+  if (error instanceof MqError && error.code === "DT_MQ_LEVEL") {
+    return null;
+  }
+  throw error;
+}
+
+export const JOB_CALL: ChannelCallOptions = callAtLevel(2);
 
 /** For a call whose retry would give another response. */
 export const SINGLE_CALL: ChannelCallOptions = { ...JOB_CALL, idempotent: false };
@@ -104,7 +126,8 @@ export class QueueCalls {
     decode: Decode<QueueReply<Op>> = decodeJson,
   ): Promise<QueueReply<Op>> {
     const request = { ...fields, op, queue: this.queue };
-    return this.#channel.call(OPERATIONS[op][0], groupId, encodeJson, request, decode, options);
+    const atLevel = callAtLevel(levelOf(request as QueueRequest), options);
+    return this.#channel.call(OPERATIONS[op][0], groupId, encodeJson, request, decode, atLevel);
   }
 
   /**
@@ -114,8 +137,9 @@ export class QueueCalls {
   async isUnknown(command: number, groupIds: readonly number[]): Promise<boolean> {
     const request = { op: "probe", queue: this.queue };
     const decode = decodeJson<QueueReply<"probe">>;
+    const options = callAtLevel(CONTROL_LEVEL);
     const replies = await Promise.all(
-      groupIds.map((id) => this.#channel.call(command, id, encodeJson, request, decode, JOB_CALL)),
+      groupIds.map((id) => this.#channel.call(command, id, encodeJson, request, decode, options)),
     );
     return replies.some(({ hasOthers }) => hasOthers) && !replies.some(({ exists }) => exists);
   }

@@ -1,7 +1,7 @@
 import { failRequest, RaftError } from "@dt/raft";
 import { memoryBudget, type IncomingRequest } from "@dt/rpc";
 import { SLICE_BYTES } from "../../batch/slices.ts";
-import { EntryKind } from "../../command/numbers.ts";
+import { CONTROL_LEVEL, EntryKind } from "../../command/numbers.ts";
 import { encodeOffset } from "../../command/offset.ts";
 import {
   encodeGiven,
@@ -16,7 +16,6 @@ import { encodeJson } from "../../group/group-request.ts";
 import type { DelayedRange } from "../../partition/delayed-range.ts";
 import { encodeWorkChange, EXTENSION_LEVEL, type OpenJob } from "../../partition/work-change.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
-import { CONTROL_LEVEL } from "../../partition/queue-control.ts";
 import { isAbandoned, type WorkQueue } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";

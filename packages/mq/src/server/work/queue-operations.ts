@@ -3,6 +3,7 @@ import type { IncomingRequest } from "@dt/rpc";
 import {
   DEFAULT_SETTINGS,
   encodeJobList,
+  levelOf,
   type JobList,
   type JobSpan,
   type ListedJob,
@@ -11,9 +12,16 @@ import {
 } from "../../command/queue.ts";
 import { JOB_STATES, type JobStatus } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
-import { CONTROL_LEVEL } from "../../partition/queue-control.ts";
-import { isReserved, newQueue, type WorkQueue } from "../../partition/work-queues.ts";
-import { rejectRequest } from "../../rejection.ts";
+import { CONTROL_LEVEL } from "../../command/numbers.ts";
+import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
+import {
+  isReserved,
+  isTentative,
+  MAX_QUEUES,
+  newQueue,
+  type WorkQueue,
+} from "../../partition/work-queues.ts";
+import { rejectBelowLevel } from "../../rejection.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import { pace, reserve } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
@@ -72,10 +80,13 @@ export class QueueOperations {
         using _memory = await reserve(LIST_BYTES);
         return request.reply(encodeJobList, await this.#list(wanted));
       }
-      default:
-        return (await this.#hasLevel())
+      default: {
+        // A cancellation in advance adds nothing to the entries of that level.
+        const level = wanted.op === "cancelAhead" ? EXTENSION_LEVEL : levelOf(wanted);
+        return (await this.#hasLevel(level))
           ? this.#dispatch(request, { queue: wanted.queue, ...(await this.#changeOf(wanted)) })
-          : rejectRequest(request, "DT_MQ_LEVEL");
+          : rejectBelowLevel(request, level);
+      }
     }
   };
 
@@ -91,8 +102,8 @@ export class QueueOperations {
     return this.#partition.state.queues.all.get(name);
   }
 
-  async #hasLevel(): Promise<boolean> {
-    for (let left = LEVEL_POLLS; (this.#group.status().level ?? 0) < CONTROL_LEVEL; left--) {
+  async #hasLevel(level: number): Promise<boolean> {
+    for (let left = LEVEL_POLLS; (this.#group.status().level ?? 0) < level; left--) {
       if (left === 0) {
         return false;
       }
@@ -102,7 +113,9 @@ export class QueueOperations {
   }
 
   async #changeOf(
-    wanted: QueueRequest<"prepare" | "duplicates" | "runNow" | "remove" | "configure" | "drain">,
+    wanted: QueueRequest<
+      "prepare" | "duplicates" | "runNow" | "remove" | "configure" | "drain" | "cancelAhead"
+    >,
   ): Promise<Omit<ChangeRequest, "queue">> {
     const { queue } = wanted;
     switch (wanted.op) {
@@ -117,6 +130,18 @@ export class QueueOperations {
         };
       case "duplicates":
         return { needsIndex: true, change: () => () => this.#duplicates(wanted) };
+      case "cancelAhead": {
+        const id = Buffer.from(wanted.id, "base64");
+        const { all } = this.#partition.state.queues;
+        const hasRoom = all.has(queue) || all.size < MAX_QUEUES;
+        const messages = hasRoom ? await this.#index.find({ queue, id }) : [];
+        const change: ChangeRequest["change"] = (plan) => {
+          plan.makeTentative();
+          const count = plan.cancel(messages);
+          return count === null ? null : () => ({ count });
+        };
+        return { needsIndex: false, change };
+      }
       case "drain":
         return this.#drain(wanted);
       default: {
@@ -164,7 +189,8 @@ export class QueueOperations {
   }
 
   #probe(name: string): QueueReply<"probe"> {
-    const names = [...this.#partition.state.queues.all.keys()];
+    const all = [...this.#partition.state.queues.all];
+    const names = all.filter(([, queue]) => !isTentative(queue)).map(([each]) => each);
     const hasOthers = names.some((other) => other !== name && !isReserved(other));
     return { exists: names.includes(name), hasOthers };
   }
@@ -266,7 +292,8 @@ export class QueueOperations {
 
   #resultOf({ queue: name, offset }: QueueRequest<"result">): QueueReply<"result"> {
     const { startOffset, nextOffset } = this.#partition.state;
-    const queue = this.#stored(name) ?? newQueue([]);
+    const stored = this.#stored(name);
+    const queue = stored === undefined || isTentative(stored) ? newQueue([]) : stored;
     const { open, canceled, control } = queue;
     const note = control?.notes.result.all.get(offset);
     if (control !== null && note !== undefined) {

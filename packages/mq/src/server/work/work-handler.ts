@@ -16,7 +16,7 @@ import {
 import { encodeJson } from "../../group/group-request.ts";
 import { describeQueues } from "../../partition/queue-description.ts";
 import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
-import { isReserved, RETRIED_QUEUE } from "../../partition/work-queues.ts";
+import { isReserved, isTentative, MAX_QUEUES, RETRIED_QUEUE } from "../../partition/work-queues.ts";
 import { OffsetProposal } from "../offset-proposal.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import type { PartitionGroup } from "../partition-group.ts";
@@ -28,9 +28,6 @@ import { fail, QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
 import { QueueOperations } from "./queue-operations.ts";
 import { RangePlan } from "./range-plan.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
-
-/** The limit per partition, because each queue holds its own state. */
-const MAX_QUEUES = 64;
 
 interface ServedQueue {
   readonly dispatcher: QueueDispatcher;
@@ -212,15 +209,18 @@ export class WorkQueueHandler {
     return queue;
   }
 
-  /** Idle queues that were never stored do not count. */
+  /** Idle queues that are tentative or were never stored do not count. */
   #isFull(name: string): boolean {
     const { all: stored } = this.#partition.state.queues;
+    const counted = new Set(
+      [...stored].filter(([, queue]) => !isTentative(queue)).map(([each]) => each),
+    );
     for (const [other, { dispatcher, waiting }] of this.#queues) {
-      if (!stored.has(other) && !dispatcher.isBusy && waiting.isEmpty) {
+      if (!counted.has(other) && !dispatcher.isBusy && waiting.isEmpty) {
         this.#queues.delete(other);
       }
     }
-    const names = new Set([...stored.keys(), ...this.#queues.keys()]);
+    const names = new Set([...counted, ...this.#queues.keys()]);
     return !names.has(name) && names.size >= MAX_QUEUES;
   }
 }

@@ -10,7 +10,12 @@ import {
 import type { OffsetIndex } from "../../partition/offset-index.ts";
 import type { OpenJob, WorkChange } from "../../partition/work-change.ts";
 import { isRepetition } from "../../partition/seen-ids.ts";
-import { newQueue, type WorkQueue } from "../../partition/work-queues.ts";
+import {
+  isTentative,
+  newQueue,
+  TENTATIVE_TAGS,
+  type WorkQueue,
+} from "../../partition/work-queues.ts";
 import { ControlPlan } from "./control-plan.ts";
 import type { JobLanes } from "./job-lanes.ts";
 import { RangePlan } from "./range-plan.ts";
@@ -66,6 +71,7 @@ export class WorkPlan {
   #promoted: number[] = [];
   /** Null until the queue has had a worker. */
   #tags: readonly string[] | null;
+  #isTentative: boolean;
   #openCount: number;
   #leased: number;
   #dueMs = Infinity;
@@ -95,6 +101,7 @@ export class WorkPlan {
     this.#startOffset = startOffset;
     this.#isExtended = marks !== null;
     this.#tags = queue.hasWorker ? queue.tags : null;
+    this.#isTentative = isTentative(queue);
     this.#openCount = open.size;
     this.#retries = queue.retries;
     this.#deadLetters = queue.deadLetters;
@@ -140,6 +147,11 @@ export class WorkPlan {
   join(tags: readonly string[]): boolean {
     const own = (this.#tags ??= tags);
     return tags.length === own.length && tags.every((tag) => own.includes(tag));
+  }
+
+  /** If the plan creates the queue only to cancel jobs, the queue is tentative. */
+  makeTentative(): void {
+    this.#isTentative ||= this.#version === 0;
   }
 
   readonly find = (offset: number): OpenJob | null => {
@@ -422,7 +434,8 @@ export class WorkPlan {
           control: this.control.change(),
         }
       : undefined;
-    const tags = this.#tags ?? [];
+    const staysTentative = this.#isTentative && extension?.control === undefined;
+    const tags = this.#tags ?? (staysTentative ? TENTATIVE_TAGS : []);
     return { queue, tags, version, nextOffset, jobs: this.#jobs, ids: this.#ids, extension };
   }
 
