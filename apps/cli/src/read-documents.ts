@@ -44,19 +44,29 @@ export async function readNodes(
   subject: string,
   options: SourceOptions,
 ): Promise<StoredNode[] | null> {
-  return (await readGroups(terminal, path, prefix, subject, options, null)).get("") ?? null;
+  const sources = await readSources(terminal, path, options);
+  const { groups, notes } = groupSources(sources, prefix, subject, options, null);
+  printNotes(terminal, notes);
+  return groups.get("") ?? null;
 }
 
-/** Like `readNodes`, but merges each group of documents separately. Without `grouping`, all are in the group "". */
-export async function readGroups(
+/** The files at a path, in name order. */
+export interface Sources {
+  readonly path: string;
+  readonly files: ReadonlyMap<string, Uint8Array>;
+}
+
+export function printNotes({ stderr }: Terminal, notes: readonly string[]): void {
+  notes.forEach((text) => warn(stderr, `dt: ${printable(text)}\n`));
+}
+
+/** Reads a file, stdin for `-`, or the settings files under a directory. Warns of the files that it skips. */
+export async function readSources(
   terminal: Terminal,
   path: string,
-  prefix: string,
-  subject: string,
   options: SourceOptions,
-  grouping: Grouping | null,
-): Promise<Map<string, StoredNode[]>> {
-  const note = (text: string): void => warn(terminal.stderr, `dt: ${printable(text)}\n`);
+): Promise<Sources> {
+  const note = (text: string): void => printNotes(terminal, [text]);
   const skipped: string[] = [];
   const found = path === "-" ? [path] : await listFiles(terminal.cwd, path, skipped);
   // A file such as .env.local next to the documents usually holds the secrets of one developer.
@@ -64,26 +74,36 @@ export async function readGroups(
     options.includeHidden === true ||
     found.every((file) => file === path || formatOfFile(file) === "env");
   const hidden = takesHidden ? [] : found.filter((file) => basename(file).startsWith("."));
-  const files = found.filter((file) => !hidden.includes(file));
   if (hidden.length > 0) {
     note(`skipped hidden files: ${hidden.join(", ")}; pass --include-hidden to read them`);
   }
   if (skipped.length > 0) {
     note(`skipped, because the names are not those of settings files: ${skipped.join(", ")}`);
   }
+  const files = new Map<string, Uint8Array>();
+  for (const file of found.filter((each) => !hidden.includes(each))) {
+    files.set(file, await readInput(terminal, file));
+  }
+  return { path, files };
+}
+
+/** Merges each group of documents separately. Without `grouping`, all are in the group "". Throws like `readNodes`. */
+export function groupSources(
+  { path, files }: Sources,
+  prefix: string,
+  subject: string,
+  options: SourceOptions,
+  grouping: Grouping | null,
+): { readonly groups: Map<string, StoredNode[]>; readonly notes: string[] } {
+  const notes: string[] = [];
   const problems: TreeProblem[] = [];
   const replaced: string[] = [];
   const joined = new Map<string, Tree>();
-  const assign = grouping?.(files);
-  for (const file of files) {
+  const assign = grouping?.([...files.keys()]);
+  for (const [file, bytes] of files) {
     const reading = startReading([], options);
     const format = options.format ?? formatOfFile(file);
-    const documents = readTrees(
-      await readInput(terminal, file),
-      format ?? "yaml",
-      reading,
-      assign !== undefined,
-    );
+    const documents = readTrees(bytes, format ?? "yaml", reading, assign !== undefined);
     if (format === null && reading.problems.length > 0) {
       reading.problems.unshift({ path: "", message: adviceFor(file) });
     }
@@ -102,9 +122,9 @@ export async function readGroups(
     for (const problem of reading.problems) {
       problems.push(file === path ? problem : { ...problem, path: join(file, problem.path) });
     }
-    reading.notes.forEach((text) => note(`${file}: ${text}`));
+    reading.notes.forEach((text) => notes.push(`${file}: ${text}`));
   }
-  const nodes = new Map(
+  const groups = new Map(
     [...(problems.length > 0 ? [] : joined)].map(([group, tree]) => [
       group,
       flattenTree(tree, prefix, problems),
@@ -114,9 +134,11 @@ export async function readGroups(
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
   if (replaced.length > 0) {
-    note(`several documents define these keys, and the last one wins: ${replaced.join(", ")}`);
+    notes.push(
+      `several documents define these keys, and the last one wins: ${replaced.join(", ")}`,
+    );
   }
-  return nodes;
+  return { groups, notes };
 }
 
 function adviceFor(file: string): string {

@@ -5,6 +5,7 @@ import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorCodeOf } from "@dt/codec/internal";
 import { CliError } from "./cli-error.ts";
+import { relaySignals } from "./signal-relay.ts";
 import type { Terminal } from "./terminal.ts";
 import { startWatchdog } from "./watchdog.ts";
 
@@ -15,7 +16,7 @@ const POLL_MS = 25;
 
 /**
  * A command with inherited stdio, together with the processes that it starts. Signals that ask this process to
- * exit are forwarded to all of them.
+ * exit are forwarded to all of them, and SIGUSR1 and SIGUSR2 to the first one.
  *
  * The command normally leads a new process group. Node can only create one in a new session, where programs such as
  * ssh and sudo cannot open /dev/tty. In a Linux terminal, the command therefore stays in this process's group, and its
@@ -55,6 +56,7 @@ export class RunningCommand {
     const release = (): void => FORWARDED.forEach((signal) => process.off(signal, forward));
     // Before the spawn: a signal that killed this process just after it would leave the command running.
     FORWARDED.forEach((signal) => process.on(signal, forward));
+    relaySignals();
     const env = { ...process.env, ...terminal.env, ...variables, [this.#mark]: "1" };
     const watchdog = startWatchdog(this.#mark);
     try {
@@ -64,6 +66,7 @@ export class RunningCommand {
       watchdog.kill("SIGKILL");
       throw notStarted(file, error);
     }
+    relaySignals(this.#child);
     this.exit = this.#wait(file, watchdog).finally(release);
   }
 

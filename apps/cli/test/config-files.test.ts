@@ -113,10 +113,89 @@ pool: 5
   });
 });
 
-it("rejects two keys with one name, and warns of other formats that a release loses", async () => {
+describe("a namespace whose release merges its profiles", () => {
+  const json = async (namespace: string): Promise<unknown> =>
+    JSON.parse((await config(`export ${namespace} --format json`)).stdout);
+  const FILES = { "application.yml": "a: 1", "application-db.yml": "host: h\npool: 1" };
+
+  it("stays merged until --profiles splits it", async () => {
+    await publish("old --no-profiles", FILES);
+    const { stderr } = await publish("old", { "application-db.yml": "host: h\npool: 2" });
+    expect(stderr).toContain("the profiles are merged");
+    expect(await json("old")).toEqual({ a: 1, host: "h", pool: 2 });
+    await publish("old --profiles", {});
+    await publish("old", { "application.yml": "a: 2" });
+    expect([await json("old"), await json("old/db")]).toEqual([{ a: 2 }, { host: "h", pool: 2 }]);
+  });
+
+  it("keeps the values of merged documents", async () => {
+    const text = "a: 1\n---\nspring.profiles: prod\na: 2\n";
+    await config("publish old-documents --no-profiles --from -", text);
+    await config("publish old-documents --from -", `${text}b: 3`);
+    expect(await json("old-documents")).toMatchObject({ a: 2, b: 3 });
+  });
+
+  it("asks for a flag if a split would remove keys", async () => {
+    await publish("unclear --no-profiles", FILES);
+    const { code, stderr } = await publish("unclear", { "application-db.yml": "host: h\nnew: 1" });
+    expect([code, await json("unclear")]).toEqual([2, { a: 1, host: "h", pool: 1 }]);
+    expect(stderr).toMatch(/--profiles .* --no-profiles/u);
+  });
+
+  it("gives a first profile its namespace, and names the keys that move", async () => {
+    await config("publish grown --from -", "a: 1\nb: 2");
+    const { stderr } = await config(
+      "publish grown --from -",
+      "a: 1\n---\nspring.profiles: prod\nb: 2",
+    );
+    expect(stderr).toContain("these keys move from grown to its profiles: b");
+    expect(await json("grown/prod")).toEqual({ b: 2 });
+  });
+});
+
+it("keeps the type that a property has in the current release", async () => {
+  const json = async (): Promise<unknown> =>
+    JSON.parse((await config("export typed --format json")).stdout);
+  await config("publish typed --from -", 'on: false\nport: 80\nzip: "80"\nlimit: none');
+  const text = "on=true\nport=81\nzip=81\nlimit=5\nadded=1\n";
+  await publish("typed", { "a.properties": text });
+  const expected = { on: true, port: 81, zip: "81", limit: "5", added: "1" };
+  expect(await json()).toEqual(expected);
+  await publish("typed --property-types infer", { "a.properties": `${text}more=2` });
+  expect(await json()).toEqual({ ...expected, more: 2 });
+});
+
+it("rejects two keys with one name only if an instance reads that format", async () => {
+  const url = `http://127.0.0.1:${cluster.nodes[0]?.httpPort}/v1/config`;
+  const text = "sign-in: 1\nsign_in: 2";
+  await config("publish similar --from -", "sign-in: 1");
+  await fetch(`${url}/similar?id=a`);
+  expect(await config("publish similar --from -", text)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("warning: the release cannot be read as env"),
+  });
+  await config("rollback similar");
+  await fetch(`${url}/similar?id=b&format=env`);
+  expect(await config("publish similar --from -", text)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("the instance b reads that format"),
+  });
+  await config("publish similar-exec --from -", "sign-in: 1");
+  const command = new DtProcess(
+    "config exec similar-exec --id c --no-cache -- sleep 600".split(" "),
+    { cwd, env },
+  );
+  await expect.poll(async () => (await config("who similar-exec")).stdout).toMatch(/^c /mu);
+  expect((await config("publish similar-exec --from -", text)).stderr).toContain(
+    "instance c reads",
+  );
+  command.kill("SIGTERM");
+});
+
+it("rejects the losses that --format-check names, and warns of the others", async () => {
   await publish("formats", { "a.properties": "db.pool=10" });
   await config("draft formats db/pool=20");
-  expect(await config("publish formats")).toMatchObject({
+  expect(await config("publish formats --format-check collisions")).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("both become db.pool"),
   });

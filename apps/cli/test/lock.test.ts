@@ -38,6 +38,13 @@ it("lock runs one command at a time, passes a token and exits with the command's
   expect(Number(stdout)).toBeGreaterThan(Number(first.stdout));
 });
 
+it.each(["USR1", "USR2"] as const)("lock forwards SIG%s to its command", async (name) => {
+  const holder = locked(`trap "exit 7" ${name}; echo ready; while :; do sleep 0.1; done`);
+  await expect.poll(() => holder.stdout).toBe("ready\n");
+  holder.kill(`SIG${name}`);
+  expect(await holder.exit).toBe(7);
+});
+
 it("lock terminates its command when the lock is lost", async () => {
   const holder = locked("echo $DT_LOCK_KEY; exec sleep 1000");
   await expect.poll(() => holder.stdout).toContain("job@");

@@ -5,8 +5,14 @@ export type { StoreInfo } from "./gen/stores.ts";
 export { asStore } from "./stores/flat-store.ts";
 export { describeUnknownStore, findStore, type Store, type StoreWatch } from "./stores/store.ts";
 export { VARIABLE_PREFIX } from "./http/config/flat-formats.ts";
-export { findLostFormats, type LostFormat } from "./http/config/lost-formats.ts";
 export {
+  findLostFormats,
+  isRejected,
+  type FormatCheck,
+  type LostFormat,
+} from "./http/config/lost-formats.ts";
+export {
+  isFlat,
   RELEASE_FORMATS,
   releaseVariables,
   writeRelease,
@@ -18,7 +24,7 @@ export { type StoredNode, flattenTree } from "./documents/flatten-tree.ts";
 export { overlay } from "./documents/overlay.ts";
 export { joinDocuments, readTree, readTrees } from "./documents/read-tree.ts";
 export { startReading } from "./documents/reading.ts";
-export { toValues } from "./documents/release-values.ts";
+export { keepTypes, toValues } from "./documents/release-values.ts";
 export {
   SOURCE_FORMATS,
   type SourceFormat,

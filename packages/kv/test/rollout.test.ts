@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import {
   KvClient,
@@ -37,15 +37,17 @@ afterAll(() => cluster?.close());
 class Fleet {
   readonly releases: Releases;
   readonly ids: readonly string[];
+  readonly #kv: KvClient;
   readonly #keys: ReleaseKeys;
   readonly #driver: RolloutDriver;
   nowMs = 0;
 
-  constructor(namespace: string, size: number) {
-    this.releases = new Releases(kv, namespace);
+  constructor(namespace: string, size: number, client: KvClient = kv) {
+    this.#kv = client;
+    this.releases = new Releases(client, namespace);
     this.ids = Array.from({ length: size }, (_, i) => `i${i}`);
     this.#keys = new ReleaseKeys(namespace);
-    this.#driver = new RolloutDriver(kv, namespace, () => this.nowMs);
+    this.#driver = new RolloutDriver(client, namespace, () => this.nowMs);
   }
 
   async publish(n: number, rolling?: RollingOptions): Promise<void> {
@@ -76,7 +78,7 @@ class Fleet {
     isUnconfirmed = false,
   ): Promise<void> {
     return recordPolls(
-      kv,
+      this.#kv,
       ids.map((id) => ({
         key: this.keyOf(id),
         instance: instanceOf(id),
@@ -160,6 +162,19 @@ it.each<[string, (fleet: Fleet, id: string) => Promise<unknown>]>([
   expect(current).toMatchObject({ kind: "rollback", release: 1, rules: [] });
   expect(base?.release).toBe(1);
 });
+
+it("gives a wave its full time again under a new leader", async () => {
+  const three = await startKvCluster(3, QUICK);
+  onTestFinished(() => three.close());
+  const client = new KvClient(three.client, { groupId: GROUP_ID });
+  await whenKnown(() => client.txn({}));
+  const fleet = new Fleet("failover", 4, client);
+  await whenKnown(() => fleet.roll({ timeoutMs: HOUR_MS }));
+  await fleet.step();
+  await three.closeLeader();
+  await whenKnown(() => client.txn({}));
+  expect(await fleet.step(HOUR_MS + 1)).toMatchObject({ state: "running" });
+}, 120_000);
 
 it("tolerates maxFailures instances, but needs a healthy one", async () => {
   const fleet = new Fleet("tolerant", 20);

@@ -5,6 +5,7 @@ import { parsePause } from "../amount.ts";
 import { positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
+import { warnOfOldLeader } from "../client/old-leader.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print, warn } from "../terminal.ts";
@@ -35,6 +36,7 @@ async function showAudit(context: CliContext, options: AuditOptions): Promise<vo
   const { by: user, action, target, since = Infinity, limit } = options;
   const filter = { user, action, target, limit, sinceMs: Date.now() - since };
   const records = await withCluster(context, options, true, (raft) => readAudit(raft, filter));
+  await warnOfOldLeader(context, options, "changes are not recorded in the audit trail");
   const rows = records.map((record) => [
     new Date(record.timeMs).toISOString(),
     record.user,

@@ -9,13 +9,14 @@ import {
 } from "@dt/kv";
 import { canaryAssignment } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
+import { warnOfOldLeader } from "../client/old-leader.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, warn, type Terminal } from "../terminal.ts";
 import { audiencesJson, printPreview } from "./preview-text.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
 import { authorOf } from "./author.ts";
 import { describeAssignment, describeTarget } from "./release-text.ts";
-import { followRollout, rollingOf } from "./rolling-command.ts";
+import { followRollout, ROLLOUT_WARNING, rollingOf } from "./rolling-command.ts";
 import { awaitRollout } from "./rollout.ts";
 import { changeReleases, readReleases } from "./with-releases.ts";
 import { usageError } from "../cli-error.ts";
@@ -149,6 +150,9 @@ async function assign(
   }
   await confirm(terminal, `release ${describeAssignment(next)} in ${namespace}`, options.yes);
   const rolling = rollingOf(options);
+  if (rolling !== undefined) {
+    await warnOfOldLeader(context, options, ROLLOUT_WARNING);
+  }
   const note = { ...(await authorOf(context, options)), comment: options.comment, rolling };
   const made = await changeReleases(context, namespace, options, (releases) =>
     releases.assign(seen, next, note),

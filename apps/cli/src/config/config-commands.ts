@@ -139,9 +139,15 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     )
     .option("--include-hidden", "also read the hidden env files of a directory, such as .env")
     .option("--normalize-numbers", "store numbers in their shortest form, such as 1.1 for 1.10")
+    .addOption(
+      new Option(
+        "--property-types <types>",
+        "type of a new key in a .properties file: text (the default), or what its value looks like",
+      ).choices(["text", "infer"]),
+    )
     .option(
       "--profiles",
-      "treat NAME-PROFILE files as Spring profiles, even without other signs of Spring",
+      "give each Spring profile a namespace, even without signs of Spring or if the current release merges them",
     )
     .option("--no-profiles", "merge the documents of all Spring profiles")
     .action((namespace, options) => publishRelease(context, namespace, options));
@@ -302,10 +308,10 @@ function withPublishing(command: Command): Command {
   return withRolling(withTarget(withNote(command))).addOption(
     new Option(
       "--format-check <level>",
-      "reject a release that loses a format of its predecessor: if two keys get one name, always, or never",
+      "reject a release that loses a format of its predecessor: if two keys get one name in a format that an instance reads, in any format, for any cause, or never",
     )
-      .choices(["collisions", "strict", "warn"])
-      .default("collisions"),
+      .choices(["used", "collisions", "strict", "warn"])
+      .default("used"),
   );
 }
 

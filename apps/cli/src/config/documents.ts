@@ -1,33 +1,61 @@
-import type { StoredValues } from "@dt/kv";
-import { byProfile, toValues } from "@dt/server/internal";
-import { CliError } from "../cli-error.ts";
-import type { Terminal } from "../terminal.ts";
-import { readGroups, type SourceOptions } from "../read-documents.ts";
+import { diffValues, type StoredValues } from "@dt/kv";
+import { byProfile, toValues, type Grouping } from "@dt/server/internal";
+import type { CliContext } from "../cli-context.ts";
+import { CliError, usageError } from "../cli-error.ts";
+import type { ConnectOptions } from "../client/connect.ts";
+import {
+  groupSources,
+  printNotes,
+  readSources,
+  type SourceOptions,
+  type Sources,
+} from "../read-documents.ts";
+import { listNames } from "./preview-text.ts";
+import { ifDenied, readReleases } from "./with-releases.ts";
 
 /** The values for all profiles, and those of each Spring profile. */
 export interface Documents {
   readonly values: StoredValues;
   readonly profiles: ReadonlyMap<string, StoredValues>;
+  readonly notes: readonly string[];
 }
 
-/** Reads the values of a release as `dt kv import` reads them. Throws DT_CLI_TREE with all problems. */
+export interface DocumentOptions extends SourceOptions, ConnectOptions {
+  /** Default: each profile gets a namespace, unless the current release merges the profiles. */
+  readonly profiles?: boolean;
+}
+
+const CHOICE = "pass --profiles to give each profile a namespace, or --no-profiles to merge them";
+
+/** Reads the values of a release as `dt kv import` reads them, and prints warnings. Throws DT_CLI_TREE with all problems. */
 export async function readDocuments(
-  terminal: Terminal,
+  context: CliContext,
   path: string,
   namespace: string,
-  options: SourceOptions & { readonly profiles?: boolean },
+  options: DocumentOptions,
 ): Promise<Documents> {
-  const subject = `${path} cannot be published`;
+  const sources = await readSources(context.terminal, path, options);
   const grouping =
     options.profiles === false ? null : byProfile(path, namespace, options.profiles === true);
-  const groups = await readGroups(
-    terminal,
-    path,
-    "",
-    subject,
-    { ...options, keepsTypes: true },
-    grouping,
-  );
+  let documents = toDocuments(sources, options, grouping);
+  if (options.profiles === undefined && documents.profiles.size > 0) {
+    const current = await unsplitRelease(context, namespace, documents, options);
+    if (current !== null) {
+      documents = keepLayout(namespace, current, documents, toDocuments(sources, options, null));
+    }
+  }
+  printNotes(context.terminal, documents.notes);
+  return documents;
+}
+
+function toDocuments(
+  sources: Sources,
+  options: SourceOptions,
+  grouping: Grouping | null,
+): Documents {
+  const subject = `${sources.path} cannot be published`;
+  const typed = { ...options, keepsTypes: true };
+  const { groups, notes } = groupSources(sources, "", subject, typed, grouping);
   if (groups.size === 0) {
     const problems = [{ path: "", message: "no documents found" }];
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
@@ -35,5 +63,57 @@ export async function readDocuments(
   const profiles = new Map(Array.from(groups, ([name, nodes]) => [name, toValues(nodes)]));
   const values = profiles.get("") ?? new Map();
   profiles.delete("");
-  return { values, profiles };
+  return { values, profiles, notes };
+}
+
+/** Returns the values of the current release, or null if there is none or a profile already has a namespace. */
+async function unsplitRelease(
+  context: CliContext,
+  namespace: string,
+  { profiles }: Documents,
+  options: ConnectOptions,
+): Promise<StoredValues | null> {
+  const valuesOf = (name: string): Promise<StoredValues | null> =>
+    readReleases(context, name, options, (_, { base }) => base?.values ?? null);
+  const current = await valuesOf(namespace);
+  for (const profile of current === null ? [] : profiles.keys()) {
+    // A login for a merged namespace may have no permission below it.
+    if ((await valuesOf(`${namespace}/${profile}`).catch(ifDenied(null))) !== null) {
+      return null;
+    }
+  }
+  return current;
+}
+
+/** Merges the profiles if `current` was published that way. Throws if that is unclear, and a split would remove keys. */
+function keepLayout(
+  namespace: string,
+  current: StoredValues,
+  split: Documents,
+  merged: Documents,
+): Documents {
+  const moved = diffValues(split.values, merged.values).filter(({ after }) => after !== undefined);
+  const leaving = moved
+    .map(({ key }) => key)
+    .filter((key) => current.has(key) && !split.values.has(key));
+  // Only a merged release has the conditions of documents, such as `spring.profiles`.
+  const profiles = [...split.profiles.values()];
+  const conditions = moved.filter(({ key }) => !profiles.some((values) => values.has(key)));
+  const isMerged =
+    conditions.length > 0
+      ? conditions.some(({ key }) => current.has(key))
+      : moved.every(({ key }) => current.has(key)) &&
+        moved.some(({ key, after }) => String(current.get(key)) === String(after));
+  if (isMerged) {
+    const note = `warning: the profiles are merged, as in the current release of ${namespace}; ${CHOICE}`;
+    return { ...merged, notes: [...merged.notes, note] };
+  }
+  if (leaving.length === 0) {
+    return split;
+  }
+  const move = `these keys move from ${namespace} to its profiles: ${listNames(leaving)}`;
+  if (conditions.length === 0) {
+    throw usageError(`${move}; ${CHOICE}`);
+  }
+  return { ...split, notes: [...split.notes, `warning: ${move}`] };
 }

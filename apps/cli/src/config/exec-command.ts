@@ -19,6 +19,7 @@ import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { RunningCommand } from "../running-command.ts";
+import { relaySignals } from "../signal-relay.ts";
 import { warn, type Terminal } from "../terminal.ts";
 import {
   followRelease,
@@ -27,7 +28,6 @@ import {
   type LoadedRelease,
 } from "./follow-release.ts";
 import { ReleaseFile, type FileOptions } from "./release-file.ts";
-import { SignalRelay } from "./signal-relay.ts";
 
 /** SIGHUP is only forwarded, because many programs reload on it. */
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
@@ -72,6 +72,7 @@ export async function execWithRelease(
     program: JSON.stringify(command),
     retryMs: RETRY_MS,
     isHidden: once,
+    formats: supervisor.formats,
   };
   const following = cache === undefined ? options : { ...options, cache };
   await followRelease(context, namespace, following, follower).finally(() => supervisor.close());
@@ -85,7 +86,6 @@ class Supervisor {
   readonly #options: ExecOptions;
   readonly #file: ReleaseFile | null;
   readonly #exit = Promise.withResolvers<number>();
-  readonly #signals = new SignalRelay();
   #isStopping = false;
   #isInterrupted = false;
   /** The run whose exit ends dt. Null before the first release, during a restart and after a crash. */
@@ -106,10 +106,15 @@ class Supervisor {
     STOP_SIGNALS.forEach((signal) => process.on(signal, this.#onStop));
     // Between two runs, nothing else handles SIGHUP.
     process.on("SIGHUP", ignore);
+    relaySignals();
   }
 
   get exit(): Promise<number> {
     return this.#exit.promise;
+  }
+
+  get formats(): string[] {
+    return [...new Set(["env", ...(this.#file?.formats ?? [])])];
   }
 
   /** Rejects if the command cannot run with the release. It then runs with the previous one. */
@@ -135,7 +140,6 @@ class Supervisor {
   close(): void {
     STOP_SIGNALS.forEach((signal) => process.off(signal, this.#onStop));
     process.off("SIGHUP", ignore);
-    this.#signals.close();
   }
 
   async #load(loaded: LoadedRelease, { isTrial }: Loading): Promise<void> {
@@ -211,7 +215,7 @@ class Supervisor {
 
   #start(variables: NodeJS.ProcessEnv): RunningCommand {
     this.#checkNotStopping();
-    return this.#signals.to(new RunningCommand(this.#command, variables, this.#terminal));
+    return new RunningCommand(this.#command, variables, this.#terminal);
   }
 
   #checkNotStopping(): void {

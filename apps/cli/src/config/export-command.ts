@@ -5,6 +5,7 @@ import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { trimKey } from "../kv/trim-key.ts";
 import { RunningCommand } from "../running-command.ts";
+import { relaySignals } from "../signal-relay.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
 import {
@@ -16,7 +17,6 @@ import {
 } from "./follow-release.ts";
 import { readRelease } from "./namespace-commands.ts";
 import { contentOf, ReleaseFile, type FileOptions } from "./release-file.ts";
-import { SignalRelay } from "./signal-relay.ts";
 import { checkExists, readReleases } from "./with-releases.ts";
 
 interface ExportOptions extends FollowOptions, FileOptions {
@@ -102,15 +102,12 @@ async function watch(
   options: ExportOptions,
 ): Promise<void> {
   const { terminal } = context;
-  const signals = new SignalRelay();
+  relaySignals();
   const apply = async (loaded: LoadedRelease): Promise<void> => {
     const restore = await file.write(loaded);
     if (restore !== null && reload.length > 0) {
       try {
-        await runReload(
-          signals.to(new RunningCommand(reload, {}, terminal)),
-          options.reloadTimeout,
-        );
+        await runReload(new RunningCommand(reload, {}, terminal), options.reloadTimeout);
       } catch (error) {
         await restore();
         throw error;
@@ -119,11 +116,13 @@ async function watch(
     noteWritten(terminal, loaded, options);
   };
   const stop = new StopSignal();
-  const follower = { apply, done: stop.requested, retryMs: options.reloadRetry };
-  await followRelease(context, namespace, options, follower).finally(() => {
-    stop.release();
-    signals.close();
-  });
+  const follower = {
+    apply,
+    done: stop.requested,
+    retryMs: options.reloadRetry,
+    formats: file.formats,
+  };
+  await followRelease(context, namespace, options, follower).finally(() => stop.release());
 }
 
 async function runReload(running: RunningCommand, timeoutMs: number): Promise<void> {

@@ -7,22 +7,29 @@ import {
   type PublishProposal,
   type Releases,
   type ReleaseState,
+  type StoredValues,
 } from "@dt/kv";
-import { findLostFormats, type LostFormat } from "@dt/server/internal";
+import {
+  findLostFormats,
+  isRejected,
+  keepTypes,
+  type FormatCheck,
+  type LostFormat,
+} from "@dt/server/internal";
 import { CliError, usageError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withTreeToRead } from "../client/connect.ts";
+import { warnOfOldLeader } from "../client/old-leader.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
-import type { SourceOptions } from "../read-documents.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
-import { readDocuments } from "./documents.ts";
+import { readDocuments, type DocumentOptions } from "./documents.ts";
 import { audiencesJson, listNames, printPreview } from "./preview-text.ts";
 import { changeJson, describeTarget } from "./release-text.ts";
-import { followRollout, rollingOf, type RollingFlags } from "./rolling-command.ts";
+import { followRollout, ROLLOUT_WARNING, rollingOf, type RollingFlags } from "./rolling-command.ts";
 import { awaitRollout, type WaitOptions } from "./rollout.ts";
-import { changeReleases, readReleases } from "./with-releases.ts";
+import { changeReleases, ifDenied, readReleases } from "./with-releases.ts";
 
 /** The options of every command that changes what instances run. */
 export interface NoteOptions extends AuthorOptions, WaitOptions, RollingFlags {
@@ -39,7 +46,12 @@ export interface TargetOptions {
 }
 
 export interface PublishOptions extends NoteOptions, TargetOptions {
-  readonly formatCheck: "collisions" | "strict" | "warn";
+  readonly formatCheck: FormatCheck;
+}
+
+interface FromOptions extends DocumentOptions {
+  readonly from?: string;
+  readonly propertyTypes?: "text" | "infer";
 }
 
 type Propose = (releases: Releases, seen: ReleaseState) => Promise<PublishProposal>;
@@ -60,7 +72,7 @@ interface Plan extends PublishProposal {
 export async function publishRelease(
   context: CliContext,
   namespace: string,
-  options: PublishOptions & SourceOptions & { readonly from?: string; readonly profiles?: boolean },
+  options: PublishOptions & FromOptions,
 ): Promise<void> {
   const { from } = options;
   if (from === undefined && (options.format ?? options.keySeparator) !== undefined) {
@@ -73,17 +85,25 @@ export async function publishRelease(
     if (options.profiles !== undefined) {
       throw usageError("--profiles and --no-profiles need --from");
     }
+    if (options.propertyTypes !== undefined) {
+      throw usageError("--property-types needs --from");
+    }
     await publishValues(context, namespace, options, () => Promise.resolve({}));
     return;
   }
-  const { values, profiles } = await readDocuments(context.terminal, from, namespace, options);
-  const main = await plan(context, namespace, options, () => Promise.resolve({ values }));
+  const { values, profiles } = await readDocuments(context, from, namespace, options);
+  const propose =
+    (read: StoredValues, secrets?: readonly string[]): Propose =>
+    async (_, { base }) => ({
+      values: keepTypes(read, base?.values ?? new Map(), options.propertyTypes === "infer"),
+      secrets,
+    });
+  const main = await plan(context, namespace, options, propose(values));
   const { secrets } = main.seen.policy;
   const plans = [];
   for (const [profile, own] of profiles) {
     // A key that is secret in the application is secret in its profiles.
-    const proposal = Promise.resolve({ values: own, secrets });
-    plans.push(await plan(context, `${namespace}/${profile}`, options, () => proposal));
+    plans.push(await plan(context, `${namespace}/${profile}`, options, propose(own, secrets)));
   }
   if (plans.length > 0) {
     await warnOfOthers(context, namespace, plans, options);
@@ -161,6 +181,9 @@ async function publishPlans(
     const names = changed.map(({ namespace }) => namespace).join(", ");
     await confirm(terminal, `publish this in ${names} for ${whom}`, options.yes);
   }
+  if (isPublishing && rolling !== undefined) {
+    await warnOfOldLeader(context, options, ROLLOUT_WARNING);
+  }
   const author = isPublishing ? await authorOf(context, options) : null;
   const published = new Map<Plan, number>();
   for (const each of plans) {
@@ -216,10 +239,7 @@ function checkFormats(
   lost: readonly LostFormat[],
   { formatCheck }: PublishOptions,
 ): void {
-  const rejected = lost.filter(
-    ({ isFirst, isCollision }) =>
-      !isFirst && (formatCheck === "strict" || (formatCheck === "collisions" && isCollision)),
-  );
+  const rejected = lost.filter((each) => isRejected(each, formatCheck));
   if (rejected.length > 0) {
     const problems = [
       ...rejected.map(({ message }) => message),
@@ -238,9 +258,7 @@ async function warnOfOthers(
   options: PublishOptions,
 ): Promise<void> {
   const stored = await withTreeToRead(context, options, (tree) =>
-    listNamespaces(tree, namespace).catch((error: unknown) =>
-      error instanceof KvError && error.code === "DT_KV_DENIED" ? [] : Promise.reject(error),
-    ),
+    listNamespaces(tree, namespace).catch(ifDenied<string[]>([])),
   );
   const others = stored.filter(
     (name) => name !== namespace && !plans.some((each) => each.namespace === name),

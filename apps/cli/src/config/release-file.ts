@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { errorCodeOf } from "@dt/codec/internal";
 import { replaceFile, toDocument } from "@dt/kv/internal";
 import {
+  isFlat,
   RELEASE_FORMATS,
   writeRelease,
   type ReleaseFormat,
@@ -55,6 +56,11 @@ export class ReleaseFile {
     this.format = format;
     this.#path = resolve(cwd, out);
     this.#options = options;
+  }
+
+  /** See `InstanceReport`. */
+  get formats(): string[] {
+    return this.#options.key === undefined && isFlat(this.format) ? [this.format] : [];
   }
 
   /** Returns a function that restores the previous content, or null if the content is unchanged. */

@@ -12,11 +12,14 @@ import { formatTime } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
+import { warnOfOldLeader } from "../client/old-leader.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, printable, warn } from "../terminal.ts";
 import { checkExists, readReleases } from "./with-releases.ts";
 
 const STEP_MS = 1000;
+export const ROLLOUT_WARNING: string =
+  "a rollout advances or rolls back only while a command follows it, such as dt config rollout --wait";
 
 export interface RollingFlags {
   readonly rolling?: boolean;
@@ -45,6 +48,9 @@ export async function showRollout(
   const seen = await readReleases(context, namespace, options, (_, state) => state);
   checkExists(namespace, seen);
   let rollout = seen.current?.rollout;
+  if (rollout?.state === "running") {
+    await warnOfOldLeader(context, options, ROLLOUT_WARNING);
+  }
   if (options.wait && rollout !== undefined) {
     rollout = await followRollout(context, namespace, rollout.release, options);
   }

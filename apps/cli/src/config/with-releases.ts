@@ -1,4 +1,4 @@
-import { Releases, type ReleaseState } from "@dt/kv";
+import { KvError, Releases, type ReleaseState } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { withTree, withTreeToRead, type ConnectOptions } from "../client/connect.ts";
@@ -32,6 +32,16 @@ export function changeReleases<T>(
   return withTree(context, { ...options, exactlyOnce: true }, (tree) =>
     change(new Releases(tree, namespace)),
   );
+}
+
+/** Returns a handler that replaces DT_KV_DENIED by `fallback`. */
+export function ifDenied<T>(fallback: T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof KvError && error.code === "DT_KV_DENIED") {
+      return fallback;
+    }
+    throw error;
+  };
 }
 
 /** Whether the namespace has a release, a draft or a policy. */

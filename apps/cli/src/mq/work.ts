@@ -8,6 +8,7 @@ import type { Job, ReceivedMessage } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
+import { relaySignals } from "../signal-relay.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { isCallError } from "../failure.ts";
 import { print, warn } from "../terminal.ts";
@@ -43,6 +44,7 @@ export async function work(
   const [file] = command;
   if (file !== undefined) {
     await checkCommand(file);
+    relaySignals();
   }
   await withMq(context, options, false, async (mq) => {
     const worker = mq.worker(queue, topic, {
@@ -124,6 +126,7 @@ async function runCommand(
     // Aborted after the timeout, or when the lease has expired.
     signal,
   });
+  relaySignals(child);
   await once(child, "spawn").catch((cause: NodeJS.ErrnoException) => {
     // Other errors, such as too many processes, are transient.
     throw cause.code === "ENOENT" || cause.code === "EACCES" ? notStarted(file, cause) : cause;

@@ -78,10 +78,15 @@ function readKey(segment: string): Scalar {
   if (isPlainKey(segment)) {
     return keyOfText(segment);
   }
-  const key = segment.replace(ESCAPE, (_escape, digits: string) =>
+  const key = unescapeSegment(segment);
+  return keySegment(key) === segment ? key : segment;
+}
+
+/** Replaces each `%` and two hex digits by that character. */
+export function unescapeSegment(segment: string): string {
+  return segment.replace(ESCAPE, (_escape, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 16)),
   );
-  return keySegment(key) === segment ? key : segment;
 }
 
 /** A `Map` does not distinguish -0 from 0, so -0 remains a string. */

@@ -6,7 +6,7 @@ import type { KvClient } from "../client/kv-client.ts";
 import { KvError } from "../errors.ts";
 import type { Instance } from "./canary-rule.ts";
 import { ReleaseKeys } from "./release-keys.ts";
-import { toRecord } from "./release-records.ts";
+import { toRecord, type InstanceReport } from "./release-records.ts";
 
 /** An instance that crashes stays listed for this long. */
 export const RECORD_TTL_MS = 30_000;
@@ -20,11 +20,14 @@ export interface Running {
   readonly rejected: number;
 }
 
+/** What an instance always reports. */
+export type InstanceTraits = Instance & Pick<InstanceReport, "formats">;
+
 /** Maintains the record that reports this instance's release. Without write permission, no record is written. */
 export class InstanceRecord {
   readonly #kv: KvClient;
   readonly #keys: ReleaseKeys;
-  readonly #instance: Instance;
+  readonly #instance: InstanceTraits;
   readonly #signal: AbortSignal;
   #running: Running | null = null;
   #sinceMs = 0;
@@ -35,7 +38,7 @@ export class InstanceRecord {
   #lease: HeldLease | null = null;
 
   /** The record is deleted when the signal is aborted. */
-  constructor(kv: KvClient, namespace: string, instance: Instance, signal: AbortSignal) {
+  constructor(kv: KvClient, namespace: string, instance: InstanceTraits, signal: AbortSignal) {
     this.#kv = kv;
     this.#keys = new ReleaseKeys(namespace);
     this.#instance = instance;

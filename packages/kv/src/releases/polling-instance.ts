@@ -4,8 +4,8 @@ import type { KvClient } from "../client/kv-client.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { KvError } from "../errors.ts";
 import { UNASSIGNED } from "./assignment.ts";
-import type { Assignment, Instance } from "./canary-rule.ts";
-import { RECORD_TTL_MS } from "./instance-record.ts";
+import type { Assignment } from "./canary-rule.ts";
+import { RECORD_TTL_MS, type InstanceTraits } from "./instance-record.ts";
 import type { ReleaseKeys } from "./release-keys.ts";
 import { orDamage, readChange, readInstance, toRecord } from "./release-records.ts";
 
@@ -34,7 +34,7 @@ export async function readAssignment(
 export interface PollReport {
   /** The result of `pollRecordKey`. */
   readonly key: string;
-  readonly instance: Instance;
+  readonly instance: InstanceTraits;
   /** The release that the instance runs, or has rejected because of `problem`. */
   readonly release: number;
   readonly problem: string | null;

@@ -88,6 +88,8 @@ export interface InstanceReport extends Instance {
   readonly rejected?: number | undefined;
   /** Set for an HTTP client that sent no ETag, and so may never ask again. A rolling release does not wait for it. */
   readonly isUnconfirmed?: boolean | undefined;
+  /** The formats, of `env` and `properties`, in which the instance reads the release. Earlier versions omit it. */
+  readonly formats?: readonly string[] | undefined;
   /** When this status began, in milliseconds since the epoch. */
   readonly timeMs: number;
 }
@@ -150,6 +152,7 @@ const INSTANCE: Shape<InstanceReport> = {
   release: isCount,
   problem: (value) => value === null || isText(value),
   rejected: optional(isCount),
+  formats: optional(isTexts),
   isUnconfirmed: optional((value) => typeof value === "boolean"),
   timeMs: isTime,
 };

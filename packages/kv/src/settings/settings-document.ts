@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { pace } from "@dt/rpc/internal";
 import { addNode, itemsOf, type Branch } from "../document/branch.ts";
-import { indexOf, nameOf } from "../document/key-segment.ts";
+import { indexOf, nameOf, unescapeSegment } from "../document/key-segment.ts";
 import { decodeLeaf, unquote } from "../document/leaf-text.ts";
 import { parsePlain } from "../document/scalar-text.ts";
 import { canonicalOf } from "../releases/spelled-number.ts";
@@ -17,6 +17,7 @@ interface Leaf {
 type Part = Branch<Leaf> | Leaf;
 
 const KEYS_PER_STEP = 4096;
+const NON_ASCII_ESCAPE = /%[89A-F][\dA-F]/u;
 /** A number in JSON or YAML, such as `-1e3`, `+1`, `.5` and `0x1F`. */
 const NUMBER = /^(?:[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?|0x[\da-fA-F]+|0o[0-7]+)$/u;
 /** Numbers that remain strings: the writers would lose the sign of -0, and parsing a very long integer is slow. */
@@ -68,7 +69,7 @@ function addValues(
 
 /** Merges `upper` into `lower` if both are objects. Otherwise `upper` wins. */
 function overlay(lower: Part | undefined, upper: Part): Part {
-  if (!(lower instanceof Map && upper instanceof Map) || (itemsOf(lower) ?? itemsOf(upper))) {
+  if (!(lower instanceof Map && upper instanceof Map) || (listOf(lower) ?? listOf(upper))) {
     return upper;
   }
   for (const [name, child] of upper) {
@@ -108,27 +109,60 @@ function toPlain(node: Part, path: string, others: ReadonlySet<string>): unknown
     return others.size > 0 && others.has(path) ? node.other : node.value;
   }
   const below = (name: string, child: Part): unknown => toPlain(child, `${path}\0${name}`, others);
-  const items = itemsOf(node);
+  const items = listOf(node);
   if (items !== null) {
     return items.map((child, index) => below(String(index), child));
   }
+  let taken: Set<string> | undefined;
   return Object.fromEntries(
     [...node].map(([segment, child]) => {
-      const name = nameOf(segment);
+      let name = nameOf(segment);
+      const decoded = decodedName(segment);
+      if (decoded !== name) {
+        taken ??= new Set(Array.from(node.keys(), nameOf));
+        name = taken.has(decoded) ? name : decoded;
+        taken.add(name);
+      }
       return [name, below(name, child)];
     }),
   );
 }
 
-/** Returns the path of a stored value and the texts of its interpretations, as a validator sees them. */
-export function describeLeaf(key: string, value: Buffer): { path: string; texts: string[] } {
-  const names = key.split("/").map((segment) => indexOf(segment) ?? nameOf(segment));
+/** Like `nameOf`, but also decodes the ASCII escapes that an import does not write, such as those of `encodeURIComponent`. */
+function decodedName(segment: string): string {
+  const name = nameOf(segment);
+  return name === segment && segment.includes("%") && !NON_ASCII_ESCAPE.test(segment)
+    ? unescapeSegment(segment)
+    : name;
+}
+
+/** Like `itemsOf`, but also accepts hand-written indexes with leading zeros, unless a single one such as `@01` is a name. */
+function listOf(branch: Branch<Leaf>): Part[] | null {
+  const [first = ""] = branch.keys();
+  if (!first.startsWith("@") || (branch.size === 1 && /^@0+[1-9]/u.test(first))) {
+    return null;
+  }
+  const items = new Map(Array.from(branch, ([segment, child]) => [unpadded(segment), child]));
+  return items.size === branch.size ? itemsOf(items) : null;
+}
+
+function unpadded(segment: string): string {
+  return segment.replace(/^@0+(?=\d)/u, "@");
+}
+
+/** Returns the possible paths of a stored value and the texts of its interpretations, as a validator sees them. */
+export function describeLeaf(key: string, value: Buffer): { path: string; texts: string[] }[] {
+  const segments = key.split("/");
+  const paths = new Set([
+    segments.map((segment) => indexOf(segment) ?? nameOf(segment)).join("/"),
+    segments.map((segment) => indexOf(unpadded(segment)) ?? decodedName(segment)).join("/"),
+  ]);
   const { other } = readLeaf(value);
   const texts = [
     unquote(value.toString("utf8")),
     ...(typeof other === "number" ? [String(other)] : []),
   ];
-  return { path: names.join("/"), texts };
+  return Array.from(paths, (path) => ({ path, texts }));
 }
 
 function joinPath(path: readonly PropertyKey[]): string {

@@ -20,6 +20,8 @@ export interface SettingsLoader<T> {
   readonly program?: string;
   /** Loads the content again this long after a failure, and then at growing intervals. Default: never. */
   readonly retryMs?: number;
+  /** See `InstanceReport`. Default: none. */
+  readonly formats?: readonly string[];
   /** The process is not listed as an instance. */
   readonly isHidden?: boolean;
 }

@@ -118,9 +118,11 @@ export class Settings<T> {
         releases ? followPublished(kv, name, instance, signal) : followKeys(kv, name, signal);
       return new SettingsLayer(follow, events);
     });
+    const { formats = [] } = this.#loader;
+    const traits = formats.length === 0 ? instance : { ...instance, formats };
     this.#records =
       releases && loader?.isHidden !== true
-        ? namespaces.map((name) => new InstanceRecord(kv, name, instance, signal))
+        ? namespaces.map((name) => new InstanceRecord(kv, name, traits, signal))
         : [];
   }
 

@@ -9,6 +9,25 @@ export interface LostFormat {
   readonly isCollision: boolean;
   /** The release has no predecessor. */
   readonly isFirst: boolean;
+  /** An instance that would get the release reads this format. */
+  readonly isRead: boolean;
+}
+
+/** The values of `dt config publish --format-check`. */
+export type FormatCheck = "used" | "collisions" | "strict" | "warn";
+
+/** Whether the loss of a format rejects a release. Otherwise it is a warning. */
+export function isRejected(
+  { isCollision, isFirst, isRead }: LostFormat,
+  check: FormatCheck,
+): boolean {
+  const rejects = {
+    used: isCollision && isRead,
+    collisions: isCollision,
+    strict: true,
+    warn: false,
+  };
+  return !isFirst && rejects[check];
 }
 
 /**
@@ -32,8 +51,14 @@ export async function findLostFormats(
     if (isLost && failure !== null && "problems" in failure.fault) {
       const readers = { env: "env or by dt config exec", properties: "properties or by Spring" };
       const how = readers[format as keyof typeof readers] ?? format;
-      const message = `the release cannot be read as ${how}: ${failure.fault.problems.join("; ")}`;
-      lost.push({ message, isCollision, isFirst: replaced.length === 0 });
+      const moving = new Set(audiences.flatMap(({ instances }) => instances));
+      const reader = (await releases.instances())
+        .flatMap((each) => (each instanceof KvError ? [] : each))
+        .find(({ id, formats = [] }) => moving.has(id) && formats.includes(format));
+      const who = reader === undefined ? "" : `; the instance ${reader.id} reads that format`;
+      const message = `the release cannot be read as ${how}: ${failure.fault.problems.join("; ")}${who}`;
+      const isRead = reader !== undefined;
+      lost.push({ message, isCollision, isFirst: replaced.length === 0, isRead });
     }
   }
   return lost;

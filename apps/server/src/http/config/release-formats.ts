@@ -15,6 +15,11 @@ export interface ReleaseStyle {
   readonly prefix: string;
 }
 
+/** Whether the format joins the segments of a key, so that two keys can get the same name. */
+export function isFlat(format: ReleaseStyle["format"]): boolean {
+  return format === "env" || format === "properties";
+}
+
 /** Indentation grows with the square of the depth. */
 const MAX_DEPTH = 32;
 

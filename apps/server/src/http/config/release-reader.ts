@@ -14,6 +14,7 @@ import { HttpError } from "../http-error.ts";
 import { Assignments } from "./assignments.ts";
 import { PollRecords } from "./poll-records.ts";
 import { ReleaseCache, type DueRelease, type WrittenRelease } from "./release-cache.ts";
+import { isFlat } from "./release-formats.ts";
 import type { ReleaseRequest } from "./release-request.ts";
 
 export interface ServedRelease extends DueRelease, WrittenRelease {}
@@ -92,7 +93,7 @@ export class ReleaseReader {
       const isUnwritable = written instanceof HttpError;
       const recorded = this.#records.add({
         key: pollRecordKey(keys, `${caller.identity.kind}:${caller.identity.name}`, instance.id),
-        instance,
+        instance: isFlat(style.format) ? { ...instance, formats: [style.format] } : instance,
         release: isUnwritable ? release : (known[0]?.release ?? release),
         problem: isUnwritable ? written.message : request.problem,
         isUnconfirmed: known.length === 0,

@@ -17,7 +17,7 @@ import {
 } from "@dt/kv";
 import { canaryAssignment } from "@dt/kv/internal";
 import { z } from "zod";
-import { findLostFormats, type LostFormat } from "../../config/lost-formats.ts";
+import { findLostFormats, isRejected } from "../../config/lost-formats.ts";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";
@@ -138,6 +138,7 @@ export class ConfigRoutes {
     const { audiences, canaryKeys, unmatched, violations } = preview;
     const lost =
       proposal.release === undefined ? await findLostFormats(releases, preview, seen.values) : [];
+    const rejected = lost.filter((each) => isRejected(each, "used"));
     const secrets = reveal ? [] : seen.policy.secrets;
     return {
       audiences: await readEach(audiences, async (audience) => ({
@@ -146,8 +147,8 @@ export class ConfigRoutes {
       })),
       canaryKeys,
       unmatched,
-      violations: [...violations, ...lost.filter(isRejected).map(({ message }) => message)],
-      warnings: lost.filter((each) => !isRejected(each)).map(({ message }) => message),
+      violations: [...violations, ...rejected.map(({ message }) => message)],
+      warnings: lost.filter((each) => !rejected.includes(each)).map(({ message }) => message),
     };
   }
 
@@ -205,7 +206,9 @@ export class ConfigRoutes {
         await releases.preview(seen, { only }),
         seen.values,
       );
-      const problems = lost.filter(isRejected).map(({ message }) => message);
+      const problems = lost
+        .filter((each) => isRejected(each, "used"))
+        .map(({ message }) => message);
       if (problems.length > 0) {
         throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
       }
@@ -240,11 +243,6 @@ function checkUse(user: Admitted, right: "read" | "write", { namespace }: Releas
   if (!mayUse(user, right, namespace)) {
     user.acl.check(user.caller, right, `${ROOT}/${namespace}`);
   }
-}
-
-/** The default of `dt config publish --format-check`. */
-function isRejected({ isCollision, isFirst }: LostFormat): boolean {
-  return isCollision && !isFirst;
 }
 
 function assignmentOf({ current }: ReleaseState, proposal: Proposal): Assignment {

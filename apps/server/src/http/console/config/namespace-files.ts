@@ -1,5 +1,6 @@
 import { diffValues, KvError, type DraftEdit, type ReleaseState, type StoredValues } from "@dt/kv";
 import { isSecret, MASK, packValues, unpackValues } from "@dt/kv/internal";
+import { keepTypes } from "../../../documents/release-values.ts";
 import { writeRelease, type ReleaseFormat } from "../../config/release-formats.ts";
 import { HttpError } from "../../http-error.ts";
 import type { FileAction } from "./config-action.ts";
@@ -50,7 +51,7 @@ export class NamespaceFiles {
     });
     const changes = diffValues(
       values,
-      unmasked(unpackValues(read.values), values, policy.secrets),
+      unmasked(keepTypes(unpackValues(read.values), values), values, policy.secrets),
     ).filter(
       // The editor does not show types, so they are not what the user has changed.
       ({ before, after }) =>
