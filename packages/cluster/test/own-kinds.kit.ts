@@ -26,7 +26,7 @@ import {
 const INCREMENT = 256;
 
 /** Takes no snapshots. An increment counts only at a feature level above 0, so a restore must keep the level. */
-class Counter implements StateMachine<number> {
+export class Counter implements StateMachine<number> {
   value = 0;
 
   applyBatch(entries: EntryCursor, results: number[]): void {

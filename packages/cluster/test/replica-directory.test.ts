@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import type { GroupKind } from "../src/index.ts";
-import { newMembers, partsOf, SqliteCounter, startApplication } from "./own-kinds.kit.ts";
+import { Counter, newMembers, partsOf, SqliteCounter, startApplication } from "./own-kinds.kit.ts";
 import { scratch } from "./scratch.ts";
 
 const GROUP = { groupId: 2, kind: "watched", members: [1] };
@@ -130,6 +130,40 @@ test("an onStopped that may delete a store of its own is not called when the nod
   const app = await start({ own });
   await app.admin.groups.remove(2);
   await expect.poll(() => stopped).toEqual([3, 2]);
+});
+
+test("an onStopped of a kind without a store or a directory is called only after a move or a removal", async () => {
+  const { start } = await watchedCluster();
+  let stops = 0;
+  const own: GroupKind<number> = () => ({ ...partsOf(new Counter()), onStopped: () => stops++ });
+  const first = await start({ own });
+  await first.admin.groups.add({ ...GROUP, kind: "own" });
+  await first.increment(2);
+  await first.stop();
+  expect(stops).toBe(0);
+  const app = await start({ own });
+  await app.increment(2);
+  await app.admin.groups.remove(2);
+  await expect.poll(() => stops).toBe(1);
+});
+
+test("retries reuse a state machine whose store cannot load and cannot be closed", async () => {
+  const { start } = await watchedCluster();
+  const directory = scratch();
+  /** The state machine of each start. */
+  const loads: number[] = [];
+  let calls = 0;
+  const own: GroupKind<number> = () => {
+    const call = ++calls;
+    const counter = new SqliteCounter(directory);
+    const load = counter.store.load.bind(counter.store);
+    counter.store.load = () => (loads.push(call) < 4 ? Promise.reject(new Error("no")) : load());
+    return { ...partsOf(counter), onStopped: () => counter.db.close() };
+  };
+  const app = await start({ own });
+  await app.admin.groups.add({ ...GROUP, kind: "own" });
+  expect(await app.increment(2)).toBe(1);
+  expect(loads).toEqual([1, 2, 3, 3]);
 });
 
 test("an onStopped that throws does not prevent a removal or the closing of the node", async () => {

@@ -45,8 +45,10 @@ export interface GroupParts<R = unknown> {
    * Called once, after the last call of the state machine. Close its files here. dt awaits the result before it calls the kind
    * again for this group, deletes `directory`, or finishes closing the node. An error is logged.
    *
-   * If the state machine has a `store` and the kind has not read `directory`, the function must declare `reason` to be called
-   * for `failed` and `closing`. Earlier versions made no such calls, so a function without the parameter may delete the store.
+   * Unless the kind has read `directory`, the function must declare `reason` to be called for `failed` and `closing`. Version
+   * 0.2.0 made no such calls, so a function without the parameter may delete the replica's files. If dt cannot close a state
+   * machine with a `store` after a failed start, it retries with the same one. It then calls the kind again only after 1, 2, 4,
+   * 8 and so on failures.
    */
   onStopped?(reason?: StopReason): unknown;
   /** These override the group options of the node. The options of the group's entry override these. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   RaftError,
   type GroupOptions,
@@ -41,7 +42,12 @@ export interface GroupEvents {
 /** The result of one call of a kind. */
 interface Opened {
   readonly parts: GroupParts<never>;
+  readonly entry: GroupEntry;
   readonly usesDirectory: () => boolean;
+  /** The group's failed starts in a row. */
+  failedStarts: number;
+  /** The state machine may have applied entries. */
+  hasStarted: boolean;
 }
 
 /** Starts, updates and stops groups on this node. Merges the options of the node, the kind and the entry. */
@@ -83,16 +89,24 @@ export class HostedGroups {
     // A replica that has failed may still hold the log and its own files open.
     await this.#stop(groupId, "failed");
     requireFreeFiles(this.#data.path, this.#starting);
-    const made = this.#callKind(groupId, entry);
+    const before = this.#opened.get(groupId);
+    const isReused = before !== undefined && isReusable(before, entry);
+    // Counted first, because the kind may throw while `before` holds the lock of its database.
+    const failedStarts = before === undefined ? 1 : ++before.failedStarts;
+    const opened = isReused ? before : this.#callKind(groupId, entry);
     try {
-      return await this.#addGroup(groupId, entry, made, start, events);
+      const group = await this.#addGroup(groupId, entry, opened.parts, start, events);
+      opened.failedStarts = 0;
+      opened.hasStarted = true;
+      return group;
     } catch (error) {
+      opened.failedStarts = failedStarts;
       await this.#release(groupId, "failed");
       throw error;
     }
   }
 
-  #callKind(groupId: number, entry: GroupEntry): GroupParts<never> {
+  #callKind(groupId: number, entry: GroupEntry): Opened {
     const path = replicaDirectory(this.#data.path, groupId, entry.incarnation);
     let isMade = false;
     let opened: Opened | undefined = undefined;
@@ -105,9 +119,9 @@ export class HostedGroups {
       return path;
     });
     const parts = this.#kinds.get(entry.kind)(groupId, entry, context) as GroupParts<never>;
-    opened = { parts, usesDirectory: () => isMade };
+    opened = { parts, entry, usesDirectory: () => isMade, failedStarts: 0, hasStarted: false };
     this.#opened.set(groupId, opened);
-    return parts;
+    return opened;
   }
 
   async #addGroup(
@@ -205,7 +219,7 @@ export class HostedGroups {
   async #release(groupId: number, reason: StopReason): Promise<void> {
     const opened = this.#opened.get(groupId);
     const continues = reason === "failed" || reason === "closing";
-    if (opened === undefined || (continues && mayDeleteStore(opened))) {
+    if (opened === undefined || (continues && !canClose(opened))) {
       return;
     }
     this.#opened.delete(groupId);
@@ -221,8 +235,22 @@ export class HostedGroups {
   }
 }
 
-/** Whether `onStopped` may have been written for versions that called it only after a move or a removal. */
-function mayDeleteStore({ parts, usesDirectory }: Opened): boolean {
-  const hasStore = "store" in parts.stateMachine && parts.stateMachine.store !== undefined;
-  return hasStore && !usesDirectory() && parts.onStopped?.length === 0;
+/** False if `onStopped` is missing, or may have been written for versions that called it only after a move or a removal. */
+function canClose({ parts, usesDirectory }: Opened): boolean {
+  return parts.onStopped !== undefined && (parts.onStopped.length > 0 || usesDirectory());
+}
+
+/**
+ * Whether a retry uses the state machine of the failed start, whose database dt cannot close. Some faults end only with a
+ * new connection to the database, so the kind is still called whenever the number of failures has doubled.
+ */
+function isReusable(opened: Opened, entry: GroupEntry): boolean {
+  const { stateMachine } = opened.parts;
+  return (
+    "store" in stateMachine &&
+    stateMachine.store !== undefined &&
+    !opened.hasStarted &&
+    !Number.isInteger(Math.log2(opened.failedStarts)) &&
+    isDeepStrictEqual(opened.entry, entry)
+  );
 }

@@ -75,7 +75,7 @@ export function addBroker(node: OpenNode): Broker {
         }
       },
       onLog: (opened) => void (log = opened),
-      onStopped: () => partitions.forgetStopped(groupId),
+      onStopped: (_reason) => partitions.forgetStopped(groupId),
       options: PARTITION_OPTIONS,
     };
   };
