@@ -14,6 +14,11 @@ vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 const run = promisify(execFile);
 const DENIED = /not authorized|authorization failed/iu;
 
+/** Tells the node's rejection from a closed connection. kafkajs wraps both in its own errors. */
+function outcomeOf({ message }: Error): string {
+  return message.includes("Authentication failed") ? "rejected" : "disconnected";
+}
+
 describe.each([
   ["over TLS", true],
   ["over loopback", false],
@@ -50,6 +55,7 @@ describe.each([
     user: string,
     password: string = user,
     mechanism: "plain" | "scram-sha-256" = "scram-sha-256",
+    retries: number = 2,
   ): Kafka {
     return new Kafka({
       clientId: "test",
@@ -59,7 +65,7 @@ describe.each([
       sasl: { mechanism, username: user, password } as SASLOptions,
       connectionTimeout: TIMEOUT_MS,
       authenticationTimeout: TIMEOUT_MS,
-      retry: { retries: 2, initialRetryTime: 50 },
+      retry: { retries, initialRetryTime: 50 },
     });
   }
 
@@ -245,6 +251,27 @@ describe.each([
       expect(await kcat(mechanism, "node", "orders", ["-P"])).toContain("Authentication failed");
     }
   });
+
+  test.each(["plain", "scram-sha-256"] as const)(
+    "a right password is never called wrong while another client retries an old one with %s",
+    async (mechanism) => {
+      const logIn = async (password: string): Promise<string> => {
+        const admin = clientOf("bob", password, mechanism, 0).admin();
+        const outcome = await admin.connect().then(() => "accepted", outcomeOf);
+        await admin.disconnect();
+        return outcome;
+      };
+      await until("the limit", async () => {
+        const outcomes = await Promise.all(Array.from({ length: 12 }, () => logIn("old")));
+        return outcomes.includes("disconnected");
+      });
+      await until("the login", async () => {
+        const outcome = await logIn("bob");
+        expect(outcome).not.toBe("rejected");
+        return outcome === "accepted";
+      });
+    },
+  );
 
   test("old clients log in with raw SASL frames, and no request is served before the login", async () => {
     const open = (): Frames => {

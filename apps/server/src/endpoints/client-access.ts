@@ -8,7 +8,7 @@ import {
 } from "@dt/cluster/internal";
 import type { KafkaAccess } from "@dt/mq-kafka";
 import type { AuthIdentity, ScramSecret, ServerMechanism, ServerTls } from "@dt/rpc";
-import { ClientLogins, isPrivate, LoginRejection } from "../security/client-logins.ts";
+import { ClientLogins, isPrivate } from "../security/client-logins.ts";
 import type { Security } from "../security/security.ts";
 
 const MAX_LOGGED_NAME = 128;
@@ -53,6 +53,7 @@ export class ClientAccess implements KafkaAccess {
     return this.logins.withoutLogin(socket);
   }
 
+  /** A throttled login throws, which closes the connection. Kafka clients retry that, but give up after a rejection. */
   mechanisms(socket: Socket): readonly ServerMechanism[] {
     const scram = this.logins.scram();
     return scram === null
@@ -112,24 +113,13 @@ function plainMechanism(logins: ClientLogins): ServerMechanism {
             reason: "malformed message, or an attempt to act as another user",
           };
         }
-        try {
-          const identity = await logins.byPassword(socket, user, password);
-          return identity === null
-            ? {
-                kind: "reject",
-                reason: `wrong password for "${user.slice(0, MAX_LOGGED_NAME)}", or no such user`,
-              }
-            : { kind: "accept", identity, data: Buffer.alloc(0) };
-        } catch (error) {
-          // A busy node closes the connection instead, because clients do not retry a rejected login.
-          if (error instanceof LoginRejection && !error.isBusy) {
-            return {
+        const identity = await logins.byPassword(socket, user, password);
+        return identity === null
+          ? {
               kind: "reject",
-              reason: `${error.message} for "${user.slice(0, MAX_LOGGED_NAME)}"`,
-            };
-          }
-          throw error;
-        }
+              reason: `wrong password for "${user.slice(0, MAX_LOGGED_NAME)}", or no such user`,
+            }
+          : { kind: "accept", identity, data: Buffer.alloc(0) };
       },
     }),
   };

@@ -126,7 +126,7 @@ export class ClientLogins {
     }
   }
 
-  /** For protocols with native SCRAM-SHA-256 support. Returns null if password logins are off. */
+  /** For protocols with native SCRAM-SHA-256 support. Returns null if password logins are off. A step rejects with a LoginRejection. */
   scram(): ServerMechanism | null {
     const mechanism = this.#find(SCRAM);
     return mechanism === null
@@ -145,9 +145,7 @@ export class ClientLogins {
         if (typeof user !== "string") {
           return step;
         }
-        if (this.#limit.waitMs(remoteAddress, user, performance.now()) > 0) {
-          return { kind: "reject", reason: `too many failures for "${user}"` };
-        }
+        this.#checkFailures(remoteAddress, user);
         if (step.kind === "reject") {
           this.#limit.failed(remoteAddress, user, performance.now());
         }
