@@ -201,6 +201,32 @@ describe("two replicas and a witness", () => {
     await pair.check();
   });
 
+  test("become a pair again although a short stall interrupts every release delay", async () => {
+    const pair = await Pair.start();
+    const follower = 3 - (await pair.leading());
+    const { electionTimeoutMaxMs } = DEFAULT_GROUP_OPTIONS;
+    const stall = async (): Promise<void> => {
+      pair.isolate(follower);
+      await pair.write();
+      await pair.run(electionTimeoutMaxMs);
+      pair.heal();
+    };
+    // Each failure soon after a release doubles the delay, up to a minute.
+    for (let i = 0; i < 7; i++) {
+      await stall();
+      await pair.runUntil("a pair", () => pair.isPair(), 70_000);
+    }
+    const { swaps } = pair.store;
+    for (let i = 0; i < 8; i++) {
+      await stall();
+      await pair.run(20_000);
+    }
+    // About three minutes have passed. A swap either takes or releases the witness.
+    const releases = Math.floor((pair.store.swaps - swaps) / 2);
+    assert.ok(releases >= 2 && releases <= 3, `${releases} releases`);
+    await pair.check();
+  });
+
   test("touch the record only when something changes", async () => {
     const pair = await Pair.start();
     await pair.write();

@@ -39,10 +39,12 @@ export class Witness {
   releaseTerm = 0;
   /** Leader: since when the replicas have been a quorum without the witness; -1 = they are not. */
   unneededSinceMs = -1;
+  /** Leader: the first such time since the witness follows; -1 = none. The release delay counts from it. */
+  firstUnneededMs = -1;
   /** Leader: when the commit index last advanced or was up to date, and its value then. */
   progressMs = 0;
   progressIndex = 0;
-  /** How long the witness must be unneeded before it is released; 0 = the default from the options. */
+  /** The release delay; 0 = the default from the options. */
   pauseMs = 0;
   releasedMs = -Infinity;
 
@@ -94,6 +96,7 @@ export class Witness {
     this.isFollowing = true;
     this.followingSinceMs = nowMs;
     this.unneededSinceMs = -1;
+    this.firstUnneededMs = -1;
   }
 
   /** The leader stops counting the witness and starts to release it. */
@@ -136,6 +139,7 @@ export class Witness {
     const times = [
       followingSinceMs,
       unneededSinceMs,
+      this.firstUnneededMs,
       progressMs,
       progressIndex,
       pauseMs,

@@ -235,6 +235,7 @@ function release(s: CoreState, peer: Peer, witness: Witness): void {
   proceed(s, peer, witness);
 }
 
+/** A short stall of either node must not restart the whole delay, or a group on busy machines would stay degraded. */
 function releaseIfUnneeded(s: CoreState, peer: Peer, witness: Witness): void {
   if (!isUnneeded(s)) {
     witness.unneededSinceMs = -1;
@@ -243,8 +244,11 @@ function releaseIfUnneeded(s: CoreState, peer: Peer, witness: Witness): void {
   if (witness.unneededSinceMs < 0) {
     witness.unneededSinceMs = s.nowMs;
   }
-  const pauseMs = witness.pauseMs === 0 ? s.options.electionTimeoutMaxMs : witness.pauseMs;
-  if (s.nowMs - witness.unneededSinceMs >= pauseMs) {
+  if (witness.firstUnneededMs < 0) {
+    witness.firstUnneededMs = s.nowMs;
+  }
+  const isStable = s.nowMs - witness.unneededSinceMs >= s.options.electionTimeoutMaxMs;
+  if (isStable && s.nowMs - witness.firstUnneededMs >= witness.pauseMs) {
     release(s, peer, witness);
   }
 }
