@@ -1,12 +1,7 @@
 import dns from "node:dns";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import {
-  type AddressInfo,
-  connect as connectSocket,
-  createServer,
-  type LookupFunction,
-} from "node:net";
+import { type AddressInfo, createServer, type LookupFunction } from "node:net";
 import { join } from "node:path";
 import { ClusterAcl, ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
@@ -17,6 +12,7 @@ import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, RpcClient, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
+import { startBalancer } from "./balancer.ts";
 import { selfSignedCertificate } from "./certificate.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 
@@ -122,21 +118,11 @@ test.each([
 test("a client works behind a load balancer, and a client that reaches the leader uses no tunnel", async () => {
   const { ports, connect, inside, lead } = await start(true);
   let count = 0;
-  const balancer = createServer((socket) => {
-    const node = connectSocket(ports[count++ % 3]!, "127.0.0.1").on("error", () =>
-      socket.destroy(),
-    );
-    socket
-      .on("error", () => node.destroy())
-      .pipe(node)
-      .pipe(socket);
-  }).listen(0, "127.0.0.1");
-  onTestFinished(() => void balancer.close());
-  await once(balancer, "listening");
-  const kv = new KvClient(
-    connect("root", (balancer.address() as AddressInfo).port, OUTSIDE["fails"]!),
-    { groupId: CONFIG_GROUP_ID, session: true },
-  );
+  const port = await startBalancer(() => ports[count++ % 3]!);
+  const kv = new KvClient(connect("root", port, OUTSIDE["fails"]!), {
+    groupId: CONFIG_GROUP_ID,
+    session: true,
+  });
   for (const nodeId of [1, 2, 3]) {
     await lead(nodeId);
     await kv.put("leader", String(nodeId));
@@ -149,6 +135,29 @@ test("a client works behind a load balancer, and a client that reaches the leade
     })) as RpcClient;
     expect(channel.connection?.peer.isTunneled).toBeUndefined();
   }
+});
+
+test("a graceful stop of the relaying follower fails no write", async () => {
+  const { nodes, ports, connect, lead } = await start(true);
+  await lead(2);
+  let target = ports[0]!;
+  const port = await startBalancer(() => target);
+  const kv = new KvClient(connect("root", port, OUTSIDE["fails"]!), { groupId: CONFIG_GROUP_ID });
+  let stored = 0;
+  let goal = Infinity;
+  // Without a session, a write whose connection is cut fails.
+  const writers = Array.from({ length: 10 }, async (_, at) => {
+    while (stored < goal) {
+      await kv.put(`key-${at}`, "");
+      stored++;
+    }
+  });
+  const outcomes = Promise.allSettled(writers);
+  await until(() => stored > 100);
+  target = ports[2]!;
+  await nodes[0]!.server.close();
+  goal = stored + 100;
+  expect((await outcomes).filter(({ status }) => status === "rejected")).toEqual([]);
 });
 
 test("a tunnel needs a login, and leads only to a member", async () => {

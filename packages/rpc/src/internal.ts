@@ -6,4 +6,5 @@ export { RepeatLog } from "./logging/repeat-log.ts";
 export { Reservation } from "./reservation.ts";
 export { Lane, pace, scheduler } from "./scheduler.ts";
 export { PortListener } from "./socket/port-listener.ts";
+export { relayedBy } from "./tunnel/relay.ts";
 export { Capability } from "./wire/capabilities.ts";

@@ -2,6 +2,7 @@ import { Acceptor } from "./handshake/acceptor.ts";
 import { checkDeps } from "./util/check-deps.ts";
 import { CommandTable } from "./incoming/command-table.ts";
 import { Connection } from "./connection/connection.ts";
+import { IdleWatch } from "./connection/idle-watch.ts";
 import { Counters } from "./counters.ts";
 import { processWheel } from "./util/deadline-wheel.ts";
 import { drainTimeOf } from "./connection/drain-time.ts";
@@ -47,6 +48,9 @@ export interface ServerDeps {
   readonly tunnelTarget?: (address: string) => HostPort | undefined;
 }
 
+/** The least time for a client to leave a tunnel when the server drains. Its calls in flight wait for another server. */
+const TUNNEL_DRAIN_MS = 5000;
+
 /** A listener for `RpcServer.onConnection`. */
 export type ConnectionListener = (connection: api.Connection) => void;
 
@@ -68,6 +72,9 @@ export class RpcServer {
   readonly #acceptor: Acceptor;
   readonly #listener: Listener;
   readonly #connections = new Set<api.Connection>();
+  /** The clients' sockets of the tunnels that this server relays. */
+  readonly #tunnels = new Set<Socket>();
+  readonly #tunnelsEnded = new IdleWatch(() => this.#tunnels.size === 0);
   readonly #listeners: Listeners<[connection: api.Connection]>;
   readonly #rejectionListeners: Listeners<[error: RpcError]>;
   /** Set once `close` was called. */
@@ -168,10 +175,13 @@ export class RpcServer {
     return this.close();
   }
 
-  async #close(options: CloseOptions): Promise<void> {
+  async #close(options: { readonly drainMs: number }): Promise<void> {
     const stopped = this.#listener.close();
     this.#acceptor.stop();
-    await Promise.all([...this.#connections].map((connection) => connection.close(options)));
+    await Promise.all([
+      ...[...this.#connections].map((connection) => connection.close(options)),
+      this.#tunnelsEnded.wait(options.drainMs > 0 ? Math.max(options.drainMs, TUNNEL_DRAIN_MS) : 0),
+    ]);
     this.#acceptor.destroy();
     await stopped;
     this.#failureLog.flush();
@@ -216,6 +226,11 @@ export class RpcServer {
           peer.address,
         );
       } else {
+        this.#tunnels.add(socket);
+        socket.once("close", () => {
+          this.#tunnels.delete(socket);
+          this.#tunnelsEnded.check();
+        });
         relay(socket, target);
       }
       return;

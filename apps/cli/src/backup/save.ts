@@ -13,7 +13,6 @@ import {
 import type { CliContext } from "../cli-context.ts";
 import { CallFailure } from "../client/call-failure.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
-import { resolveSecurity } from "../client/security-options.ts";
 import { CliExit } from "../exit-code.ts";
 import { adviceOn, nameCall } from "../failure.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
@@ -71,9 +70,8 @@ function writeGroups(
     const paths = options.data.map((name) => findDataDirectory(terminal.cwd, name));
     return saveStopped(writer, paths, options);
   }
-  const rpc = resolveSecurity(options, terminal);
   return withCluster(context, options, true, (client, { addresses }, time) =>
-    saveRunning(writer, { client, addresses, rpc, time }, options),
+    saveRunning(writer, { client, addresses, time }, options),
   );
 }
 

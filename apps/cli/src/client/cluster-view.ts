@@ -1,5 +1,5 @@
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import { formatAddress } from "@dt/cluster/internal";
+import { formatAddress, within } from "@dt/cluster/internal";
 import { isError } from "@dt/codec/internal";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
@@ -51,6 +51,30 @@ export async function viewCluster(
     nodes,
     leader: leader === null ? null : { nodeId: leader.nodeId, address: leader.address },
   };
+}
+
+/**
+ * Returns the address of the leader that the nodes of a view follow, if the view lacks that node. The endpoints may be one
+ * follower or a load balancer.
+ */
+export async function findUnlistedLeader(
+  client: RaftClient,
+  addresses: readonly HostPort[],
+  { nodes, leader }: ClusterView,
+  timeoutMs: number,
+): Promise<HostPort | null> {
+  const follower = addresses.find((_, at) => nodes[at]?.isReachable && nodes[at].leaderId !== 0);
+  if (leader !== null || follower === undefined) {
+    return null;
+  }
+  // The view already shows the state of a node that has just stopped responding.
+  const status = client.status(follower, timeoutMs).catch(() => null);
+  const { groups = [] } = (await within(status, timeoutMs, null)) ?? {};
+  const group = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID);
+  const member = group?.configuration?.members.find(({ nodeId }) => nodeId === group.leaderId);
+  const isListed =
+    member === undefined || nodes.some(({ address }) => address === formatAddress(member));
+  return isListed ? null : { host: member.host, port: member.port };
 }
 
 async function viewNode(

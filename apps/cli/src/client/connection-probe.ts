@@ -4,7 +4,12 @@ import { formatAddress, within } from "@dt/cluster/internal";
 import type { RaftClient } from "@dt/raft";
 import { RpcClient, RpcError, type ClientOptions } from "@dt/rpc";
 import { isPermanentFailure } from "@dt/rpc/internal";
-import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts";
+import {
+  findUnlistedLeader,
+  viewCluster,
+  type ClusterView,
+  type NodeView,
+} from "./cluster-view.ts";
 
 /** Errors that a TLS client gets from a node without TLS. */
 const NO_TLS: ReadonlySet<string> = new Set([
@@ -112,8 +117,16 @@ export class ConnectionProbe {
 
   /** Fetches every node's status. The timeout includes connecting, because a hung node may still accept connections. */
   async view(timeoutMs: number): Promise<ClusterView> {
+    const given = await this.#viewOf(this.#addresses, timeoutMs);
+    const unlisted = await findUnlistedLeader(this.#client, this.#addresses, given, timeoutMs);
+    return unlisted === null
+      ? given
+      : { ...given, leader: (await this.#viewOf([unlisted], timeoutMs)).leader };
+  }
+
+  async #viewOf(addresses: readonly HostPort[], timeoutMs: number): Promise<ClusterView> {
     const views = await Promise.all(
-      this.#addresses.map((address) =>
+      addresses.map((address) =>
         within(viewCluster(this.#client, [address], timeoutMs), timeoutMs, lateView(address)),
       ),
     );

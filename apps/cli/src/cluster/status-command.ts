@@ -15,7 +15,12 @@ import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { nameGroups, type AdminCommandOptions } from "./admin.ts";
 import { formatWeakParts, weakPartsOf, type ClusterLayout } from "./weak-parts.ts";
-import { viewCluster, type ClusterView, type NodeView } from "../client/cluster-view.ts";
+import {
+  findUnlistedLeader,
+  viewCluster,
+  type ClusterView,
+  type NodeView,
+} from "../client/cluster-view.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
@@ -24,7 +29,9 @@ const NO_GROUP = 0xffff_ffff;
 
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
   withConnectOptions(cluster.command("status"))
-    .description("show the status of each node; exits with 5 if there is no leader")
+    .description(
+      "show the status of each endpoint and of the leader; exits with 5 if there is no leader",
+    )
     .addOption(outputOption())
     .action((options: AdminCommandOptions) => showStatus(context, options));
 }
@@ -34,8 +41,11 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   const { view, reports, layout } = await withClient(
     context,
     options,
-    async (client, { addresses }) => {
-      const seen = await viewCluster(client, addresses, timeoutMs);
+    async (client, endpoints) => {
+      const given = await viewCluster(client, endpoints.addresses, timeoutMs);
+      const leader = await findUnlistedLeader(client, endpoints.addresses, given, timeoutMs);
+      const addresses = [...endpoints.addresses, ...(leader === null ? [] : [leader])];
+      const seen = leader === null ? given : await viewCluster(client, addresses, timeoutMs);
       const read = await readReports(client, addresses, seen, timeoutMs);
       return {
         view: seen,

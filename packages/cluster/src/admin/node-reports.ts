@@ -24,7 +24,8 @@ export async function nodeService(
   return createClient(GroupsDefinition, channel, options);
 }
 
-async function connectWithin(
+/** Rejects as soon as the connection fails, or with DT_RPC_TIMEOUT. */
+export async function connectWithin(
   raft: RaftClient,
   address: HostPort,
   timeoutMs: number,

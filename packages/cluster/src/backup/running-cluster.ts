@@ -1,5 +1,5 @@
 import type { RaftClient } from "@dt/raft";
-import { RpcError, type ClientOptions } from "@dt/rpc";
+import { RpcError } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -18,7 +18,6 @@ import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-gro
 export interface RunningCluster {
   readonly client: RaftClient;
   readonly addresses: readonly HostPort[];
-  readonly rpc: Omit<ClientOptions, "address">;
   readonly time: TimeLimit;
 }
 
@@ -30,7 +29,7 @@ interface RunningGroup extends NamedGroup {
 /** Fetches every selected group from the nodes. Rejects with DT_MQ_TOPIC_UNKNOWN or the error of a call. */
 export async function saveRunning(
   writer: BackupWriter,
-  { client, addresses, rpc, time }: RunningCluster,
+  { client, addresses, time }: RunningCluster,
   wanted: WantedGroups,
 ): Promise<SavedCluster> {
   const copy = async (
@@ -38,11 +37,11 @@ export async function saveRunning(
     group: Wanted,
     notes?: () => Promise<HeadNotes>,
   ) => {
-    const sending = await firstToSend(nodes, group, rpc, time);
+    const sending = await firstToSend(nodes, group, client, time);
     try {
       return await writer.write(group.groupId, sending.parts, notes);
     } finally {
-      await sending.close();
+      sending.close();
     }
   };
   let others: ChosenGroups<RunningGroup> = { groups: [], leftOut: [] };
@@ -76,6 +75,7 @@ async function findGroups(
   const topics = [...((await wanted.queue?.topics(client, timeoutMs)) ?? [])];
   const topicOf = new Map(topics.flatMap(([name, ids]) => ids.map((id) => [id, name] as const)));
   const { nodes, groups } = await new ClusterAdmin(client, { timeoutMs }).look();
+  const reachableFirst = nodes.toSorted((a, b) => a.reason.length - b.reason.length);
   const others = groups
     .filter(({ groupId, state }) => groupId !== CONFIG_GROUP_ID && state !== "removed")
     .map(({ groupId, kind, state, voters, members }) => {
@@ -85,7 +85,7 @@ async function findGroups(
         kind,
         topic: topicOf.get(groupId) ?? null,
         isKnown: state !== "unknown",
-        nodes: nodes.filter(({ nodeId }) => ids.includes(nodeId)),
+        nodes: reachableFirst.filter(({ nodeId }) => ids.includes(nodeId)),
       };
     });
   const known = others.filter(({ isKnown }) => isKnown);

@@ -17,6 +17,8 @@ import { SnapshotFile } from "./snapshot-file.ts";
 import { saveStopped } from "./stopped-cluster.ts";
 import type { WantedGroups } from "./wanted-groups.ts";
 
+const CONNECT_TIMEOUT_MS = 2000;
+const RECONNECT_MAX_MS = 250;
 const TIMEOUT_MS = 10_000;
 
 /** Options of `saveBackup`. Pass either `endpoints` or `dataDirs`. */
@@ -64,8 +66,13 @@ export async function saveBackup(file: string, options: SaveOptions): Promise<Sa
     if (dataDirs.length > 0) {
       return saveStopped(writer, dataDirs, options);
     }
-    await using client = new RaftClient({ endpoints, rpc, timeoutMs });
-    const cluster = { client, addresses: endpoints, rpc, time: new TimeLimit(timeoutMs) };
+    const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, timeoutMs);
+    await using client = new RaftClient({
+      endpoints,
+      rpc: { reconnectMaxMs: RECONNECT_MAX_MS, ...rpc, connectTimeoutMs },
+      timeoutMs,
+    });
+    const cluster = { client, addresses: endpoints, time: new TimeLimit(timeoutMs) };
     return await saveRunning(writer, cluster, options);
   };
   return await writeBackup(file, options, async (writer) => {

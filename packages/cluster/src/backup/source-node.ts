@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { createClient, RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
+import type { RaftClient } from "@dt/raft";
+import { createClient, RpcError, Status, type Channel } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
+import { connectWithin } from "../admin/node-reports.ts";
 import { argumentError } from "../errors.ts";
 import {
   BackupDefinition,
@@ -20,7 +22,7 @@ export type SentPart = { readonly content: AsyncIterable<Buffer> } & (
 /** The stream of one group from a node. */
 export interface Sending {
   readonly parts: AsyncIterable<SentPart>;
-  close(): Promise<void>;
+  close(): void;
 }
 
 /** A request for one group. */
@@ -30,23 +32,20 @@ export interface Wanted {
   readonly withLog: boolean;
 }
 
-const CONNECT_TIMEOUT_MS = 2000;
-const CLOSE_TIMEOUT_MS = 250;
 const PAUSE_MS = 200;
 
 /** Tries the nodes in turn until the timeout. Skips a node that is down or cannot find the leader. */
 export async function firstToSend(
   addresses: readonly HostPort[],
   wanted: Wanted,
-  rpc: Omit<ClientOptions, "address">,
+  client: RaftClient,
   time: TimeLimit,
 ): Promise<Sending> {
   for (;;) {
     let failure: unknown = null;
     for (const { host, port } of addresses) {
       try {
-        const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, time.leftMs());
-        return await ask({ ...rpc, connectTimeoutMs, address: { host, port } }, wanted, time);
+        return await ask(await connectWithin(client, { host, port }, time.leftMs()), wanted, time);
       } catch (error) {
         // An error response is more informative than another node being down.
         failure = failure === null || isResponse(error) ? error : failure;
@@ -60,26 +59,22 @@ export async function firstToSend(
 }
 
 async function ask(
-  options: ClientOptions,
+  channel: Channel,
   { groupId, withLog }: Wanted,
   time: TimeLimit,
 ): Promise<Sending> {
-  const client = new RpcClient(options);
-  const close = async (): Promise<void> => void (await within(client.close(), CLOSE_TIMEOUT_MS, 0));
+  const ending = new AbortController();
+  const close = (): void => ending.abort();
   try {
-    await client.connect();
-    const service = createClient(BackupDefinition, client, {
-      groupId,
-      commands: BACKUP_COMMANDS,
-    });
-    const parts = partsOf(inTime(service.save({ withLog }), time));
+    const service = createClient(BackupDefinition, channel, { groupId, commands: BACKUP_COMMANDS });
+    const parts = partsOf(inTime(service.save({ withLog }, { signal: ending.signal }), time));
     const first = await parts.next();
     if (first.done === true) {
       throw new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: time.timeoutMs, wasSent: true });
     }
     return { parts: continued(first.value, parts), close };
   } catch (error) {
-    await close();
+    close();
     throw explained(error);
   }
 }

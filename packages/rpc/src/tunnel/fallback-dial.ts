@@ -3,7 +3,7 @@ import { Dial, type DialDeps } from "../handshake/dial.ts";
 import { acceptEveryone } from "../handshake/handshake.ts";
 import { describeAddress } from "../options.ts";
 import { Capability } from "../wire/capabilities.ts";
-import { tunnelRequest } from "./relay.ts";
+import { relayedBy, tunnelRequest } from "./relay.ts";
 
 /** A firewall may drop packets without an error, so the tunnel does not wait for the direct attempt to time out. */
 const HEAD_START_MS = 500;
@@ -50,19 +50,19 @@ export class FallbackDial {
     this.#stopTimer();
     const { options, secureContext } = this.#gateway;
     const request = tunnelRequest(describeAddress(this.#deps.options.address));
-    const identity = {
-      ...options.identity,
-      capabilities: [...options.identity.capabilities, request],
+    const outer = {
+      options: announcing(options, request),
+      secureContext,
+      onHandshake: acceptEveryone,
     };
-    const outer = { options: { ...options, identity }, secureContext, onHandshake: acceptEveryone };
-    this.#dial(outer, (tunnel, { capabilities }) => {
+    this.#dial(outer, (tunnel, { capabilities, nodeId }) => {
       // A load balancer may have chosen a server of an earlier version.
       if (!capabilities.includes(Capability.tunnel)) {
         tunnel.destroy();
         return;
       }
       this.#dial(
-        { ...this.#deps, tunnel },
+        { ...this.#deps, options: announcing(this.#deps.options, relayedBy(nodeId)), tunnel },
         (socket, peer) => this.#deps.onDone(socket, { ...peer, isTunneled: true }),
         (error) => (this.#error = isUnreachable(error) ? this.#error : error),
       );
@@ -74,7 +74,7 @@ export class FallbackDial {
     onDone: DialDeps["onDone"],
     onFailed?: DialDeps["onFailed"],
   ): Dial {
-    const isFinal = deps.options === this.#deps.options;
+    const isFinal = deps.options === this.#deps.options || deps.tunnel !== undefined;
     const dial: Dial = new Dial({
       ...deps,
       onDone: (socket, peer) => {
@@ -106,6 +106,14 @@ export class FallbackDial {
     clearTimeout(this.#timer ?? undefined);
     this.#timer = null;
   }
+}
+
+function announcing(options: Gateway["options"], capability: string): Gateway["options"] {
+  const { identity } = options;
+  return {
+    ...options,
+    identity: { ...identity, capabilities: [...identity.capabilities, capability] },
+  };
 }
 
 function isUnreachable({ code }: RpcError): boolean {

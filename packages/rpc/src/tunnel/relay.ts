@@ -16,6 +16,11 @@ export function requestedTunnel({ capabilities }: PeerInfo): string | null {
   return capabilities.find((each) => each.startsWith(REQUEST))?.slice(REQUEST.length) ?? null;
 }
 
+/** The capability with which a client tells a server that the node `nodeId` relays the connection. */
+export function relayedBy(nodeId: number): string {
+  return `via:${nodeId}`;
+}
+
 /** Copies the bytes between a client and `target` until one of them closes. */
 export function relay(client: Socket, { host, port }: HostPort): void {
   const target = connect({ host, port, noDelay: true });

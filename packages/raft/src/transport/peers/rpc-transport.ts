@@ -11,7 +11,7 @@ import {
   type RpcServer,
   type Handler,
 } from "@dt/rpc";
-import { RepeatLog } from "@dt/rpc/internal";
+import { relayedBy, RepeatLog } from "@dt/rpc/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import { InspectReply, InspectRequest } from "../../gen/raft.ts";
@@ -90,6 +90,9 @@ export interface TransportCounters {
   /** Messages that could not be decoded or contained corrupt records. */
   malformed: number;
 }
+
+/** The time for calls in flight on a tunnel whose relay is stopping. The relay waits a little longer. */
+const RELAYED_DRAIN_MS = 4000;
 
 /**
  * Carries the messages of all groups over two outgoing connections per member: one for entries and
@@ -355,6 +358,13 @@ export class RpcTransport implements RaftTransport {
   }
 
   #onLost(peer: NodeId): void {
+    // A node that is stopping waits for its tunnels to end. Their clients reconnect through another node.
+    const relayed = relayedBy(peer);
+    for (const connection of this.#server.connections) {
+      if (connection.peer.capabilities.includes(relayed)) {
+        void connection.close({ drainMs: RELAYED_DRAIN_MS });
+      }
+    }
     for (const receiver of this.#receivers.values()) {
       receiver.onUnreachable(peer);
     }
