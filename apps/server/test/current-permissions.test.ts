@@ -20,8 +20,8 @@ const KEY = Buffer.from("/app/color").toString("base64");
 const SERVED = { native: "served", kafka: "served" };
 const RETRY = { native: "DT_RAFT_NOT_READY", kafka: "closed" };
 
-/** Three nodes with a topic that has one replica. Alice may read it and her keys, and Bob has no permissions. */
-async function startCluster() {
+/** Nodes with a topic that has one replica. Alice may read it and her keys, and Bob has no permissions. */
+async function startCluster(count: number = 3, settings: object = {}) {
   const directory = scratch();
   const secret = await makeScramSecret("password", { iterations: 4096 });
   const users = ["node", "root", "alice", "bob"].map((name) => `${name} ${secret}\n`);
@@ -32,13 +32,14 @@ async function startCluster() {
     self: { user: "node", passwordFile: "password" },
     members: ["scram:node"],
     admins: ["scram:root", "scram:node"],
+    ...settings,
   };
-  const ports = await freePorts(6);
+  const ports = await freePorts(2 * count);
   const endpointsOf = (id: number): object => ({
     kafka: { listen: { port: ports[id - 1] } },
-    etcd: { listen: { port: ports[id + 2] } },
+    etcd: { listen: { port: ports[count + id - 1] } },
   });
-  const nodes = await startNodes(3, 3, { auth, endpointsOf }, directory);
+  const nodes = await startNodes(count, count, { auth, endpointsOf }, directory);
   const clientOf = (user: string, port: number): RaftClient => {
     const rpc = { auth: scramCredentials(user, "password") };
     const client = new RaftClient({ endpoints: [{ host, port }], rpc, timeoutMs: TIMEOUT_MS });
@@ -55,7 +56,7 @@ async function startCluster() {
   const port = nodes[at]?.port ?? 0;
 
   const callEtcd = (path: string, body: object, token: string = "") =>
-    ask(ports[at + 3] ?? 0, `/v3/${path}`, {
+    ask(ports[count + at] ?? 0, `/v3/${path}`, {
       method: "POST",
       headers: { Authorization: token },
       body: JSON.stringify(body),
@@ -111,17 +112,19 @@ async function startCluster() {
     onTestFinished(() => server.close());
     return server;
   };
-  return { nodes, at, start, native, readTopic, etcd };
+  const others = [...nodes.keys()].filter((index) => index !== at);
+  const stop = (indexes: readonly number[]) =>
+    Promise.all(indexes.map(async (index) => nodes[index]?.server.close()));
+  return { nodes, at, others, acl, start, stop, native, readTopic, etcd };
 }
 
 test(
   "a node that is cut off or has restarted checks no request against outdated permissions",
   async () => {
-    const { nodes, at, start, native, readTopic, etcd } = await startCluster();
+    const { nodes, at, others, start, stop, native, readTopic, etcd } = await startCluster();
     expect(await readTopic("alice")).toEqual(SERVED);
 
-    const others = [0, 1, 2].filter((index) => index !== at);
-    await Promise.all(others.map(async (index) => nodes[index]?.server.close()));
+    await stop(others);
     await until("outdated permissions", async () => (await native("alice")) !== "served" || null);
     // Bob may have been granted the permission meanwhile, so he gets no denial.
     expect(await Promise.all([readTopic("alice"), readTopic("root"), etcd("bob", false)])).toEqual([
@@ -143,3 +146,45 @@ test(
   },
   3 * TIMEOUT_MS,
 );
+
+test(
+  "half of the voters confirm the permissions, unless one of them has a revocation that the node lacks",
+  async () => {
+    const { at, others, acl, start, stop, native, readTopic } = await startCluster(4);
+    const [kept = 0, ...lost] = others;
+    // A restarted node has no recent contact with a leader to rely on.
+    await stop([at, ...lost]);
+    const restarted = await start(at);
+    await until("confirmed permissions", async () => (await native("alice")) === "served");
+    await expect.poll(() => readTopic("alice")).toEqual(SERVED);
+    await expect.poll(async () => (await readTopic("bob")).kafka).toBe("error 29");
+
+    await restarted.close();
+    const majority = await Promise.all(lost.map(start));
+    await until("the revocation", () =>
+      acl.assign("scram:alice", [], ["dev"]).then(
+        () => true,
+        () => false,
+      ),
+    );
+    await Promise.all(majority.map((server) => server.close()));
+    // Without a leader, the other voter cannot send its entries.
+    await stop([kept]);
+    await Promise.all([start(at), start(kept)]);
+    // The Kafka port waits several seconds for a confirmation.
+    expect(await readTopic("alice")).toEqual(RETRY);
+    expect(await native("alice")).toBe(RETRY.native);
+  },
+  3 * TIMEOUT_MS,
+);
+
+test("allowStalePermissions keeps a node that is alone serving under its last known permissions", async () => {
+  const { at, others, start, stop, native, readTopic } = await startCluster(3, {
+    allowStalePermissions: true,
+  });
+  await stop([at, ...others]);
+  await start(at);
+  await until("the stored permissions", async () => (await native("alice")) === "served");
+  expect(await readTopic("alice")).toEqual(SERVED);
+  expect((await readTopic("bob")).kafka).toBe("error 29");
+});

@@ -50,6 +50,7 @@ function completeAuth(auth: RawAuth, file: (path: string) => string): AuthConfig
     self: self === undefined ? null : completeSelf(self, file),
     members: Object.freeze([...members]),
     admins: admins === undefined ? null : Object.freeze([...admins]),
+    ...(auth.allowStalePermissions && { allowStalePermissions: true }),
     maxLoginFailures,
     loginFailureMs,
   });

@@ -150,6 +150,12 @@ const AUTH = z.strictObject({
       "The identities that may administer the cluster. Members may too, but cannot change the cluster " +
         "metadata or drain nodes. Default: everyone who logs in.",
     ),
+  allowStalePermissions: boolean()
+    .default(false)
+    .describe(
+      "A node that cannot confirm its permissions keeps serving under the last known ones. A revocation " +
+        "then reaches a disconnected node only when it reconnects.",
+    ),
   maxLoginFailures: integer(0, MAX_LOGIN_FAILURES)
     .default(10)
     .describe(

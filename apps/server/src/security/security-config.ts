@@ -30,6 +30,8 @@ export interface AuthConfig {
   readonly members: readonly string[];
   /** The administrators, as `kind:name`. Null means every authenticated user. */
   readonly admins: readonly string[] | null;
+  /** See `ClusterSecurity.allowStalePermissions`. */
+  readonly allowStalePermissions?: boolean;
   /** Failed logins for one user and address before further attempts are throttled. 0 for no limit. */
   readonly maxLoginFailures: number;
   /** One failure is forgotten after this many milliseconds. */

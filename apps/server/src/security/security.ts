@@ -69,6 +69,10 @@ export class Security {
     );
   }
 
+  get allowStalePermissions(): boolean {
+    return this.#config.auth?.allowStalePermissions === true;
+  }
+
   /** Whether the configuration lists administrators. */
   get namesAdmins(): boolean {
     return this.#named.admins.size > 0;

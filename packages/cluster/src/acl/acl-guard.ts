@@ -29,6 +29,8 @@ export class AclGuard implements KvGuard {
   #acl: LocalAcl | null = null;
   #age: AclAge | null = null;
   #stored: StoredAcl | null = null;
+  /** Every request may use the last known permissions. */
+  #allowsStale = false;
   /** Keyed by the identity object of a connection. Null means that the ACL does not apply. */
   #principals = new WeakMap<AuthIdentity, Principal | null>();
   #revision = -1;
@@ -39,7 +41,13 @@ export class AclGuard implements KvGuard {
   }
 
   /** Until this is called, the guard allows everything. The node serves no requests during that time. */
-  follow(acl: LocalAcl, age: AclAge, stored: StoredAcl | null = null): void {
+  follow(
+    acl: LocalAcl,
+    age: AclAge,
+    stored: StoredAcl | null = null,
+    allowsStale: boolean = false,
+  ): void {
+    this.#allowsStale = allowsStale;
     this.#acl = acl;
     this.#age = age;
     this.#stored = stored;
@@ -127,7 +135,8 @@ export class AclGuard implements KvGuard {
   }
 
   /** A stale read uses the last known permissions, and a disabled ACL has none to revoke. */
-  #isCurrentFor(identity: AuthIdentity, isStale: boolean): boolean {
+  #isCurrentFor(identity: AuthIdentity, isStaleRead: boolean): boolean {
+    const isStale = isStaleRead || this.#allowsStale;
     const age = this.#age;
     return (
       age === null ||

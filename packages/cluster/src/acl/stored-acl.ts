@@ -1,7 +1,6 @@
 import type { RaftGroup, RaftLog } from "@dt/raft";
-import { ACL_ROOT } from "./acl-entry.ts";
+import { findAclChange } from "./acl-changes.ts";
 
-const READ_BYTES = 1 << 20;
 /** A restarted node waits this long for a leader, which would send it newer permissions. */
 const LEADER_MS = 2000;
 
@@ -34,7 +33,7 @@ export class StoredAcl {
   get isApplied(): boolean {
     if (this.#changeIndex === null) {
       this.#changeIndex = this.#lastIndex;
-      this.#findChange().then(
+      findAclChange(this.#log, this.#commitIndex, this.#lastIndex).then(
         (index) => (this.#changeIndex = index),
         // The node must then apply all its entries, which it does when it has a leader.
         () => {},
@@ -51,16 +50,5 @@ export class StoredAcl {
       performance.now() - this.#listeningMs >= LEADER_MS &&
       this.#group.status().leaderId === 0
     );
-  }
-
-  /** Every change of the ACL names its key. Other entries with that text only make the node wait for a leader. */
-  async #findChange(): Promise<number> {
-    let found = this.#commitIndex;
-    for (let next = this.#commitIndex + 1; next <= this.#lastIndex;) {
-      const batches = await this.#log.read(next, this.#lastIndex, READ_BYTES);
-      found = batches.findLast(({ bytes }) => bytes.includes(`${ACL_ROOT}/`))?.lastIndex ?? found;
-      next = (batches.at(-1)?.lastIndex ?? Infinity) + 1;
-    }
-    return found;
   }
 }

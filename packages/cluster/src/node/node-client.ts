@@ -76,7 +76,7 @@ export class NodeClient {
   }
 
   /**
-   * Like `raft`, with connections of its own. Failovers depend on witness calls, which must not queue behind clients'
+   * Like `raft`, with connections of its own. Failovers and permission checks depend on these calls, which must not queue behind clients'
    * requests that wait for the memory budget.
    */
   get witnessRaft(): RaftClient {

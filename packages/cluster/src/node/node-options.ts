@@ -30,6 +30,8 @@ export interface ClusterSecurity extends AdminPolicy {
   readonly clientOptions: NodeCredentials;
   /** Whether an identity may take part in replication. Undefined allows all. */
   readonly isMember: ((identity: AuthIdentity) => boolean) | undefined;
+  /** A node that cannot confirm its permissions uses the last known ones, and so may miss a revocation. Default false. */
+  readonly allowStalePermissions?: boolean | undefined;
 }
 
 /** A logger such as pino. If it has `child`, each line includes its `component`. */

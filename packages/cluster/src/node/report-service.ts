@@ -28,6 +28,7 @@ interface ReportSources {
   readonly check: Pick<ReplicaCheck, "differences">;
   readonly space: Pick<DiskGuard, "isLow">;
   readonly underReplicated: () => NodeReport["underReplicated"];
+  readonly isAclUnchanged: (index: number) => Promise<boolean>;
   readonly ports: readonly string[];
   /** The data directory, and its abandoned nodes at the start. */
   readonly directory: string;
@@ -48,6 +49,7 @@ export function addReportService(
     check,
     space,
     underReplicated,
+    isAclUnchanged,
     ports,
     directory,
     abandoned: stored,
@@ -69,11 +71,13 @@ export function addReportService(
     ...(abandoned.length > 0 && { abandoned: { nodeIds: abandoned } }),
   });
   const service = {
-    report: async ({ firstGroupId = 0, caller }: ReportRequest) => {
+    report: async ({ firstGroupId = 0, caller, aclIndex }: ReportRequest) => {
       if (caller !== undefined) {
         await announcer.store(caller);
       }
-      return report(firstGroupId);
+      return aclIndex === undefined
+        ? report(firstGroupId)
+        : { ...report(firstGroupId), isAclUnchanged: await isAclUnchanged(aclIndex) };
     },
     drain: async ({ ends }: DrainRequest) => {
       if (ends) {

@@ -12,6 +12,7 @@ import {
 import { DataDirectory, nodeFileSystem, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
 import { AclAge } from "../acl/acl-age.ts";
+import { confirmAcl, isAclUnchanged } from "../acl/acl-changes.ts";
 import { ACL_ROOT } from "../acl/acl-entry.ts";
 import { AclGuard } from "../acl/acl-guard.ts";
 import { addAclService } from "../acl/acl-service.ts";
@@ -262,7 +263,8 @@ class NodeHost {
     }
     const acl = new LocalAcl(stateMachine);
     this.#storedAcl = new StoredAcl(group, log);
-    guard.follow(acl, new AclAge(group), this.#storedAcl);
+    const age = new AclAge(group, () => confirmAcl(group, () => client.witnessRaft));
+    guard.follow(acl, age, this.#storedAcl, security.allowStalePermissions);
     const hasSpace = (): boolean => space.hasSpace;
     addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
     addDirectoryCommands(commands, group, stateMachine);
@@ -314,6 +316,7 @@ class NodeHost {
       check,
       space,
       underReplicated,
+      isAclUnchanged: (index) => isAclUnchanged(group, log, index),
       ports: this.#settings.ports,
       directory: directory.path,
       abandoned,

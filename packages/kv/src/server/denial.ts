@@ -19,6 +19,7 @@ export function describeLeaseDenial({ kind, name }: AuthIdentity, permission: st
 
 /** The response of a node whose permissions may be outdated. Nothing was changed, and clients retry. */
 export function outdatedPermissions(): ServiceError {
-  const message = "the node cannot confirm that its permissions are current";
+  const message =
+    "the node cannot confirm that its permissions are current, because it has no contact with the leader of the config group";
   return new ServiceError(Status.notReady, "DT_RAFT_NOT_READY", message);
 }
