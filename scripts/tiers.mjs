@@ -51,6 +51,7 @@ export const TIERS = {
     "packages/kv/test/schema-thread",
     "packages/mq/test/worker",
     "packages/mq/test/stored-schedules",
+    "packages/mq/test/job-features",
     "packages/cluster/test/backup-and-recovery",
     "packages/cluster/test/readme",
     "packages/service/test/operations",

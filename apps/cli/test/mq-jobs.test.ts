@@ -64,6 +64,23 @@ it("looks up and cancels a job, and lists and retries a dead letter", async () =
   expect((await dt(["queue", "list", "mail"])).stdout).toMatch(/^q +1 +0$/mu);
 });
 
+it("aborts a running job, shows it afterwards, and stores a schedule with an interval", async () => {
+  await dt(["topic", "create", "renders"]);
+  await dt(["queue", "set", "renders", "q", "--keep-finished", "1h"]);
+  const job = (verb: string, ...rest: string[]) =>
+    dt(["job", verb, "renders", ...rest, "--queue", "q"]);
+  await job("add", "film", "--id", "a", "--unique", "debounce");
+  const worker = work("renders", [], "exec sleep 600");
+  await expect.poll(async () => (await job("get", "a")).stdout).toMatch(/^running/mu);
+  expect((await job("abort", "a")).stdout).toBe("canceled a\n");
+  await expect.poll(async () => (await job("get", "a")).stdout).toMatch(/^canceled +1 /mu);
+  expect((await job("list", "--state", "canceled")).stdout).toMatch(/^0\/0 +a /mu);
+  worker.kill("SIGINT");
+  await worker.finished();
+  await dt(["schedule", "set", "renders", "s", "", "--every", "1h", "--overlap", "skip"]);
+  expect((await dt(["schedule", "list", "renders"])).stdout).toContain("@every 3600s");
+});
+
 it("sets, lists, pauses and removes a schedule", async () => {
   await dt(["topic", "create", "ticks"]);
   const schedule = (...argv: string[]) => dt(["schedule", ...argv]);

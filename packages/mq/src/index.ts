@@ -59,6 +59,7 @@ export type {
   ResultOptions,
 } from "./client/queue/job-queue.ts";
 export type { JobInfo, JobRef, JobState } from "./client/queue/job-info.ts";
+export type { AttemptOptions } from "./client/worker/attempt-options.ts";
 export type { SentJob } from "./client/queue/queue-sender.ts";
 export type { QueueSendOptions, TopicQueue, TypedJobInfo } from "./client/typed/topic-queue.ts";
 export type { QueueSettings } from "./command/queue.ts";

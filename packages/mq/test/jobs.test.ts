@@ -148,7 +148,7 @@ describe("delayed jobs", () => {
     expect(await describeMail()).toMatchObject({ open: 0, heldMessages: 0 });
   });
 
-  it("wake a waiting worker, and take turns with new messages", async () => {
+  it("wake a waiting worker, and start before the messages that arrive after their due time", async () => {
     await start();
     // Each range has one job that is due first.
     await send(times(5120, (at) => ({ delayMs: (at % 512 === 0 ? 1 : 2) * HOUR_MS })));
@@ -158,7 +158,7 @@ describe("delayed jobs", () => {
     await worker.wait();
     await send([{}]);
     const jobs = [...(await worker.take(1)), ...(await worker.take(1)), ...(await worker.take(1))];
-    expect(jobs.map(({ offset }) => offset)).toEqual([0, 5120, 512]);
+    expect(jobs.map(({ offset }) => offset)).toEqual([0, 512, 1024]);
   });
 
   it("keep the earlier format below feature level 2", async () => {

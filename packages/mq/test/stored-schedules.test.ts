@@ -211,6 +211,44 @@ test("a leader sends nothing until it has confirmed its leadership", async () =>
   expect(await stored(mq)).toEqual(["01:00"]);
 });
 
+test("a schedule with an interval and a priority skips occurrences while its job is unfinished", async () => {
+  const { mq } = await embedded();
+  const topic = mq.topic<string>("ticks");
+  const queue = topic.queue("main");
+  const options = { name: "sync", everyMs: 20 * 60_000, priority: "high" } as const;
+  await queue.pause();
+  await topic.storeSchedule("tick", { ...options, overlap: "skip" });
+  const waitingAt = async (time: string, next: string) => {
+    setClock(time);
+    await untilNext(mq, next);
+    return (await queue.list("waiting")).jobs.map(
+      ({ priority, dueMs }) => `${priority} ${clockOf(dueMs)}`,
+    );
+  };
+  expect(await waitingAt("00:40", "01:00")).toEqual(["high 00:40"]);
+  expect(await waitingAt("01:00", "01:20")).toEqual(["high 00:40"]);
+  await queue.remove("schedule:sync");
+  expect(await waitingAt("01:20", "01:40")).toEqual(["high 01:20"]);
+  expect(await mq.schedules("ticks").list()).toMatchObject([
+    { cron: "@every 1200s", overlap: "skip" },
+  ]);
+  await topic.storeSchedule("tick", options);
+  expect(await waitingAt("01:40", "02:00")).toEqual(["high 01:20", "high 01:40"]);
+  for (const wrong of [{ everyMs: 1500 }, { cron: "@daily" }]) {
+    await expect(topic.storeSchedule("", { ...options, ...wrong })).rejects.toThrow(
+      "DT_MQ_OPTIONS: everyMs",
+    );
+  }
+});
+
+test("an interval and skipping require feature level 4", async () => {
+  const { mq } = await cluster(1, { ...STEADY, maxLevel: 3 });
+  const sets = [{ name: "a", everyMs: 1000 }, { ...HOURLY, overlap: "skip" } as const].map(
+    (options) => mq.schedules("ticks").set("", options),
+  );
+  await Promise.all(sets.map((set) => expect(set).rejects.toThrow(/DT_MQ_LEVEL.*level 4/u)));
+});
+
 test("reports why an occurrence cannot be sent, and sends it later", async () => {
   const { mq } = await embedded();
   const value = "x".repeat(2000);

@@ -32,6 +32,20 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "a leader whose store hung kept its leadership, and the group served nothing",
   },
   {
+    releases: ["b04252e8"],
+    file: "packages/mq/src/partition/queue-control.test.ts",
+    tests: ["reads the entry and the snapshot"],
+    kind: "internals",
+    reason: "it lists all kinds of notes of a private class, which has gained three",
+  },
+  {
+    releases: ["2cc2ba62", "b04252e8"],
+    file: "packages/mq/test/jobs.test.ts",
+    tests: ["take turns with new messages"],
+    kind: "corrected",
+    reason: "a new message overtook delayed jobs that were due before it arrived",
+  },
+  {
     releases: ["2cc2ba62"],
     file: "packages/mq/test/jobs.test.ts",
     tests: ["completely after two"],

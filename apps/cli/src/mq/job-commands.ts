@@ -28,7 +28,9 @@ export function registerJobCommands(mq: Command, context: CliContext): void {
       .requiredOption("--queue <name>", "queue name")
       .addOption(outputOption())
       .action((topic: string, id: string, options: JobOptions) => run(context, topic, id, options));
-  jobCommand("get", getJob).description("show an unfinished job");
+  jobCommand("get", getJob).description(
+    "show an unfinished job, or a finished one that its queue keeps",
+  );
   jobCommand("cancel", cancelJob).description("cancel a job that is not running");
   registerJobControl(job, context);
 
@@ -65,7 +67,7 @@ async function getJob(
 ): Promise<void> {
   const job = await withMq(context, options, true, async (mq) => {
     await checkQueue(mq, topic, options.queue);
-    return mq.findJob(topic, options.queue, id);
+    return (await mq.findJob(topic, options.queue, id)) ?? mq.queue(topic, options.queue).get(id);
   });
   if (job === null) {
     throw noJob(`the queue has no unfinished job with the id ${JSON.stringify(id)}`);

@@ -34,6 +34,7 @@ interface ListOptions extends JobOptions {
 const CHANGES = [
   ["run", "runNow", "promoted", "make a waiting, delayed or retrying job the next one"],
   ["retry", "retry", "retried", "send a dead job back to its queue, or run a failed one now"],
+  ["abort", "cancel", "canceled", "cancel a job, even if it is running"],
   ["remove", "remove", "removed", "remove a job that is not running; a dead job needs --at"],
 ] as const;
 
@@ -54,6 +55,7 @@ export function registerJobControl(job: Command, context: CliContext): void {
       new Option("--unique <policy>", "what to do while a job with this id is unfinished").choices([
         "ignore",
         "replace",
+        "debounce",
       ]),
     )
     .addOption(
@@ -69,10 +71,19 @@ export function registerJobControl(job: Command, context: CliContext): void {
       addJob(context, topic, value, options),
     );
   command("list")
-    .description("list the jobs in a state")
+    .description("list the jobs in a state; finished ones need queue set --keep-finished")
     .addOption(
       new Option("--state <state>", "state")
-        .choices(["waiting", "delayed", "running", "retrying", "dead"])
+        .choices([
+          "waiting",
+          "delayed",
+          "running",
+          "retrying",
+          "dead",
+          "completed",
+          "failed",
+          "canceled",
+        ])
         .default("waiting"),
     )
     .option("--count <n>", "maximum number of jobs, up to 1000", positiveInteger, 100)
@@ -113,7 +124,7 @@ export function registerJobControl(job: Command, context: CliContext): void {
           ) {
             throw new CliError({
               code: "DT_CLI_NO_JOB",
-              message: `job ${JSON.stringify(text)} is running, finished or unknown`,
+              message: `job ${JSON.stringify(text)} is ${method === "cancel" ? "" : "running, "}finished or unknown`,
             });
           }
           await print(

@@ -16,6 +16,7 @@ interface SetOptions extends AdminCommandOptions {
   readonly keyConcurrency?: number | typeof NONE;
   readonly rate?: QueueSettings["rate"] | typeof NONE;
   readonly resultRetention?: number;
+  readonly keepFinished?: number | typeof NONE;
 }
 
 interface DrainOptions extends AdminCommandOptions {
@@ -57,6 +58,11 @@ export function registerQueueControl(
       "--key-concurrency <n>",
       "most running jobs per key, or none; keys also take turns",
       orNone(positiveInteger),
+    )
+    .option(
+      "--keep-finished <time>",
+      "how long get and list show finished jobs, or none",
+      orNone(parsePause),
     )
     .option(
       "--rate <n/time>",
@@ -102,12 +108,14 @@ function settingsOf({
   keyConcurrency,
   rate,
   resultRetention,
+  keepFinished,
 }: SetOptions): Partial<QueueSettings> {
   const given = Object.entries({
     concurrency,
     keyConcurrency,
     rate,
     resultRetentionMs: resultRetention,
+    keepFinishedMs: keepFinished,
   });
   return Object.fromEntries(given.map(([name, value]) => [name, value === NONE ? null : value]));
 }

@@ -1,8 +1,9 @@
 import { asJob, type StoredScheduleOptions } from "@dt/mq";
 import { Option, type Command } from "commander";
+import { parsePause } from "../amount.ts";
 import { appendPair, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
@@ -11,6 +12,7 @@ import { bytesJson, shorten } from "./format-message.ts";
 import { withMq } from "./with-mq.ts";
 
 interface SetOptions extends AdminCommandOptions, Omit<StoredScheduleOptions, "name"> {
+  readonly every?: number;
   readonly key?: string;
   readonly header?: Readonly<Record<string, string>>;
   readonly partition?: number;
@@ -40,9 +42,14 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
     .description("create a schedule, or replace the one of that name")
     .argument("<name>", "schedule name")
     .argument("<value>", "the value of each message")
-    .requiredOption(
+    .option(
       "--cron <expression>",
       "five fields, six with the seconds first, or a name such as @daily",
+    )
+    .addOption(
+      new Option("--every <time>", "instead of --cron, an interval such as 90s")
+        .argParser(parsePause)
+        .conflicts("cron"),
     )
     .option("--time-zone <name>", "IANA time zone", "UTC")
     .addOption(
@@ -50,15 +57,35 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
         .choices(["latest", "all", "skip"])
         .default("latest"),
     )
+    .addOption(
+      new Option(
+        "--overlap <policy>",
+        "whether queues accept an occurrence while the previous one is unfinished",
+      ).choices(["allow", "skip"]),
+    )
+    .addOption(
+      new Option("--priority <level>", "priority of each job").choices([
+        "low",
+        "normal",
+        "high",
+        "urgent",
+      ]),
+    )
     .option("--key <text>", "key of each message")
     .option("--header <name=value>", "header of each message; repeatable", appendPair)
     .option("--partition <n>", "send to this partition instead of partition 0", wholeNumber)
     .option("--tag <text>", "tag that work queues can filter on")
     .action(async (topic: string, name: string, value: string, options: SetOptions) => {
       const { key, header: headers, partition, tag, cron, timeZone, missed } = options;
+      const { every: everyMs, overlap, priority } = options;
+      if (cron === undefined && everyMs === undefined) {
+        throw usageError("required option '--cron <expression>' or '--every <time>' not specified");
+      }
       const message = asJob({ key, value, headers, partition }, tag === undefined ? {} : { tag });
       await withMq(context, options, false, (mq) =>
-        mq.schedules(topic).set(message, { name, cron, timeZone, missed }),
+        mq
+          .schedules(topic)
+          .set(message, { name, cron, timeZone, missed, everyMs, overlap, priority }),
       );
       await report(options, topic, name, "stored");
     });

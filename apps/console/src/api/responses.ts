@@ -314,7 +314,8 @@ export interface ShownJob extends Pick<Message, "key" | "value" | "headers" | "t
   /** Names the job in an action: `partition/offset`, and for a dead job also the position of its dead letter after `@`. */
   readonly position: string;
   readonly id: string | null;
-  readonly state: JobState;
+  /** A search by id also finds the finished jobs that a queue keeps. */
+  readonly state: JobState | "completed" | "failed" | "canceled";
   readonly priority: string;
   readonly tries: number;
   readonly dueMs: number;

@@ -55,7 +55,8 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
             )}
           </span>
         </summary>
-        {onAction === null || state === "running" ? null : (
+        {onAction === null ||
+        ["running", "completed", "failed", "canceled"].includes(state) ? null : (
           <p class="row">
             <button
               type="button"

@@ -16,11 +16,16 @@ export const JobHeader = {
   deadLetterId: "dead-letter-id",
   /** One of `PRIORITIES`. */
   priority: "dt-priority",
-  /** `ignore` or `replace`: the id is unique while the job is unfinished, instead of for an hour. */
+  /** One of `UNIQUE_POLICIES`: the id is unique while the job is unfinished, instead of for an hour. */
   unique: "dt-unique",
   /** If it is present, the worker stores the job's result. */
   keepResult: "dt-keep-result",
+  /** The job's `AttemptOptions` as JSON, which the worker reads. */
+  attempts: "dt-attempts",
 } as const;
+
+export const UNIQUE_POLICIES = ["ignore", "replace", "debounce"] as const;
+export type UniquePolicy = (typeof UNIQUE_POLICIES)[number];
 
 /** Ascending. */
 export const PRIORITIES = ["low", "normal", "high", "urgent"] as const;
@@ -45,7 +50,7 @@ export interface JobHeaders {
   readonly idHash: string | null;
   readonly priority?: JobPriority | undefined;
   /** Set only for a message with an id. A dead letter and its retry are never unique. */
-  readonly unique?: "ignore" | "replace" | undefined;
+  readonly unique?: UniquePolicy | undefined;
 }
 
 export const NO_JOB_HEADERS: JobHeaders = { timestampMs: 0, dueMs: 0, tag: null, idHash: null };
@@ -126,7 +131,7 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
     deliverTo: deliverTo?.toString(),
     idHash,
     priority: priority && priorityOf(priority),
-    unique: policy === "ignore" || policy === "replace" ? policy : undefined,
+    unique: policy === undefined ? undefined : UNIQUE_POLICIES.find((each) => each === policy),
   };
 }
 

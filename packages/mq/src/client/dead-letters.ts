@@ -4,7 +4,7 @@ import { decodeSummary } from "../command/describe.ts";
 import { decodeFetchReply, encodeFetch, PartOutcome } from "../command/fetch.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeLost, encodeLost, MAX_LETTERS } from "../command/work.ts";
-import type { StoredRun } from "../delivery.ts";
+import type { Delivery, StoredRun } from "../delivery.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
@@ -72,6 +72,20 @@ export class DeadLetters {
     for await (const [, letters] of this.#pages(topic, filter)) {
       yield* letters;
     }
+  }
+
+  /** The position of the dead letter of a job, or null if there is none that was not retried. */
+  async positionOf(
+    topic: string,
+    filter: DeadLetterFilter,
+    job: Delivery,
+  ): Promise<Delivery | null> {
+    for await (const { from, message } of this.list(topic, filter)) {
+      if (from.partition === job.partition && from.offset === job.offset) {
+        return message;
+      }
+    }
+    return null;
   }
 
   async retry(topic: string, filter: DeadLetterFilter): Promise<number> {

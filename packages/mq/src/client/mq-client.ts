@@ -19,6 +19,7 @@ import { Producer } from "./producer/producer.ts";
 import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
 import { JobQueue, type QueueOptions, type QueueParts } from "./queue/job-queue.ts";
 import { changeAll, QueueCalls } from "./queue/queue-calls.ts";
+import { ResultPolls } from "./queue/result-polls.ts";
 import { QueueJobs, type FoundJob } from "./queue-jobs.ts";
 import { Schedule, type ScheduleOptions } from "./schedule.ts";
 import { StoredSchedules } from "./stored-schedules.ts";
@@ -38,6 +39,7 @@ export class MqClient {
   readonly #tracer: Tracer | null;
   readonly #jobs: QueueJobs;
   readonly #deadLetters: DeadLetters;
+  readonly #results = new ResultPolls();
   readonly #schedules = new Set<Schedule>();
 
   /** `channel` is a `RaftClient` from `dt/raft`. Throws DT_MQ_OPTIONS. */
@@ -146,7 +148,13 @@ export class MqClient {
   /** @internal */
   queueParts(topic: string, queue: string): QueueParts {
     const calls = new QueueCalls(this.#channel, this.#topics, topic, queue);
-    return { calls, codecs: this.#codecs, jobs: this.#jobs, deadLetters: this.#deadLetters };
+    return {
+      calls,
+      codecs: this.#codecs,
+      jobs: this.#jobs,
+      deadLetters: this.#deadLetters,
+      results: this.#results,
+    };
   }
 
   /** Yields the dead letters in a dead-letter topic that have not been retried, oldest first within each partition. */

@@ -1,4 +1,4 @@
-import { is } from "@dt/codec/internal";
+import { is, type Rule } from "@dt/codec/internal";
 import type { Decode, Encode } from "@dt/rpc";
 import type { BytesInput } from "../batch/batch-writer.ts";
 import type { BatchCodecs } from "../batch/compression.ts";
@@ -28,7 +28,7 @@ export interface FoundJob extends JobStatus {
   readonly message: ReceivedMessage;
 }
 
-const ID = is.matching(
+export const JOB_ID: Rule = is.matching(
   "a string or bytes of up to 64 KiB",
   (id: unknown) => isBytesInput(id) && Buffer.byteLength(id) <= MAX_ID_BYTES,
 );
@@ -104,6 +104,6 @@ export class QueueJobs {
 
 function requestOf(topic: string, queue: string, id: BytesInput): JobRequest {
   resolveOptions({}, {}, {}, { queue, topics: [topic] });
-  checker.check({ id }, { id: ID });
+  checker.check({ id }, { id: JOB_ID });
   return { queue, id: Buffer.from(id) };
 }

@@ -1,6 +1,7 @@
 import { is } from "@dt/codec/internal";
 import type { BytesInput } from "../batch/batch-writer.ts";
-import { MqCommand } from "../command/numbers.ts";
+import { JobHeader, PRIORITIES, type JobPriority } from "../batch/job-headers.ts";
+import { HISTORY_LEVEL, MqCommand } from "../command/numbers.ts";
 import {
   decodeMessage,
   MISSED_POLICIES,
@@ -12,10 +13,11 @@ import {
   type ScheduleStatus,
   type ScheduleTiming,
 } from "../command/schedules.ts";
+import { MAX_PAUSE_MS } from "../command/work.ts";
 import { checker, MqError } from "../errors.ts";
 import { decodeJson, encodeJson } from "../group/group-request.ts";
 import { Occurrence } from "../schedule/occurrence.ts";
-import { Timetable } from "../schedule/timetable.ts";
+import { intervalExpression, isInterval, Timetable } from "../schedule/timetable.ts";
 import type { MqChannel } from "./channel.ts";
 import { NAME, resolveOptions } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
@@ -23,9 +25,14 @@ import { callAtLevel } from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
 
-/** Options of `StoredSchedules.set`. */
-export type StoredScheduleOptions = Pick<ScheduleTiming, "name" | "cron"> & {
-  readonly [K in "timeZone" | "missed"]?: ScheduleTiming[K] | undefined;
+/** Options of `StoredSchedules.set`. It needs either `cron` or `everyMs`. */
+export type StoredScheduleOptions = Pick<ScheduleTiming, "name"> & {
+  readonly [K in "cron" | "timeZone" | "missed" | "overlap"]?: ScheduleTiming[K] | undefined;
+} & {
+  /** An interval of whole seconds, in milliseconds. The occurrences are its multiples since the epoch. It requires feature level 4. */
+  readonly everyMs?: number | undefined;
+  /** The priority of each job. Default "normal". */
+  readonly priority?: JobPriority | undefined;
 };
 
 /** A schedule that the cluster keeps. */
@@ -33,8 +40,29 @@ export interface StoredSchedule extends ScheduleStatus {
   readonly message: ScheduledMessage;
 }
 
-const DEFAULTS: ScheduleTiming = { name: "", cron: "", timeZone: "UTC", missed: "latest" };
-const RULES = { timeZone: NAME, missed: is.oneOf(...MISSED_POLICIES) };
+const DEFAULTS = {
+  ...({
+    name: "",
+    cron: "",
+    timeZone: "UTC",
+    missed: "latest",
+    overlap: "allow",
+  } as ScheduleTiming),
+  everyMs: null as number | null,
+  priority: null as JobPriority | null,
+};
+const RULES = {
+  timeZone: NAME,
+  missed: is.oneOf(...MISSED_POLICIES),
+  overlap: is.oneOf("allow", "skip"),
+  everyMs: is.nullable(
+    is.matching(
+      "whole seconds in milliseconds, up to 366 days",
+      (ms: number) => Number.isInteger(ms) && ms > 0 && ms % 1000 === 0 && ms <= MAX_PAUSE_MS,
+    ),
+  ),
+  priority: is.nullable(is.oneOf(...PRIORITIES)),
+};
 
 /**
  * The schedules that the cluster keeps for a topic. It sends each occurrence once, whether or not any client runs. `list` requires
@@ -57,14 +85,29 @@ export class StoredSchedules {
    * its times change. An application can therefore call this at every start. Rejects with DT_MQ_OPTIONS or DT_MQ_SCHEDULE_LIMIT.
    */
   async set(input: MessageInput, options: StoredScheduleOptions): Promise<void> {
-    const timing = resolveOptions(options, DEFAULTS, RULES);
-    checker.check({ name: timing.name, cron: timing.cron }, { name: NAME, cron: NAME });
-    const message = copyMessage(asJob(input, {}));
+    const { everyMs, priority, overlap, ...given } = resolveOptions(options, DEFAULTS, RULES);
+    const timing = everyMs === null ? given : { ...given, cron: intervalExpression(everyMs) };
+    const problems =
+      everyMs !== null && given.cron !== "" ? ["everyMs: cannot be combined with cron"] : [];
+    checker.check({ name: timing.name, cron: timing.cron }, { name: NAME, cron: NAME }, problems);
+    const plain = copyMessage(asJob(input, {}));
+    const message =
+      priority === null
+        ? plain
+        : { ...plain, headers: { ...plain.headers, [JobHeader.priority]: priority } };
     await Timetable.parse(timing.cron, timing.timeZone);
     this.#topics.forget(this.#topic);
     // This throws if the topic cannot accept the message.
-    void new Occurrence(await this.#topics.find(this.#topic), timing.name, message, Date.now());
-    await this.#call({ action: "set", topic: this.#topic, ...timing, message: encode(message) });
+    void new Occurrence(
+      await this.#topics.find(this.#topic),
+      timing.name,
+      message,
+      Date.now(),
+      overlap,
+    );
+    const action = overlap === "skip" || isInterval(timing.cron) ? "setExtended" : "set";
+    const skip = overlap === "skip" ? { overlap } : {};
+    await this.#call({ action, topic: this.#topic, ...timing, ...skip, message: encode(message) });
   }
 
   /** Returns the schedules, sorted by name. */
@@ -105,7 +148,9 @@ export class StoredSchedules {
   }
 
   async #call<T>(request: ScheduleRequest): Promise<T> {
-    const options = callAtLevel(SCHEDULE_LEVEL, { idempotent: request.action !== "remove" });
+    const options = callAtLevel(request.action === "setExtended" ? HISTORY_LEVEL : SCHEDULE_LEVEL, {
+      idempotent: request.action !== "remove",
+    });
     const { schedules } = MqCommand;
     const decode = decodeJson<T | null>;
     const response = await this.#channel.call(

@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import type { ByteWriter } from "@dt/codec";
 import { is, type Rule, type Rules } from "@dt/codec/internal";
 import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "./numbers.ts";
@@ -12,6 +13,8 @@ import { decodeWhole, JOB_STATES, MAX_PAUSE_MS, readList, type JobStatus } from 
 export const MAX_PAGE = 1000;
 /** The most offsets in one `duplicates` request. */
 export const MAX_OFFSETS = 10_000;
+/** The most jobs in one `results` request. */
+export const MAX_RESULTS = 1000;
 const MAX_REQUEST_BYTES = 256 << 10;
 
 /** The limits of a work queue. Null means no limit. */
@@ -38,6 +41,12 @@ export interface QueueSettings {
   readonly keyConcurrency: number | null;
   /** How long the result of a job is kept. Default one hour. */
   readonly resultRetentionMs: number;
+  /**
+   * How long `get` and `list` show a job after it has finished. Its result is kept at least as long. A partition keeps
+   * about 200,000 finished jobs of a queue, and only while the topic has their messages. It requires feature level 4.
+   * Default: none are kept, as with null.
+   */
+  readonly keepFinishedMs?: number | null;
 }
 
 /** What a partition stores about a queue. */
@@ -65,9 +74,32 @@ export const DEFAULT_SETTINGS: StoredSettings = {
 };
 
 export type SettingsChange = Partial<Omit<StoredSettings, "isIndexed" | "deadLetterTopic">>;
+
+/** The settings that users can change. `keepFinishedMs` is left out unless it was ever set, because it requires a higher feature level. */
+export function limitsOf(settings: QueueSettings): QueueSettings {
+  const { concurrency, rate, keyConcurrency, resultRetentionMs, keepFinishedMs } = settings;
+  const limits = { concurrency, rate, keyConcurrency, resultRetentionMs };
+  return keepFinishedMs === undefined ? limits : { ...limits, keepFinishedMs };
+}
+
 export type UnfinishedState = JobStatus["state"];
 
-export interface ListedJob extends JobStatus {
+export const FINISHED_STATES = ["completed", "failed", "canceled"] as const;
+export type FinishedState = (typeof FINISHED_STATES)[number];
+
+export interface ResultReply {
+  readonly isFinished: boolean;
+  readonly result: string | null;
+  readonly progress: string | null;
+}
+
+/** Names a job by its offset, or by its id in base64. */
+export type JobName = { readonly offset: number } | { readonly id: string };
+
+export interface ListedJob extends Omit<JobStatus, "state"> {
+  readonly state: UnfinishedState | FinishedState;
+  /** The result of a finished job, as in `SettledJob`. */
+  readonly result?: string | undefined;
   readonly offset: number;
   readonly lastError: string | null;
   /** JSON. */
@@ -96,10 +128,29 @@ export interface QueueOperations {
   status: [object, { settings: StoredSettings; counts: Record<UnfinishedState, number> }];
   list: [JobSpan & { readonly limit: number }, JobList];
   /** Responds when the job has finished or its progress is not `progress`, and after some seconds. */
-  result: [
-    { readonly offset: number; readonly progress: string | null },
-    { isFinished: boolean; result: string | null; progress: string | null },
+  result: [{ readonly offset: number; readonly progress: string | null }, ResultReply];
+  /** Like `result` for many jobs, each with the `progressHash` that the client knows. The response has those that have changed, by their position in the request. */
+  results: [
+    { readonly jobs: readonly (readonly [offset: number, progressHash: number])[] },
+    (readonly [at: number, reply: ResultReply])[],
   ];
+  /** Responds with the canceled jobs that are still running, when one of them is not `known`, and after some seconds. */
+  canceled: [{ readonly known: readonly number[] }, number[]];
+  /** The finished jobs before a time and an offset, newest first. `nextOffset` is not null if there are more. */
+  listFinished: [
+    {
+      readonly state: FinishedState;
+      readonly timeMs: number;
+      readonly offset: number;
+      readonly limit: number;
+    },
+    JobList,
+  ];
+  findFinished: [JobName, JobList];
+  /** Like `remove`, also for a running job. */
+  cancel: [JobName, { count: number }];
+  /** Like `prepare` with an index. It proves that every later leader knows debounced jobs. */
+  prepareDebounce: [object, object];
   /** Cancels the jobs with an id, in base64, for a queue that may be created later. */
   cancelAhead: [{ readonly id: string }, { count: number }];
   /** Creates the queue. */
@@ -129,6 +180,7 @@ export const SETTINGS_RULES: Readonly<Record<keyof QueueSettings, Rule>> = {
   rate: is.optional(is.nullable(only({ max: LIMIT, perMs: is.integer(1, MAX_PAUSE_MS) }))),
   keyConcurrency: is.optional(is.nullable(LIMIT)),
   resultRetentionMs: is.optional(is.integer(1000, MAX_PAUSE_MS)),
+  keepFinishedMs: is.optional(is.nullable(is.integer(1000, MAX_PAUSE_MS))),
 };
 const SETTINGS = only({
   ...SETTINGS_RULES,
@@ -141,6 +193,7 @@ const SPAN = {
   offset: OFFSET,
   endOffset: is.nullable(OFFSET),
 };
+const JOB_NAME = { offset: is.optional(OFFSET), id: is.optional(is.string) };
 const { inspectQueue, changeJobs, manageQueue } = MqCommand;
 
 export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rules: Rules]>> = {
@@ -148,6 +201,20 @@ export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rul
   status: [inspectQueue, {}],
   list: [inspectQueue, { ...SPAN, limit: is.integer(1, MAX_PAGE) }],
   result: [inspectQueue, { offset: OFFSET, progress: is.nullable(is.string) }],
+  results: [inspectQueue, { jobs: upTo(MAX_RESULTS, upTo(2, OFFSET)) }],
+  canceled: [inspectQueue, { known: upTo(MAX_OFFSETS, OFFSET) }],
+  listFinished: [
+    inspectQueue,
+    {
+      state: is.oneOf(...FINISHED_STATES),
+      timeMs: OFFSET,
+      offset: OFFSET,
+      limit: is.integer(1, MAX_PAGE),
+    },
+  ],
+  findFinished: [inspectQueue, JOB_NAME],
+  cancel: [changeJobs, JOB_NAME],
+  prepareDebounce: [changeJobs, {}],
   cancelAhead: [changeJobs, { id: is.string }],
   prepare: [changeJobs, { isIndexed: is.boolean }],
   duplicates: [changeJobs, { offsets: upTo(MAX_OFFSETS, OFFSET) }],
@@ -158,11 +225,25 @@ export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rul
 };
 
 /** The operations that version 0.3.0 does not know. */
-const NEWER_OPS: ReadonlySet<QueueOp> = new Set(["cancelAhead"] as const);
+const NEWER_OPS: ReadonlySet<QueueOp> = new Set([
+  "results",
+  "canceled",
+  "listFinished",
+  "findFinished",
+  "cancel",
+  "prepareDebounce",
+  "cancelAhead",
+] as const);
 
 /** The feature level that proves a server's support of a request. */
 export function levelOf(request: QueueRequest): number {
-  return NEWER_OPS.has(request.op) ? HISTORY_LEVEL : CONTROL_LEVEL;
+  const keepsFinished = request.op === "configure" && request.settings.keepFinishedMs !== undefined;
+  return keepsFinished || NEWER_OPS.has(request.op) ? HISTORY_LEVEL : CONTROL_LEVEL;
+}
+
+/** Lets a client name the progress that it knows in a few bytes. */
+export function progressHash(progress: string | null): number {
+  return progress === null ? 0 : crc32(progress) + 1;
 }
 
 /** An object without other fields, because it is stored. */
@@ -195,7 +276,10 @@ export function readQueueRequest(command: number, body: Buffer): QueueRequest | 
     return null;
   }
   const [own, rules] = OPERATIONS[request.op];
-  return (own === command || request.op === "probe") && is.shape(rules)(request, "", [])
+  const lacksName = rules === JOB_NAME && !("id" in request || "offset" in request);
+  return (own === command || request.op === "probe") &&
+    !lacksName &&
+    is.shape(rules)(request, "", [])
     ? request
     : null;
 }

@@ -8,7 +8,7 @@ export const MAX_SCHEDULE_BYTES = 16 << 10;
 export interface ScheduleTiming {
   /** Identifies the schedule in its topic. */
   readonly name: string;
-  /** A cron expression with five fields, or six with the seconds first, or a name such as `@daily`. */
+  /** A cron expression with five fields, or six with the seconds first, or a name such as `@daily`. An interval is listed as `@every 90s`. */
   readonly cron: string;
   /**
    * An IANA time zone, such as `Europe/Berlin`. A fixed time that daylight saving skips or repeats occurs
@@ -21,6 +21,11 @@ export interface ScheduleTiming {
    * Default `latest`.
    */
   readonly missed: (typeof MISSED_POLICIES)[number];
+  /**
+   * With `skip`, a work queue ignores an occurrence while the previous one is unfinished. All occurrences then have the
+   * unique id `schedule:NAME`. Consumers still receive each one. It requires feature level 4. Default `allow`.
+   */
+  readonly overlap?: "allow" | "skip" | undefined;
 }
 
 /** The state of a stored schedule. */
@@ -42,11 +47,11 @@ export interface EncodedMessage {
   readonly partition: number;
 }
 
-/** The body of the `schedules` command, in JSON. `list` responds with a page of `ListedSchedule`, and the others with a boolean. The response is null for an unknown topic. */
+/** The body of the `schedules` command, in JSON. `setExtended` is `set` for a schedule that requires feature level 4. `list` responds with a page of `ListedSchedule`, and the others with a boolean. The response is null for an unknown topic. */
 export type ScheduleRequest = { readonly topic: string } & (
   | { readonly action: "list"; readonly after: string }
   | { readonly action: "pause" | "resume" | "remove"; readonly name: string }
-  | ({ readonly action: "set"; readonly message: EncodedMessage } & ScheduleTiming)
+  | ({ readonly action: "set" | "setExtended"; readonly message: EncodedMessage } & ScheduleTiming)
 );
 
 export interface ListedSchedule extends ScheduleStatus {

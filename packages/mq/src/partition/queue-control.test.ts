@@ -41,7 +41,9 @@ it("reads the entry and the snapshot of a queue at feature level 3", () => {
     settings: { isIndexed: true, rate: { max: 5, perMs: 100 } },
     window: { startMs: 1000, count: 3 },
   });
-  const texts = Object.values(control!.notes).map(({ all }) => [...all.values()][0]?.text);
+  const texts = Object.values(control!.notes)
+    .slice(0, 4)
+    .map(({ all }) => [...all.values()][0]?.text);
   expect(texts).toEqual(["no paper", "7", '{"value":1}', "2"]);
   expect(control!.waiting.slice(0, 10)).toEqual([31, 32, 99]);
   restored.queues.trim(32);

@@ -4,7 +4,17 @@ import { JobNotes, type JobNote } from "./job-notes.ts";
 import { OffsetSet, readWords, writeWords, type OffsetWords } from "./offset-set.ts";
 
 /** Their positions are stored. */
-const NOTE_KINDS = ["error", "progress", "result", "duplicate"] as const;
+const NOTE_KINDS = [
+  "error",
+  "progress",
+  "result",
+  "duplicate",
+  "next",
+  "cancel",
+  "finished",
+] as const;
+/** The number of kinds at `CONTROL_LEVEL`. The others require `HISTORY_LEVEL`, and store no floor. */
+const FIRST_KINDS = 4;
 export type NoteKind = (typeof NOTE_KINDS)[number];
 
 /** How long a sender can ask whether its job was a duplicate. */
@@ -52,6 +62,12 @@ export class QueueControl {
     result: new JobNotes(16 << 20),
     /** For a message with the id of an unfinished job: the offset of that job if the message was ignored, or "" if it has replaced it. */
     duplicate: new JobNotes(4 << 20),
+    /** For an open job of `runNow`: its number of deliveries at that time. */
+    next: new JobNotes(8 << 20),
+    /** Marks a job that was canceled while it ran. */
+    cancel: new JobNotes(8 << 20),
+    /** The `[state, tries, error]` of a finished job, as JSON. */
+    finished: new JobNotes(16 << 20, true),
   };
 
   apply(change: ControlChange, startOffset: number): void {
@@ -65,7 +81,10 @@ export class QueueControl {
     floors.forEach((floor, at) => (this.notes[NOTE_KINDS[at] as NoteKind].floor = floor));
     this.notes.error.evict(0);
     this.notes.progress.evict(0);
-    this.notes.result.evict(nowMs - this.settings.resultRetentionMs);
+    this.notes.next.evict(0);
+    this.notes.cancel.evict(0);
+    this.notes.result.evict(nowMs - resultRetentionOf(this.settings));
+    this.notes.finished.evict(nowMs - (this.settings.keepFinishedMs ?? -1));
     this.notes.duplicate.evict(nowMs - DUPLICATE_MS);
   }
 
@@ -73,6 +92,8 @@ export class QueueControl {
   forget(offset: number): void {
     this.notes.error.delete(offset);
     this.notes.progress.delete(offset);
+    this.notes.next.delete(offset);
+    this.notes.cancel.delete(offset);
   }
 
   /** The change that creates this state. */
@@ -80,10 +101,15 @@ export class QueueControl {
     const notes = NOTE_KINDS.flatMap((kind) =>
       Array.from(this.notes[kind].all, ([offset, note]) => ({ kind, offset, ...note })),
     );
-    const floors = NOTE_KINDS.map((kind) => this.notes[kind].floor);
+    const floors = NOTE_KINDS.slice(0, FIRST_KINDS).map((kind) => this.notes[kind].floor);
     const { settings, window } = this;
     return { nowMs: 0, settings, window, waiting: this.waiting.words, notes, floors };
   }
+}
+
+/** A result lasts at least as long as its job is in the history. */
+export function resultRetentionOf({ resultRetentionMs, keepFinishedMs }: StoredSettings): number {
+  return Math.max(resultRetentionMs, keepFinishedMs ?? 0);
 }
 
 /** `time · settings as JSON · window start · window count · waiting`, then `kind · offset · time · text` for each note, then the floors. */

@@ -6,6 +6,7 @@ import type { Message } from "../client/producer/message.ts";
 import { toMqError } from "../client/to-mq-error.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
+import type { ScheduleTiming } from "../command/schedules.ts";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
 import { rejectionReason } from "../rejection.ts";
@@ -22,7 +23,13 @@ export class Occurrence {
   readonly #message: Message;
 
   /** Throws DT_MQ_PARTITION_UNKNOWN or DT_MQ_BATCH_TOO_LARGE. */
-  constructor(topic: TopicInfo, name: string, message: Message, dueMs: number) {
+  constructor(
+    topic: TopicInfo,
+    name: string,
+    message: Message,
+    dueMs: number,
+    overlap: ScheduleTiming["overlap"] = "allow",
+  ) {
     // With a hash, processes would disagree about the partition while the topic grows.
     const { key, value, partition = 0 } = message;
     const groupId = topic.groupIds[partition];
@@ -32,6 +39,10 @@ export class Occurrence {
     const headers = {
       ...message.headers,
       [JobHeader.id]: `${name}@${new Date(dueMs).toISOString()}`,
+      ...(overlap === "skip" && {
+        [JobHeader.id]: `schedule:${name}`,
+        [JobHeader.unique]: "ignore",
+      }),
       // This process's clock may be ahead of the leader's.
       [JobHeader.deliverAt]: String(dueMs),
     };

@@ -1,11 +1,9 @@
 import { messageOf } from "@dt/codec/internal";
 import { MqError } from "../errors.ts";
+import { inTimeZone, isFixedTime, type NextTime } from "./local-time.ts";
 
 /** A clock that is earlier by less than this has not been corrected. The clocks of nodes differ, too. */
 const SKEW_MS = 5000;
-
-/** Returns the first occurrence after a time, or Infinity. */
-type NextTime = (afterMs: number) => number;
 
 /** How far a schedule has come. Stored schedules keep it as JSON. */
 export interface Progress {
@@ -41,7 +39,18 @@ export function rewind({ afterMs, skipped, rewinds }: Progress, nowMs: number): 
       };
 }
 
-/** The occurrences of a cron expression. */
+const INTERVAL = /^@every ([1-9]\d{0,7})s$/u;
+
+/** The expression for an interval of whole seconds. */
+export function intervalExpression(everyMs: number): string {
+  return `@every ${everyMs / 1000}s`;
+}
+
+export function isInterval(cron: string): boolean {
+  return INTERVAL.test(cron);
+}
+
+/** The occurrences of a cron expression, or of an interval such as `@every 90s`, which counts from the epoch. */
 export class Timetable {
   readonly next: NextTime;
 
@@ -60,11 +69,19 @@ export class Timetable {
     try {
       const timezone = new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
       option = "cron";
-      const parsed = new Cron(cron, { timezone });
-      if (parsed.getOnce() !== null || (!mayHaveEnded && parsed.nextRun() === null)) {
+      const everyMs = 1000 * Number(INTERVAL.exec(cron)?.[1]);
+      if (everyMs > 0) {
+        return new Timetable((afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs);
+      }
+      const isLocal = timezone !== "UTC" && isFixedTime(cron);
+      const parsed = new Cron(cron, { timezone: isLocal ? "UTC" : timezone });
+      const nextRun: NextTime = (afterMs) =>
+        parsed.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
+      const next = isLocal ? inTimeZone(nextRun, timezone) : nextRun;
+      if (parsed.getOnce() !== null || (!mayHaveEnded && next(Date.now()) === Infinity)) {
         throw new RangeError("is not a cron expression with a future occurrence");
       }
-      return new Timetable((afterMs) => parsed.nextRun(new Date(afterMs))?.getTime() ?? Infinity);
+      return new Timetable(next);
     } catch (cause) {
       const problems = [`${option}: ${messageOf(cause)}`];
       throw new MqError({ code: "DT_MQ_OPTIONS", problems }, { cause });

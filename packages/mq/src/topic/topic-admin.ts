@@ -25,6 +25,7 @@ import { TopicCache } from "../client/topic-cache.ts";
 import { decodeJson } from "../group/group-request.ts";
 import { MqError } from "../errors.ts";
 import { rejectionReason } from "../rejection.ts";
+import { extendQueues } from "./queue-settings.ts";
 import {
   COMPACTION_DEFAULTS,
   isCompacted,
@@ -389,6 +390,9 @@ export class TopicAdmin {
             replicas ?? wantedReplicas,
             entry.groups,
           );
+    if (missing > 0) {
+      await this.#prepareAdded(name, entry, groups);
+    }
     for (;;) {
       const now = await this.#find(name);
       if (now === null || !isSameTopic(now.entry, entry)) {
@@ -407,8 +411,25 @@ export class TopicAdmin {
       if ((await this.#store(name, changed, revision)) !== null) {
         await this.#discard(groups.slice(added.length));
         await this.#whenLed(changed);
+        if (partitions !== undefined) {
+          await extendQueues(this.#raft, name, changed.groups, 0);
+        }
         const [counted] = await this.#withReplicas([{ name, entry: changed, revision }]);
         return counted?.entry ?? changed;
+      }
+    }
+  }
+
+  /** Gives new partitions the settings of the work queues before any worker can find them. */
+  async #prepareAdded(name: string, entry: TopicEntry, groups: readonly number[]): Promise<void> {
+    try {
+      await this.#whenLed({ ...entry, groups: [...groups] });
+      await extendQueues(this.#raft, name, [...entry.groups, ...groups], entry.groups.length);
+    } catch (error) {
+      // A permission on the topic covers the partitions only when its entry lists them. They get the settings then.
+      if (!isDenied(error)) {
+        await this.#discard(groups);
+        throw error;
       }
     }
   }

@@ -3,7 +3,7 @@ import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import { retryUntil } from "@dt/cluster/internal";
 import type { IncomingRequest } from "@dt/rpc";
 import * as z from "zod";
-import { MqCommand } from "../../command/numbers.ts";
+import { HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
 import {
   decodeMessage,
   MAX_SCHEDULE_BYTES,
@@ -12,7 +12,7 @@ import {
 } from "../../command/schedules.ts";
 import { encodeJson, readJson } from "../../group/group-request.ts";
 import { rejectBelowLevel, rejectRequest, type RejectionCode } from "../../rejection.ts";
-import { startAt, Timetable } from "../../schedule/timetable.ts";
+import { isInterval, startAt, Timetable } from "../../schedule/timetable.ts";
 import type { TopicSource } from "../../server/topic-commands.ts";
 import { fail } from "../../server/work/queue-dispatcher.ts";
 import { checkTopic } from "../topic-acl.ts";
@@ -30,7 +30,7 @@ const { topic: TOPIC, name: NAME } = DEFINITION.shape;
 const REQUEST = z.discriminatedUnion("action", [
   z.object({ action: z.literal("list"), topic: TOPIC, after: z.string() }),
   z.object({ action: z.enum(["pause", "resume", "remove"]), topic: TOPIC, name: NAME }),
-  DEFINITION.extend({ action: z.literal("set") }),
+  DEFINITION.extend({ action: z.enum(["set", "setExtended"]) }),
 ]);
 
 type Response = RejectionCode | ListedSchedule[] | boolean | null;
@@ -61,6 +61,10 @@ function readRequest(body: Buffer, start: number, end: number): z.output<typeof 
   }
 }
 
+function levelOf({ cron, overlap }: z.output<typeof DEFINITION>): number {
+  return overlap !== undefined || isInterval(cron) ? HISTORY_LEVEL : SCHEDULE_LEVEL;
+}
+
 class ScheduleHandler {
   readonly #node: OpenNode;
   readonly #topics: TopicSource;
@@ -89,18 +93,19 @@ class ScheduleHandler {
     ) {
       return;
     }
+    const level = "cron" in wanted ? levelOf(wanted) : SCHEDULE_LEVEL;
     let response: Response;
     if (this.#topics.find(wanted.topic) === null) {
       response = null;
     } else if (wanted.action === "list") {
       response = this.#list(wanted.topic, wanted.after);
-    } else if (wanted.action === "set") {
+    } else if ("message" in wanted) {
       response = await this.#set(DEFINITION.parse(wanted));
     } else {
       response = await this.#change(wanted.action, wanted.topic, wanted.name);
     }
     if (response === "DT_MQ_LEVEL") {
-      rejectBelowLevel(request, SCHEDULE_LEVEL);
+      rejectBelowLevel(request, level);
     } else if (typeof response === "string") {
       rejectRequest(request, response);
     } else {
@@ -118,10 +123,21 @@ class ScheduleHandler {
       .toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1))
       .slice(0, PAGE_SIZE)
       .map(({ entry }) => {
-        const { name, cron, timeZone, missed, isPaused, lastMs, message } = entry;
+        const { name, cron, timeZone, missed, overlap, isPaused, lastMs, message } = entry;
         const nextMs = isPaused ? null : entry.nextMs;
         const lastError = this.#scheduler.lastError(entry);
-        return { name, cron, timeZone, missed, isPaused, nextMs, lastMs, lastError, message };
+        return {
+          name,
+          cron,
+          timeZone,
+          missed,
+          overlap,
+          isPaused,
+          nextMs,
+          lastMs,
+          lastError,
+          message,
+        };
       });
   }
 
@@ -138,7 +154,7 @@ class ScheduleHandler {
     if (timetable === null) {
       return "DT_MQ_REQUEST_MALFORMED";
     }
-    const hasLevel = (): boolean => this.#node.configGroup.status().level >= SCHEDULE_LEVEL;
+    const hasLevel = (): boolean => this.#node.configGroup.status().level >= levelOf(wanted);
     if (!(await retryUntil(hasLevel, { timeoutMs: LEVEL_WAIT_MS, isDone: Boolean }))) {
       return "DT_MQ_LEVEL";
     }
@@ -157,7 +173,9 @@ class ScheduleHandler {
     if (known === null && this.#of(topic).length >= MAX_SCHEDULES) {
       return "DT_MQ_SCHEDULE_LIMIT";
     }
-    const before = known?.entry;
+    // JSON omits `overlap` unless the new definition has it.
+    const before =
+      known?.entry.overlap === undefined ? known?.entry : { ...known.entry, overlap: undefined };
     const entry =
       before?.cron === cron && before.timeZone === timeZone
         ? { ...before, ...wanted }
@@ -168,7 +186,10 @@ class ScheduleHandler {
             ...wanted,
             ...progressed(timetable, startAt(Date.now())),
           };
-    if (isDeepStrictEqual(entry, before) || (await this.#store.swap(entry, known?.revision ?? 0))) {
+    if (
+      isDeepStrictEqual(entry, known?.entry) ||
+      (await this.#store.swap(entry, known?.revision ?? 0))
+    ) {
       return true;
     }
     if (known === null && this.#store.find(topic, name) === null) {

@@ -28,6 +28,7 @@ export const DEFINITION = z.object({
   cron: TEXT,
   timeZone: TEXT,
   missed: z.enum(MISSED_POLICIES),
+  overlap: z.literal("skip").optional(),
   message: z.object({
     key: BYTES,
     value: BYTES,

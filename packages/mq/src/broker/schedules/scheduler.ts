@@ -1,7 +1,11 @@
-import type { OpenNode } from "@dt/cluster";
+import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import { messageOf } from "@dt/codec/internal";
 import type { Logger } from "@dt/raft";
+import { JobHeader } from "../../batch/job-headers.ts";
+import { queuesOf } from "../../client/queue/queue-calls.ts";
+import { TopicCache } from "../../client/topic-cache.ts";
 import { decodeMessage } from "../../command/schedules.ts";
+import type { TopicInfo } from "../../command/topics.ts";
 import { MqError } from "../../errors.ts";
 import { Occurrence } from "../../schedule/occurrence.ts";
 import { isAhead, rewind, Timetable, type Progress } from "../../schedule/timetable.ts";
@@ -159,10 +163,21 @@ export class Scheduler {
     if (topic === null) {
       throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: entry.topic });
     }
-    const occurrence = new Occurrence(topic, name, decodeMessage(entry.message), dueMs);
-    return (await occurrence.send(this.#node.client.raft, progress))
-      ? { ...change, lastMs: dueMs }
-      : change;
+    const message = decodeMessage(entry.message);
+    const occurrence = new Occurrence(topic, name, message, dueMs, entry.overlap);
+    const isSent = await occurrence.send(this.#node.client.raft, progress);
+    if (entry.overlap === "skip" || JobHeader.priority in message.headers) {
+      await this.#index(topic, message.partition);
+    }
+    return isSent ? { ...change, lastMs: dueMs } : change;
+  }
+
+  /** Makes the queues examine the occurrence now. Otherwise it would wait behind their unread messages. */
+  async #index({ name, groupIds }: TopicInfo, partition: number): Promise<void> {
+    const { raft } = this.#node.client;
+    const groupId = groupIds[partition] as number;
+    const queues = await queuesOf(raft, new TopicCache(raft, CONFIG_GROUP_ID), name, groupId);
+    await Promise.all(queues.map((calls) => calls.call(groupId, "prepare", { isIndexed: true })));
   }
 
   #fail(entry: ScheduleEntry, err: unknown): void {

@@ -1,12 +1,15 @@
 import { JobHeader, priorityOf, type JobPriority } from "../../batch/job-headers.ts";
-import type { ListedJob } from "../../command/queue.ts";
+import type { FinishedState, ListedJob } from "../../command/queue.ts";
 import type { JobStatus } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { DeadLetter } from "../worker/dead-letter.ts";
 
-/** A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. */
-export type JobState = JobStatus["state"] | "dead";
+/**
+ * A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. A queue with
+ * `keepFinishedMs` also shows the jobs that are `completed`, `failed` or `canceled`. A dead job is `failed` too.
+ */
+export type JobState = JobStatus["state"] | "dead" | FinishedState;
 
 /** Identifies a job by the position of its message. It is plain JSON, so another process can use it. */
 export interface JobRef extends Delivery {
@@ -14,25 +17,27 @@ export interface JobRef extends Delivery {
   readonly deadLetter?: Delivery | undefined;
 }
 
-/** A job that is unfinished or dead. */
+/** A job and its state. */
 export interface JobInfo extends JobRef {
   readonly state: JobState;
   /** A dead job that was sent without an id has a generated one. */
   readonly id: string | null;
   /** The number of attempts so far. */
   readonly tries: number;
-  /** When the job is due, in milliseconds since the epoch. For a running job, when its lease ends. For a dead job, when it failed. */
+  /** When the job is due, in milliseconds since the epoch. For a running job, when its lease ends. For a finished or dead job, when it ended. */
   readonly dueMs: number;
   readonly priority: JobPriority;
   /** The message of the last error. */
   readonly lastError: string | null;
   /** The last value that a handler has passed to `job.progress`, or null. */
   readonly progress: unknown;
+  /** What the handler of a completed job has returned, if the job was sent with `keepResult`. */
+  readonly result?: unknown;
   /** For a dead job, its message in the dead-letter topic. */
   readonly message: ReceivedMessage;
 }
 
-export function unfinishedInfo(job: ListedJob, message: ReceivedMessage): JobInfo {
+export function listedInfo(job: ListedJob, message: ReceivedMessage): JobInfo {
   const { state, tries, dueMs, lastError } = job;
   const { partition, offset, headers } = message;
   return {
@@ -45,6 +50,9 @@ export function unfinishedInfo(job: ListedJob, message: ReceivedMessage): JobInf
     priority: priorityOf(headers[JobHeader.priority]) ?? "normal",
     lastError,
     progress: parseNote(job.progress) ?? null,
+    ...(job.result !== undefined && {
+      result: (parseNote(job.result) as { value?: unknown } | null)?.value,
+    }),
     message,
   };
 }

@@ -4,13 +4,16 @@ import type { BatchCodecs } from "../../batch/compression.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import {
   decodeJobList,
+  FINISHED_STATES,
   MAX_PAGE,
   SETTINGS_RULES,
   type JobSpan,
-  type QueueOperations,
+  type FinishedState,
+  type ListedJob,
+  type ResultReply,
   type QueueReply,
   type QueueSettings,
-  type SettingsChange,
+  limitsOf,
 } from "../../command/queue.ts";
 import { JOB_STATES } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
@@ -19,11 +22,12 @@ import { resolveOptions } from "../check-options.ts";
 import { MessageReader } from "../consumer/read-messages.ts";
 import type { DeadLetterFilter, DeadLetters } from "../dead-letters.ts";
 import { isOutage } from "../outage.ts";
-import type { QueueJobs } from "../queue-jobs.ts";
+import { JOB_ID, type QueueJobs } from "../queue-jobs.ts";
+import { JobHistory, nameOf, partitionsOf } from "./job-history.ts";
 import {
   deadInfo,
   parseNote,
-  unfinishedInfo,
+  listedInfo,
   type JobInfo,
   type JobRef,
   type JobState,
@@ -35,6 +39,7 @@ import {
   SINGLE_CALL,
   type QueueCalls,
 } from "./queue-calls.ts";
+import type { ResultPolls } from "./result-polls.ts";
 
 /** Options of a queue handle. */
 export interface QueueOptions {
@@ -61,7 +66,7 @@ export interface ListJobsOptions {
   readonly cursor?: string | null | undefined;
 }
 
-/** Jobs in the order of their partitions and offsets. */
+/** Finished jobs are sorted by their end, newest first. Other jobs are in the order of their partitions and offsets. */
 export interface JobPage<Info = JobInfo> {
   readonly jobs: Info[];
   /** Continues the list, or is null at its end. The last page can be empty. */
@@ -82,11 +87,12 @@ export interface QueueParts {
   readonly codecs: BatchCodecs;
   readonly jobs: QueueJobs;
   readonly deadLetters: DeadLetters;
+  readonly results: ResultPolls;
 }
 
 const POSITION = { partition: is.integer(0), offset: is.integer(0) };
 const REF = { job: is.shape({ ...POSITION, deadLetter: is.optional(is.shape(POSITION)) }) };
-const CURSOR = /^(\d{1,5})\/(\d{1,15})$/;
+const CURSOR = /^(\d{1,5})\/(\d{1,15})(\/\d{1,15})?$/;
 const LIST_RULES = {
   limit: is.integer(1, MAX_PAGE),
   cursor: is.nullable(is.matching("the cursor of a page", (text: string) => CURSOR.test(text))),
@@ -95,18 +101,17 @@ const RESULT_RULES = {
   signal: is.matching("an AbortSignal", (signal: unknown) => signal instanceof AbortSignal),
   onProgress: is.func,
 };
-const NO_SETTINGS: { [K in keyof QueueSettings]: QueueSettings[K] | undefined } = {
+const NO_SETTINGS: { [K in keyof Required<QueueSettings>]: QueueSettings[K] | undefined } = {
   concurrency: undefined,
   rate: undefined,
   keyConcurrency: undefined,
   resultRetentionMs: undefined,
+  keepFinishedMs: undefined,
 };
-/** Longer than the time for which a server holds a request for a result. */
-const RESULT_TIMEOUT_MS = 15_000;
 const RETRY_MS = 500;
 
 /**
- * Inspects and controls one work queue. A job is named by its position, or by its id while it is unfinished. Changes require
+ * Inspects and controls one work queue. A job is named by its position, or by its id. Changes require
  * feature level 3. A change rejects with DT_RAFT_OUTCOME_UNKNOWN if it cannot tell its effect, and with
  * DT_MQ_QUEUE_UNKNOWN if the topic has queues, but not this one.
  */
@@ -115,8 +120,12 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   readonly name: string;
   readonly #parts: QueueParts;
   readonly #calls: QueueCalls;
+  readonly #history: JobHistory;
   readonly #deadLetterTopic: string | null;
   readonly #complete: (job: JobInfo) => Info | Promise<Info>;
+
+  /** The check of the name that all calls of `result` share. */
+  #checked: Promise<unknown> | null = null;
 
   constructor(
     parts: QueueParts,
@@ -128,6 +137,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     this.name = queue;
     this.#parts = parts;
     this.#calls = parts.calls;
+    this.#history = new JobHistory(parts.calls, (partition, job) => this.#toInfo(partition, job));
     this.#complete = complete;
     this.#deadLetterTopic = resolveOptions(
       options,
@@ -154,9 +164,21 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** Returns a page of the jobs in a state. It is no snapshot: jobs change their state while it is read. */
   async list(state: JobState, options: ListJobsOptions = {}): Promise<JobPage<Info>> {
-    checker.check({ state }, { state: is.oneOf(...JOB_STATES, "dead") });
+    checker.check({ state }, { state: is.oneOf(...JOB_STATES, "dead", ...FINISHED_STATES) });
     const defaults = { limit: 100, cursor: null as string | null };
     const { limit, cursor } = resolveOptions(options, defaults, LIST_RULES);
+    const page = await (isFinished(state)
+      ? this.#history.list(state, limit, cursor)
+      : this.#listInOrder(state, limit, cursor));
+    const jobs = await Promise.all(page.jobs.map(async (job) => this.#complete(job)));
+    return { jobs, cursor: page.cursor };
+  }
+
+  async #listInOrder(
+    state: Exclude<JobState, FinishedState>,
+    limit: number,
+    cursor: string | null,
+  ): Promise<JobPage> {
     let [partition = 0, offset = 0] = cursor?.split("/").map(Number) ?? [];
     const topic = state === "dead" ? await this.#findDeadLetterTopic() : this.topic;
     const { length } = topic === null ? [] : await this.#calls.groupIds(topic);
@@ -171,15 +193,20 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       offset = page.nextOffset ?? 0;
     }
     return {
-      jobs: await Promise.all(jobs.map(async (job) => this.#complete(job))),
+      jobs,
       cursor: partition < length ? `${partition}/${offset}` : null,
     };
   }
 
-  /** Returns an unfinished job, or with `deadLetter` a dead one. Returns null if there is none. */
+  /**
+   * Returns an unfinished job, or else a finished one that the queue keeps. With `deadLetter`, it returns a dead job. Returns null if
+   * there is none. Of several unfinished jobs with an id, it returns the oldest.
+   */
   async get(job: JobRef | string): Promise<Info | null> {
     const ref = await this.#refOf(job);
-    const found = ref && (await this.#find(ref));
+    const isDead = ref?.deadLetter !== undefined;
+    const found =
+      (ref && (await this.#find(ref))) ?? (isDead ? null : await this.#history.find(ref ?? job));
     return found && this.#complete(found);
   }
 
@@ -192,15 +219,13 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     const defaults: ResultOptions = { signal: undefined, onProgress: undefined };
     const { signal, onProgress } = resolveOptions(options, defaults, RESULT_RULES);
     const groupId = await this.#calls.groupOf(job.partition);
-    const callOptions = { ...JOB_CALL, signal, timeoutMs: RESULT_TIMEOUT_MS };
     let polls = 0;
     for (let progress: string | null = null; ;) {
-      signal?.throwIfAborted();
       // A misspelt queue would wait forever. Only a slow job pays for the check.
-      const checked = ++polls === 2 ? this.#checkName(MqCommand.inspectQueue) : Promise.resolve();
-      const wanted: QueueOperations["result"][0] = { offset: job.offset, progress };
-      const reply: QueueReply<"result"> | null = await checked
-        .then(() => this.#calls.call(groupId, "result", wanted, callOptions))
+      const checked = ++polls === 2 ? this.#checkOnce() : Promise.resolve();
+      const wanted: Parameters<ResultPolls["poll"]>[2] = { offset: job.offset, progress };
+      const reply: ResultReply | null = await checked
+        .then(() => this.#parts.results.poll(this.#calls, groupId, wanted, signal))
         .catch((error: unknown) => {
           signal?.throwIfAborted();
           if (!isOutage(error) || this.#calls.isClosed) {
@@ -220,22 +245,42 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Makes a waiting, delayed or retrying job the next one of its partition. A pause and the limits still apply. Resolves with
-   * false if the job is running or finished.
+   * false if the job is running or finished. Due retries still start first. Below feature level 4, a failover ends the precedence.
    */
   async runNow(job: JobRef | string): Promise<boolean> {
     return this.#changeJob("runNow", await this.#refOf(job));
   }
 
-  /** Sends a dead job back to the queue, with a new position. For an unfinished job, it is `runNow`. */
+  /** Sends a dead job, or the dead letter of a failed one, back to the queue with a new position. For an unfinished job, it is `runNow`. */
   async retry(job: JobRef | string): Promise<boolean> {
     const ref = await this.#refOf(job);
-    if (ref !== null && ref.deadLetter === undefined) {
+    const hasFailed = ref !== null && "state" in ref && ref.state === "failed";
+    if (ref !== null && ref.deadLetter === undefined && !hasFailed) {
       return this.runNow(ref);
     }
     const topic = await this.#findDeadLetterTopic();
-    const which = ref === null ? { id: job as string } : spanOf(ref.deadLetter as Delivery);
-    const filter = { ...which, fromTopic: this.topic, queue: this.name };
-    return topic !== null && (await this.#parts.deadLetters.retry(topic, filter)) > 0;
+    if (topic === null) {
+      return false;
+    }
+    const own = { fromTopic: this.topic, queue: this.name };
+    const letter =
+      ref && (ref.deadLetter ?? (await this.#parts.deadLetters.positionOf(topic, own, ref)));
+    const which = typeof job === "string" ? { id: job } : letter && spanOf(letter);
+    return which !== null && (await this.#parts.deadLetters.retry(topic, { ...which, ...own })) > 0;
+  }
+
+  /**
+   * Like `remove`, but also for a running job. Its `job.signal` aborts in the process of its worker, and it is not retried. It stays
+   * `running` until its handler has ended. Resolves with false if the job is finished. It requires feature level 4.
+   */
+  async cancel(job: JobRef | string): Promise<boolean> {
+    checker.check({ job }, typeof job === "string" ? { job: JOB_ID } : REF);
+    await this.#checkName(MqCommand.changeJobs);
+    const groupIds = (await partitionsOf(this.#calls, job)).map(([, groupId]) => groupId);
+    return changeAll(MqCommand.changeJobs, groupIds, async (id, options) => {
+      const { count } = await this.#calls.call(id, "cancel", nameOf(job), options);
+      return count;
+    });
   }
 
   /** Removes a job and frees its id. Resolves with false if the job is running or finished. The message stays in the topic. */
@@ -254,12 +299,12 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** No job starts after this has resolved, until `resume`. Running jobs continue, and senders can add more. */
   async pause(): Promise<void> {
-    await this.#configure(await this.#checkName(MqCommand.manageQueue), { isPaused: true });
+    await this.#calls.configure(await this.#checkName(MqCommand.manageQueue), { isPaused: true });
   }
 
   /** Ends a pause. */
   async resume(): Promise<void> {
-    await this.#configure(await this.#checkName(MqCommand.manageQueue), { isPaused: false });
+    await this.#calls.configure(await this.#checkName(MqCommand.manageQueue), { isPaused: false });
   }
 
   /**
@@ -294,9 +339,8 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Changes the given settings for all workers, and creates the queue if necessary. `concurrency` and
-   * `rate.max` must be at least the number of partitions. After the topic has gained partitions, call it
-   * again to extend the settings and a pause to them. New partitions can move keys and ids, so let the
-   * queue empty before you add them.
+   * `rate.max` must be at least the number of partitions. Added partitions receive the settings and a pause.
+   * They can move keys and ids, so let the queue empty before you add them.
    */
   async configure(settings: Partial<QueueSettings>): Promise<void> {
     const change = definedFields(resolveOptions(settings, NO_SETTINGS, SETTINGS_RULES));
@@ -311,23 +355,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       { concurrency: change.concurrency, "rate.max": change.rate?.max },
       { concurrency: share, "rate.max": share },
     );
-    await this.#configure(groupIds, change);
-  }
-
-  /** The first partition completes the change, and the others receive all of its settings. */
-  async #configure(groupIds: readonly number[], change: SettingsChange): Promise<void> {
-    const partitions = groupIds.length;
-    const store = (settings: SettingsChange, partition: number) =>
-      this.#calls.call(groupIds[partition] as number, "configure", {
-        settings: { ...settings, partition, partitions },
-      });
-    const first = await store(change, 0);
-    const all = { ...limitsOf(first), isPaused: first.isPaused };
-    await Promise.all(groupIds.slice(1).map((_, at) => store(all, at + 1))).catch(
-      (error: unknown) => {
-        throw outcomeUnknown(MqCommand.manageQueue, error);
-      },
-    );
+    await this.#calls.configure(groupIds, change);
   }
 
   async #changeJob(op: "runNow" | "remove", job: JobRef | null): Promise<boolean> {
@@ -349,6 +377,11 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       throw new MqError({ code: "DT_MQ_QUEUE_UNKNOWN", topic: this.topic, queue: this.name });
     }
     return groupIds;
+  }
+
+  #checkOnce(): Promise<unknown> {
+    this.#checked ??= this.#checkName(MqCommand.inspectQueue).finally(() => (this.#checked = null));
+    return this.#checked;
   }
 
   async #refOf(job: JobRef | string): Promise<JobRef | null> {
@@ -382,15 +415,19 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       JOB_CALL,
       decodeJobList,
     );
+    return {
+      jobs: page.jobs.map((job) => this.#toInfo(partition, job)),
+      nextOffset: page.nextOffset,
+    };
+  }
+
+  #toInfo(partition: number, job: ListedJob): JobInfo {
     const source = { topic: this.topic, partition };
-    const jobs = page.jobs.map((job) => {
-      const [message] = new MessageReader(source, job.batch, job.offset, this.#parts.codecs).next();
-      if (message === undefined) {
-        throw new MqError({ code: "DT_MQ_BAD_REPLY" });
-      }
-      return unfinishedInfo(job, message);
-    });
-    return { jobs, nextOffset: page.nextOffset };
+    const [message] = new MessageReader(source, job.batch, job.offset, this.#parts.codecs).next();
+    if (message === undefined) {
+      throw new MqError({ code: "DT_MQ_BAD_REPLY" });
+    }
+    return listedInfo(job, message);
   }
 
   async #listDead(topic: string, span: DeadLetterFilter, limit: number): Promise<PartitionPage> {
@@ -414,13 +451,8 @@ function spanOf({ partition, offset }: Delivery): DeadLetterFilter {
   return { partition, startOffset: offset, endOffset: offset + 1 };
 }
 
-function limitsOf({
-  concurrency,
-  rate,
-  keyConcurrency,
-  resultRetentionMs,
-}: QueueSettings): QueueSettings {
-  return { concurrency, rate, keyConcurrency, resultRetentionMs };
+function isFinished(state: JobState): state is FinishedState {
+  return FINISHED_STATES.some((each) => each === state);
 }
 
 function valueOf(result: string | null): unknown {

@@ -1,16 +1,21 @@
+import { encodeNothing } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import { isDtError, Status, type Decode } from "@dt/rpc";
-import { CONTROL_LEVEL, HISTORY_LEVEL } from "../../command/numbers.ts";
+import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
 import {
   levelOf,
+  limitsOf,
+  type SettingsChange,
   OPERATIONS,
   type QueueRequest,
   type QueueOp,
   type QueueOperations,
   type QueueReply,
 } from "../../command/queue.ts";
+import type { QueueSummary } from "../../command/work.ts";
 import { MqError } from "../../errors.ts";
 import { decodeJson, encodeJson } from "../../group/group-request.ts";
+import { isReserved } from "../../partition/work-queues.ts";
 import { levelReason } from "../../rejection.ts";
 import type { ChannelCallOptions, MqChannel } from "../channel.ts";
 import { toMqError } from "../to-mq-error.ts";
@@ -130,6 +135,27 @@ export class QueueCalls {
     return this.#channel.call(OPERATIONS[op][0], groupId, encodeJson, request, decode, atLevel);
   }
 
+  /** The first partition completes the change, and the others receive all of its settings. */
+  async configure(groupIds: readonly number[], change: SettingsChange): Promise<void> {
+    const first = await this.store(groupIds, 0, change);
+    const all = { ...limitsOf(first), isPaused: first.isPaused };
+    await Promise.all(groupIds.slice(1).map((_, at) => this.store(groupIds, at + 1, all))).catch(
+      (error: unknown) => {
+        throw outcomeUnknown(MqCommand.manageQueue, error);
+      },
+    );
+  }
+
+  /** Changes the settings in one partition, which also learns its share of the limits. */
+  store(
+    groupIds: readonly number[],
+    partition: number,
+    change: SettingsChange,
+  ): Promise<QueueReply<"configure">> {
+    const settings = { ...change, partition, partitions: groupIds.length };
+    return this.call(groupIds[partition] as number, "configure", { settings });
+  }
+
   /**
    * True if the topic has queues, but not this one, so that a change would create a queue without workers. In a topic
    * without queues, any name may be that of the first worker. The check needs the permission of `command`.
@@ -143,4 +169,24 @@ export class QueueCalls {
     );
     return replies.some(({ hasOthers }) => hasOthers) && !replies.some(({ exists }) => exists);
   }
+}
+
+/** The work queues that exist in a partition. */
+export async function queuesOf(
+  channel: MqChannel,
+  topics: TopicCache,
+  topic: string,
+  groupId: number,
+): Promise<QueueCalls[]> {
+  const queues = await channel.call(
+    MqCommand.queues,
+    groupId,
+    encodeNothing,
+    null,
+    decodeJson<QueueSummary[]>,
+    JOB_CALL,
+  );
+  return queues
+    .filter(({ queue }) => !isReserved(queue))
+    .map(({ queue }) => new QueueCalls(channel, topics, topic, queue));
 }

@@ -6,16 +6,26 @@ import { outcomeUnknown, type QueueCalls } from "./queue-calls.ts";
 
 /** A job that a queue has accepted. */
 export interface SentJob extends Delivery {
-  /** If the message was `ignored` as a duplicate, the position is that of the unfinished job with its id. */
+  /**
+   * If the message was `ignored` as a duplicate, the position is that of the unfinished job with its id. Without `unique`, it is
+   * always `added`, also if the queue skips the job later.
+   */
   readonly outcome: "added" | "ignored" | "replaced";
 }
 
 /** After this time the queue is prepared again, because it may have been deleted or have gained partitions. */
 const PREPARED_MS = 10_000;
 
+/** What a send needs of the queue. Each includes the previous one. */
+export const Needs = { nothing: 0, control: 1, index: 2, debounce: 3 } as const;
+export type Needs = (typeof Needs)[keyof typeof Needs];
+
+/** The most unique jobs whose outcome is open. A queue keeps the notes of about 60,000 duplicates. */
+const MAX_UNDECIDED = 2 * MAX_OFFSETS;
+
 interface Preparation {
   readonly done: Promise<unknown>;
-  readonly isIndexed: boolean;
+  readonly needs: Needs;
   startMs: number;
 }
 
@@ -31,28 +41,53 @@ export class QueueSender {
   /** By partition. */
   readonly #inquiries = new Map<number, Inquiry>();
   #prepared: Preparation | null = null;
+  /** The sends that wait for `reserve`, oldest first. */
+  readonly #waiting = new Set<{ readonly count: number; readonly resolve: () => void }>();
+  #undecided = 0;
 
   constructor(calls: QueueCalls) {
     this.#calls = calls;
   }
 
   /** Resolves when the queue exists in all partitions, which proves their feature level. */
-  prepare(isIndexed: boolean): Promise<unknown> {
+  prepare(needs: Needs): Promise<unknown> {
     const startMs = performance.now();
-    if (this.#prepared === null || (isIndexed && !this.#prepared.isIndexed)) {
-      this.#prepared = { done: this.#prepareAll(isIndexed), isIndexed, startMs };
+    if (this.#prepared === null || needs > this.#prepared.needs) {
+      this.#prepared = { done: this.#prepareAll(needs), needs, startMs };
     } else if (startMs - this.#prepared.startMs > PREPARED_MS) {
       this.#prepared.startMs = startMs;
-      void this.#prepareAll(this.#prepared.isIndexed);
+      void this.#prepareAll(this.#prepared.needs);
     }
     return this.#prepared.done;
   }
 
-  #prepareAll(isIndexed: boolean): Promise<unknown> {
+  /** Resolves, in call order, when this many unique jobs may be sent. Call `release` when their outcomes are known. */
+  reserve(count: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiting.add({ count, resolve });
+      this.release(0);
+    });
+  }
+
+  release(count: number): void {
+    this.#undecided -= count;
+    for (const first of this.#waiting) {
+      if (this.#undecided + first.count > MAX_UNDECIDED) {
+        return;
+      }
+      this.#undecided += first.count;
+      this.#waiting.delete(first);
+      first.resolve();
+    }
+  }
+
+  #prepareAll(needs: Needs): Promise<unknown> {
     const calls = this.#calls;
-    const done = calls
-      .groupIds()
-      .then((ids) => Promise.all(ids.map((id) => calls.call(id, "prepare", { isIndexed }))));
+    const prepare = (groupId: number): Promise<unknown> =>
+      needs === Needs.debounce
+        ? calls.call(groupId, "prepareDebounce", {})
+        : calls.call(groupId, "prepare", { isIndexed: needs === Needs.index });
+    const done = calls.groupIds().then((ids) => Promise.all(ids.map(prepare)));
     // The next send tries again, and reports the error.
     done.catch(() => (this.#prepared = null));
     return done;

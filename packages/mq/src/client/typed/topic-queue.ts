@@ -1,21 +1,32 @@
+import { isDate } from "node:util/types";
 import { is } from "@dt/codec/internal";
-import { JobHeader, PRIORITIES, type JobPriority } from "../../batch/job-headers.ts";
+import {
+  JobHeader,
+  PRIORITIES,
+  UNIQUE_POLICIES,
+  type JobPriority,
+} from "../../batch/job-headers.ts";
+import { MAX_OFFSETS } from "../../command/queue.ts";
+import { MAX_PAUSE_MS } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
 import type { Message } from "../producer/message.ts";
-import type { Producer } from "../producer/producer.ts";
 import type { JobInfo } from "../queue/job-info.ts";
 import { JobQueue, type QueueOptions, type QueueParts } from "../queue/job-queue.ts";
-import { QueueSender, type SentJob } from "../queue/queue-sender.ts";
+import { Needs, QueueSender, type SentJob } from "../queue/queue-sender.ts";
 import type { JobOptions } from "../worker/as-job.ts";
+import { ATTEMPT_RULES, type AttemptOptions } from "../worker/attempt-options.ts";
 import type { Worker } from "../worker/worker.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
+import { warnOnce } from "./ignored-options.ts";
 import { TopicWorker } from "./readers.ts";
 import type { TypedSender } from "./typed-sender.ts";
 import type { ValueFormat } from "./value-format.ts";
 
-/** Options of `TopicQueue.send`. The three that `Topic.send` lacks require feature level 3, and create the queue. */
-export interface QueueSendOptions extends Omit<Message, "value">, JobOptions {
+/** Options of `TopicQueue.send`. `priority`, `unique` and `keepResult` require feature level 3, and create the queue. */
+export interface QueueSendOptions extends Omit<Message, "value">, JobOptions, AttemptOptions {
+  /** The time before which the job does not start, as a date or in milliseconds since the epoch. It replaces `delayMs`. */
+  readonly runAt?: Date | number | undefined;
   /**
    * Default "normal". A job starts before the waiting jobs of a lower priority in its partition. Due
    * retries start first. The header is `dt-priority`.
@@ -27,8 +38,11 @@ export interface QueueSendOptions extends Omit<Message, "value">, JobOptions {
    * none. For an ignored job, `send` returns the position of the existing one. A dead job frees its id, and
    * does not claim it again when it is retried. The header is `dt-unique`. Default: `id` deduplicates for
    * an hour.
+   *
+   * `debounce` is like `replace`, but adds the job if the existing one is running. It starts when that one
+   * has finished. This requires feature level 4.
    */
-  readonly unique?: "ignore" | "replace" | undefined;
+  readonly unique?: "ignore" | "replace" | "debounce" | undefined;
   /** Stores the job's result or failure for `result`. The header is `dt-keep-result`. Default false. */
   readonly keepResult?: boolean | undefined;
 }
@@ -49,7 +63,15 @@ interface TopicParts<In, Out> {
 
 const RULES = {
   priority: is.optional(is.oneOf(...PRIORITIES)),
-  unique: is.optional(is.oneOf("ignore", "replace")),
+  unique: is.optional(is.oneOf(...UNIQUE_POLICIES)),
+  runAt: is.optional(
+    is.matching(
+      "a date or a time in milliseconds, at most 366 days ahead",
+      (time: unknown) =>
+        (isDate(time) || Number.isFinite(time)) && Number(time) <= Date.now() + MAX_PAUSE_MS,
+    ),
+  ),
+  ...ATTEMPT_RULES,
   keepResult: is.optional(is.boolean),
 };
 
@@ -84,20 +106,64 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
   ): Promise<SentJob[]> {
     checker.check({ jobs }, { jobs: is.arrayOf(is.object) });
     const messages = jobs.map((job) => this.#toMessage(job));
-    const isIndexed = jobs.some(({ priority, unique }) => (priority ?? unique) !== undefined);
+    const needs = jobs.reduce<Needs>(
+      (most, job) => Math.max(most, needsOf(job)) as Needs,
+      Needs.nothing,
+    );
     const uniques = jobs.map(({ unique }) => unique !== undefined);
     const sender = this.#topic.sender();
     const valid = this.#topic.format.check(messages);
     const ready =
-      isIndexed || jobs.some(({ keepResult }) => keepResult === true)
-        ? Promise.all([valid, this.#sender.prepare(isIndexed)])
-        : valid;
-    const stored = await sender.send(ready, (producer) => sendAll(producer, this.topic, messages));
-    return Promise.all(
-      stored.map(async (delivery, at): Promise<SentJob> =>
-        uniques[at] === true ? this.#sender.outcomeOf(delivery) : { ...delivery, outcome: "added" },
-      ),
+      needs === Needs.nothing ? valid : Promise.all([valid, this.#sender.prepare(needs)]);
+    const parts: Promise<Sent>[] = [];
+    // The outcomes of one part are fetched before the notes of later parts can displace them.
+    for (let at = 0; at === 0 || at < messages.length; at += MAX_OFFSETS) {
+      const end = at + MAX_OFFSETS;
+      parts.push(this.#sendPart(sender, ready, messages.slice(at, end), uniques.slice(at, end)));
+    }
+    const all = await Promise.all(parts);
+    const results = all.flatMap(({ deliveries }) => deliveries);
+    const failed = results.find((result) => result.status === "rejected");
+    if (failed !== undefined) {
+      const stored = results.flatMap((result) =>
+        result.status === "fulfilled" ? { ...result.value, count: 1 } : [],
+      );
+      throw stored.length === 0
+        ? failed.reason
+        : new MqError({ code: "DT_MQ_INCOMPLETE", stored }, { cause: failed.reason });
+    }
+    return (await Promise.all(all.map(({ outcomes }) => outcomes))).flat();
+  }
+
+  async #sendPart(
+    sender: TypedSender,
+    ready: Promise<unknown> | null,
+    messages: readonly Message[],
+    uniques: readonly boolean[],
+  ): Promise<Sent> {
+    const count = uniques.filter(Boolean).length;
+    const reserved = count === 0 ? null : this.#sender.reserve(count);
+    const release = (): void => void reserved?.then(() => this.#sender.release(count));
+    const deliveries = await sender
+      .send(reserved === null ? ready : Promise.all([ready, reserved]), (producer) =>
+        Promise.allSettled(messages.map((each) => producer.send(this.topic, each))),
+      )
+      .catch((error: unknown) => {
+        release();
+        throw error;
+      });
+    const outcomes = Promise.all(
+      deliveries.flatMap((result, at) => {
+        if (result.status === "rejected") {
+          return [];
+        }
+        return uniques[at] === true
+          ? this.#sender.outcomeOf(result.value)
+          : Promise.resolve<SentJob>({ ...result.value, outcome: "added" });
+      }),
     );
+    outcomes.then(release, release);
+    return { deliveries, outcomes };
   }
 
   /** Creates a worker, like `Topic.worker`. It uses the handle's `deadLetterTopic` by default. */
@@ -108,10 +174,30 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
   }
 
   #toMessage(job: QueueSendOptions & { readonly value: In }): Message {
-    const { priority, unique, keepResult, ...fields } = job;
-    const problems =
-      unique !== undefined && (job.id ?? null) === null ? ["unique: requires an id"] : [];
+    const {
+      priority,
+      unique,
+      keepResult,
+      runAt,
+      maxTries,
+      retryMs,
+      maxRetryMs,
+      timeoutMs,
+      ...fields
+    } = job;
+    const hasId = (job.id ?? null) !== null;
+    const problems = [
+      ...(unique !== undefined && !hasId ? ["unique: requires an id"] : []),
+      ...(runAt !== undefined && (job.delayMs ?? null) !== null
+        ? ["runAt: cannot be combined with delayMs"]
+        : []),
+    ];
     checker.check(job, RULES, problems);
+    if (hasId && unique === undefined) {
+      warnOnce(
+        'a job with an id is skipped if the id was used within an hour, although send reports "added"; set unique to get the real outcome',
+      );
+    }
     const message = this.#topic.toMessage(fields);
     // The message is a copy with headers of its own.
     const headers = message.headers as Record<string, string>;
@@ -124,24 +210,29 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     if (keepResult === true) {
       headers[JobHeader.keepResult] = "1";
     }
+    if (runAt !== undefined) {
+      headers[JobHeader.deliverAt] = String(Math.ceil(Number(runAt)));
+    }
+    if ((maxTries ?? retryMs ?? maxRetryMs ?? timeoutMs) !== undefined) {
+      headers[JobHeader.attempts] = JSON.stringify({ maxTries, retryMs, maxRetryMs, timeoutMs });
+    }
     return message;
   }
 }
 
-/** Unlike `Producer.sendBatch`, this returns the position of each message. */
-async function sendAll(
-  producer: Producer,
-  topic: string,
-  messages: readonly Message[],
-): Promise<Delivery[]> {
-  const results = await Promise.allSettled(messages.map((each) => producer.send(topic, each)));
-  const stored = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
-  const failed = results.find((result) => result.status === "rejected");
-  if (failed === undefined) {
-    return stored;
+/** A part of a batch that the producer has finished. */
+interface Sent {
+  readonly deliveries: readonly PromiseSettledResult<Delivery>[];
+  /** One for each stored message. */
+  readonly outcomes: Promise<SentJob[]>;
+}
+
+function needsOf({ priority, unique, keepResult }: QueueSendOptions): Needs {
+  if (unique === "debounce") {
+    return Needs.debounce;
   }
-  const runs = stored.map((delivery) => ({ ...delivery, count: 1 }));
-  throw stored.length === 0
-    ? failed.reason
-    : new MqError({ code: "DT_MQ_INCOMPLETE", stored: runs }, { cause: failed.reason });
+  if ((priority ?? unique) !== undefined) {
+    return Needs.index;
+  }
+  return keepResult === true ? Needs.control : Needs.nothing;
 }

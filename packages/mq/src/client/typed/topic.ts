@@ -12,6 +12,7 @@ import type { Schedule, ScheduleOptions } from "../schedule.ts";
 import type { StoredScheduleOptions } from "../stored-schedules.ts";
 import { asJob, type JobOptions } from "../worker/as-job.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
+import { warnOfIgnored } from "./ignored-options.ts";
 import { TopicReader, TopicWorker } from "./readers.ts";
 import { TopicQueue } from "./topic-queue.ts";
 import type { TypedSender } from "./typed-sender.ts";
@@ -71,7 +72,7 @@ export class Topic<In, Out = In> {
     return this.#client.schedule(this.name, ...(await this.#toScheduled(value, options)));
   }
 
-  /** Makes the cluster send a value at each occurrence of a cron expression, like `StoredSchedules.set`. */
+  /** Makes the cluster send a value at each occurrence of a cron expression or an interval, like `StoredSchedules.set`. */
   async storeSchedule(value: In, options: StoredScheduleOptions & ScheduledFields): Promise<void> {
     await this.#client.schedules(this.name).set(...(await this.#toScheduled(value, options)));
   }
@@ -131,6 +132,7 @@ export class Topic<In, Out = In> {
     id,
     ...fields
   }: SendOptions & { readonly value: In }): Message {
+    warnOfIgnored(fields);
     const message = { ...fields, value: this.#format.encode(value) };
     return copyMessage(asJob(message, { delayMs, tag, id } as JobOptions));
   }

@@ -1,9 +1,15 @@
 // Hot path: per message. Bench: apps/bench mq.
+import { JobHeader } from "../../batch/job-headers.ts";
 import type { GivenJob } from "../../command/work.ts";
+import type { ReceivedMessage } from "../consumer/received-message.ts";
 import { Job } from "./job.ts";
 import type { WorkerPartition } from "./worker-partition.ts";
 
-type Report = (attempt: Attempt, progress: string) => Promise<void>;
+/** What an attempt asks of its worker. */
+export interface AttemptOwner {
+  report(attempt: Attempt, progress: string): Promise<void>;
+  watchCancellations(part: WorkerPartition): void;
+}
 
 /** One delivery of a job to this worker. */
 export class Attempt {
@@ -16,6 +22,11 @@ export class Attempt {
   expiresMs: number;
   /** Another worker may have the job. */
   isLost = false;
+  isCanceled = false;
+  /** The handler uses its signal. */
+  isListening = false;
+  /** Null until the handler starts. */
+  message: ReceivedMessage | null = null;
   /** The deadline of `close` has ended the attempt. */
   isReleased = false;
   /** The job returns to the queue without having failed. */
@@ -25,25 +36,40 @@ export class Attempt {
   /** The texts of the outcome: see `SettledJob`. */
   error: string | undefined = undefined;
   result: string | undefined = undefined;
-  readonly #report: Report;
+  readonly #owner: AttemptOwner;
   #reject: ((reason: Error) => void) | null = null;
 
   constructor(
     part: WorkerPartition,
     { offset, tries, postponed = 0 }: GivenJob,
     expiresMs: number,
-    report: Report,
+    owner: AttemptOwner,
   ) {
     this.part = part;
     this.offset = offset;
     this.tries = tries;
     this.job = new Job(tries - postponed, this);
     this.expiresMs = expiresMs;
-    this.#report = report;
+    this.#owner = owner;
+  }
+
+  get id(): string | null {
+    return this.message?.headers[JobHeader.id]?.toString() ?? null;
   }
 
   report(progress: string): Promise<void> {
-    return this.#report(this, progress);
+    return this.#owner.report(this, progress);
+  }
+
+  listen(): void {
+    this.isListening = true;
+    this.#owner.watchCancellations(this.part);
+  }
+
+  cancel(): void {
+    this.isCanceled = true;
+    this.isLost = true;
+    this.job.lose(new DOMException("the job was canceled", "AbortError"));
   }
 
   /** Extends the lease. This also succeeds after its end, unless the job was delivered again. */

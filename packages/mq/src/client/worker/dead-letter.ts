@@ -1,4 +1,4 @@
-import { isError, messageOf } from "@dt/codec/internal";
+import { isError } from "@dt/codec/internal";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import type { BatchCodecs } from "../../batch/compression.ts";
 import { JobHeader } from "../../batch/job-headers.ts";
@@ -11,6 +11,7 @@ import { resolveProducerOptions } from "../producer/producer-options.ts";
 import { Producer } from "../producer/producer.ts";
 import type { TopicCache } from "../topic-cache.ts";
 import type { Attempt } from "./attempt.ts";
+import { reasonOf } from "./failure-reason.ts";
 
 /** A job that has failed for good. */
 export interface DeadLetter {
@@ -67,7 +68,7 @@ export function readDeadLetter(message: ReceivedMessage): DeadLetter | null {
 export function stackOf(error: unknown): string {
   const stacks: string[] = [];
   for (let each = error; each !== undefined && stacks.length < MAX_STACKS;) {
-    const stack = isError(each) && typeof each.stack === "string" ? each.stack : messageOf(each);
+    const stack = isError(each) && typeof each.stack === "string" ? each.stack : reasonOf(each);
     // A long message must not displace the frames.
     const frames = stack.slice(Math.max(0, stack.indexOf("\n    at ")));
     const head = stack.slice(0, Math.min(stack.length - frames.length, MAX_STACK_LENGTH / 2));

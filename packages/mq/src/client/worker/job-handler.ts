@@ -2,6 +2,8 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { messageOf } from "@dt/codec/internal";
 import { JobHeader } from "../../batch/job-headers.ts";
 import type { Attempt } from "./attempt.ts";
+import { attemptOptionsOf, type AttemptOptions } from "./attempt-options.ts";
+import { reasonOf } from "./failure-reason.ts";
 import { stackOf, type DeadLetterSender } from "./dead-letter.ts";
 import { toJson, UnrecoverableError, type Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
@@ -14,7 +16,6 @@ export type WorkHandler = (message: ReceivedMessage, job: Job) => Promise<void> 
 /** A `WorkHandler` that may return the job's result. */
 export type ResultHandler = (message: ReceivedMessage, job: Job) => unknown;
 
-const MAX_RETRY_MS = 3_600_000;
 const MAX_RESULT_BYTES = 64 << 10;
 const MAX_ERROR_LENGTH = 1000;
 const KEEP_RESULT = Buffer.from(JobHeader.keepResult);
@@ -44,13 +45,18 @@ export class JobHandler {
   /** Resolves with the delay before the next attempt, or null if the job is complete. */
   async handle(attempt: Attempt, message: ReceivedMessage): Promise<number | null> {
     const { job } = attempt;
-    const { deadLetterTopic, maxTries, timeoutMs } = this.#options;
-    const hasDeadLetterTopic = deadLetterTopic !== null;
-    let reason = "the lease expired without a response from the worker";
+    const { deadLetterTopic } = this.#options;
+    const own = attemptOptionsOf(message);
+    const { timeoutMs = this.#options.timeoutMs } = own;
+    const maxTries = own.maxTries ?? (deadLetterTopic === null ? Infinity : this.#options.maxTries);
+    let reason: string;
     let failure: unknown;
-    let isFinal = hasDeadLetterTopic && job.tries >= maxTries;
-    // More than `maxTries` attempts means that earlier workers died while they held the job.
-    if (!hasDeadLetterTopic || job.tries <= maxTries) {
+    let isFinal = job.tries >= maxTries;
+    attempt.message = message;
+    if (job.tries > maxTries) {
+      // Earlier workers died while they held the job, or allowed more attempts.
+      reason = await this.#lastReason(attempt, message);
+    } else {
       try {
         let result = handling.run(attempt, this.#handle, message, job);
         if (result !== undefined) {
@@ -69,13 +75,16 @@ export class JobHandler {
         }
         reason = "the handler requested a retry";
       } catch (error) {
+        if (attempt.isCanceled) {
+          return null;
+        }
         if (attempt.isReleased) {
           attempt.isPostponed = true;
           return 0;
         }
         this.#options.onFailure(error, attempt, message);
         failure = error;
-        reason = messageOf(error);
+        reason = reasonOf(error);
         isFinal ||= error instanceof UnrecoverableError;
       }
     }
@@ -85,7 +94,7 @@ export class JobHandler {
       if (message.hasHeader(KEEP_RESULT)) {
         attempt.result = JSON.stringify({ error: attempt.error });
       }
-      if (!hasDeadLetterTopic) {
+      if (deadLetterTopic === null) {
         return null;
       }
       try {
@@ -100,11 +109,21 @@ export class JobHandler {
         this.#options.onFailure(error, attempt, message);
       }
     }
-    return job.pauseMs ?? (attempt.isReleased ? 0 : this.pauseAfter(job.tries));
+    return job.pauseMs ?? (attempt.isReleased ? 0 : this.pauseAfter(job.tries, own));
   }
 
-  pauseAfter(tries: number): number {
-    return Math.min(this.#options.retryMs * 2 ** Math.min(tries - 1, 32), MAX_RETRY_MS);
+  pauseAfter(tries: number, own: AttemptOptions = {}): number {
+    const { retryMs = this.#options.retryMs } = own;
+    // The worker's limit does not shorten the delay that a job has asked for.
+    const maxRetryMs = own.maxRetryMs ?? Math.max(this.#options.maxRetryMs, own.retryMs ?? 0);
+    return Math.min(retryMs * 2 ** Math.min(tries - 1, 32), maxRetryMs);
+  }
+
+  async #lastReason(attempt: Attempt, message: ReceivedMessage): Promise<string> {
+    const reason = await this.#retry
+      .run(() => attempt.part.lastError(attempt.offset))
+      .catch((error: unknown) => this.#options.onFailure(error, attempt, message));
+    return reason ?? "the lease expired without a response from the worker";
   }
 }
 

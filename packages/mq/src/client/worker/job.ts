@@ -5,8 +5,11 @@ import { checker, MqError } from "../../errors.ts";
 const PAUSE = { pauseMs: is.integer(0, MAX_PAUSE_MS) };
 const DELAY = { delayMs: PAUSE.pauseMs };
 
-/** Stores a job's progress. */
+/** The delivery that a job belongs to. */
 interface Reporter {
+  readonly id: string | null;
+  /** Starts to watch for a cancellation. */
+  listen(): void;
   report(progress: string): Promise<void>;
 }
 
@@ -25,12 +28,20 @@ export class Job {
     this.tries = tries;
   }
 
+  /** The id that the job was sent with, or null. */
+  get id(): string | null {
+    return this.#reporter?.id ?? null;
+  }
+
   /**
-   * Aborted when the lease has expired, after the worker's `timeoutMs`, and at the deadline of `close`. If a handler
+   * Aborted when the job is canceled, when the lease has expired, after `timeoutMs`, and at the deadline of `close`. If a handler
    * uses the signal and it is aborted, the attempt fails even if the handler returns.
    */
   get signal(): AbortSignal {
-    this.#losing ??= new AbortController();
+    if (this.#losing === null) {
+      this.#losing = new AbortController();
+      this.#reporter?.listen();
+    }
     if (this.#reason !== null) {
       this.#losing.abort(this.#reason);
     }

@@ -1,14 +1,12 @@
-import { is, messageOf } from "@dt/codec/internal";
-import { JobHeader } from "../../batch/job-headers.ts";
+import { is } from "@dt/codec/internal";
 import { MAX_PAUSE_MS, MAX_TAGS } from "../../command/work.ts";
 import { resolveOptions, SHORT_STRING } from "../check-options.ts";
 import type { UnreadableError } from "../consumer/read-messages.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import { warnOfOutage } from "../outage.ts";
 import type { Attempt } from "./attempt.ts";
-
-/** The maximum delay of a timer. */
-export const MAX_TIMER_MS = 0x7fff_ffff;
+import { MAX_TIMER_MS } from "./attempt-options.ts";
+import { reasonOf } from "./failure-reason.ts";
 
 /** Options of `Worker.close`. */
 export interface WorkerCloseOptions {
@@ -44,8 +42,10 @@ export interface WorkerOptions {
    * queue must use the same tags. Default: none, which delivers all messages.
    */
   readonly tags?: readonly string[];
-  /** The delay before a failed job is retried. It doubles with each attempt, up to an hour. Default 1000. */
+  /** The delay before a failed job is retried. It doubles with each attempt, up to `maxRetryMs`. Default 1000. */
   readonly retryMs?: number;
+  /** The longest delay before a retry. Default one hour. */
+  readonly maxRetryMs?: number;
   /** The number of attempts before a message goes to `deadLetterTopic`. Without that topic, it only causes a warning. Default 5. */
   readonly maxTries?: number;
   /**
@@ -91,6 +91,7 @@ const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage" | "onFailure"> = {
   tags: [],
   onUnreadable: null,
   retryMs: 1000,
+  maxRetryMs: 3_600_000,
   maxTries: 5,
   deadLetterTopic: null,
   onError: (error) => process.emitWarning(String(error), "MqWarning"),
@@ -100,6 +101,7 @@ const RULES = {
   leaseMs: is.integer(100, MAX_PAUSE_MS),
   timeoutMs: is.nullable(is.integer(1, MAX_TIMER_MS)),
   retryMs: is.integer(0, MAX_PAUSE_MS),
+  maxRetryMs: is.integer(0, MAX_PAUSE_MS),
   maxTries: is.integer(1, 1_000_000),
   tags: is.matching(
     `up to ${MAX_TAGS} strings of up to 249 characters`,
@@ -145,8 +147,7 @@ function withJob(onError: ResolvedWorkerOptions["onError"]): ResolvedWorkerOptio
     if (onError.length < 2) {
       onError(error);
     } else {
-      const id = message.headers[JobHeader.id]?.toString() ?? null;
-      onError(error, { queue: part.queue, id, message, tries: job.tries });
+      onError(error, { queue: part.queue, id: job.id, message, tries: job.tries });
     }
   };
 }
@@ -154,7 +155,7 @@ function withJob(onError: ResolvedWorkerOptions["onError"]): ResolvedWorkerOptio
 function warnOfFailure(error: unknown, { part, offset, job }: Attempt): void {
   const position = `${part.topic}/${part.partition}/${offset}`;
   process.emitWarning(
-    `attempt ${job.tries} of job ${position} failed in queue ${JSON.stringify(part.queue)}: ${messageOf(error)}`,
+    `attempt ${job.tries} of job ${position} failed in queue ${JSON.stringify(part.queue)}: ${reasonOf(error)}`,
     "MqWarning",
   );
 }

@@ -1,4 +1,5 @@
-import { MqCommand } from "../../command/numbers.ts";
+import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
+import { decodeJobList } from "../../command/queue.ts";
 import {
   decodeGiven,
   decodeGivenJobs,
@@ -6,6 +7,7 @@ import {
   encodeAwait,
   encodeSettle,
   encodeTake,
+  JOB_STATES,
   MAX_NOTES_BYTES,
   MAX_SETTLE,
   notesBytes,
@@ -13,8 +15,10 @@ import {
   type SettledJob,
 } from "../../command/work.ts";
 import { MqError } from "../../errors.ts";
+import { decodeJson, encodeJson } from "../../group/group-request.ts";
 import type { MqChannel } from "../channel.ts";
 import type { MessageSource } from "../consumer/received-message.ts";
+import { callAtLevel, unlessLevel } from "../queue/queue-calls.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
 
 const WAIT_MS = 10_000;
@@ -42,6 +46,8 @@ export class WorkerPartition implements MessageSource {
   isFull = false;
   /** Outcomes that failed to reach the partition. A take before them could return the same jobs with an expired lease. */
   unsent = 0;
+  /** No request for cancellations may start before this time, by `performance.now()`. It is Infinity while one is in flight. */
+  watchAfterMs = 0;
   readonly #channel: MqChannel;
   readonly #outcomes: Outcome[] = [];
   #isGone = false;
@@ -113,6 +119,47 @@ export class WorkerPartition implements MessageSource {
       () => null,
       options,
     );
+  }
+
+  /** Resolves with the offsets of the canceled jobs that are still running, when there are others than `known` or after some seconds. */
+  canceled(known: readonly number[], signal: AbortSignal): Promise<number[]> {
+    const request = { op: "canceled", queue: this.queue, known };
+    const options = callAtLevel(HISTORY_LEVEL, {
+      idempotent: true,
+      signal,
+      timeoutMs: WAIT_MS + RESPONSE_MS,
+    });
+    return this.#channel.call(
+      MqCommand.inspectQueue,
+      this.groupId,
+      encodeJson,
+      request,
+      decodeJson<number[]>,
+      options,
+    );
+  }
+
+  /** The error of a job's previous attempt, or null if the queue does not know it. */
+  async lastError(offset: number): Promise<string | null> {
+    const request = {
+      op: "list",
+      queue: this.queue,
+      states: JOB_STATES,
+      offset,
+      endOffset: offset + 1,
+      limit: 1,
+    };
+    const page = await this.#channel
+      .call(
+        MqCommand.inspectQueue,
+        this.groupId,
+        encodeJson,
+        request,
+        decodeJobList,
+        callAtLevel(CONTROL_LEVEL),
+      )
+      .catch(unlessLevel);
+    return page?.jobs[0]?.lastError ?? null;
   }
 
   /** Queues an outcome for the next `flush`. Resolves with false if this worker no longer holds the lease. */

@@ -7,7 +7,8 @@ import { MAX_TAKE, type GivenBytes, type SettledJob } from "../../command/work.t
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
-import { Attempt } from "./attempt.ts";
+import { Attempt, type AttemptOwner } from "./attempt.ts";
+import { MAX_TIMER_MS } from "./attempt-options.ts";
 import { handling, JobHandler, type ResultHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
 import { DeadLetterSender } from "./dead-letter.ts";
@@ -16,7 +17,6 @@ import { isGone } from "../to-mq-error.ts";
 import type { Tracer } from "../tracer.ts";
 import { WorkerPartition } from "./worker-partition.ts";
 import {
-  MAX_TIMER_MS,
   resolveWorkerOptions,
   type WorkerCloseOptions,
   type ResolvedWorkerOptions,
@@ -64,6 +64,8 @@ function readGiven(
 const REFRESH_MS = 60_000;
 /** After the deadline of `close`, the worker waits this long for the cluster to take the jobs back. */
 const RELEASE_MS = 1000;
+/** After a failed request for cancellations, only lease renewals detect them for this long. */
+const WATCH_PAUSE_MS = 10_000;
 const CLOSE_RULES = { timeoutMs: is.nullable(is.integer(0, MAX_TIMER_MS - RELEASE_MS)) };
 const NOTHING: GivenBytes = { jobs: [], bytes: Buffer.alloc(0) };
 
@@ -91,6 +93,8 @@ export class Worker {
   /** Takes, handlers and settlements in progress. */
   readonly #tasks = new Set<Promise<void>>();
   readonly #closing = new AbortController();
+  /** Aborted when the last job has ended. */
+  readonly #ended = new AbortController();
   readonly #retry: OutageRetry;
   readonly #tracer: Tracer | null;
   /** The number of free job slots. */
@@ -209,6 +213,7 @@ export class Worker {
       await Promise.race([this.#drain(), this.#abandoned.promise]);
     } finally {
       this.#closing.abort();
+      this.#ended.abort();
       clearTimeout(this.#leaseTimer);
       clearInterval(refreshTimer);
       await Promise.race([deadLetters.close(), this.#abandoned.promise]);
@@ -321,7 +326,7 @@ export class Worker {
       const isLate = expiresMs - performance.now() < leaseMs / 2;
       for (const job of given.jobs) {
         this.#start(
-          this.#process(new Attempt(part, job, expiresMs, this.#report), messages, isLate),
+          this.#process(new Attempt(part, job, expiresMs, this.#owner), messages, isLate),
         );
       }
     }
@@ -394,7 +399,7 @@ export class Worker {
       tries,
       pauseMs,
       kind,
-      error: pauseMs === null ? undefined : attempt.error,
+      error: attempt.error,
       result: pauseMs === null ? attempt.result : undefined,
     };
     try {
@@ -435,15 +440,44 @@ export class Worker {
       }
       if (isDue) {
         void this.#renew(attempt);
+        if (attempt.isListening) {
+          this.#owner.watchCancellations(attempt.part);
+        }
       }
     }
     const waitMs = Math.min(Math.ceil(wakeMs - nowMs), MAX_TIMER_MS);
     this.#leaseTimer = setTimeout(() => this.#watchLeases(nextRenewMs), waitMs);
   }
 
-  /** Progress travels with a renewal, which must not follow the attempt's outcome. */
-  readonly #report = (attempt: Attempt, progress: string): Promise<void> =>
-    this.#held.has(attempt) ? this.#renew(attempt, progress) : Promise.resolve();
+  readonly #owner: AttemptOwner = {
+    // Progress travels with a renewal, which must not follow the attempt's outcome.
+    report: (attempt, progress) =>
+      this.#held.has(attempt) ? this.#renew(attempt, progress) : Promise.resolve(),
+    watchCancellations: (part) => {
+      if (part.watchAfterMs <= performance.now()) {
+        void this.#watchCancellations(part);
+      }
+    },
+  };
+
+  /** Aborts canceled jobs, while any handler of the partition uses its signal. Never rejects. */
+  async #watchCancellations(part: WorkerPartition): Promise<void> {
+    const held = (): Attempt[] => [...this.#held].filter((attempt) => attempt.part === part);
+    part.watchAfterMs = Infinity;
+    try {
+      for (let known: number[] = []; held().some(({ isListening }) => isListening);) {
+        known = await part.canceled(known, this.#ended.signal);
+        const canceled = new Set(known);
+        held()
+          .filter(({ offset }) => canceled.has(offset))
+          .forEach((attempt) => attempt.cancel());
+      }
+      part.watchAfterMs = 0;
+    } catch {
+      // The server is unavailable or of an earlier version. Takes and renewals report what matters of that.
+      part.watchAfterMs = performance.now() + WATCH_PAUSE_MS;
+    }
+  }
 
   #renew(attempt: Attempt, progress?: string): Promise<void> {
     this.#schedule();

@@ -4,7 +4,8 @@
 // Last errors, progress and results are notes that travel with a worker's `settle` request. Each kind has a size limit, at
 // which all replicas evict the same notes. A postponed delivery still increments the delivery count, which identifies the
 // lease. The job has a second count, which the worker subtracts.
-import { DEFAULT_SETTINGS, type StoredSettings } from "../../command/queue.ts";
+import { CONTROL_LEVEL, HISTORY_LEVEL } from "../../command/numbers.ts";
+import { DEFAULT_SETTINGS, type FinishedState, type StoredSettings } from "../../command/queue.ts";
 import { bitOf, wordOf } from "../../partition/offset-set.ts";
 import {
   NO_WINDOW,
@@ -22,6 +23,10 @@ const CHANGE_CHARS = 16;
 export class ControlPlan {
   /** False below `CONTROL_LEVEL`, where nothing may change. */
   readonly isEnabled: boolean;
+  /** False below `HISTORY_LEVEL`, where the notes of that level are left out. */
+  readonly #hasHistoryLevel: boolean;
+  /** The running jobs that this plan has canceled. */
+  readonly #canceled = new Set<number>();
   readonly #stored: QueueControl | null;
   readonly #nowMs: number;
   readonly #waiting = new Map<number, number>();
@@ -31,9 +36,10 @@ export class ControlPlan {
   #isConfigured = false;
   #noteChanges = 0;
 
-  constructor(stored: QueueControl | null, nowMs: number, hasLevel: boolean) {
+  constructor(stored: QueueControl | null, nowMs: number, level: number) {
     // A restored backup can have a control before its group reaches the level.
-    this.isEnabled = hasLevel || stored !== null;
+    this.isEnabled = level >= CONTROL_LEVEL || stored !== null;
+    this.#hasHistoryLevel = level >= HISTORY_LEVEL;
     this.#stored = stored;
     this.#nowMs = nowMs;
     this.#settings = stored?.settings ?? DEFAULT_SETTINGS;
@@ -71,6 +77,34 @@ export class ControlPlan {
     if (text !== undefined && this.isEnabled) {
       this.#notes.push({ kind, offset, timeMs: this.#nowMs, text });
       this.#noteChanges += 1 + Math.floor(text.length / CHANGE_CHARS);
+    }
+  }
+
+  /** Records `runNow`. The note is obsolete once the job has another number of deliveries. */
+  setNext(offset: number, tries: number): void {
+    this.note("next", offset, this.#hasHistoryLevel ? String(tries) : undefined);
+  }
+
+  isNext(offset: number, tries: number): boolean {
+    return this.#stored?.notes.next.all.get(offset)?.text === String(tries);
+  }
+
+  /** Marks a running job. Requires `HISTORY_LEVEL`. */
+  cancel(offset: number): void {
+    this.#canceled.add(offset);
+    this.note("cancel", offset, "");
+  }
+
+  isCanceled(offset: number): boolean {
+    return this.#stored?.notes.cancel.all.has(offset) === true || this.#canceled.has(offset);
+  }
+
+  /** Adds a job to the history, if the queue keeps one. */
+  finished(offset: number, state: FinishedState, tries: number, error?: string): void {
+    if (typeof this.#settings.keepFinishedMs === "number") {
+      const lastError =
+        state === "failed" ? (error ?? this.#stored?.notes.error.all.get(offset)?.text) : undefined;
+      this.note("finished", offset, JSON.stringify([state, tries, lastError ?? null]));
     }
   }
 

@@ -5,33 +5,37 @@ const JOBS_PER_MS = 1000;
 
 /** Finds the jobs of a queue that are due, or its ranges of delayed jobs. */
 export class DueJobs<Job extends { readonly dueMs: number }> {
-  readonly #matches: (job: Job) => boolean;
-  /** The due jobs of the last scan, most overdue last. */
+  readonly #matches: (job: Job, offset: number) => boolean;
+  /** The jobs of the last scan that are due by `#horizonMs`, earliest last. */
   #found: number[] = [];
-  #nextMs = 0;
+  #horizonMs = 0;
+  /** The due time of the first of those. */
+  #foundMs = 0;
+  /** No other job is due before this time. */
+  #otherMs = 0;
 
   /** Ignores the jobs for which `matches` returns false. */
-  constructor(matches: (job: Job) => boolean = () => true) {
+  constructor(matches: (job: Job, offset: number) => boolean = () => true) {
     this.#matches = matches;
   }
 
-  /** No job is due before this time. */
+  /** After `first`, no job is due before this time. */
   get nextMs(): number {
-    return this.#found.length > 0 ? 0 : this.#nextMs;
+    return Math.min(this.#foundMs, this.#otherMs);
   }
 
   /** Call when another leader may have changed the queue. */
   reset(): void {
     this.#found = [];
-    this.#nextMs = 0;
+    this.#otherMs = 0;
   }
 
   /** Call when due times have changed. `dueMs` is the earliest new one. */
   changed(dueMs: number): void {
-    this.#nextMs = Math.min(this.#nextMs, dueMs);
+    this.#otherMs = Math.min(this.#otherMs, dueMs);
   }
 
-  /** Returns the first due job, or null. The same job is returned until its due time changes. */
+  /** Returns the first due job, or null. The same job is returned until its due time changes or it no longer matches. */
   first(
     open: ReadonlyMap<number, Job>,
     find: (offset: number) => Job | null,
@@ -39,39 +43,41 @@ export class DueJobs<Job extends { readonly dueMs: number }> {
   ): number | null {
     for (;;) {
       const offset = this.#found.at(-1);
-      if (offset === undefined) {
-        if (nowMs < this.#nextMs) {
-          return null;
-        }
-        this.#scan(open, nowMs);
-      } else {
-        const dueMs = this.#dueMsOf(find(offset));
-        if (dueMs <= nowMs) {
-          return offset;
-        }
-        // The job was rescheduled, or the clock was set back.
-        this.#nextMs = Math.min(this.#nextMs, dueMs);
+      const dueMs = offset === undefined ? Infinity : this.#dueMsOf(find(offset), offset);
+      this.#foundMs = dueMs;
+      if (offset !== undefined && dueMs <= nowMs) {
+        return offset;
+      }
+      if (offset !== undefined && dueMs > this.#horizonMs) {
+        // The job was rescheduled.
+        this.changed(dueMs);
         this.#found.pop();
+      } else if (nowMs < this.#otherMs) {
+        return null;
+      } else {
+        this.#scan(open, nowMs);
       }
     }
   }
 
-  #dueMsOf(job: Job | null): number {
-    return job !== null && this.#matches(job) ? job.dueMs : Infinity;
+  #dueMsOf(job: Job | null, offset: number): number {
+    return job !== null && this.#matches(job, offset) ? job.dueMs : Infinity;
   }
 
   #scan(open: ReadonlyMap<number, Job>, nowMs: number): void {
     const due: (readonly [offset: number, dueMs: number])[] = [];
-    let nextMs = Infinity;
+    const horizonMs = nowMs + Math.max(SCAN_MS, Math.floor(open.size / JOBS_PER_MS));
+    let otherMs = Infinity;
     for (const [offset, job] of open) {
-      const dueMs = this.#dueMsOf(job);
-      if (dueMs <= nowMs) {
+      const dueMs = this.#dueMsOf(job, offset);
+      if (dueMs <= horizonMs) {
         due.push([offset, dueMs]);
-      } else if (dueMs < nextMs) {
-        nextMs = dueMs;
+      } else if (dueMs < otherMs) {
+        otherMs = dueMs;
       }
     }
     this.#found = due.toSorted(([x, a], [y, b]) => b - a || y - x).map(([offset]) => offset);
-    this.#nextMs = Math.max(nextMs, nowMs + Math.max(SCAN_MS, Math.floor(open.size / JOBS_PER_MS)));
+    this.#horizonMs = horizonMs;
+    this.#otherMs = otherMs;
   }
 }

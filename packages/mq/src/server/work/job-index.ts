@@ -6,6 +6,7 @@
 // queue passes it.
 import { crc32 } from "node:zlib";
 import type { JobRequest } from "../../command/work.ts";
+import { BLOCK_MESSAGES } from "../../partition/job-notes.ts";
 import { WORD_BITS } from "../../partition/offset-set.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
@@ -13,7 +14,6 @@ import { pace } from "../resources.ts";
 import { BatchFinder } from "./open-batch.ts";
 import type { JobMessage } from "./work-plan.ts";
 
-const BLOCK_MESSAGES = 1024;
 /** The limit for the whole process: 64 MiB. Further blocks are read again for each lookup. */
 const MAX_BLOCKS = 16_384;
 /** Blocks that no lookup has needed for this long are released. */
@@ -49,11 +49,32 @@ export class JobIndex {
 
   /** Returns the messages with the id that may be unfinished jobs of the queue, oldest first. */
   find({ queue, id }: JobRequest): Promise<JobMessage[]> {
+    return this.#search(
+      id,
+      () => this.#blocksOf(queue),
+      (found) => found.length >= MAX_FOUND,
+    );
+  }
+
+  /** Returns the offset of the last message with the id that is in the queue's history, or null. */
+  async findFinished({ queue, id }: JobRequest): Promise<number | null> {
+    const notes = this.#state.queues.all.get(queue)?.control?.notes.finished;
+    const isFinished = ({ offset }: JobMessage): boolean => notes?.all.has(offset) === true;
+    const blocks = (): number[] => notes?.blocks.toSorted((a, b) => b - a) ?? [];
+    const messages = await this.#search(id, blocks, (found) => found.some(isFinished));
+    return messages.findLast(isFinished)?.offset ?? null;
+  }
+
+  #search(
+    id: Uint8Array,
+    blocks: () => number[],
+    isEnough: (found: JobMessage[]) => boolean,
+  ): Promise<JobMessage[]> {
     return this.#inTurn(async () => {
       const checksum = checksumOf(id);
       const found: JobMessage[] = [];
       const endOffset = this.#state.nextOffset;
-      for (const number of this.#blocksOf(queue)) {
+      for (const number of blocks()) {
         const base = number * BLOCK_MESSAGES;
         const blockEnd = Math.min(endOffset, base + BLOCK_MESSAGES);
         const block = this.#blockOf(number);
@@ -67,7 +88,7 @@ export class JobIndex {
             found.push({ offset, headers: batch.headersOf(offset) });
           }
         }
-        if (found.length >= MAX_FOUND) {
+        if (isEnough(found)) {
           break;
         }
       }

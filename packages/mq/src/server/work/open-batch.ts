@@ -18,6 +18,7 @@ import {
 import { RecordCursor } from "../../batch/record-cursor.ts";
 import { walkRecords } from "../../batch/walk-records.ts";
 import type { FoundBatch } from "../../command/fetch.ts";
+import type { StampedBatch } from "../compaction/stored-records.ts";
 import { RaftError } from "@dt/raft";
 import { memoryBudget } from "@dt/rpc";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
@@ -37,6 +38,8 @@ export class OpenBatch {
   readonly offset: number;
   /** The offset after its last message. */
   readonly endOffset: number;
+  /** When the leader appended the batch. */
+  readonly stampMs: number;
   /** The offset that the records are relative to. */
   readonly #baseOffset: number;
   /** In a copy, only the header. */
@@ -49,7 +52,7 @@ export class OpenBatch {
   /** Returns the batch's memory to the budget. */
   readonly release: () => void;
 
-  static async open(found: FoundBatch): Promise<OpenBatch> {
+  static async open(found: StampedBatch): Promise<OpenBatch> {
     const result = await unpack(found.bytes);
     const unpacked = typeof result === "string" ? UNREADABLE : result;
     const { records } = unpacked;
@@ -65,7 +68,7 @@ export class OpenBatch {
   }
 
   private constructor(
-    { offset, bytes }: Pick<FoundBatch, "offset" | "bytes">,
+    { offset, bytes, stampMs }: Pick<StampedBatch, "offset" | "bytes" | "stampMs">,
     { records, release }: Unpacked,
     starts: Uint32Array | null,
     cost: number,
@@ -73,6 +76,7 @@ export class OpenBatch {
   ) {
     this.offset = firstOffset;
     this.endOffset = firstOffset + (starts === null ? recordCount(bytes, 0) : starts.length - 1);
+    this.stampMs = stampMs;
     this.#baseOffset = offset;
     this.#stored = bytes;
     this.#records = records;
@@ -102,7 +106,11 @@ export class OpenBatch {
     const header = this.#stored.subarray(0, BATCH_HEADER_BYTES);
     const both = Buffer.concat([header, this.#records.subarray(start, all[count])]);
     return new OpenBatch(
-      { offset: this.#baseOffset, bytes: both.subarray(0, BATCH_HEADER_BYTES) },
+      {
+        offset: this.#baseOffset,
+        bytes: both.subarray(0, BATCH_HEADER_BYTES),
+        stampMs: this.stampMs,
+      },
       { ...UNREADABLE, records: both.subarray(BATCH_HEADER_BYTES) },
       starts,
       both.length,
@@ -178,7 +186,7 @@ const READ_BYTES = 256 << 10;
 export const KEPT_MS = 1000;
 
 interface CachedRead {
-  readonly batches: readonly FoundBatch[];
+  readonly batches: readonly StampedBatch[];
   readonly heldBytes: number;
 }
 
@@ -217,6 +225,11 @@ export class BatchFinder {
     } finally {
       this.#timer = setTimeout(() => this.clear(), KEPT_MS).unref();
     }
+  }
+
+  /** Returns the batch of this offset if it is the open one, or else null. */
+  peek(offset: number): OpenBatch | null {
+    return this.#open?.has(offset) === true ? this.#open : null;
   }
 
   /** Whether the last read has the batch of this offset, with at most `maxBytes`. */
@@ -261,7 +274,7 @@ export class BatchFinder {
 }
 
 /** A binary search, because one read can return thousands of small batches. */
-function batchOf(batches: readonly FoundBatch[], offset: number): FoundBatch | undefined {
+function batchOf(batches: readonly StampedBatch[], offset: number): StampedBatch | undefined {
   let low = 0;
   for (let high = batches.length; high - low > 1;) {
     const middle = (low + high) >>> 1;

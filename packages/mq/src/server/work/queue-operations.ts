@@ -12,7 +12,6 @@ import {
 } from "../../command/queue.ts";
 import { JOB_STATES, type JobStatus } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
-import { CONTROL_LEVEL } from "../../command/numbers.ts";
 import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
 import {
   isReserved,
@@ -27,9 +26,9 @@ import { pace, reserve } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import type { JobIndex } from "./job-index.ts";
 import { NO_KEY } from "./job-lanes.ts";
+import { JobOutcomes, LIST_BYTES } from "./job-outcomes.ts";
 import type { OpenBatch } from "./open-batch.ts";
 import type { ChangeRequest } from "./queue-dispatcher.ts";
-import { RangePlan } from "./range-plan.ts";
 import { candidates, stateOf } from "./unfinished-jobs.ts";
 import { WorkPlan, type JobMessage } from "./work-plan.ts";
 
@@ -37,14 +36,22 @@ import { WorkPlan, type JobMessage } from "./work-plan.ts";
 const MAX_SCANNED = 5000;
 /** No more batches are opened for a request after this many bytes. */
 const MAX_OPENED_BYTES = 32 << 20;
-/** No more jobs are added to a list of this size. */
-const LIST_BYTES = 1 << 20;
 /** The work of checking one message, for `pace`. */
 const MESSAGE_BYTES = 256;
-const RESULT_WAIT_MS = 5000;
 /** A new partition reaches its feature level after its first heartbeats, so a change waits for that. */
 const LEVEL_POLLS = 200;
 const LEVEL_POLL_MS = 20;
+
+type ChangeOp =
+  | "prepare"
+  | "prepareDebounce"
+  | "duplicates"
+  | "runNow"
+  | "remove"
+  | "cancel"
+  | "cancelAhead"
+  | "configure"
+  | "drain";
 
 /** Receives a job, and returns whether to continue. */
 type Visit = (message: JobMessage, status: JobStatus, batch: OpenBatch) => boolean;
@@ -54,6 +61,7 @@ export class QueueOperations {
   readonly #partition: ServedPartition;
   readonly #group: PartitionGroup;
   readonly #index: JobIndex;
+  readonly #outcomes: JobOutcomes;
   readonly #dispatch: (request: IncomingRequest, change: ChangeRequest) => void;
 
   constructor(
@@ -65,6 +73,7 @@ export class QueueOperations {
     this.#partition = partition;
     this.#group = group;
     this.#index = index;
+    this.#outcomes = new JobOutcomes(partition, index);
     this.#dispatch = dispatch;
   }
 
@@ -75,7 +84,17 @@ export class QueueOperations {
       case "status":
         return request.reply(encodeJson, this.#status(wanted.queue));
       case "result":
-        return request.reply(encodeJson, await this.#awaitResult(wanted));
+        return request.reply(encodeJson, await this.#outcomes.awaitResult(wanted));
+      case "results":
+        return request.reply(encodeJson, await this.#outcomes.awaitResults(wanted));
+      case "canceled":
+        return request.reply(encodeJson, await this.#outcomes.awaitCanceled(wanted));
+      case "findFinished":
+        return request.reply(encodeJobList, await this.#outcomes.findFinished(wanted));
+      case "listFinished": {
+        using _memory = await reserve(LIST_BYTES);
+        return request.reply(encodeJobList, await this.#outcomes.listFinished(wanted));
+      }
       case "list": {
         using _memory = await reserve(LIST_BYTES);
         return request.reply(encodeJobList, await this.#list(wanted));
@@ -94,8 +113,8 @@ export class QueueOperations {
   viewOf(queue: string): WorkPlan {
     const { startOffset, marks } = this.#partition.state;
     const address = { groupId: this.#group.groupId, queue };
-    const hasLevel = (this.#group.status().level ?? 0) >= CONTROL_LEVEL;
-    return new WorkPlan(this.#stored(queue), startOffset, Date.now(), marks, address, hasLevel);
+    const level = this.#group.status().level ?? 0;
+    return new WorkPlan(this.#stored(queue), startOffset, Date.now(), marks, address, level);
   }
 
   #stored(name: string): WorkQueue | undefined {
@@ -112,11 +131,7 @@ export class QueueOperations {
     return true;
   }
 
-  async #changeOf(
-    wanted: QueueRequest<
-      "prepare" | "duplicates" | "runNow" | "remove" | "configure" | "drain" | "cancelAhead"
-    >,
-  ): Promise<Omit<ChangeRequest, "queue">> {
+  async #changeOf(wanted: QueueRequest<ChangeOp>): Promise<Omit<ChangeRequest, "queue">> {
     const { queue } = wanted;
     switch (wanted.op) {
       case "prepare":
@@ -128,6 +143,15 @@ export class QueueOperations {
             return () => plan.control.settings;
           },
         };
+      case "prepareDebounce":
+        return { needsIndex: true, change: () => () => ({}) };
+      case "cancel": {
+        const messages =
+          "id" in wanted
+            ? await this.#index.find({ queue, id: Buffer.from(wanted.id, "base64") })
+            : (await this.#at(queue, wanted.offset)).map(({ message }) => message);
+        return { needsIndex: false, change: (plan) => counted(plan.cancel(messages, true)) };
+      }
       case "duplicates":
         return { needsIndex: true, change: () => () => this.#duplicates(wanted) };
       case "cancelAhead": {
@@ -137,8 +161,7 @@ export class QueueOperations {
         const messages = hasRoom ? await this.#index.find({ queue, id }) : [];
         const change: ChangeRequest["change"] = (plan) => {
           plan.makeTentative();
-          const count = plan.cancel(messages);
-          return count === null ? null : () => ({ count });
+          return counted(plan.cancel(messages));
         };
         return { needsIndex: false, change };
       }
@@ -146,12 +169,7 @@ export class QueueOperations {
         return this.#drain(wanted);
       default: {
         const { offset } = wanted;
-        const found: { message: JobMessage; key: number }[] = [];
-        const span = { states: JOB_STATES, offset, endOffset: offset + 1 };
-        await this.#scan(queue, span, (message, _, batch) => {
-          found.push({ message, key: batch.keyOf(offset) });
-          return false;
-        });
+        const found = await this.#at(queue, offset);
         // Only an indexed queue can pass its unread messages.
         const needsIndex =
           wanted.op === "runNow" && found.length > 0 && offset >= this.viewOf(queue).nextOffset;
@@ -162,11 +180,25 @@ export class QueueOperations {
               ? plan.cancel(found.map(({ message }) => message))
               : found.filter(({ message, key }) => plan.runNow(message, usesKeys ? key : NO_KEY))
                   .length;
-          return count === null ? null : () => ({ count });
+          return counted(count);
         };
         return { needsIndex, change };
       }
     }
+  }
+
+  /** The unfinished job at an offset, or none. */
+  async #at(queue: string, offset: number): Promise<{ message: JobMessage; key: number }[]> {
+    const found: { message: JobMessage; key: number }[] = [];
+    await this.#scan(
+      queue,
+      { states: JOB_STATES, offset, endOffset: offset + 1 },
+      (message, _, batch) => {
+        found.push({ message, key: batch.keyOf(offset) });
+        return false;
+      },
+    );
+    return found;
   }
 
   async #drain(wanted: QueueRequest<"drain">): Promise<Omit<ChangeRequest, "queue">> {
@@ -271,42 +303,8 @@ export class QueueOperations {
       return next < endOffset ? next : null;
     });
   }
+}
 
-  #awaitResult(wanted: QueueRequest<"result">): Promise<QueueReply<"result">> {
-    const { waiters } = this.#partition;
-    return new Promise((resolve) => {
-      const check = (isOver = false): void => {
-        const reply = this.#resultOf(wanted);
-        if (isOver || reply.isFinished || reply.progress !== wanted.progress) {
-          clearTimeout(timer);
-          waiters.delete(check);
-          resolve(reply);
-        } else {
-          waiters.add(check);
-        }
-      };
-      const timer = setTimeout(check, RESULT_WAIT_MS, true).unref();
-      check();
-    });
-  }
-
-  #resultOf({ queue: name, offset }: QueueRequest<"result">): QueueReply<"result"> {
-    const { startOffset, nextOffset } = this.#partition.state;
-    const stored = this.#stored(name);
-    const queue = stored === undefined || isTentative(stored) ? newQueue([]) : stored;
-    const { open, canceled, control } = queue;
-    const note = control?.notes.result.all.get(offset);
-    if (control !== null && note !== undefined) {
-      const isExpired = note.timeMs + control.settings.resultRetentionMs < Date.now();
-      return { isFinished: true, result: isExpired ? null : note.text, progress: null };
-    }
-    const isUnfinished =
-      offset >= queue.nextOffset
-        ? offset >= startOffset && offset < nextOffset && !canceled.has(offset)
-        : open.has(offset) ||
-          control?.waiting.has(offset) === true ||
-          new RangePlan(queue, null).idOf(offset) !== null;
-    const progress = control?.notes.progress.all.get(offset)?.text ?? null;
-    return { isFinished: !isUnfinished, result: null, progress };
-  }
+function counted(count: number | null): ReturnType<ChangeRequest["change"]> {
+  return count === null ? null : () => ({ count });
 }

@@ -1,5 +1,3 @@
-// The leader reads ranges only for a worker's request. It alternates between due ranges and unread messages. Jobs that are
-// overdue in different ranges are not delivered in the exact order of their due times.
 import { offsetsOf, packRange, type DelayedRange } from "../../partition/delayed-range.ts";
 import type { OffsetIndex } from "../../partition/offset-index.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";

@@ -24,7 +24,7 @@ import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
 import { JobIndex } from "./job-index.ts";
 import type { PlaceholderQueue } from "./placeholder-queue.ts";
-import { fail, QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
+import { fail, QueueDispatcher, type WorkMessage } from "./queue-dispatcher.ts";
 import { QueueOperations } from "./queue-operations.ts";
 import { RangePlan } from "./range-plan.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
@@ -57,7 +57,7 @@ export class WorkQueueHandler {
     this.#reader = reader;
     this.#index = new JobIndex(partition.state, reader);
     this.#operations = new QueueOperations(partition, group, this.#index, (request, change) =>
-      this.#dispatch(request, change),
+      this.#dispatch(request, { kind: "change", ...change }),
     );
   }
 
@@ -69,12 +69,14 @@ export class WorkQueueHandler {
       });
     }
     table
-      .on(MqCommand.take, (request, body, start, end) =>
-        this.#dispatch(request, unlessReserved(readTake(body, start, end))),
-      )
-      .on(MqCommand.settle, (request, body, start, end) =>
-        this.#dispatch(request, unlessReserved(readSettle(body, start, end))),
-      )
+      .on(MqCommand.take, (request, body, start, end) => {
+        const take = unlessReserved(readTake(body, start, end));
+        this.#dispatch(request, take && { kind: "take", ...take });
+      })
+      .on(MqCommand.settle, (request, body, start, end) => {
+        const settle = unlessReserved(readSettle(body, start, end));
+        this.#dispatch(request, settle && { kind: "settle", ...settle });
+      })
       .on(MqCommand.awaitWork, (request, body, start, end) => {
         const message = readAwait(body, start, end);
         if (message === null) {
@@ -159,7 +161,11 @@ export class WorkQueueHandler {
     if ((this.#group.status().level ?? 0) < EXTENSION_LEVEL) {
       rejectRequest(request, "DT_MQ_LEVEL");
     } else {
-      this.#dispatch(request, { queue: wanted.queue, messages: await this.#index.find(wanted) });
+      this.#dispatch(request, {
+        kind: "cancel",
+        queue: wanted.queue,
+        messages: await this.#index.find(wanted),
+      });
     }
   };
 
@@ -177,11 +183,11 @@ export class WorkQueueHandler {
     } else if (letters.length === 0) {
       request.reply(encodeLost, letters);
     } else {
-      this.#dispatch(request, { queue: RETRIED_QUEUE, letters });
+      this.#dispatch(request, { kind: "mark", queue: RETRIED_QUEUE, letters });
     }
   };
 
-  #dispatch(request: IncomingRequest, message: WorkCall["message"] | null): void {
+  #dispatch(request: IncomingRequest, message: WorkMessage | null): void {
     if (message === null) {
       rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
     } else if (this.#partition.isLeading) {

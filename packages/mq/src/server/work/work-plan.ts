@@ -1,6 +1,6 @@
 import type { JobHeaders } from "../../batch/job-headers.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
-import type { StoredSettings } from "../../command/queue.ts";
+import type { FinishedState, StoredSettings } from "../../command/queue.ts";
 import {
   MAX_PAUSE_MS,
   type GivenJob,
@@ -17,7 +17,7 @@ import {
   type WorkQueue,
 } from "../../partition/work-queues.ts";
 import { ControlPlan } from "./control-plan.ts";
-import type { JobLanes } from "./job-lanes.ts";
+import { isDeferred, type JobLanes, type RunnableJob } from "./job-lanes.ts";
 import { RangePlan } from "./range-plan.ts";
 import { stateOf } from "./unfinished-jobs.ts";
 
@@ -32,7 +32,7 @@ const RANGE_CHANGES = 64;
 /** A job that is due within this time becomes an open job, which saves a read of its range. */
 const SOON_MS = 10_000;
 /** At this many open jobs, only due jobs leave their ranges. */
-const MAX_SOON = 10_000;
+export const MAX_SOON = 10_000;
 const EXPIRED = "the lease expired without a response from the worker";
 
 /** A message that may be a job. */
@@ -55,7 +55,7 @@ export class WorkPlan {
   readonly open: WorkQueue["open"];
   readonly ranges: RangePlan;
   readonly control: ControlPlan;
-  /** The leader's index of an indexed queue. The plan changes it in place, so it must be discarded if the plan fails. */
+  /** The leader's order of the runnable jobs. The plan changes it in place, so it must be discarded if the plan fails. */
   lanes: JobLanes | null = null;
   readonly #queue: WorkQueue;
   /** The stored queue can change while the plan waits for the log. The plan must then be rejected. */
@@ -78,14 +78,14 @@ export class WorkPlan {
   #retries: number;
   #deadLetters: number;
 
-  /** `marks` sizes the ranges of delayed jobs. Pass null below `EXTENSION_LEVEL`, where there are none. `hasControlLevel` enables `control`. */
+  /** `marks` sizes the ranges of delayed jobs. Pass null below `EXTENSION_LEVEL`, where there are none. `level` enables `control`. */
   constructor(
     known: WorkQueue | undefined,
     startOffset: number,
     nowMs: number,
     marks: OffsetIndex | null,
     address: QueueAddress | null = null,
-    hasControlLevel: boolean = false,
+    level: number = 0,
   ) {
     const queue = known ?? { ...newQueue([]), hasWorker: false };
     const { nextOffset, open } = queue;
@@ -93,7 +93,7 @@ export class WorkPlan {
     this.nextOffset = Math.max(nextOffset, startOffset);
     this.open = open;
     this.ranges = new RangePlan(queue, marks);
-    this.control = new ControlPlan(queue.control, nowMs, hasControlLevel);
+    this.control = new ControlPlan(queue.control, nowMs, level);
     this.#leased = queue.leased;
     this.#queue = queue;
     this.#version = queue.version;
@@ -120,7 +120,7 @@ export class WorkPlan {
 
   /** True if the plan has changed the settings so that the leader must build the lanes before it continues. */
   get needsLanes(): boolean {
-    return this.lanes === null && this.control.settings.isIndexed;
+    return this.lanes?.isIndexed !== true && this.control.settings.isIndexed;
   }
 
   /** Whether the queue's limits allow another lease. */
@@ -159,6 +159,10 @@ export class WorkPlan {
     return job === undefined ? (this.open.get(offset) ?? null) : job;
   };
 
+  isWaiting(offset: number): boolean {
+    return this.control.isWaiting(offset);
+  }
+
   set(offset: number, job: OpenJob | null): void {
     const before = this.find(offset);
     this.#openCount += Number(job !== null) - Number(before !== null);
@@ -193,18 +197,26 @@ export class WorkPlan {
 
   /** Applies the policy of a unique job. Returns false if the message is ignored. */
   #claimId(offset: number, headers: JobHeaders): boolean {
-    const original = this.lanes?.original(headers);
-    if (original !== undefined && this.isUnfinished(original)) {
-      const job = this.find(original);
-      if (headers.unique === "ignore" || (job !== null && stateOf(job, this.nowMs) === "running")) {
+    const original = this.lanes?.original(headers, this);
+    if (original !== undefined && !this.control.isCanceled(original)) {
+      const isRunning = this.#isRunning(original);
+      if (headers.unique === "ignore" || (headers.unique === "replace" && isRunning)) {
         this.control.note("duplicate", offset, String(original));
         return false;
       }
-      this.drop(original);
-      this.control.note("duplicate", offset, "");
+      // A debounced job follows a running one.
+      if (!isRunning) {
+        this.drop(original);
+        this.control.note("duplicate", offset, "");
+      }
     }
     this.lanes?.register(offset, headers);
     return true;
+  }
+
+  #isRunning(offset: number): boolean {
+    const job = this.find(offset);
+    return job !== null && stateOf(job, this.nowMs) === "running";
   }
 
   /** Whether a message before `nextOffset` is an unfinished job. */
@@ -217,10 +229,32 @@ export class WorkPlan {
     );
   }
 
-  /** Adds a due job of an indexed queue to its lane. */
-  enqueue(offset: number, headers: JobHeaders, key: number, isFirst: boolean = false): void {
-    this.control.setWaiting(offset, true);
-    this.lanes?.add(offset, headers, key, isFirst);
+  /**
+   * Every job that becomes runnable at `timeMs` joins the lanes here, unless it has failed before. An indexed queue stores one
+   * bit for a job that has not started. Other jobs stay open jobs, which keep their due times.
+   */
+  enqueue(job: RunnableJob, timeMs: number): void {
+    const { offset } = job;
+    const lanes = this.lanes as JobLanes;
+    const open = this.find(offset);
+    const isNext = open !== null && this.control.isNext(offset, open.tries);
+    if (open !== null && (isNext || open.tries > 0 || !lanes.isIndexed)) {
+      lanes.addOpen(job, open, isNext);
+    } else if (lanes.isIndexed) {
+      if (open !== null) {
+        this.set(offset, null);
+        if (!this.open.has(offset)) {
+          this.#jobs.delete(offset);
+        }
+      }
+      this.control.setWaiting(offset, true);
+      lanes.add(job, timeMs);
+    } else if (this.#isExtended && this.#openCount >= MAX_SOON) {
+      this.ranges.add(offset, timeMs);
+    } else {
+      this.#delay(offset, timeMs);
+      this.enqueue(job, timeMs);
+    }
   }
 
   /** Ends an unfinished job before `nextOffset`. */
@@ -247,8 +281,11 @@ export class WorkPlan {
     }
     const job = this.find(offset) ?? { tries: 0, dueMs: this.nowMs };
     this.#unlink(offset);
-    if (job.tries === 0 && this.lanes !== null) {
-      this.enqueue(offset, headers, key, true);
+    if (isDeferred(job)) {
+      const next = { ...job, dueMs: this.nowMs };
+      this.set(offset, next);
+      this.control.setNext(offset, job.tries);
+      this.lanes?.addOpen({ offset, headers, key }, next, true);
     } else {
       this.set(offset, { ...job, dueMs: Math.min(job.dueMs, this.nowMs) });
     }
@@ -281,15 +318,10 @@ export class WorkPlan {
     this.#promoted = sorted.toReversed().concat(this.#promoted);
   }
 
-  /** Returns a due job that this plan has promoted and not delivered, or null. */
-  readonly firstPromoted = (): number | null => {
-    for (let offset; (offset = this.#promoted.at(-1)) !== undefined; this.#promoted.pop()) {
-      if (this.find(offset)?.tries === 0) {
-        return offset;
-      }
-    }
-    return null;
-  };
+  /** Removes and returns the first due job that `promote` has found, or null. */
+  firstPromoted(): number | null {
+    return this.#promoted.pop() ?? null;
+  }
 
   /** Moves delayed jobs into ranges if they fill the queue. A lower feature level has stored them as open jobs. */
   makeRoom(): void {
@@ -332,11 +364,12 @@ export class WorkPlan {
     if (job.tries !== tries) {
       return false;
     }
-    if (pauseMs === null) {
+    const isCanceled = this.control.isCanceled(offset);
+    if (pauseMs === null || (isCanceled && kind !== "renewal")) {
+      const hasFailed = kind === "deadLetter" || error !== undefined;
       this.#deadLetters += Number(kind === "deadLetter");
-      this.control.note("result", offset, result);
-      this.set(offset, null);
-      this.lanes?.finish(offset);
+      this.control.note("result", offset, isCanceled ? undefined : result);
+      this.finish(offset, isCanceled ? "canceled" : hasFailed ? "failed" : "completed", error);
       return true;
     }
     if (job.isPostponed === true) {
@@ -357,7 +390,20 @@ export class WorkPlan {
       postponed: (job.postponed ?? 0) + Number(isPostponed),
       isPostponed,
     });
-    return true;
+    // A canceled job keeps its lease, and so its slot, until its handler has ended.
+    return !isCanceled;
+  }
+
+  /** Ends an open job, and adds it to the history. */
+  finish(offset: number, state: FinishedState, error?: string): void {
+    this.control.finished(offset, state, this.#attemptsOf(offset), error);
+    this.set(offset, null);
+    this.lanes?.finish(offset);
+  }
+
+  #attemptsOf(offset: number): number {
+    const job = this.find(offset);
+    return job === null ? 0 : job.tries - (job.postponed ?? 0);
   }
 
   /** Returns null if the message is not an unfinished job of the queue. */
@@ -378,19 +424,29 @@ export class WorkPlan {
     };
   }
 
-  /** Cancels the messages that are unfinished jobs and not running. Returns their number, or null at the limit. */
-  cancel(messages: readonly JobMessage[]): number | null {
-    const jobs = messages.filter((each) => (this.statusOf(each)?.state ?? "running") !== "running");
+  /**
+   * Cancels the messages that are unfinished jobs. Returns their number, or null at the limit. Running jobs are left out,
+   * unless `withRunning` is set, which requires `HISTORY_LEVEL`.
+   */
+  cancel(messages: readonly JobMessage[], withRunning: boolean = false): number | null {
+    const jobs = messages.filter(
+      (each) => this.statusOf(each) !== null && (withRunning || !this.#isRunning(each.offset)),
+    );
     const unread = jobs.filter(({ offset }) => offset >= this.nextOffset).length;
     if (this.#queue.canceled.size + this.#canceled.size + unread > MAX_CANCELED) {
       return null;
     }
     let hasFreed = false;
     for (const { offset, headers } of jobs) {
-      if (offset >= this.nextOffset) {
-        this.#canceled.add(offset);
+      if (this.#isRunning(offset)) {
+        this.control.cancel(offset);
       } else {
-        this.drop(offset, headers);
+        this.control.finished(offset, "canceled", this.#attemptsOf(offset));
+        if (offset >= this.nextOffset) {
+          this.#canceled.add(offset);
+        } else {
+          this.drop(offset, headers);
+        }
       }
       if (headers.idHash !== null && this.#seenMs(headers.idHash) === headers.timestampMs) {
         this.#ids.delete(headers.idHash);

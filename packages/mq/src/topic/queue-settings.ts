@@ -1,0 +1,34 @@
+import { isDeepStrictEqual } from "node:util";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import type { RaftClient } from "@dt/raft";
+import { queuesOf, unlessLevel } from "../client/queue/queue-calls.ts";
+import { TopicCache } from "../client/topic-cache.ts";
+import { DEFAULT_SETTINGS, limitsOf } from "../command/queue.ts";
+
+/**
+ * Copies the pause and the limits of each work queue from a topic's first partition to those from `first` on, and gives
+ * each its share. It does nothing for a queue that has the default settings, or that already knows all partitions.
+ */
+export async function extendQueues(
+  raft: RaftClient,
+  topic: string,
+  groupIds: readonly number[],
+  first: number,
+): Promise<void> {
+  const source = groupIds[0] as number;
+  for (const calls of await queuesOf(raft, new TopicCache(raft, CONFIG_GROUP_ID), topic, source)) {
+    const { settings = DEFAULT_SETTINGS } =
+      (await calls.call(source, "status", {}).catch(unlessLevel)) ?? {};
+    const { isPaused, partitions } = settings;
+    const limits = limitsOf(settings);
+    const isDefault = !isPaused && isDeepStrictEqual(limits, limitsOf(DEFAULT_SETTINGS));
+    if (!isDefault && partitions < groupIds.length) {
+      const others = [...groupIds.keys()].slice(Math.max(1, first));
+      await Promise.all(others.map((at) => calls.store(groupIds, at, { ...limits, isPaused })));
+      if (first === 0) {
+        // This comes last, so that another call continues after a failure.
+        await calls.store(groupIds, 0, {});
+      }
+    }
+  }
+}

@@ -1,0 +1,311 @@
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { startBroker } from "../src/broker/index.ts";
+import { reasonOf } from "../src/client/worker/failure-reason.ts";
+import { connect, UnrecoverableError, type JobState, type WorkerOptions } from "../src/index.ts";
+import { GROUP, HOUR_MS, LEASE_MS, pass, startQueue } from "./queue-kit.ts";
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const SLOW = { timeout: TIMEOUT_MS };
+
+async function start(dataDir: string = mkdtempSync(join(tmpdir(), "dt-jobs-"))) {
+  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
+  const broker = await startBroker({ dataDir });
+  onTestFinished(() => broker.close());
+  const mq = await connect(broker.endpoints, { timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => mq.close());
+  await mq.createTopic("jobs", { ifNotExists: true });
+  await mq.createTopic("dead", { ifNotExists: true });
+  const topic = mq.topic<string>("jobs");
+  const queue = topic.queue<unknown>("main");
+  const errors: unknown[] = [];
+  const work = (
+    handler: Parameters<ReturnType<typeof queue.worker>["run"]>[0],
+    options: WorkerOptions = {},
+  ) => {
+    const worker = queue.worker({ onError: (error) => void errors.push(error), ...options });
+    onTestFinished(() => worker.close({ timeoutMs: 0 }));
+    void worker.run(handler, { concurrency: 10 });
+    return worker;
+  };
+  const untilState = (id: string, state: JobState) =>
+    expect.poll(async () => (await queue.get(id))?.state, SLOW).toBe(state);
+  return { broker, mq, topic, queue, errors, work, untilState };
+}
+
+function named(id: string) {
+  return { id, unique: "ignore" } as const;
+}
+
+describe("a queue that keeps finished jobs", () => {
+  it("finds a job by its id in every state, also after a restart", async () => {
+    const { broker, mq, queue, work, untilState } = await start();
+    await queue.configure({ keepFinishedMs: HOUR_MS });
+    await queue.send("good", { ...named("a"), keepResult: true });
+    await queue.send("bad", named("b"));
+    await queue.send("late", { ...named("c"), delayMs: HOUR_MS });
+    await queue.remove("c");
+    const worker = work(
+      ({ value }, job) =>
+        value === "bad" ? Promise.reject(new UnrecoverableError("no paper")) : job.id,
+      { deadLetterTopic: "dead" },
+    );
+    await untilState("a", "completed");
+    await untilState("b", "failed");
+    await worker.close();
+    await queue.send("first", named("d"));
+    await queue.send("second", named("e"));
+    await queue.runNow("e");
+    await mq.close();
+    await broker.close();
+
+    const again = await start(broker.dataDir);
+    const [a, b, c, none] = await Promise.all(
+      ["a", "b", "c", "x"].map((id) => again.queue.get(id)),
+    );
+    expect([a, b, c, none]).toMatchObject([
+      { state: "completed", value: "good", result: "a", tries: 1, lastError: null },
+      { state: "failed", lastError: "no paper" },
+      { state: "canceled", tries: 0 },
+      null,
+    ]);
+    expect(await again.queue.get({ partition: 0, offset: 0 })).toMatchObject({ id: "a" });
+    expect([await again.queue.retry(b!), await again.queue.retry(b!)]).toEqual([true, false]);
+    const order: string[] = [];
+    again.work(({ value }) => void order.push(value));
+    await again.untilState("b", "completed");
+    expect(order).toEqual(["second", "first", "bad"]);
+  });
+
+  it("lists them newest first across partitions, until their retention ends", async () => {
+    const { queue, take, settle } = await startQueue(1, [GROUP, 8]);
+    await queue.configure({ keepFinishedMs: HOUR_MS });
+    const ended: string[] = [];
+    for (let round = 0; round < 20; round++) {
+      const partition = Number(round % 3 === 0);
+      const groupId = GROUP + partition;
+      const sent = await queue.sendBatch([0, 1, 2].map(() => ({ value: "", partition })));
+      await settle(await take(3, groupId), {}, groupId);
+      ended.push(...sent.map(({ offset }) => `${partition}/${offset}`));
+      pass(1000);
+    }
+    const listed: string[] = [];
+    let cursor: string | null = null;
+    do {
+      const page: Awaited<ReturnType<typeof queue.list>> = await queue.list("completed", {
+        limit: 7,
+        cursor,
+      });
+      listed.push(...page.jobs.map(({ partition, offset }) => `${partition}/${offset}`));
+      ({ cursor } = page);
+    } while (cursor !== null);
+    expect(listed).toEqual(ended.toReversed());
+    expect((await queue.list("failed")).jobs).toEqual([]);
+    pass(HOUR_MS - 1000);
+    expect((await queue.list("completed")).jobs).toHaveLength(3);
+    await queue.configure({ keepFinishedMs: null });
+    expect((await queue.list("completed")).jobs).toEqual([]);
+  });
+});
+
+describe("the options of a job", () => {
+  it("replace the attempts, the backoff and the timeout of its worker", async () => {
+    const { queue, work, untilState } = await start();
+    await queue.configure({ keepFinishedMs: HOUR_MS });
+    work(
+      ({ value }) => (value === "hang" ? new Promise(() => {}) : Promise.reject(new Error("no"))),
+      { retryMs: HOUR_MS },
+    );
+    await queue.send("", { ...named("capped"), maxTries: 30, retryMs: 1, maxRetryMs: 2 });
+    await queue.send("hang", { ...named("slow"), maxTries: 1, timeoutMs: 10 });
+    await queue.send("", named("plain"));
+    await untilState("capped", "failed");
+    await untilState("slow", "failed");
+    await untilState("plain", "retrying");
+    expect(await queue.get("capped")).toMatchObject({ tries: 30, lastError: "no" });
+    expect(await queue.get("slow")).toMatchObject({ lastError: "the job timed out after 10 ms" });
+  });
+
+  it("set a time to run at, and are checked", async () => {
+    const { queue, finish } = await startQueue();
+    await queue.send("", { runAt: new Date(Date.now() + HOUR_MS) });
+    await queue.send("", { runAt: 1 });
+    expect(await finish()).toEqual([1]);
+    pass(HOUR_MS);
+    expect(await finish()).toEqual([0]);
+    for (const options of [
+      { runAt: new Date(NaN) },
+      { runAt: 1, delayMs: 1 },
+      { runAt: 1e15 },
+      { maxTries: 0 },
+    ]) {
+      await expect(queue.send("", options)).rejects.toMatchObject({ code: "DT_MQ_OPTIONS" });
+    }
+  });
+
+  it("cause one warning each if they are ignored", async () => {
+    const { mq, queue } = await startQueue();
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    for (let round = 0; round < 2; round++) {
+      await queue.send("", { attempts: 3, color: "red" } as never);
+      await mq.topic("orders").send("", { priority: "high" } as never);
+      await queue.send("", { id: "a" });
+    }
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([
+      expect.stringMatching(/attempts.*maxTries/u),
+      expect.stringMatching(/priority.*queue/u),
+      expect.stringContaining("unique"),
+    ]);
+  });
+});
+
+it("runs a debounced job once more after the current run, with the latest data", async () => {
+  const { queue, take, settle, moveLeader } = await startQueue(3);
+  const send = async (value: string) =>
+    (await queue.send(value, { id: "a", unique: "debounce" })).outcome;
+  await send("draft");
+  const first = await take();
+  expect([await send("edit"), await take(), await send("final")]).toEqual([
+    "added",
+    [],
+    "replaced",
+  ]);
+  await moveLeader();
+  expect(await take()).toEqual([]);
+  await settle(first);
+  expect(await take()).toMatchObject([{ offset: 2 }]);
+});
+
+describe("a running job that is canceled", () => {
+  it("aborts its signal in another client, and is not retried", async () => {
+    const { broker, queue, work, errors, untilState } = await start();
+    await queue.configure({ keepFinishedMs: HOUR_MS });
+    const reasons: string[] = [];
+    const handler: Parameters<typeof work>[0] = async (_, { signal }) => {
+      await once(signal, "abort");
+      reasons.push((signal.reason as Error).message);
+      signal.throwIfAborted();
+    };
+    work(handler, { leaseMs: HOUR_MS, retryMs: 0, maxTries: 1, deadLetterTopic: "dead" });
+    await queue.send("", named("a"));
+    await untilState("a", "running");
+    await using other = await connect(broker.endpoints);
+    expect(await other.queue("jobs", "main").cancel("a")).toBe(true);
+    await untilState("a", "canceled");
+    expect([reasons, errors]).toEqual([["the job was canceled"], []]);
+    expect([await queue.cancel("a"), (await queue.list("dead")).jobs]).toEqual([false, []]);
+  });
+
+  it("keeps its slot while its worker renews it, and ends with its lease", async () => {
+    const { queue, take, settle, finish, moveLeader } = await startQueue(3);
+    await queue.configure({ keyConcurrency: 1 });
+    const [job] = await queue.sendBatch([0, 1].map(() => ({ value: "", key: "k" })));
+    const given = await take();
+    await queue.cancel(job!);
+    await moveLeader();
+    expect(await settle(given, { pauseMs: 2 * LEASE_MS, kind: "renewal" })).toEqual([0]);
+    pass(LEASE_MS);
+    expect(await finish()).toEqual([]);
+    pass(LEASE_MS);
+    expect([await finish(), await finish()]).toEqual([[1], []]);
+  });
+});
+
+it("rejects the features of level 4 below it, and stores nothing that version 0.3.0 cannot read", async () => {
+  const { queue, finish, states } = await startQueue(1, [GROUP], { maxLevel: 3 });
+  const [, job] = await queue.sendBatch([0, 1].map(() => ({ value: "", keepResult: true })));
+  const calls = [
+    queue.cancel(job!),
+    queue.configure({ keepFinishedMs: HOUR_MS }),
+    queue.send("", { id: "a", unique: "debounce" }),
+  ];
+  await Promise.all(calls.map((call) => expect(call).rejects.toThrow(/DT_MQ_LEVEL.*level 4/u)));
+  await queue.runNow(job!);
+  expect(states()[0]?.queues.all.get("mail")?.control?.toChange()).toMatchObject({
+    notes: [],
+    floors: [0, 0, 0, 0],
+  });
+  expect(await finish()).toEqual([1, 0]);
+});
+
+it("gives a dead letter the last real error when the attempts were used up before", async () => {
+  const { queue, work, untilState } = await start();
+  await queue.send("", named("a"));
+  const before = work((_, job) => {
+    job.retryIn(job.tries < 3 ? 0 : HOUR_MS);
+    throw new Error("declined");
+  });
+  await until(async () => (await queue.get("a"))?.tries === 3);
+  await untilState("a", "retrying");
+  await before.close();
+  work(() => {}, { maxTries: 2, deadLetterTopic: "dead" });
+  await queue.runNow("a");
+  await expect
+    .poll(async () => (await queue.list("dead")).jobs, SLOW)
+    .toMatchObject([{ lastError: "declined" }]);
+});
+
+it("keeps a useful reason for errors whose message says nothing", () => {
+  const refused = new AggregateError([new Error("refused ::1"), new Error("refused 127.0.0.1")]);
+  expect(
+    [
+      new TypeError("fetch failed", { cause: refused }),
+      { status: 503 },
+      Object.create(null),
+      new Error("no", { cause: 1 }),
+      new RangeError(),
+      7,
+    ].map((error) => reasonOf(error)),
+  ).toEqual([
+    "fetch failed: refused ::1; refused 127.0.0.1",
+    "{ status: 503 }",
+    "[Object: null prototype] {}",
+    "no",
+    "RangeError",
+    "7",
+  ]);
+});
+
+it("tells the outcomes of more duplicates than a queue has notes for", async () => {
+  const { queue } = await startQueue();
+  const sent = await queue.sendBatch(
+    Array.from({ length: 80_000 }, () => ({ value: "", ...named("a") })),
+  );
+  expect(sent.filter(({ outcome }) => outcome === "ignored")).toHaveLength(79_999);
+});
+
+it("waits for many results with few requests, and ends one wait at its signal", async () => {
+  const { mq, queue, take, settle } = await startQueue();
+  const jobs = await queue.sendBatch(
+    Array.from({ length: 1000 }, () => ({ value: "", keepResult: true })),
+  );
+  const calls = vi.spyOn(mq.raft, "call");
+  const results = Promise.all(jobs.map((job) => queue.result(job)));
+  await expect(queue.result(jobs[0]!, { signal: AbortSignal.timeout(1) })).rejects.toMatchObject({
+    name: "TimeoutError",
+  });
+  await settle(await take(), { result: '{"value":1}' });
+  expect(new Set(await results)).toEqual(new Set([1]));
+  expect(calls.mock.calls.length).toBeLessThan(100);
+});
+
+it("gives added partitions the pause and the limits of a queue", async () => {
+  const { mq, queue, work } = await start();
+  await queue.configure({ concurrency: 3 });
+  await queue.pause();
+  await mq.alterTopic("jobs", { partitions: 3 });
+  expect(await queue.status()).toMatchObject({ isPaused: true });
+  await queue.sendBatch(Array.from({ length: 12 }, (_, at) => ({ value: "", partition: at % 3 })));
+  const partitions: number[] = [];
+  await queue.resume();
+  work(({ partition }) => new Promise(() => void partitions.push(partition)));
+  await until(() => new Set(partitions).size === 3);
+  expect(await queue.status()).toMatchObject({ running: 3, waiting: 9 });
+  await mq.createTopic("table", { cleanup: "compact" });
+  await mq.alterTopic("table", { partitions: 2 });
+});
