@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import * as mq from "../src/index.ts";
 
@@ -37,4 +38,16 @@ it("exports these names and no others", () => {
     "timeOfMessage",
     "topicsOfGroup",
   ]);
+});
+
+it("has the types of every entry point where TypeScript looks with module commonjs", () => {
+  const path = new URL("../../../../package.json", import.meta.url);
+  const { exports, typesVersions } = JSON.parse(readFileSync(path, "utf8")) as {
+    exports: Record<string, { types: string }>;
+    typesVersions: object;
+  };
+  const entries = Object.entries(exports).map(
+    ([name, { types }]) => [name.slice(2), [types]] as const,
+  );
+  expect(typesVersions).toEqual({ "*": Object.fromEntries(entries) });
 });

@@ -51,6 +51,28 @@ it("reads the entry and the snapshot of a queue at feature level 3", () => {
   expect(control!.notes.error.all.size).toBe(0);
 });
 
+it("reads the entry of a queue at feature level 4, and keeps its notes in a snapshot", () => {
+  const entry = Buffer.from(
+    [
+      "AXEAAAMDAAAAAQHMCAIA6AcAAwAAAQAAAADoB78BeyJjb25jdXJyZW5jeSI6bnVsbCwicmF0ZSI6bnVsbCwia2V5Q29u",
+      "Y3VycmVuY3kiOm51bGwsInJlc3VsdFJldGVudGlvbk1zIjozNjAwMDAwLCJpc1BhdXNlZCI6ZmFsc2UsImlzSW5kZXhl",
+      "ZCI6ZmFsc2UsImRlYWRMZXR0ZXJUb3BpYyI6bnVsbCwicGFydGl0aW9uIjowLCJwYXJ0aXRpb25zIjoxLCJrZWVwRmlu",
+      "aXNoZWRNcyI6NTAwMH0AAAADBgDoBxdbImZhaWxlZCIsMSwibm8gcGFwZXIiXQUB6AcABALoBwEwAAAA",
+    ].join(""),
+    "base64",
+  );
+  const [applied, restored] = [new PartitionState(), new PartitionState()];
+  applied.nextOffset = 3;
+  applied.queues.change(decodeWorkChange(entry, 0, entry.length), 0);
+  decodePartition(encodePartition(applied), restored);
+  const { finished, cancel, next } = restored.queues.all.get("q")!.control!.notes;
+  expect([...finished.all, ...cancel.all, ...next.all]).toEqual([
+    [0, { timeMs: 1000, text: '["failed",1,"no paper"]' }],
+    [1, { timeMs: 1000, text: "" }],
+    [2, { timeMs: 1000, text: "0" }],
+  ]);
+});
+
 it("records up to which offset it has evicted notes", () => {
   const notes = new JobNotes(200);
   [5, 3, 9, 11].forEach((offset) => notes.set(offset, { timeMs: offset, text: "" }));
