@@ -7,6 +7,7 @@ export { FreshAcl } from "./acl/fresh-acl.ts";
 export { identitySet } from "./acl/identity-set.ts";
 export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
+export { problemsOf } from "./admin/cluster-status.ts";
 export { sparesOf, sparesWith as toleranceOf } from "./admin/fault-tolerance.ts";
 export { askNodes, type NodeResponse } from "./admin/node-reports.ts";
 export { BACKUP_COMMANDS } from "./backup/backup-service.ts";

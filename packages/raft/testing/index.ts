@@ -18,6 +18,7 @@ export {
   type SimulatedService,
   type SimulationReport,
 } from "./group/simulate-state-machine.ts";
+export type { SimulatedCluster, SimulationDriver } from "./group/simulation-driver.ts";
 
 // The simulated cluster.
 export { SimCluster, type SimClusterOptions, SCRIPT_CORE_OPTIONS } from "./sim/sim-cluster.ts";

@@ -3,19 +3,23 @@ import { RpcError, ServiceError, Status } from "@dt/rpc";
 
 /** A statement violated a constraint. */
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";
+/** In a node's log: its replica got another result than the leader, and has stopped. The message says how to continue. */
+export const DIVERGED = "DT_SERVICE_DIVERGED";
 /** The method threw another error. The server logs it. State in memory may have changed. */
 export const FAILED = "DT_SERVICE_FAILED";
 /** The input is not JSON, or does not match the schema. */
 export const INPUT = "DT_SERVICE_INPUT";
 /** The input has no key, or belongs to another shard. */
 export const SHARD = "DT_SERVICE_SHARD";
-/** The replica cannot read its database now. */
+/** The statements and values of one write or migration exceed 64 MiB. Nothing has changed. */
+export const TOO_LARGE = "DT_SERVICE_TOO_LARGE";
+/** The replica cannot use its database now, or the node is not ready. */
 export const UNAVAILABLE = "DT_SERVICE_UNAVAILABLE";
 /** The server lacks the method, or has not enabled it yet. The message names the nodes to upgrade. */
 export const UNSUPPORTED = "DT_SERVICE_UNSUPPORTED";
 /** The result is not JSON. State in memory may have changed. */
 export const VALUE = "DT_SERVICE_VALUE";
-/** In a node's log: its data needs another version of the service. */
+/** In a node's log: its data needs another version of the service. The message says how to continue. */
 export const VERSION = "DT_SERVICE_VERSION";
 
 export const MAX_MESSAGE_LENGTH = 1000;

@@ -16,8 +16,10 @@ export type {
   Service,
   StateBuilders,
   WriteContext,
+  WriteOptions,
 } from "./definition/service.ts";
 export { MethodError, reject } from "./errors.ts";
+export type { ReadyOptions } from "./server/readiness.ts";
 export { serve } from "./server/serve.ts";
 export type { ReplicaOptions, RunningReplica } from "./server/serve-replica.ts";
 export type { RpcServeOptions, RunningService } from "./server/serve-rpc.ts";

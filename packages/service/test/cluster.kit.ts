@@ -1,6 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { inspect } from "node:util";
+import { ClusterAdmin } from "@dt/cluster";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { needs, QUICK, type Requirement, until } from "@dt/test-kit";
@@ -30,7 +32,9 @@ export function scratch(): string {
 export function errorLog() {
   const errors: ({ message: string } & Record<string, unknown>)[] = [];
   const error = (facts: object, message: string) => void errors.push({ ...facts, message });
-  return { errors, logger: { debug() {}, info() {}, warn() {}, error } };
+  const warnings: string[] = [];
+  const warn = (_: object, message: string) => void warnings.push(message);
+  return { errors, warnings, logger: { debug() {}, info() {}, warn, error } };
 }
 
 /** The nodes of a service in this process. */
@@ -38,6 +42,7 @@ export class Cluster {
   readonly directory = scratch();
   readonly nodes = new Map<number, RunningReplica>();
   readonly logs = new Map<number, ReturnType<typeof errorLog>["errors"]>();
+  readonly warnings = new Map<number, string[]>();
   readonly endpoints: string;
   readonly #options: Partial<ReplicaOptions>;
 
@@ -64,8 +69,9 @@ export class Cluster {
     options: Partial<ReplicaOptions> = {},
   ): Promise<void> {
     await this.stop(nodeId);
-    const { errors, logger } = errorLog();
+    const { errors, warnings, logger } = errorLog();
     this.logs.set(nodeId, errors);
+    this.warnings.set(nodeId, warnings);
     const own = {
       members: this.endpoints,
       nodeId,
@@ -74,6 +80,34 @@ export class Cluster {
       group: QUICK,
     };
     this.nodes.set(nodeId, await serve(service, { ...own, ...this.#options, ...options }));
+  }
+
+  /** Restarts these nodes with a version, each after the one before is ready. */
+  async deploy(service: ReplicatedService, nodeIds = [...this.nodes.keys()]): Promise<void> {
+    for (const nodeId of nodeIds) {
+      await this.run(nodeId, service);
+      await this.nodes.get(nodeId)?.ready(TIMEOUT);
+    }
+  }
+
+  /** A node's errors as text, with their causes. */
+  logOf(nodeId: number): string {
+    return inspect(this.logs.get(nodeId), { depth: 6, maxStringLength: null });
+  }
+
+  /** Stops a node without a snapshot, as a crash does. */
+  async crash(nodeId: number): Promise<void> {
+    await this.group(nodeId)?.close();
+    await this.stop(nodeId);
+  }
+
+  /** Replaces a node with a new one that runs this version. */
+  async replace(oldId: number, nodeId: number, service: ReplicatedService): Promise<void> {
+    await this.stop(oldId);
+    const [port = 0] = await freePorts(1);
+    await this.run(nodeId, service, { members: [], listen: `127.0.0.1:${port}` });
+    await using raft = new RaftClient({ endpoints: this.endpoints });
+    await new ClusterAdmin(raft, TIMEOUT).replaceNode(oldId, { nodeId, host: "127.0.0.1", port });
   }
 
   dataDir(nodeId: number): string {

@@ -1,48 +1,63 @@
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { gunzipSync } from "node:zlib";
-import type { AsyncStateMachine } from "@dt/raft";
-import { expect, onTestFinished, test } from "vitest";
-import { openReplica } from "../src/replica/open-replica.ts";
-import { errorLog, scratch } from "./cluster.kit.ts";
-import { VARIANTS } from "./seats.kit.ts";
+import { expect, test } from "vitest";
+import type { Database, ReplicatedService } from "../src/index.ts";
+import { CHECKED } from "../src/replica/capabilities.ts";
+import { NEEDS_SQLITE } from "./cluster.kit.ts";
+import { openReplica } from "./replica.kit.ts";
+import { seatsInDatabase, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
 
 /** The `bizType` of the write `book` of the service `seats`. */
 const BOOK = 64908;
 
-// Each file is a snapshot in the first format, taken after the upgrade entry and one booking of seat 7.
-for (const { state, seats, requirement } of VARIANTS) {
-  test(
-    `a stored snapshot and a stored entry open with state in ${state}`,
-    requirement,
-    async () => {
-      const replica = openReplica(seats(), 0, scratch, errorLog().logger);
-      onTestFinished(() => replica.close());
-      const machine = replica.stateMachine as Required<AsyncStateMachine<Buffer>>;
-      const apply = async (bizType: number, text: string, index: number) => {
-        const buf = Buffer.from(text);
-        await machine.store?.begin?.();
-        const result = replica.apply({
-          bizType,
-          buf,
-          start: 0,
-          end: buf.length,
-          index,
-          timestampMs: 1e12,
-        });
-        await machine.store?.commit(new Map());
-        return String(result);
-      };
-      const file = new URL(
-        `../../test/golden/${state.toLowerCase()}-1.snapshot.gz`,
-        import.meta.url,
-      );
-      await machine.restoreSnapshot(Readable.from([gunzipSync(readFileSync(file))]), 3);
-      expect([...replica.enabled]).toEqual(replica.capabilities);
-      expect(await apply(BOOK, '["anonymous:",{"seat":7,"user":"bob"}]', 3)).toMatch(
-        /^!\["TAKEN",/u,
-      );
-      expect(await apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]', 4)).toBe("2");
-    },
-  );
+/** Each file is a snapshot in the first format, taken after the upgrade entry and one booking of seat 7. */
+async function restore(service: ReplicatedService, state: string) {
+  const { replica, machine, apply } = await openReplica(service);
+  const file = new URL(`../../test/golden/${state.toLowerCase()}-1.snapshot.gz`, import.meta.url);
+  await machine.restoreSnapshot(Readable.from([gunzipSync(readFileSync(file))]), 3);
+  return {
+    replica,
+    apply: (bizType: number, text: string) => apply(bizType, Buffer.from(text)),
+    code: (seat: number) =>
+      replica.backend.read(
+        (db) => (db as Database).get`SELECT code FROM seats WHERE seat = ${seat}`?.["code"],
+      ),
+  };
 }
+
+for (const { state, seats, requirement } of VARIANTS.slice(0, 2)) {
+  test(`a stored snapshot and stored inputs open with state in ${state}`, requirement, async () => {
+    const { replica, apply } = await restore(seats(), state);
+    expect(replica.progress.pending()).toEqual([CHECKED]);
+    expect(apply(BOOK, '["anonymous:",{"seat":7,"user":"bob"}]')).toMatch(/^TAKEN/u);
+    expect(apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]')).toBe(2);
+    apply(0, '["checked inputs"]');
+    expect(apply(BOOK, '{"c":"anonymous:","v":1,"f":0,"s":"a","i":{"seat":9,"user":"bob"}}')).toBe(
+      3,
+    );
+    apply(2, `[[0,0],[6,${state === "memory" ? 2226203566 : 1628747662}]]`);
+    expect(replica.inputs.confirmedIndex).toBe(6);
+  });
+}
+
+test("stored inputs keep their random values", NEEDS_SQLITE, async () => {
+  const { apply, code } = await restore(seatsInSqlite(), "sqlite");
+  apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]');
+  apply(BOOK, '{"c":"anonymous:","v":1,"f":0,"s":"a","i":{"seat":9,"user":"bob"}}');
+  expect([code(8), code(9)]).toEqual([-565, -785]);
+});
+
+test("stored effects apply, and inputs after the switch are declined", NEEDS_SQLITE, async () => {
+  const { replica, apply, code } = await restore(seatsInDatabase(), "sqlite");
+  apply(0, '["checked inputs","effects in the log"]');
+  expect(apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]')).toBe("declined");
+  const insert = '["INSERT INTO seats (seat, user) VALUES (?, ?)"]';
+  expect(apply(3, `["","a",1e12,"2",${insert},[[0,0,1,["i","9"],"bob"]]]`)).toBe(2);
+  expect(code(9)).toBe(685);
+  apply(4, '#b 0\n["a","b",1e12,"",["DROP TABLE seats"],[[0,0,-2]],');
+  apply(4, '#b 1\n{"enables":["migration 2"],"foreignKeys":false}]');
+  apply(1, "#b 2\n");
+  expect(replica.progress.enabled).toContain("migration 2");
+  expect(() => code(9)).toThrow("no such table");
+});

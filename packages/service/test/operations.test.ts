@@ -1,13 +1,6 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import {
-  ClusterAdmin,
-  type ClusterSecurity,
-  GroupAdmin,
-  mayUse,
-  restoreBackup,
-  saveBackup,
-} from "@dt/cluster";
+import { type ClusterSecurity, GroupAdmin, mayUse, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import {
@@ -46,11 +39,7 @@ for (const { state, seats, requirement } of VARIANTS) {
         );
       });
       const count = await client.count();
-      await cluster.stop(3);
-      const [port = 0] = await freePorts(1);
-      await cluster.run(4, Seats, { members: [], listen: `127.0.0.1:${port}` });
-      await using raft = new RaftClient({ endpoints: cluster.endpoints });
-      await new ClusterAdmin(raft, TIMEOUT).replaceNode(3, { nodeId: 4, host: "127.0.0.1", port });
+      await cluster.replace(3, 4, Seats);
       await cluster.lead(4);
       expect(await client.book({ seat: -1, user: "ann" })).toBe(count + 1);
     });

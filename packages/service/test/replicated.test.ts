@@ -64,9 +64,12 @@ for (const { state, seats, requirement } of VARIANTS) {
         code: "DT_SERVICE_SHARD",
       });
       const forced = await Promise.allSettled(
-        [0, 1, 2].map((shard) => client.owner(17, { shard })),
+        [0, 1, 2].map((shard) => client.book({ seat: 99, user: "ann" }, { shard })),
       );
       expect(forced.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
+      // A number is no key if the caller chooses the shard.
+      const owners = await Promise.all([0, 1, 2].map((shard) => client.owner(17, { shard })));
+      expect(owners.filter((owner) => owner !== null)).toEqual(["user 17"]);
 
       await cluster.run(1, seats({ shards: 4, shardBy: "seat" }));
       const log = () => inspect(cluster.logs.get(1), { depth: 5 });

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { defineService, reject } from "../src/index.ts";
+import { type Database, defineService, reject, type StateBuilders } from "../src/index.ts";
 import { NEEDS_SQLITE } from "./cluster.kit.ts";
 
 const BOOKING = z.object({ seat: z.int(), user: z.string() });
@@ -23,37 +23,40 @@ export function seatsInMemory(options: Options = {}) {
   });
 }
 
-export function seatsInSqlite(options: Options = {}): ReturnType<typeof seatsInMemory> {
-  return defineService({
-    ...options,
-    name: "seats",
-    state: "sqlite",
-    migrations: [
-      "CREATE TABLE seats (seat INTEGER PRIMARY KEY, user TEXT, code DEFAULT (random() % 1000))",
-    ],
-    methods: ({ write, read }) => ({
-      book: write(BOOKING, (db, { seat, user }, { caller }) => {
-        if (
-          db.run`INSERT OR IGNORE INTO seats (seat, user) VALUES (${seat}, ${user === "" ? caller : user})`
-            .changes === 0
-        ) {
-          throw reject("TAKEN");
-        }
-        return db.get<{ count: number }>`SELECT count(*) AS count FROM seats`?.count ?? 0;
-      }),
-      owner: read(
-        z.int(),
-        (db, seat) =>
-          db.get<{ user: string }>`SELECT user FROM seats WHERE seat = ${seat}`?.user ?? null,
-      ),
-      count: read(
-        (db) => db.get<{ count: number }>`SELECT count(*) AS count FROM seats`?.count ?? 0,
-      ),
+const SQL = {
+  name: "seats",
+  migrations: [
+    "CREATE TABLE seats (seat INTEGER PRIMARY KEY, user TEXT, code DEFAULT (random() % 1000))",
+  ],
+  methods: ({ write, read }: StateBuilders<Database>) => ({
+    book: write(BOOKING, (db, { seat, user }, { caller }) => {
+      if (
+        db.run`INSERT OR IGNORE INTO seats (seat, user) VALUES (${seat}, ${user === "" ? caller : user})`
+          .changes === 0
+      ) {
+        throw reject("TAKEN");
+      }
+      return db.get<{ count: number }>`SELECT count(*) AS count FROM seats`?.count ?? 0;
     }),
-  });
+    owner: read(
+      z.int(),
+      (db, seat) =>
+        db.get<{ user: string }>`SELECT user FROM seats WHERE seat = ${seat}`?.user ?? null,
+    ),
+    count: read((db) => db.get<{ count: number }>`SELECT count(*) AS count FROM seats`?.count ?? 0),
+  }),
+};
+
+export function seatsInSqlite(options: Options = {}): ReturnType<typeof seatsInMemory> {
+  return defineService({ ...options, ...SQL, state: "sqlite" });
+}
+
+export function seatsInDatabase(options: Options = {}): ReturnType<typeof seatsInMemory> {
+  return defineService({ ...options, ...SQL, database: "sqlite" });
 }
 
 export const VARIANTS = [
   { state: "memory", seats: seatsInMemory, requirement: {} },
   { state: "SQLite", seats: seatsInSqlite, requirement: NEEDS_SQLITE },
+  { state: "a database", seats: seatsInDatabase, requirement: NEEDS_SQLITE },
 ];

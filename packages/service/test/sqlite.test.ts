@@ -1,14 +1,10 @@
 import { join } from "node:path";
-import type { AsyncStateMachine } from "@dt/raft";
-import { describe, expect, onTestFinished, test } from "vitest";
-import { commandOf } from "../src/definition/description.ts";
-import { type Database, defineService, type ReplicatedService } from "../src/index.ts";
-import { openReplica } from "../src/replica/open-replica.ts";
-import { encodeWrite, failureOf, UPGRADE } from "../src/replica/replica.ts";
+import { describe, expect, test } from "vitest";
+import type { Database, ReplicatedService } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { errorLog, NEEDS_SQLITE, scratch } from "./cluster.kit.ts";
+import { NEEDS_SQLITE } from "./cluster.kit.ts";
+import { FORMATS, NOW, openSqlite } from "./replica.kit.ts";
 
-const NOW = Date.UTC(2030, 0, 2, 3, 4, 5, 678);
 const SCHEMA = `
   CREATE TABLE users (id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE, upper AS (upper(name)),
     token DEFAULT (hex(randomblob(4))), created DEFAULT CURRENT_TIMESTAMP);
@@ -16,58 +12,15 @@ const SCHEMA = `
   CREATE VIRTUAL TABLE notes USING fts5 (text);
   CREATE TRIGGER noted AFTER INSERT ON users BEGIN INSERT INTO notes VALUES ('welcome ' || new.name); END`;
 
-/** One replica, driven as a group drives it. `write` runs any function as the next entry. */
-async function open(migrations: ReplicatedService["migrations"] = [SCHEMA], directory = scratch()) {
-  let body: (db: Database) => unknown = () => null;
-  const service = defineService({
-    name: "test",
-    state: "sqlite",
-    migrations: migrations as string[],
-    methods: ({ write }) => ({ run: write((db) => body(db)) }),
-  });
-  const { errors, logger } = errorLog();
-  const replica = openReplica(service, 0, () => directory, logger);
-  onTestFinished(() => replica.close());
-  const machine = replica.stateMachine as Required<AsyncStateMachine<Buffer>>;
-  const { store } = machine;
-  let index = 0;
-  const apply = (bizType: number, buf: Buffer): unknown => {
-    void store.begin?.();
-    const result = replica.apply({
-      bizType,
-      buf,
-      start: 0,
-      end: buf.length,
-      index: ++index,
-      timestampMs: NOW,
-    });
-    void store.commit(new Map());
-    return (
-      failureOf(result)?.join(": ") ??
-      (result.length === 0 ? undefined : JSON.parse(String(result)))
-    );
-  };
-  await store.load();
-  return {
-    directory,
-    replica,
-    machine,
-    errors,
-    upgraded: apply(UPGRADE, Buffer.from(JSON.stringify(replica.capabilities))),
-    write: (run: typeof body): unknown => {
-      body = run;
-      return apply(commandOf("test", "run", service.methods.run), encodeWrite("anonymous:", ""));
-    },
-    read: (run: typeof body): unknown => replica.backend.read((db) => run(db as Database)),
-  };
-}
-
 const addUser = (name: string) => (db: Database) =>
   db.run`INSERT INTO users (name) VALUES (${name})`;
 const names = (db: Database) =>
   db.all<{ name: string }>`SELECT name FROM users ORDER BY id`.map(({ name }) => name);
 
-describe("state in SQLite", NEEDS_SQLITE, () => {
+describe.each(FORMATS)("SQLite with %s in the log", NEEDS_SQLITE, (format) => {
+  const open = (migrations: ReplicatedService["migrations"] = [SCHEMA], directory?: string) =>
+    openSqlite(format, migrations, directory);
+
   test("values stay values", async () => {
     const { write } = await open();
     const text = "'); DROP TABLE users; --";
@@ -104,7 +57,7 @@ describe("state in SQLite", NEEDS_SQLITE, () => {
     ],
     [
       "a large rowid",
-      (db) => db.run`INSERT INTO users (id) VALUES (${"9007199254740993"})`,
+      (db) => db.run`INSERT INTO users (id) VALUES (${"9007199254740993"})`.lastInsertRowid,
       "DT_SERVICE_FAILED",
     ],
     ["a malformed search", (db) => db.all`SELECT * FROM notes(${'"'})`, "DT_SERVICE_FAILED"],
@@ -144,13 +97,13 @@ describe("state in SQLite", NEEDS_SQLITE, () => {
     "CREATE TABLE t (a REFERENCES first DEFERRABLE INITIALLY DEFERRED)",
     "CREATE TEMP TABLE t (a)",
     "CREATE TABLE temp.t (a)",
-    "CREATE INDEX days ON first (date(a))",
+    "INSERT INTO first VALUES ('now'); CREATE INDEX days ON first (date(a))",
     "DROP TABLE _dt_raft",
     "CREATE TABLE",
   ])("the migration %s fails, and undoes the ones before it", async (sql) => {
     const { upgraded, read, replica } = await open(["CREATE TABLE first (a PRIMARY KEY)", sql]);
     expect(upgraded).toContain("DT_SERVICE_FAILED");
-    expect(replica.enabled.size).toBe(0);
+    expect(replica.progress.isNew).toBe(true);
     expect(() => read((db) => db.all`SELECT * FROM first`)).toThrow("no such table");
   });
 
@@ -186,6 +139,17 @@ describe("state in SQLite", NEEDS_SQLITE, () => {
     const { upgraded, read } = await open([SCHEMA, addUser("ann"), rebuild]);
     expect(upgraded).toBeUndefined();
     expect(read((db) => db.all`SELECT name, age FROM users`)).toEqual([{ name: "ann", age: 7 }]);
+  });
+
+  test("each distinct error of a method is logged", async () => {
+    const { write, errors } = await open();
+    ["SELECT missing", "SELECT missing", "SELECT * FROM absent"].forEach((sql) =>
+      write((db) => db.get(sql)),
+    );
+    expect(errors.map(({ err }) => String(err))).toEqual([
+      expect.stringContaining("missing"),
+      expect.stringContaining("absent"),
+    ]);
   });
 
   test("a read cannot write", async () => {

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, type StateBuilders, type Database } from "../src/index.ts";
 import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { openReplica } from "./replica.kit.ts";
 
 const FIRST = "CREATE TABLE items (name TEXT)";
 const first = ({ write, read }: StateBuilders<Database>) => ({
@@ -88,6 +89,22 @@ describe("an upgrade", NEEDS_SQLITE, () => {
     await cluster.run(1, V2);
     expect(await client.price(1)).toBe(3);
   });
+});
+
+test("a migration of state in memory that fails in an entry of 0.3.0 is undone", async () => {
+  const fail = (list: number[]) => {
+    list.push(1);
+    throw new Error("too late");
+  };
+  const service = defineService({
+    name: "list",
+    state: (): number[] => [],
+    migrations: [fail],
+    methods: () => ({}),
+  });
+  const { apply, replica } = await openReplica(service);
+  expect(apply(0, Buffer.from('["migration 1"]'))).toContain("DT_SERVICE_FAILED");
+  expect(replica.backend.state).toEqual([]);
 });
 
 test("state in memory is migrated once, and a renamed write keeps its entries", async () => {

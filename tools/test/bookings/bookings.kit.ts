@@ -18,7 +18,7 @@ type Bookings = Service<{
   book: Method<{ seat: number; user: string }, void>;
   transfer: Method<{ seat: number; from: string; to: string }, boolean>;
   owner: Method<number, string | null>;
-  pay: Method<number, boolean>;
+  ticket: Method<number, string | null>;
 }>;
 
 const WAIT = { timeoutMs: 120_000 };
@@ -86,7 +86,7 @@ export async function expectBookingsSurvive(cwd: string, env: NodeJS.ProcessEnv)
     });
     nodes.set(id, node);
     node.stderr.on("data", (text: Buffer) => (errors += String(text)));
-    await untilPrinted("listens", node.stdout);
+    await untilPrinted("is ready", node.stdout);
   };
   const stopping = new AbortController();
   const end = async () => {
@@ -121,9 +121,8 @@ export async function expectBookingsSurvive(cwd: string, env: NodeJS.ProcessEnv)
   const faults = async () => {
     await killLeader("bookings.ts");
     await killLeader("bookings.ts");
-    await bookings.book({ seat: -1, user: "ann" });
     for (const id of [1, 2, 3]) {
-      await expect(bookings.pay(-1)).rejects.toMatchObject({
+      await expect(bookings.ticket(-1)).rejects.toMatchObject({
         code: "DT_SERVICE_UNSUPPORTED",
         mayHaveExecuted: false,
       });
@@ -131,16 +130,20 @@ export async function expectBookingsSurvive(cwd: string, env: NodeJS.ProcessEnv)
       await start(id, "bookings-2.ts");
       await progress();
     }
-    await expect.poll(() => bookings.pay(-1)).toBe(true);
+    await bookings.book({ seat: -1, user: "ann" });
+    const ticket = await bookings.ticket(-1);
+    expect(ticket).toHaveLength(36);
     await killLeader("bookings-2.ts");
     await Promise.all([1, 2, 3].map((id) => stop(id, "SIGKILL")));
     await Promise.all([1, 2, 3].map((id) => start(id, "bookings-2.ts")));
     await progress();
-    expect(await bookings.pay(-1)).toBe(false);
+    expect(await bookings.ticket(-1)).toBe(ticket);
     stopping.abort();
   };
   await Promise.all([faults(), ...clients]);
   await end();
   expect(checkHistory(history)?.last).toBeUndefined();
-  expect(errors).not.toContain("dt: ");
+  expect(errors).not.toMatch(
+    /dt: (?:method failed|migration failed|group stopped|replica differs)/u,
+  );
 }

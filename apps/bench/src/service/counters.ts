@@ -68,7 +68,7 @@ export async function serveWithLayer({
   } else {
     const service = defineService({
       name,
-      state,
+      database: state,
       migrations: [TABLE],
       methods: ({ write }) => ({
         add: write(INPUT, (db, { key, amount }) => db.get(UPSERT, key, amount)?.["value"]),

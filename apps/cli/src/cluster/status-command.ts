@@ -4,6 +4,7 @@ import {
   askNodes,
   describeDifference,
   formatAddress,
+  problemsOf,
   type NodeReport,
 } from "@dt/cluster/internal";
 import { errorCodeOf } from "@dt/codec/internal";
@@ -56,12 +57,26 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   );
   const drained = reports.filter(({ isDrained }) => isDrained).map(({ nodeId }) => nodeId);
   const differences = reports.flatMap((report) => report.differences);
+  const problems = reports.flatMap(({ nodeId, groups }) =>
+    groups
+      .filter(({ phase, divergedIndex }) => phase === "failed" || divergedIndex !== undefined)
+      .flatMap((group) =>
+        problemsOf({ ...group, nodeId }).map((problem) => ({ groupId: group.groupId, ...problem })),
+      ),
+  );
   const underReplicated = underReplicatedIn(reports);
   const weakParts = layout === null ? [] : weakPartsOf(layout);
   const { stdout, stderr } = context.terminal;
   const isJson = options.output === "json";
   const text = isJson
-    ? formatJson({ ...view, drained, differences, underReplicated, weakParts })
+    ? formatJson({
+        ...view,
+        drained,
+        differences,
+        ...(problems.length > 0 && { problems }),
+        underReplicated,
+        weakParts,
+      })
     : formatStatus(view);
   await print(stdout, text);
   if (drained.length > 0 && !isJson) {
@@ -70,6 +85,9 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   }
   for (const difference of isJson ? [] : differences) {
     await print(stdout, `${describeDifference(difference)}\n`);
+  }
+  for (const { groupId, nodeId, reason } of isJson ? [] : problems) {
+    await print(stdout, `group ${groupId} on node ${nodeId}: ${reason}\n`);
   }
   if (!isJson && underReplicated.length > 0) {
     await print(stdout, formatUnderReplicated(underReplicated));

@@ -253,10 +253,17 @@ function rowOf(
     ...(leaderZones && { leaderZones }),
     nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),
     outlook: { ...health, advice: entry?.state === "wanted" ? advice : "" },
-    problems: found
-      .filter(({ reason }) => reason !== "")
-      .map(({ nodeId, code, reason }) => ({ nodeId, code, reason })),
+    problems: found.flatMap((replica) => problemsOf(replica)),
   };
+}
+
+/** Why a replica needs attention, according to its node. */
+export function problemsOf({ nodeId, code, reason, divergedIndex }: Found): GroupRow["problems"] {
+  if (reason !== "") {
+    return [{ nodeId, code, reason }];
+  }
+  const differs = `the replica differs from the majority since entry ${divergedIndex}; replace the node`;
+  return divergedIndex === undefined ? [] : [{ nodeId, code: "", reason: differs }];
 }
 
 function nodeRow(

@@ -1,3 +1,4 @@
+import { messageOf } from "@dt/codec/internal";
 import { asServiceError, RaftError, type GroupStatus, type Logger } from "@dt/raft";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import { REPORT_COMMANDS } from "../commands.ts";
@@ -119,7 +120,10 @@ async function takeOver(reconciler: GroupReconciler, groupId: number): Promise<n
 function toReported(report: GroupReport): ReportedGroup {
   const { groupId, kind, incarnation, phase, problem, voters, leaderId, status } = report;
   const code = problem !== null && "code" in problem ? String(problem.code) : "";
-  const reason = problem?.message ?? "";
+  // These two errors only name the entry. Their cause is the state machine's explanation.
+  const hasCause = code === "DT_RAFT_APPLY_FAILED" || code === "DT_RAFT_RESTORE_FAILED";
+  const reason = `${problem?.message ?? ""}${hasCause ? `: ${messageOf(problem?.cause)}` : ""}`;
+  const { divergedIndex = 0 } = status ?? {};
   return {
     groupId,
     kind,
@@ -137,6 +141,7 @@ function toReported(report: GroupReport): ReportedGroup {
     lastIndex: status?.lastIndex ?? 0,
     lastStampMs: status?.lastStampMs ?? 0,
     heardCommitIndex: status?.heardCommitIndex ?? 0,
+    ...(divergedIndex > 0 && { divergedIndex }),
   };
 }
 

@@ -128,6 +128,10 @@ export class CoreState {
   appliedIndex: number;
   /** How long a committed entry waits for the state machine; 0 = it is not slow. It affects only which member leads. */
   applyMs = 0;
+  /** The leader of this term has announced long work, so silence is no reason for an election until then. */
+  postponedUntilMs = 0;
+  /** Leader: a follower that needs an earlier entry gets a snapshot. */
+  firstReplayableIndex = 0;
 
   /** Acks and the vote grant of this term that wait for a durable write. */
   readonly acks: GatedAcks;
@@ -362,6 +366,8 @@ export class CoreState {
     this.commitIndex = from.commitIndex;
     this.appliedIndex = from.appliedIndex;
     this.applyMs = from.applyMs;
+    this.postponedUntilMs = from.postponedUntilMs;
+    this.firstReplayableIndex = from.firstReplayableIndex;
     this.grantTo = from.grantTo;
     this.hasOwnVote = from.hasOwnVote;
     this.askedVotesMs = from.askedVotesMs;

@@ -224,6 +224,16 @@ export class RaftCore {
     return this.#s.role === Role.leader ? this.#s.peers.map((peer) => peer.view()) : [];
   }
 
+  /** Until `untilMs`, or until the term ends, this node tolerates the silence of its leader or of its followers. @internal */
+  postponeElection(untilMs: number): void {
+    this.#s.postponedUntilMs = untilMs;
+  }
+
+  /** A follower that needs an earlier entry gets a snapshot. @internal */
+  setFirstReplayableIndex(index: number): void {
+    this.#s.firstReplayableIndex = index;
+  }
+
   /** Like `progress`, for the responsive replicas that could take over leadership. */
   successors(): ProgressView[] {
     return this.#s.role === Role.leader ? successors(this.#s).map((peer) => peer.view()) : [];

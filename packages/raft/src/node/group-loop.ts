@@ -42,6 +42,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   #nextRetryMs = 0;
   /** The last leader that was logged; 0 for none. */
   #leaderId = 0;
+  /** The last other node that this one has followed; 0 for none. */
+  followedId = 0;
   /** Run deferred, because a signal given within a turn starts the next turn without letting other work run. */
   readonly #resume = (): void => this.#parts.signal.give();
 
@@ -230,6 +232,9 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       const { leaderId } = output.roleChange;
       const level = leaderId === 0 && this.#leaderId === 0 ? "debug" : "info";
       this.#leaderId = leaderId;
+      if (leaderId !== 0 && leaderId !== nodeId) {
+        this.followedId = leaderId;
+      }
       this.#deps.logger[level]({ groupId, nodeId, ...output.roleChange }, "role changed");
     }
     if (output.configuration !== null) {

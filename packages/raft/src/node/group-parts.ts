@@ -111,6 +111,7 @@ export function makeGroupParts<R>(
   };
   const onUnreachable = (peer: NodeId): void => {
     snapshots?.onUnreachable(peer);
+    inspector.onUnreachable(peer);
     onInput({ kind: InputKind.unreachable, peer });
   };
   const onLogFailed = (cause: unknown): void =>
@@ -204,6 +205,7 @@ export function makeGroupParts<R>(
     options,
     waiters,
     lane: deps.readLane,
+    stateMachine,
     isOutOfSpace: () => tasks?.isFull === true && disk.isRejecting,
   });
   const shared = { core, applies, availability, signal, onInput };
@@ -239,6 +241,7 @@ export function makeGroupParts<R>(
     witnesses: () => core.configuration.witnesses ?? [],
   });
   const admin = new GroupAdmin({ core, nowMs, adminRequests, options });
+  const inspector = new ReplicaInspector({ config, deps, core, applies, tasks });
   const hasHooks = config.onLeading !== undefined || config.onApplied !== undefined;
   return {
     core,
@@ -254,7 +257,7 @@ export function makeGroupParts<R>(
     snapshots,
     executor,
     witnesses,
-    inspector: new ReplicaInspector({ config, deps, core, applies, tasks }),
+    inspector,
     admin,
     adminRequests,
     hooks: hasHooks
@@ -297,6 +300,7 @@ function makeSnapshotStage<R>(
         : () => tasks.run("sync", () => tasks.untilSpace(() => durable.sync()).catch(onSyncFailed)),
     target: tasks?.guard(target) ?? target,
     firstRetainedIndex: stateMachine.firstRetainedIndex?.bind(stateMachine) ?? (() => Infinity),
+    firstReplayableIndex: stateMachine.firstReplayableIndex?.bind(stateMachine),
     encodeSessions: () => sessions.encode(),
     catalog,
     slots: snapshotSlots,

@@ -1,7 +1,8 @@
-import { type FiberGroup, toPromise } from "@dt/fiber";
+import { type Clock, type FiberGroup, toPromise } from "@dt/fiber";
 import type { ConfigRequest, MemberTarget } from "../core/membership/config-request.ts";
 import { FIRST_INCARNATION } from "../core/log/log-state.ts";
 import type { Message, NodeId } from "../core/message.ts";
+import { Role } from "../core/output.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { SessionCallId } from "../entry/session-prefix.ts";
 import { type LeaderHint, RaftError } from "../errors.ts";
@@ -281,6 +282,60 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   /** The current term. Cheaper than `status()`. @internal */
   get term(): number {
     return this.#parts.core.term;
+  }
+
+  /** Whether this node leads. Cheaper than `status()`. @internal */
+  get isLeader(): boolean {
+    return this.#parts.core.role === Role.leader && this.stopped === null;
+  }
+
+  /** The last other node that this one has followed; 0 for none. @internal */
+  get previousLeaderId(): NodeId {
+    return this.#loop.followedId;
+  }
+
+  /** The group's clock, which is virtual in a simulation. @internal */
+  get clock(): Clock {
+    return this.#deps.clock;
+  }
+
+  /** On the leader: the timestamp that an entry would get now. @internal */
+  timestampMs(): number {
+    const { clock } = this.#deps;
+    return this.#parts.core.stampMs(clock.nowMs(), clock.wallMs());
+  }
+
+  /**
+   * On the leader: announces work that may block the members' event loops, so that nobody starts an election for `ms`. A later call
+   * replaces the period. Resolves when the members have responded or timed out. Never rejects.
+   * @internal
+   */
+  async postponeElections(ms: number): Promise<void> {
+    if (this.isLeader) {
+      await this.#parts.inspector.askAll({ busyMs: Math.ceil(ms), busyTerm: this.term });
+    }
+  }
+
+  /** Asks the state machine whether this member should lead instead. Never rejects. @internal */
+  async acceptsSuccessor(id: NodeId): Promise<boolean> {
+    if (this.stateMachine.acceptsSuccessor === undefined) {
+      return true;
+    }
+    const reply = await this.#parts.inspector.ask(id, {});
+    return reply !== null && this.stateMachine.acceptsSuccessor(reply.capabilities);
+  }
+
+  /** Completes the pending requests and takes a snapshot, if the state machine asks for that. Never rejects. @internal */
+  async snapshotBeforeClose(drainMs: number): Promise<void> {
+    const { applies, core, snapshots } = this.#parts;
+    if (this.stateMachine.snapshotsAtClose !== true || core.isStateMissing) {
+      return;
+    }
+    await this.drain(drainMs);
+    if (applies.appliedIndex > (snapshots?.newest?.index ?? 0)) {
+      // The snapshot manager has logged a failure, and the log still has the entries.
+      await this.takeSnapshot().catch(() => {});
+    }
   }
 
   /** The latest configuration in this node's log. */

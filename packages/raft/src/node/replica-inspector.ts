@@ -9,6 +9,11 @@ import type { StateMachine } from "./state-machine.ts";
 import type { MachineTasks } from "./store/machine-tasks.ts";
 
 const DIGEST_EVERY_MS = 10_000;
+/**
+ * A connection that breaks this soon after the leader has announced long work shows a crash. Later, this node may have closed it
+ * because the leader is silent.
+ */
+const CRASH_WINDOW_MS = 10_000;
 
 type Question = Partial<Omit<InspectRequest, "incarnation">>;
 
@@ -16,7 +21,11 @@ export interface InspectorParts {
   readonly config: Pick<BaseGroupConfig<never>, "groupId" | "nodeId" | "incarnation"> & {
     readonly stateMachine: Pick<
       StateMachine,
-      "replicaCapabilities" | "replicaDigest" | "replicaDigestEveryMs"
+      | "replicaCapabilities"
+      | "replicaDigest"
+      | "replicaDigestEveryMs"
+      | "onOutvoted"
+      | "outvotedIndex"
     >;
   };
   readonly deps: GroupDeps;
@@ -31,8 +40,9 @@ export interface InspectorParts {
  */
 export class ReplicaInspector {
   readonly #parts: InspectorParts;
-  /** See `GroupStatus.divergedIndex`. */
-  divergedIndex = 0;
+  #divergedIndex = 0;
+  /** When the leader last announced long work. */
+  #announcedMs = -Infinity;
   /** Receives the digest at `applies.holdIndex`. */
   #onDigest: ((digest: Promise<string | undefined> | undefined) => void) | null = null;
   /** The last index at which all members were compared. */
@@ -43,23 +53,44 @@ export class ReplicaInspector {
     this.#parts = parts;
   }
 
+  /** See `GroupStatus.divergedIndex`. */
+  get divergedIndex(): number {
+    return this.#divergedIndex || (this.#parts.config.stateMachine.outvotedIndex ?? 0);
+  }
+
   /** Resolves with the response of each member, or null for one that is unavailable or runs an earlier version of dt. */
   async askAll(question: Question): Promise<Map<NodeId, InspectReply | null>> {
     const { members } = this.#parts.core.configuration;
-    const ask = async (id: NodeId) => [id, await this.#ask(id, question)] as const;
+    const ask = async (id: NodeId) => [id, await this.ask(id, question)] as const;
     return new Map(await Promise.all(members.map(({ nodeId }) => ask(nodeId))));
   }
 
   /** Never rejects. */
-  async respond({ digestIndex = 0, divergedIndex }: Question): Promise<InspectReply> {
+  async respond(question: Question): Promise<InspectReply> {
+    const { config, core, deps } = this.#parts;
+    const { digestIndex = 0, divergedIndex, isOutvoted, busyMs, busyTerm } = question;
     if (divergedIndex !== undefined) {
       this.#report(divergedIndex);
+      if (isOutvoted === true) {
+        config.stateMachine.onOutvoted?.(divergedIndex);
+      }
+    }
+    if (busyMs !== undefined && busyTerm === core.term) {
+      this.#announcedMs = deps.clock.nowMs();
+      core.postponeElection(this.#announcedMs + busyMs);
     }
     return {
-      capabilities: [...(this.#parts.config.stateMachine.replicaCapabilities ?? [])],
+      capabilities: [...(config.stateMachine.replicaCapabilities ?? [])],
       digest: digestIndex === 0 ? undefined : await this.#digestAt(digestIndex),
       isDiverged: this.divergedIndex > 0,
     };
+  }
+
+  onUnreachable(peer: NodeId): void {
+    const { core, deps } = this.#parts;
+    if (peer === core.leaderId && deps.clock.nowMs() - this.#announcedMs < CRASH_WINDOW_MS) {
+      core.postponeElection(0);
+    }
   }
 
   /** Starts a comparison if one is due. */
@@ -88,7 +119,7 @@ export class ReplicaInspector {
     this.#release(undefined);
   }
 
-  #ask(id: NodeId, question: Question): Promise<InspectReply | null> | null {
+  ask(id: NodeId, question: Question): Promise<InspectReply | null> | null {
     const { config, deps } = this.#parts;
     const { groupId, nodeId, incarnation = FIRST_INCARNATION } = config;
     return id === nodeId
@@ -104,16 +135,19 @@ export class ReplicaInspector {
     const majority = Math.floor(replicas.length / 2) + 1;
     const replies = await this.askAll({ digestIndex: index });
     const digests = replicas.flatMap((id) => replies.get(id)?.digest ?? []);
+    const countOf = (digest: string): number => digests.filter((each) => each === digest).length;
+    const hasMajority = digests.some((digest) => countOf(digest) >= majority);
     let isComplete = true;
     for (const [id, reply] of replies) {
       if (reply?.digest === undefined) {
         isComplete = false;
         continue;
       }
-      const equal = digests.filter((digest) => digest === reply.digest).length;
+      const equal = countOf(reply.digest);
       const differs = digests.length - equal > replicas.length - majority;
-      if (reply.isDiverged ? equal >= majority : differs) {
-        const confirmed = await this.#ask(id, { divergedIndex: differs ? index : 0 });
+      if (differs || (reply.isDiverged && equal >= majority)) {
+        const isOutvoted = differs && hasMajority;
+        const confirmed = await this.ask(id, { divergedIndex: differs ? index : 0, isOutvoted });
         isComplete &&= confirmed !== null;
       }
     }
@@ -125,11 +159,11 @@ export class ReplicaInspector {
   #report(index: number): void {
     const { config, deps } = this.#parts;
     const { groupId, nodeId } = config;
-    if (index > 0 && this.divergedIndex === 0) {
-      this.divergedIndex = index;
+    if (index > 0 && this.#divergedIndex === 0) {
+      this.#divergedIndex = index;
       deps.logger.error({ groupId, nodeId, index }, "replica differs from the majority");
-    } else if (index === 0 && this.divergedIndex > 0) {
-      this.divergedIndex = 0;
+    } else if (index === 0 && this.#divergedIndex > 0) {
+      this.#divergedIndex = 0;
       deps.logger.info({ groupId, nodeId }, "replica matches the majority again");
     }
   }

@@ -78,6 +78,32 @@ export interface StateMachine<R = unknown> {
   firstRetainedIndex?(): number;
 
   /**
+   * Earlier entries may have been applied by another version of the application, so nobody should replay them. Every member takes
+   * a snapshot or syncs its store when the value rises, and a follower that needs such an entry gets a snapshot. Called often.
+   * @internal
+   */
+  firstReplayableIndex?(): number;
+
+  /** Takes a snapshot when the server closes, so that the next version replays no entry. Default false. @internal */
+  readonly snapshotsAtClose?: boolean;
+
+  /**
+   * Called when a majority has one digest, and this replica another. The state machine may then set `outvotedIndex`.
+   * @internal
+   */
+  onOutvoted?(index: number): void;
+
+  /**
+   * Above 0, this replica is known to be wrong since that entry. It transfers leadership, rejects transfers and linearizable reads,
+   * and campaigns last. It still votes and stores entries.
+   * @internal
+   */
+  readonly outvotedIndex?: number;
+
+  /** Whether a member with these `replicaCapabilities` may become a preferred leader now. Default true. @internal */
+  acceptsSuccessor?(capabilities: readonly string[]): boolean;
+
+  /**
    * True while something on this member, such as a watch, waits for entries to be applied. The leader then
    * announces each commit immediately instead of with the next heartbeat. Read often. Default false.
    */
@@ -104,6 +130,9 @@ export interface StateMachine<R = unknown> {
   /** Implement both methods of `KeptResults`, or neither. */
   encodeResult?(result: R): Buffer;
   decodeResult?(bytes: Buffer): R;
+
+  /** The result of an entry that changed nothing. A session does not keep it, so a retry of the call is applied. @internal */
+  readonly declinedResult?: R;
 }
 
 /** The chunks of a snapshot. About 64 KiB is a good size. */
@@ -148,6 +177,9 @@ export interface AsyncStateMachine<R = unknown> extends Omit<StateMachine<R>, "a
    * `snapshotKeep` copies.
    */
   streamSnapshot?(level: number): SnapshotChunks;
+
+  /** An entry of this `bizType` is the only one in its batch, and so in its transaction. Read once. @internal */
+  readonly isolatedBizType?: number;
 }
 
 /** Returns the state machine if it is asynchronous, and otherwise null. */
@@ -166,6 +198,8 @@ export interface KeptResults<R> {
   encodeResult(result: R): Buffer;
   /** Decodes the output of `encodeResult` from this or an earlier version. */
   decodeResult(bytes: Buffer): R;
+  /** See `StateMachine.declinedResult`. @internal */
+  readonly declinedResult?: R;
 }
 
 /** A snapshot of a state machine that is read in chunks. */

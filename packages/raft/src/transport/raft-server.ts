@@ -477,6 +477,10 @@ export class RaftServer {
     const hosted = [...this.#hosted.values()];
     this.#preferred?.close();
     hosted.forEach((each) => each.abort());
+    const saving = this.groups().filter(({ stateMachine }) => stateMachine.snapshotsAtClose);
+    if (saving.length > 0) {
+      await Promise.all(saving.map((group) => group.snapshotBeforeClose(drainMs)));
+    }
     for (const each of hosted) {
       await each.close().catch(keep);
       await each.removing?.catch(() => {}); // The caller of `removeGroup` receives this error.

@@ -2,13 +2,13 @@ import { ByteWriter } from "@dt/codec";
 import { Dispatcher } from "@dt/fiber";
 import type { Message } from "../../src/core/message.ts";
 import type { Member } from "../../src/entry/config-payload.ts";
+import type { InspectReply, InspectRequest } from "../../src/gen/raft.ts";
 import type { MemorySnapshotStore } from "../../src/log/memory-snapshot-store.ts";
 import type { RaftLog } from "../../src/log/raft-log.ts";
 import type { SnapshotStore } from "../../src/log/snapshot-store.ts";
-import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import type { ResolvedGroupOptions } from "../../src/node/group-options.ts";
 import { SILENT_LOGGER } from "../../src/node/logger.ts";
-import { RaftGroup } from "../../src/node/raft-group.ts";
+import { type GroupConfig, RaftGroup } from "../../src/node/raft-group.ts";
 import type { StateMachine } from "../../src/node/state-machine.ts";
 import type { TransportReceiver } from "../../src/node/transport.ts";
 import { decodeMessageBody, encodeWithTail } from "../../src/transport/wire/message-codec.ts";
@@ -29,6 +29,10 @@ export interface HostParts {
   readonly send: (message: Message) => void;
   /** The member's snapshot store; undefined = it takes no snapshots. */
   readonly snapshots?: MemorySnapshotStore | undefined;
+  /** Carries a request to another member, and its response back. Default: members cannot inspect each other. */
+  readonly inspect?:
+    | ((to: number, request: InspectRequest, respond: (reply: InspectReply) => void) => void)
+    | undefined;
   /** @deprecated Ignored. */
   readonly bundleLink?: unknown;
 }
@@ -69,9 +73,9 @@ export class SimHost<R> {
   async start(
     stateMachine: StateMachine<R>,
     options: ResolvedGroupOptions,
-    hooks: GroupHooks = {},
+    hooks: Pick<GroupConfig<R>, "onLeading" | "onApplied" | "onOpened"> = {},
   ): Promise<void> {
-    const { id, ids, queue, clock, storage, seed, send } = this.#parts;
+    const { id, ids, queue, clock, storage, seed, send, inspect } = this.#parts;
     const processClock = new ProcessClock(queue, clock);
     const log = storage.openLog(processClock);
     this.#log = log;
@@ -85,6 +89,15 @@ export class SimHost<R> {
       register: (_groupId: number, receiver: TransportReceiver) => void (this.#receiver = receiver),
       setMembers: () => undefined,
       unregister: () => void (this.#receiver = null),
+      ...(inspect && {
+        inspect: (_groupId: number, to: number, request: InspectRequest) =>
+          new Promise<InspectReply | null>((resolve) => {
+            processClock.setTimer(processClock.nowMs() + options.electionTimeoutMinMs, () =>
+              resolve(null),
+            );
+            inspect(to, request, (reply) => processClock.run(() => resolve(reply)));
+          }),
+      }),
     };
     const group = await RaftGroup.open<R>(
       {
@@ -164,6 +177,11 @@ export class SimHost<R> {
       throw new Error(`failed to decode an encoded message: ${fault.reason}`);
     }
     this.run(() => this.#receiver?.onMessage(decoded));
+  }
+
+  /** Passes the group's response to `respond`, unless the process is down. */
+  inspect(request: InspectRequest, respond: (reply: InspectReply) => void): void {
+    this.run(() => void this.#receiver?.onInspect?.(request).then(respond));
   }
 
   unreachable(peer: number): void {

@@ -18,6 +18,7 @@ import { SimTrace } from "../sim/runtime/sim-trace.ts";
 import { onSimDisk } from "./member-storage.ts";
 import { SimHost } from "./sim-host.ts";
 import { SimulatedStore } from "./simulated-store.ts";
+import type { SimulationDriver } from "./simulation-driver.ts";
 import { copyOf, ResultRegistry } from "./watch-machine.ts";
 
 /** A write, as a request handler would propose it. */
@@ -31,6 +32,8 @@ export interface SimulatedCommand {
 export interface SimulatedService<M extends StateMachine> {
   /** Creates an empty state machine for a new process. */
   readonly create: () => M;
+  /** Replaces `command`. @internal */
+  readonly driver?: SimulationDriver<M>;
   /** Generates the next write. It must use only `random` for randomness. */
   readonly command: (random: SimRandom) => SimulatedCommand;
   /** Returns the state that must be equal on all members, as plain values, maps and buffers, or a promise of it. */
@@ -66,6 +69,8 @@ const IDS = [1, 2, 3];
 const ELECTION_MS = 500;
 /** Time under load and faults. */
 const LOAD_MS = 40 * ELECTION_MS;
+/** The longest time for which a driver may extend the faults. */
+const DRIVER_MS = 2000 * ELECTION_MS;
 /** A group without faults must converge within this time. */
 const REST_MS = 20 * ELECTION_MS;
 
@@ -134,9 +139,10 @@ class Simulation<M extends StateMachine> {
 
   async play(): Promise<SimulationReport> {
     this.#nodes.forEach((node) => this.#start(node));
-    this.#write();
+    const isPlayed = this.#startLoad();
     this.#strike();
     await this.#runUntil(this.#queue.nowMs + LOAD_MS, () => false);
+    ensure(await this.#runUntil(DRIVER_MS, isPlayed), "rest", "the deploys did not complete");
     this.#isCalm = true;
     this.#network.setAllLinks(GOOD_LINK);
     this.#heal();
@@ -170,6 +176,64 @@ class Simulation<M extends StateMachine> {
     this.#nodes[from - 1]?.host.unreachable(to);
   }
 
+  /** Returns whether the faults may end. */
+  #startLoad(): () => boolean {
+    const { driver } = this.#service;
+    if (driver === undefined) {
+      this.#write();
+      return () => true;
+    }
+    const nodeOf = (id: number): SimulatedNode<M> => this.#nodes[id - 1] as SimulatedNode<M>;
+    const machineOf = (id: number): M | null =>
+      nodeOf(id).host.group === null ? null : nodeOf(id).machine;
+    let isPlayed = false;
+    driver
+      .play({
+        nodeIds: IDS,
+        random: this.#random.fork(),
+        electionMs: ELECTION_MS,
+        isCalm: () => this.#isCalm,
+        sleep: (ms) => this.#sleep(ms),
+        machineOf,
+        run: (id, work) =>
+          nodeOf(id).host.run(() => {
+            const machine = machineOf(id);
+            if (machine !== null) {
+              work(machine);
+            }
+          }),
+        restart: (id) => this.#restart(nodeOf(id)),
+      })
+      .then(
+        () => (isPlayed = true),
+        (error: unknown) => this.#fail(error),
+      );
+    return () => isPlayed;
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.#queue.after(ms, resolve));
+  }
+
+  async #restart(node: SimulatedNode<M>): Promise<void> {
+    const { host } = node;
+    const { group } = host;
+    const close = async (): Promise<boolean> => {
+      await new Promise<void>((resolve) => host.run(resolve));
+      // A follower has nothing to transfer.
+      await group?.transferLeadership().catch(() => {});
+      await group?.snapshotBeforeClose(ELECTION_MS);
+      return group !== null && group === host.group;
+    };
+    const isClean = await Promise.race([close(), this.#sleep(20 * ELECTION_MS).then(() => false)]);
+    host.crash();
+    node.store?.stop(isClean);
+    await this.#sleep(this.#random.between(0.1, 2) * ELECTION_MS);
+    if (!host.isUp) {
+      this.#start(node);
+    }
+  }
+
   #makeNode(id: number): SimulatedNode<M> {
     const queue = this.#queue;
     const random = this.#random;
@@ -185,6 +249,14 @@ class Simulation<M extends StateMachine> {
       seed: random.bits(),
       send: (message) => this.#network.send(message),
       snapshots: takesSnapshots ? new MemorySnapshotStore() : undefined,
+      inspect:
+        service.driver &&
+        ((to, request, respond) =>
+          this.#network.carry(id, to, () =>
+            this.#nodes[to - 1]?.host.inspect(request, (reply) =>
+              this.#network.carry(to, id, () => respond(reply)),
+            ),
+          )),
     });
     const node: SimulatedNode<M> = { id, host, machine: null, store: null };
     if (!("create" in service)) {
@@ -193,7 +265,10 @@ class Simulation<M extends StateMachine> {
         directory: join(this.#directory, String(id)),
         random: random.fork(),
         io: this.#io,
-        open: (directory) => service.open(directory),
+        open: (directory) => {
+          service.driver?.onStart(id);
+          return service.open(directory);
+        },
         close: (machine) => service.close(machine),
         sleep: (ms) => host.sleep(ms),
         isCalm: () => this.#isCalm,
@@ -208,13 +283,20 @@ class Simulation<M extends StateMachine> {
   }
 
   #start(node: SimulatedNode<M>): void {
+    const { driver } = this.#service;
     const run = (machine: StateMachine): void => {
+      const own = node.machine as M;
+      const hooks = driver && {
+        onOpened: (group: RaftGroup) => driver.onOpened(own, group),
+        onLeading: (term: number | null) => driver.onLeading(own, term),
+      };
       this.#registry.watch(node.id, machine);
       node.host
-        .start(machine, node.store === null ? OPTIONS : STORE_OPTIONS)
+        .start(machine, node.store === null ? OPTIONS : STORE_OPTIONS, hooks)
         .catch((error: unknown) => this.#fail(error));
     };
     if ("create" in this.#service) {
+      driver?.onStart(node.id);
       node.machine = this.#service.create();
       ensure(
         asAsync(node.machine) === null,
@@ -339,7 +421,9 @@ class Simulation<M extends StateMachine> {
   #isAtRest(): boolean {
     const all = this.#nodes.map(({ host }) => host.group?.status());
     const leader = all.find((status) => status?.role === "leader");
-    return leader !== undefined && all.every((status) => status?.appliedIndex === leader.lastIndex);
+    const isApplied =
+      leader !== undefined && all.every((status) => status?.appliedIndex === leader.lastIndex);
+    return isApplied && this.#service.driver?.isIdle() !== false;
   }
 
   /** Runs until `isDone`. Returns false on timeout. */
@@ -369,8 +453,13 @@ class Simulation<M extends StateMachine> {
   }
 
   #check(): void {
-    for (const { host } of this.#nodes) {
-      this.#failure ??= host.group?.stopped ?? null;
+    for (const node of this.#nodes) {
+      const stopped = node.host.group?.stopped ?? null;
+      if (stopped !== null && this.#service.driver?.mayStop(node.machine as M) === true) {
+        this.#crash(node);
+      } else {
+        this.#failure ??= stopped;
+      }
     }
     if (this.#failure !== null) {
       const { cause } = this.#failure;

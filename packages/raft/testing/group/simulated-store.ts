@@ -82,8 +82,11 @@ export class SimulatedStore<M extends StateMachine> {
     }).catch(onError);
   }
 
-  /** Closes the database without committing. */
-  stop(): void {
+  /** Closes the database without committing. After a clean stop, no commit is lost. */
+  stop(isClean = false): void {
+    if (isClean) {
+      this.#image = null;
+    }
     const { machine } = this;
     this.machine = null;
     if (machine !== null) {

@@ -93,36 +93,58 @@ function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Trans
 }
 
 function raftTransport(service: string, raft: RaftClient, groupId: number): Transport {
-  return {
-    async describe(isFirst, { timeoutMs = raft.timeoutMs, signal } = {}) {
-      for (const endMs = performance.now() + timeoutMs; ; await sleep(RETRY_MS)) {
-        const options = {
-          idempotent: true,
-          anyMember: isFirst,
-          timeoutMs: Math.max(RETRY_MS, endMs - performance.now()),
-          signal,
-        };
-        try {
-          return await described(
-            service,
-            raft.call(describeCommand(service), groupId, encodeNothing, null, decodeValue, options),
-          );
-        } catch (error) {
-          if (errorCodeOf(error) !== "DT_RAFT_GROUP_NOT_FOUND" || performance.now() >= endMs) {
-            throw error;
-          }
+  /** The shards that are known to exist. The nodes may still be creating the others. */
+  const created = new Set<number>();
+  const whenCreated = async <T>(
+    given: number | undefined,
+    call: (timeoutMs: number) => Promise<T>,
+  ): Promise<T> => {
+    const timeoutMs = given ?? raft.timeoutMs;
+    const endMs = performance.now() + timeoutMs;
+    for (let leftMs = timeoutMs; ; leftMs = Math.max(RETRY_MS, endMs - performance.now())) {
+      try {
+        return await call(leftMs);
+      } catch (error) {
+        if (errorCodeOf(error) !== "DT_RAFT_GROUP_NOT_FOUND" || performance.now() >= endMs) {
+          throw error;
         }
       }
-    },
-    call({ kind, command }, shard, input, { timeoutMs, signal, replica = false, stale = false }) {
-      if (kind === "write") {
-        const options = { session: true, timeoutMs, signal, isEarlyRejection };
-        return raft.call(command, groupId + shard, writeText, input, decodeValue, options);
+      await sleep(RETRY_MS);
+    }
+  };
+  const send: Transport["call"] = (
+    { kind, command },
+    shard,
+    input,
+    { timeoutMs, signal, replica = false, stale = false },
+  ) => {
+    if (kind === "write") {
+      const options = { session: true, timeoutMs, signal, isEarlyRejection };
+      return raft.call(command, groupId + shard, writeText, input, decodeValue, options);
+    }
+    const linearizable = replica ? ReadMode.replica : ReadMode.leader;
+    const request = String.fromCodePoint(stale ? ReadMode.stale : linearizable) + input;
+    const options = { idempotent: true, anyMember: replica || stale, timeoutMs, signal };
+    return raft.call(command, groupId + shard, writeText, request, decodeValue, options);
+  };
+  return {
+    describe: (isFirst, { timeoutMs: given, signal } = {}) =>
+      whenCreated(given, (timeoutMs) => {
+        const options = { idempotent: true, anyMember: isFirst, timeoutMs, signal };
+        return described(
+          service,
+          raft.call(describeCommand(service), groupId, encodeNothing, null, decodeValue, options),
+        );
+      }),
+    call(method, shard, input, options) {
+      if (shard === 0 || created.has(shard)) {
+        return send(method, shard, input, options);
       }
-      const linearizable = replica ? ReadMode.replica : ReadMode.leader;
-      const request = String.fromCodePoint(stale ? ReadMode.stale : linearizable) + input;
-      const options = { idempotent: true, anyMember: replica || stale, timeoutMs, signal };
-      return raft.call(command, groupId + shard, writeText, request, decodeValue, options);
+      return whenCreated(options.timeoutMs, async (timeoutMs) => {
+        const result = await send(method, shard, input, { ...options, timeoutMs });
+        created.add(shard);
+        return result;
+      });
     },
     close: () => raft.close(),
   };

@@ -13,6 +13,12 @@ test.each([
   [{ shard: 2 }, "shard: unknown option"],
   [{ shards: 0 }, "shards:"],
   [{ state: "redis" }, "state:"],
+  [{ database: "sqlite" }, "state: cannot be combined with database"],
+  [{ state: undefined, database: "postgres" }, "database:"],
+  [
+    withMethods(({ write }) => ({ add: write(() => 1, { previous: write(() => 2) }) })),
+    "version: must be above 1",
+  ],
   [{ state: () => 0 }, "must return an object"],
   [{ state: () => shared }, "a new object for each replica"],
   [{ state: () => ({ list: [new URLSearchParams()] }) }, "an instance of URLSearchParams"],

@@ -4,16 +4,18 @@ import { checker } from "../errors.ts";
 import { inspectState } from "../memory/inspect-state.ts";
 import type { Database } from "../sqlite/database.ts";
 import { commandOf, describeCommand, FIRST_GROUP } from "./description.ts";
+import type { IfNoField, Mistake } from "./mistakes.ts";
 import type {
   CallBuilders,
   Method,
-  MethodOptions,
   Methods,
   ReplicatedOptions,
   ReplicatedService,
   RpcService,
   Schema,
   Service,
+  StateBuilders,
+  WriteOptions,
 } from "./service.ts";
 
 const MAX_SHARDS = 4096;
@@ -30,6 +32,8 @@ const NO_INPUT: Schema<undefined> = {
 const RPC_DEFAULTS = { name: "", methods: undefined, state: undefined };
 const DEFAULTS = {
   ...RPC_DEFAULTS,
+  database: undefined,
+  ignoreDivergence: undefined,
   migrations: [],
   shards: 1,
   shardBy: undefined,
@@ -47,13 +51,54 @@ const RULES = {
     'a function or "sqlite"',
     (state) => state === "sqlite" || typeof state === "function",
   ),
+  database: is.matching('"sqlite"', (database) => database === "sqlite"),
+  ignoreDivergence: is.boolean,
   migrations: is.array,
   shards: is.integer(1, MAX_SHARDS),
   shardBy: is.string,
   groupId: is.integer(FIRST_GROUP, 2 ** 32 - MAX_SHARDS),
 };
 
-/** Defines a replicated service whose state is a SQLite database. `migrations` create its tables. Throws DT_RPC_OPTIONS. */
+const WRITE_DEFAULTS = { id: undefined, version: undefined, previous: undefined };
+const METHOD_RULES = {
+  id: is.string,
+  version: is.integer(1),
+  previous: is.matching("created with write", (each) => isRecord(each) && each["kind"] === "write"),
+};
+
+type InputsOf<M extends Methods> = {
+  [Name in keyof M]: M[Name] extends Method<infer Input> ? Input : never;
+}[keyof M];
+type Misspelt<State, M extends Methods, Key extends string> = {
+  readonly shardBy: Key;
+  readonly methods: (builders: StateBuilders<State>) => M & IfNoField<Key, InputsOf<M>>;
+};
+/** The compiler also uses this type after any other error in a definition, where it must not blame `shardBy`. */
+type NoSuchField<M extends Methods, Key extends string> = [IfNoField<Key, InputsOf<M>>] extends [
+  never,
+]
+  ? ReplicatedService<M>
+  : Mistake<"shardBy must name a field of a method's input">;
+
+/** Reports a misspelt `shardBy` at compile time. @hidden */
+export function defineService<M extends Methods, const Key extends string, _Mistaken>(
+  options: Omit<ReplicatedOptions<Database, M>, "methods" | "shardBy"> &
+    Misspelt<Database, M, Key> &
+    ({ readonly database: "sqlite" } | { readonly state: "sqlite" }),
+): NoSuchField<M, Key>;
+/** Reports a misspelt `shardBy` at compile time. @hidden */
+export function defineService<State extends object, M extends Methods, const Key extends string>(
+  options: Omit<ReplicatedOptions<State, M>, "methods" | "shardBy"> &
+    Misspelt<State, M, Key> & { readonly state: () => State },
+): NoSuchField<M, Key>;
+/**
+ * Defines a replicated service whose state is a SQLite database. `migrations` create its tables. A write runs on the leader, and
+ * the log carries its SQL, so methods can change between versions. Throws DT_RPC_OPTIONS.
+ */
+export function defineService<M extends Methods>(
+  options: ReplicatedOptions<Database, M> & { readonly database: "sqlite" },
+): ReplicatedService<M>;
+/** The earlier form of `database`. The log carries each write's input, and the write runs on every replica. */
 export function defineService<M extends Methods>(
   options: ReplicatedOptions<Database, M> & { readonly state: "sqlite" },
 ): ReplicatedService<M>;
@@ -69,18 +114,30 @@ export function defineService<M extends Methods>(options: {
   readonly name: string;
   readonly methods: (builders: CallBuilders) => M;
 }): RpcService<M>;
+/** Of so many overloads, the compiler explains only why the last one does not match, so this one has every option. @hidden */
+export function defineService<M extends Methods, State = Database, _Mistaken = never>(
+  options: Omit<ReplicatedOptions<State, M>, "methods"> & {
+    readonly database?: "sqlite";
+    readonly state?: "sqlite" | (() => State);
+    readonly methods: (builders: StateBuilders<State> & CallBuilders) => M;
+  },
+): Mistake<"with database or state, use write and read; without, use call">;
 export function defineService(options: {
   readonly state?: unknown;
+  readonly database?: unknown;
   readonly methods: (builders: never) => Methods;
-}): Service {
+}): Service | Mistake<string> {
   checker.check({ options }, { options: is.object });
   checker.check(options, REQUIRED);
-  const hasState = options.state !== undefined;
-  const resolved = checker.resolve(options, hasState ? DEFAULTS : RPC_DEFAULTS, RULES);
+  const { database, state = database } = options;
+  const resolved = checker.resolve(options, state === undefined ? RPC_DEFAULTS : DEFAULTS, RULES);
+  if (database !== undefined && state !== database) {
+    checker.reject(["state: cannot be combined with database"]);
+  }
   const builders = { write: builder("write"), read: builder("read"), call: builder("call") };
   const methods = options.methods(builders as never);
   checker.check({ methods }, { methods: is.object });
-  const service = Object.freeze({ ...resolved, methods }) as Service;
+  const service = Object.freeze({ ...resolved, state, methods }) as Service;
   checker.reject([...methodProblems(service), ...stateProblems(service)]);
   return service;
 }
@@ -93,8 +150,17 @@ function builder(kind: Method["kind"]): (...args: unknown[]) => Method {
       { schema, run },
       { schema: is.matching("a Standard Schema", isSchema), run: is.func },
     );
-    const { id } = checker.resolve<MethodOptions>(options, { id: undefined }, { id: is.string });
-    return { kind, schema: schema as Schema, run: run as Method["run"], id };
+    const defaults = kind === "write" ? WRITE_DEFAULTS : { id: undefined };
+    const { id, version, previous } = checker.resolve<WriteOptions>(
+      options,
+      defaults,
+      METHOD_RULES,
+    );
+    if (previous !== undefined && (previous.version ?? 1) >= (version ?? 1)) {
+      checker.reject([`version: must be above ${previous.version ?? 1}, the version of previous`]);
+    }
+    const method = { kind, schema: schema as Schema, run: run as Method["run"], id };
+    return version === undefined ? method : { ...method, version, previous };
   };
 }
 

@@ -1,4 +1,5 @@
 import type { ServiceContext } from "@dt/rpc";
+import type { IfNotJson, Mistake } from "./mistakes.ts";
 
 /** A schema of any library that implements Standard Schema, such as zod, valibot or ArkType. */
 export interface Schema<Input = unknown, Output = Input> {
@@ -23,7 +24,7 @@ export interface ReadContext {
   readonly caller: string;
 }
 
-/** The last argument of a write. It is equal on all replicas. */
+/** The last argument of a write. */
 export interface WriteContext extends ReadContext {
   /** The leader's time when it accepted the call, in milliseconds since the epoch. It never decreases. */
   readonly now: number;
@@ -44,8 +45,19 @@ export interface MethodOptions {
   readonly id?: string | undefined;
 }
 
+/** The options of a write. With `database`, only the newest version runs, so a write needs none. */
+export interface WriteOptions extends MethodOptions {
+  /**
+   * Raise it whenever you change what the write does to state in memory. The leader enables the new version when every member has
+   * it. After that, a node without it stops. Default 1.
+   */
+  readonly version?: number | undefined;
+  /** The earlier version, created with `write`. It runs until this one is enabled, and can be removed in a later deploy. */
+  readonly previous?: Method | undefined;
+}
+
 /** A method of a service. Create it with `write`, `read` or `call`. */
-export interface Method<Input = unknown, Result = unknown> extends MethodOptions {
+export interface Method<Input = unknown, Result = unknown> extends WriteOptions {
   readonly kind: "write" | "read" | "call";
   readonly schema: Schema<Input, unknown>;
   readonly run: (...args: never[]) => Result;
@@ -55,25 +67,49 @@ export interface Method<Input = unknown, Result = unknown> extends MethodOptions
 export type Methods = Readonly<Record<string, Method>>;
 
 /** Creates a method from a function whose arguments are `Before`, the validated input and `Context`. */
-interface Builder<Before extends unknown[], Context> {
+interface Builder<Before extends unknown[], Context, Options = MethodOptions> {
+  <Input, Output, Result, _Mistaken>(
+    schema: Schema<Input, Output>,
+    run: (...args: [...Before, Output, Context]) => Result & IfNotJson<Sent<Before, Result>>,
+    options?: Options,
+  ): NotJson<Input, Result>;
+  <Result, _Mistaken>(
+    run: (...args: [...Before, undefined, Context]) => Result & IfNotJson<Sent<Before, Result>>,
+    options?: Options,
+  ): NotJson<undefined, Result>;
   <Input, Output, Result>(
     schema: Schema<Input, Output>,
     run: (...args: [...Before, Output, Context]) => Result,
-    options?: MethodOptions,
+    options?: Options,
   ): Method<Input, Result>;
   <Result>(
     run: (...args: [...Before, undefined, Context]) => Result,
-    options?: MethodOptions,
+    options?: Options,
   ): Method<undefined, Result>;
+  // Of so many overloads, the compiler explains only why the last one does not match.
+  <Input, Output, Result>(
+    schema: Schema<Input, Output>,
+    run: (...args: [...Before, Output, Context]) => Result,
+    options?: Options,
+  ): Method<Input, Result>;
 }
+
+/** Only a method without state is awaited. */
+type Sent<Before, Result> = Before extends [] ? Awaited<Result> : Result;
+
+/** A function that always throws matches every overload. */
+type NotJson<Input, Result> = [Result] extends [never]
+  ? Method<Input, never>
+  : Mistake<"a result must be JSON, and a write or a read must not be async">;
 
 /** The argument of `methods` in a service with state. A method without input needs no schema. */
 export interface StateBuilders<State> {
   /**
-   * A method that changes the state. It runs once on every replica, so it must be synchronous and deterministic. State in
-   * memory has no rollback, so the method must throw before it changes anything.
+   * A synchronous method that changes the state. With `database`, it runs on the leader, possibly several times, and one run counts.
+   * With `state`, it runs once on every replica, so it must be deterministic. State in memory has no rollback, so the method must
+   * throw before it changes anything.
    */
-  readonly write: Builder<[State], WriteContext>;
+  readonly write: Builder<[State], WriteContext, WriteOptions>;
   /** A synchronous method that runs on one replica and must not change the state. */
   readonly read: Builder<[State], ReadContext>;
 }
@@ -90,8 +126,11 @@ export interface ReplicatedOptions<State, M extends Methods> {
   readonly name: string;
   readonly methods: (builders: StateBuilders<State>) => M;
   /**
-   * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. Each runs once, as a log entry, when
-   * every member has it. Add new ones at the end, and never change one that has run.
+   * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. The leader tries each, and logs
+   * it only if it succeeds. Add new ones at the end, and never change one that has succeeded.
+   *
+   * A migration that contains `PRAGMA foreign_keys = OFF` runs without `ON DELETE` actions, and its foreign keys are checked at
+   * the end. With `database`, so does one that contains `DROP TABLE`. `BEGIN` and `COMMIT` are ignored.
    */
   readonly migrations?: readonly (string | ((state: State) => void))[] | undefined;
   /** The number of shards, from 1 to 4,096. Each is a raft group with its own state. It cannot be changed later. Default 1. */
@@ -100,6 +139,11 @@ export interface ReplicatedOptions<State, M extends Methods> {
   readonly shardBy?: string | undefined;
   /** The group of the first shard; the others follow it. Set it to run several services in one cluster. Default 2. */
   readonly groupId?: number | undefined;
+  /**
+   * Keeps a replica running and leading although it differs from the others. It only logs the difference, so acknowledged writes
+   * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and remove it afterwards. Default false.
+   */
+  readonly ignoreDivergence?: boolean | undefined;
 }
 
 /** A service without state, as `defineService` returns it. */
@@ -114,6 +158,9 @@ export interface ReplicatedService<M extends Methods = Methods> {
   readonly name: string;
   readonly methods: M;
   readonly state: "sqlite" | (() => object);
+  /** Set if the log has the SQL of each write instead of its input. */
+  readonly database?: "sqlite" | undefined;
+  readonly ignoreDivergence?: boolean | undefined;
   readonly migrations: readonly (string | ((state: never) => void))[];
   readonly shards: number;
   readonly shardBy: string | undefined;

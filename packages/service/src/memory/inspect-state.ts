@@ -36,38 +36,31 @@ export function inspectState(
       queue.add(value);
       add("object");
     } else if (typeof value === "function" || typeof value === "symbol") {
-      problem ??= `it contains a ${typeof value}, which a snapshot cannot store`;
+      problem ??= problemOf(value);
     } else {
       add(`${typeof value} ${String(value)};`);
     }
   };
   for (const value of queue) {
-    const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
-    const type = prototype?.constructor?.name ?? "";
-    if (!RESTORED.test(type)) {
-      const what = type === "" ? "an object without a prototype" : `an instance of ${type}`;
-      problem ??= `it contains ${what}, which a snapshot would restore as a plain object`;
-    }
+    problem ??= problemOf(value);
     if (isDate(value)) {
       visit(value.getTime());
     } else if (ArrayBuffer.isView(value)) {
       add(new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
     } else {
       const isCollection = isMap(value) || isSet(value);
-      const items = isCollection || Array.isArray(value) ? value : new Map(Object.entries(value));
-      const size = Array.isArray(items) ? items.length : items.size;
+      const keys = isCollection || Array.isArray(value) ? null : Object.keys(value);
+      const size = isCollection ? value.size : (keys ?? (value as unknown[])).length;
       // Half of the budget is left for what the items contain.
       const count = Math.min(size, Math.ceil(left / 8));
-      let skipped = (crc32(String(seed)) % Math.ceil(size / count || 1)) * count;
+      const skipped = (crc32(String(seed)) % Math.ceil(size / count || 1)) * count;
       let taken = 0;
-      add(`${type} ${size};`);
-      for (const [key, item] of items.entries()) {
-        if (skipped-- <= 0) {
-          visit(key);
-          visit(item);
-          if (++taken === count || left <= 0) {
-            break;
-          }
+      add(`${classOf(value)} ${size};`);
+      for (const [key, item] of entriesOf(value, keys, skipped)) {
+        visit(key);
+        visit(item);
+        if (++taken === count || left <= 0) {
+          break;
         }
       }
     }
@@ -76,4 +69,43 @@ export function inspectState(
     }
   }
   return { checksum, problem };
+}
+
+/** Why a snapshot would not restore this value, regardless of what it contains. Null if it would. */
+export function problemOf(value: unknown): string | null {
+  if (typeof value === "function" || typeof value === "symbol") {
+    return `it contains a ${typeof value}, which a snapshot cannot store`;
+  }
+  const type = typeof value === "object" && value !== null ? classOf(value) : "Object";
+  if (RESTORED.test(type)) {
+    return null;
+  }
+  const what = type === "" ? "an object without a prototype" : `an instance of ${type}`;
+  return `it contains ${what}, which a snapshot would restore as a plain object`;
+}
+
+function classOf(value: object): string {
+  const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
+  return prototype?.constructor?.name ?? "";
+}
+
+/** The entries of a collection from position `first` on. `keys` are those of a plain object. Skipping allocates nothing. */
+function* entriesOf(
+  value: object,
+  keys: readonly string[] | null,
+  first: number,
+): Generator<readonly [unknown, unknown]> {
+  if (isMap(value) || isSet(value)) {
+    let at = 0;
+    for (const key of value.keys()) {
+      if (at++ >= first) {
+        yield [key, isMap(value) ? value.get(key) : key];
+      }
+    }
+    return;
+  }
+  for (let at = first; at < (keys ?? (value as unknown[])).length; at++) {
+    const key = keys?.[at] ?? at;
+    yield [key, (value as Record<string, unknown>)[key]];
+  }
 }

@@ -1,27 +1,33 @@
 import { buffer } from "node:stream/consumers";
 import { deserialize, serialize } from "node:v8";
-import type { Logger } from "@dt/raft";
+import type { Logger, SnapshotSource } from "@dt/raft";
 import { MethodError, VALUE } from "../errors.ts";
-import type { Backend, Progress, Storage } from "../replica/backend.ts";
+import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
+import type { Progress } from "../replica/progress.ts";
 import { inspectState } from "./inspect-state.ts";
+import { StateCheck } from "./state-check.ts";
 
 /** The number of values that are compared before and after a write that throws. */
 const CHECK_BUDGET = 2000;
 /** These checks take at most one part in this many of the time, after a burst of `CHECK_BURST_MS`. */
 const CHECK_SHARE = 200;
 const CHECK_BURST_MS = 20;
+/** A snapshot checks this many values at once. It checks the rest of a larger state between its chunks, while writes continue. */
+const SNAPSHOT_CHECK_BUDGET = 200_000;
 
 /** Keeps the state in memory, and reports a method or a state that breaks the rules for it. */
 export class MemoryBackend implements Backend {
+  readonly remedy = "If the replica stops again, replace the node";
   state: object;
-  /** Checks the whole state around every write. */
+  canSave = true;
+  /** Checks the whole state around every write and read. */
   isStrict = false;
   readonly #service: string;
   readonly #logger: Logger;
   readonly #reported = new Set<string>();
   /** The checksum before the current write, or null if this write is not checked. */
   #before: number | null = null;
-  /** The state before a migration, which is restored if the migration throws. */
+  /** The state before a migration that no leader has tried. It is restored if the migration throws. */
   #saved: Buffer | null = null;
   #nextCheckMs = -Infinity;
 
@@ -33,33 +39,35 @@ export class MemoryBackend implements Backend {
 
   attach(progress: Progress): Storage {
     return {
-      takeSnapshot: () => {
-        const { problem } = inspectState(this.state);
-        if (problem !== null) {
-          throw new MethodError(VALUE, `cannot save the state of ${this.#service}: ${problem}`);
-        }
-        let rest = serialize([progress.save(), this.state]);
-        return {
-          next(maxBytes) {
-            const chunk = rest.subarray(0, maxBytes);
-            rest = rest.subarray(maxBytes);
-            return chunk.length > 0 ? chunk : null;
-          },
-          close() {},
-        };
-      },
+      takeSnapshot: () => this.#takeSnapshot(progress),
       restoreSnapshot: async (chunks) => {
-        const [saved, state] = deserialize(await buffer(chunks)) as [string, object];
+        const [saved, state] = this.#decode(await buffer(chunks));
         progress.load(saved);
         this.state = state;
       },
     };
   }
 
-  beginWrite(_entry: unknown, isMigration: boolean): void {
+  tryOut(work: () => void): boolean {
+    const { state } = this;
+    const saved = this.#serialized();
+    if (saved === null) {
+      return false;
+    }
+    this.state = deserialize(saved) as object;
+    try {
+      work();
+    } finally {
+      this.state = state;
+    }
+    return true;
+  }
+
+  suspendForeignKeys(): void {}
+
+  beginWrite({ seed }: WriteStart, isMigration: boolean): void {
     const nowMs = performance.now();
-    const canSave = isMigration && inspectState(this.state).problem === null;
-    this.#saved = canSave ? serialize(this.state) : null;
+    this.#saved = isMigration && typeof seed === "number" ? this.#serialized() : null;
     this.#before = null;
     if (!isMigration && (nowMs >= this.#nextCheckMs || this.isStrict)) {
       this.#before = this.checksum(this.isStrict ? Infinity : CHECK_BUDGET, 0);
@@ -68,8 +76,8 @@ export class MemoryBackend implements Backend {
     }
   }
 
-  migrate(state: unknown, migration: string | ((state: never) => void)): void {
-    (migration as (state: unknown) => void)(state);
+  migrate(migrations: readonly Migration[]): void {
+    migrations.forEach((migration) => (migration as (state: unknown) => void)(this.state));
   }
 
   throwIfFaulty(): void {}
@@ -89,7 +97,12 @@ export class MemoryBackend implements Backend {
   }
 
   read<T>(method: (state: unknown) => T): T {
-    return method(this.state);
+    const before = this.isStrict ? this.checksum(Infinity, 0) : 0;
+    const result = method(this.state);
+    if (this.isStrict && before !== this.checksum(Infinity, 0)) {
+      this.#report("a read changed the state");
+    }
+    return result;
   }
 
   checksum(budget: number, seed: number): number {
@@ -101,6 +114,50 @@ export class MemoryBackend implements Backend {
   }
 
   close(): void {}
+
+  #takeSnapshot(progress: Progress): SnapshotSource {
+    const check = new StateCheck(this.state);
+    const checkMore = (budget: number): void => {
+      const problem = check.step(budget);
+      if (problem !== null) {
+        this.canSave = false;
+        const message = `cannot save the state of ${this.#service}, so its log is kept: ${problem}`;
+        throw new MethodError(VALUE, message);
+      }
+    };
+    checkMore(SNAPSHOT_CHECK_BUDGET);
+    // It stays false if `serialize` throws for a value that the check has not reached.
+    this.canSave = false;
+    let rest = serialize([progress.save(), this.state]);
+    this.canSave = true;
+    return {
+      next(maxBytes) {
+        const chunk = rest.subarray(0, maxBytes);
+        rest = rest.subarray(maxBytes);
+        checkMore(chunk.length > 0 ? chunk.length / 2 : Infinity);
+        return chunk.length > 0 ? chunk : null;
+      },
+      close() {},
+    };
+  }
+
+  #decode(snapshot: Buffer): [progress: string, state: object] {
+    try {
+      return deserialize(snapshot) as [string, object];
+    } catch (cause) {
+      if (!(cause instanceof RangeError)) {
+        throw cause;
+      }
+      // 0.3.0 accepted any depth.
+      const message = `the snapshot of ${this.#service} links its objects too deeply; start Node with --stack-size=7000, and link them by id`;
+      throw new MethodError(VALUE, message, { cause });
+    }
+  }
+
+  /** Null if a copy would differ from the state. */
+  #serialized(): Buffer | null {
+    return new StateCheck(this.state).step(Infinity) === null ? serialize(this.state) : null;
+  }
 
   #report(problem: string): void {
     if (!this.#reported.has(problem)) {

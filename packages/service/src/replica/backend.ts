@@ -1,30 +1,43 @@
 import type { AsyncStateMachine } from "@dt/raft";
-
-/** The values that dt replicates beside the user's state. A backend stores them in every commit and snapshot. */
-export interface Progress {
-  save(): string;
-  /** Null is the start. Throws DT_SERVICE_VERSION, and then changes nothing. */
-  load(saved: string | null): void;
-}
+import type { Progress } from "./progress.ts";
 
 /** The members of a state machine that depend on where its state is. */
 export type Storage = Partial<
   Pick<
     AsyncStateMachine,
-    "appliesAsync" | "store" | "takeSnapshot" | "streamSnapshot" | "restoreSnapshot"
+    | "appliesAsync"
+    | "isolatedBizType"
+    | "store"
+    | "takeSnapshot"
+    | "streamSnapshot"
+    | "restoreSnapshot"
   >
 >;
+
+/** What determines the time and the random values of a write in SQL. */
+export interface WriteStart {
+  /** A number is the index of an entry in the format of 0.3.0. Such an entry also keeps the SQL rules of that version. */
+  readonly seed: string | number;
+  readonly timestampMs: number;
+}
+
+export type Migration = string | ((state: never) => void);
 
 /** Holds the state of one replica: in memory, or in SQLite. */
 export interface Backend {
   /** The first argument of a write, valid between `beginWrite` and `endWrite`. */
   readonly state: unknown;
+  /** False if the last snapshot failed because of what the state contains. */
+  readonly canSave: boolean;
+  /** How to give a replica whose state is wrong the right one. */
+  readonly remedy: string;
   attach(progress: Progress): Storage;
-  beginWrite(
-    entry: { readonly index: number; readonly timestampMs: number },
-    isMigration: boolean,
-  ): void;
-  migrate(state: unknown, migration: string | ((state: never) => void)): void;
+  /** Runs `work` and then undoes it. Returns false without running it if the state is in use or cannot be copied. */
+  tryOut(work: () => void, foreignKeys: boolean): boolean;
+  /** Turns off foreign key actions for the current batch, which must not have changed anything yet. */
+  suspendForeignKeys(): void;
+  beginWrite(start: WriteStart, isMigration: boolean): void;
+  migrate(migrations: readonly Migration[]): void;
   /** Throws a fault of the machine that occurred during the write, even if the method has caught it. */
   throwIfFaulty(): void;
   /** `failed` names the method if it threw. Returns `checksum`, extended by what is known of the change. */

@@ -1,19 +1,44 @@
 import { crc32 } from "node:zlib";
 import type { Method, ReplicatedService } from "../definition/service.ts";
 
-/** Names everything in a service that all members must have before the group uses it. The names are stored in the log. */
+/** Once it is enabled, inputs carry a version and a random seed, and the leader logs checksums of the results. */
+export const CHECKED = "checked inputs";
+/** Once it is enabled, the log has the effects of writes instead of their inputs. */
+export const EFFECTS = "effects in the log";
+
+/** Names everything in a service that a group enables with an entry before it uses it. The names are stored in the log. */
 export function capabilitiesOf(service: ReplicatedService, shard: number): string[] {
-  const { shards, shardBy = "input", state } = service;
+  const { shards, shardBy = "input", state, database } = service;
   return [
     `state in ${state === "sqlite" ? "SQLite" : "memory"}`,
     shards === 1 ? "one shard" : `shard ${shard} of ${shards} by ${shardBy}`,
+    CHECKED,
+    ...(database === undefined ? [] : [EFFECTS]),
     ...service.migrations.map(migrationCapability),
-    ...Object.entries(service.methods).map(([name, method]) => methodCapability(name, method)),
+    ...Object.entries(service.methods).flatMap(([name, method]) =>
+      versionsOf(name, method).map(({ capability }) => capability),
+    ),
   ];
 }
 
-export function methodCapability(name: string, { kind, id = name }: Method): string {
-  return `${kind} ${id}`;
+/** One version of a method. */
+export interface Version {
+  readonly name: string;
+  readonly method: Method;
+  readonly number: number;
+  readonly capability: string;
+}
+
+/** The versions of a method, newest first. */
+export function versionsOf(name: string, newest: Method): Version[] {
+  const versions: Version[] = [];
+  const first = `${newest.kind} ${newest.id ?? name}`;
+  for (let method: Method | undefined = newest; method !== undefined; method = method.previous) {
+    const number = method.version ?? 1;
+    const capability = number === 1 ? first : `version ${number} of ${first}`;
+    versions.push({ name, method, number, capability });
+  }
+  return versions;
 }
 
 /** The checksum of a script ignores whitespace, which formatters and checkouts change. A function has none. */
@@ -22,7 +47,49 @@ export function migrationCapability(migration: unknown, at: number): string {
   return `migration ${at + 1}${script === null ? "" : ` (checksum ${crc32(script).toString(16)})`}`;
 }
 
-/** Whether a replica must keep a capability once it is enabled. Only reads may be removed. */
-export function isRequired(capability: string): boolean {
-  return !capability.startsWith("read ");
+export function isMigration(capability: string): boolean {
+  return capability.startsWith("migration ");
+}
+
+export function isMethod(capability: string): boolean {
+  return /^(?:read|write|version) /u.test(capability);
+}
+
+/** The enabled capabilities without which this version of the service must not use the data. */
+export function missingIn(own: readonly string[], enabled: readonly string[]): string[] {
+  const hasEffects = enabled.includes(EFFECTS) && own.includes(EFFECTS);
+  const migrations = own.filter((each) => isMigration(each)).length;
+  const mayLack = (capability: string): boolean => {
+    if (isMigration(capability)) {
+      // A version may lack later migrations, but it must not have changed one.
+      return hasEffects && Number(capability.split(" ")[1]) > migrations;
+    }
+    if (!isMethod(capability)) {
+      return false;
+    }
+    const [number, write] = parseVersion(capability);
+    const isReplaced = enabled
+      .map((each) => parseVersion(each))
+      .some(([other, of]) => of === write && other > number);
+    return hasEffects || capability.startsWith("read ") || isReplaced;
+  };
+  return enabled.filter((each) => !own.includes(each) && !mayLack(each));
+}
+
+function parseVersion(capability: string): [number: number, method: string] {
+  const [, number = "1", method = capability] = /^version (\d+) of (.*)$/su.exec(capability) ?? [];
+  return [Number(number), method];
+}
+
+/** How a version of the service relates to the applied migrations. A higher value makes a better leader. */
+export const Fit = { older: 0, newer: 1, exact: 2 } as const;
+export type Fit = (typeof Fit)[keyof typeof Fit];
+
+export function fitOf(capabilities: readonly string[], enabled: ReadonlySet<string>): Fit {
+  const applied = [...enabled].filter((each) => isMigration(each));
+  if (!applied.every((each) => capabilities.includes(each))) {
+    return Fit.older;
+  }
+  const count = capabilities.filter((each) => isMigration(each)).length;
+  return count === applied.length ? Fit.exact : Fit.newer;
 }

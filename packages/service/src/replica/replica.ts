@@ -1,202 +1,163 @@
 // Hot path: per write. Bench: apps/bench service.
-import { crc32 as crc32OfText } from "node:zlib";
-import { crc32 } from "@dt/codec";
-import type { EntryCursor, Logger, StateMachine } from "@dt/raft";
-import type { ServiceError } from "@dt/rpc";
-import { RepeatLog } from "@dt/rpc/internal";
-import { commandOf } from "../definition/description.ts";
-import type { Method, ReplicatedService, WriteContext } from "../definition/service.ts";
-import { decodeValue, encodeValue } from "../definition/values.ts";
-import { asRejection, isUnexpected, MethodError, UNAVAILABLE, VERSION } from "../errors.ts";
-import type { Backend, Progress } from "./backend.ts";
-import { capabilitiesOf, isRequired, migrationCapability } from "./capabilities.ts";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Logger, StateMachine } from "@dt/raft";
+import type { ReplicatedService } from "../definition/service.ts";
+import { MemoryBackend } from "../memory/memory-backend.ts";
+import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
+import type { Backend, Storage } from "./backend.ts";
+import { fitOf } from "./capabilities.ts";
+import { EffectLog } from "./effect-log.ts";
+import { DECLINED, type Entry, EntryKind } from "./entries.ts";
+import { InputLog } from "./input-log.ts";
+import { MethodRunner } from "./method-runner.ts";
+import { Progress } from "./progress.ts";
 
-/** The `bizType` of the entry that enables capabilities and runs their migrations. Its payload lists them as JSON. */
-export const UPGRADE = 0;
-/** A result is JSON, or this byte and `[code, message]` as JSON. */
-const FAILURE_MARK = "!";
 const DIGEST_BUDGET = 20_000;
+/** Holds the index at which the replica was found to differ. A restart must not clear that, because a digest is only a sample. */
+const OUTVOTED_FILE = "outvoted";
 
-/** The fields of an entry that a replica reads. A write's payload is `[caller, input]` as JSON. */
-export type Entry = Pick<
-  EntryCursor,
-  "bizType" | "buf" | "start" | "end" | "index" | "timestampMs"
->;
+/** Members announce their SQLite version beside their capabilities, with this prefix. It is never enabled. */
+export const SQLITE_VERSION = "SQLite ";
 
-type Write = (state: unknown, input: unknown, context: WriteContext) => unknown;
-
-/** Encodes the payload of a write. `input` is the output of `encodeValue`. */
-export function encodeWrite(caller: string, input: string): Buffer {
-  return Buffer.from(`[${JSON.stringify(caller)}${input === "" ? "" : ","}${input}]`);
-}
-
-/** Returns the code and the message of a failed entry, or null for a success. */
-export function failureOf(result: Buffer): [code: string, message: string] | null {
-  return result[0] === FAILURE_MARK.codePointAt(0)
-    ? (decodeValue(result, 1, result.length) as [string, string])
-    : null;
-}
-
-/** Applies the entries of one shard to its state, and keeps what dt replicates beside that state. */
-export class Replica implements Progress {
+/** One replica of a shard: its state, and the state machine that applies the log to it. */
+export class Replica {
   readonly service: ReplicatedService;
   readonly backend: Backend;
-  /** What this version of the service supports. */
-  readonly capabilities: readonly string[];
+  readonly progress: Progress;
+  readonly runner: MethodRunner;
+  readonly inputs: InputLog;
+  /** Null for state in memory. */
+  readonly effects: EffectLog | null;
   readonly stateMachine: StateMachine<Buffer>;
-  /** The capabilities that the group may use. */
-  enabled: ReadonlySet<string> = new Set();
   /** Whether the group has found this replica to differ. */
   isDiverged = (): boolean => false;
-  readonly #writes = new Map<number, { readonly name: string; readonly run: Write }>();
-  readonly #errors: RepeatLog;
-  /** A running checksum of all results. */
-  #checksum = 0;
-  /** The index of the last entry, which selects the part of a large state that is compared. */
-  #index = 0;
+  /** See `StateMachine.outvotedIndex`. */
+  outvotedIndex = 0;
+  readonly #logger: Logger;
+  readonly #outvotedFile: string | null;
 
-  constructor(service: ReplicatedService, shard: number, backend: Backend, logger: Logger) {
+  /** Only a simulation of state in memory has no `directory`. */
+  constructor(service: ReplicatedService, shard: number, directory: string | null, logger: Logger) {
+    const { name, state } = service;
     this.service = service;
+    this.#logger = logger;
+    this.#outvotedFile = directory === null ? null : join(directory, OUTVOTED_FILE);
+    if (
+      this.#outvotedFile !== null &&
+      service.ignoreDivergence !== true &&
+      existsSync(this.#outvotedFile)
+    ) {
+      this.outvotedIndex = Number(readFileSync(this.#outvotedFile, "utf8")) || 1;
+    }
+    const progress = new Progress(service, shard);
+    const backend =
+      state === "sqlite"
+        ? new SqliteBackend(directory ?? "")
+        : new MemoryBackend(name, state(), logger);
+    const runner = new MethodRunner(service, backend, logger);
+    this.progress = progress;
     this.backend = backend;
-    this.capabilities = capabilitiesOf(service, shard);
-    this.#errors = new RepeatLog((facts, message) => logger.error(facts, message), {
-      message: "method failed",
-    });
-    for (const [name, method] of Object.entries<Method>(service.methods)) {
-      if (method.kind === "write") {
-        this.#writes.set(commandOf(service.name, name, method), { name, run: method.run as Write });
-      }
-    }
-    this.stateMachine = {
-      ...backend.attach(this),
-      replicaCapabilities: this.capabilities,
-      servesStaleReads: true,
-      accepts: (bizType) => bizType === UPGRADE || this.#writes.has(bizType),
-      applyBatch: (entries, results) => {
-        while (entries.next()) {
-          results.push(this.apply(entries));
-        }
-      },
-      // Another part of the state may match, but the replica stays wrong.
-      replicaDigest: () => (this.isDiverged() ? crypto.randomUUID() : this.digest(DIGEST_BUDGET)),
-      encodeResult: (result) => result,
-      decodeResult: (bytes) => bytes,
-    };
+    this.runner = runner;
+    this.inputs = new InputLog(service, progress, runner, backend);
+    this.effects =
+      backend instanceof SqliteBackend ? new EffectLog(progress, runner, backend) : null;
+    this.stateMachine = makeStateMachine(this, (index) => this.#onOutvoted(index));
   }
 
-  /** Returns the entry's result. Throws only for a fault of the machine, or an entry of another version. */
+  /** Returns the entry's result. Throws for a fault of the machine, an entry of another version, or a divergence. */
   apply(entry: Entry): Buffer {
-    const { bizType, timestampMs: now } = entry;
-    const payload = decodeValue(entry.buf, entry.start, entry.end);
-    this.#index = entry.index;
-    if (bizType === UPGRADE) {
-      return this.#upgrade(entry, payload as string[]);
-    }
-    const write = this.#writes.get(bizType);
-    if (write === undefined) {
-      throw this.#otherVersion(`the write with the number ${bizType}`);
-    }
-    const [caller, input] = payload as [string, unknown];
-    return this.#run(write.name, entry, false, (state) => write.run(state, input, { caller, now }));
-  }
-
-  /** Converts what a method threw, and logs it if it is a bug. */
-  reject(error: unknown, method: string): ServiceError {
-    const rejection = asRejection(error, method);
-    if (isUnexpected(rejection.code) || rejection.code === UNAVAILABLE) {
-      this.#errors.note(method, {
-        address: undefined,
-        service: this.service.name,
-        method,
-        err: error,
-      });
-    }
-    return rejection;
+    return this.progress.hasEffects && this.effects !== null
+      ? this.effects.apply(entry)
+      : this.inputs.apply(entry);
   }
 
   /** Covers all results so far, and about `budget` values of the state. */
   digest(budget: number): string {
-    return `${this.#checksum}/${this.backend.checksum(budget, this.#index)}`;
-  }
-
-  save(): string {
-    return JSON.stringify([1, this.#checksum, this.#index, [...this.enabled]]);
-  }
-
-  load(saved: string | null): void {
-    const [version, checksum, index, enabled] = JSON.parse(saved ?? "[1,0,0,[]]") as [
-      number,
-      number,
-      number,
-      string[],
-    ];
-    if (version !== 1) {
-      throw this.#otherVersion(`format ${version} of dt/service`);
-    }
-    this.#checkKnown(enabled);
-    this.#checksum = checksum;
-    this.#index = index;
-    this.enabled = new Set(enabled);
+    const { checksum, index } = this.progress;
+    return `${checksum}/${this.backend.checksum(budget, index)}`;
   }
 
   close(): void {
-    this.#errors.flush();
+    this.runner.close();
     this.backend.close();
   }
 
-  /** Runs the new migrations as one change. If one fails, nothing is enabled. */
-  #upgrade(entry: Entry, capabilities: readonly string[]): Buffer {
-    this.#checkKnown(capabilities);
-    const added = capabilities.filter((capability) => !this.enabled.has(capability));
-    const migrations = this.service.migrations.filter((migration, at) =>
-      added.includes(migrationCapability(migration, at)),
-    );
-    const result = this.#run("a migration", entry, true, (state) => {
-      migrations.forEach((migration) => this.backend.migrate(state, migration));
-    });
-    if (failureOf(result) === null) {
-      this.enabled = new Set([...this.enabled, ...added]);
+  #onOutvoted(index: number): void {
+    if (this.outvotedIndex > 0 || this.service.ignoreDivergence === true) {
+      return;
     }
-    return result;
-  }
-
-  #run(
-    name: string,
-    entry: Entry,
-    isMigration: boolean,
-    method: (state: unknown) => unknown,
-  ): Buffer {
-    const { backend } = this;
-    backend.beginWrite(entry, isMigration);
-    let result: Buffer;
-    let failure: ServiceError | null = null;
+    this.outvotedIndex = index;
     try {
-      result = Buffer.from(encodeValue(method(backend.state), "the result"));
-    } catch (error) {
-      backend.throwIfFaulty();
-      failure = this.reject(error, name);
-      result = Buffer.from(FAILURE_MARK + JSON.stringify([failure.code, failure.message]));
-    }
-    const checksum = backend.endWrite(failure === null ? null : name, this.#checksum);
-    // Messages may differ between versions of Node and SQLite.
-    this.#checksum =
-      failure === null
-        ? crc32(result, 0, result.length, checksum)
-        : crc32OfText(failure.code, checksum);
-    return result;
-  }
-
-  #checkKnown(capabilities: readonly string[]): void {
-    const unknown = capabilities.filter(
-      (each) => isRequired(each) && !this.capabilities.includes(each),
-    );
-    if (unknown.length > 0) {
-      throw this.#otherVersion(unknown.join(", "));
+      if (this.#outvotedFile !== null) {
+        writeFileSync(this.#outvotedFile, String(index), { flush: true });
+      }
+    } catch (err) {
+      this.#logger.error(
+        { service: this.service.name, err },
+        "cannot record that the replica differs",
+      );
     }
   }
+}
 
-  #otherVersion(what: string): MethodError {
-    const message = `the data of ${this.service.name} needs ${what}, which this version lacks or has changed`;
-    return new MethodError(VERSION, message, { mayHaveExecuted: true });
-  }
+function makeStateMachine(
+  replica: Replica,
+  onOutvoted: (index: number) => void,
+): StateMachine<Buffer> {
+  const { backend, progress, inputs, effects } = replica;
+  const storage = withoutWrongSnapshots(backend.attach(progress), replica);
+  const sqliteVersion = effects === null ? [] : [SQLITE_VERSION + process.versions["sqlite"]];
+  return {
+    ...storage,
+    replicaCapabilities: [...progress.capabilities, ...sqliteVersion],
+    servesStaleReads: true,
+    // An input that follows the switch to effects is declined, so it needs no method.
+    accepts: (bizType) =>
+      bizType <= EntryKind.part ||
+      inputs.hasWrite(bizType) ||
+      replica.service.database !== undefined,
+    applyBatch: (entries, results) => {
+      while (entries.next()) {
+        results.push(replica.apply(entries));
+      }
+    },
+    // Another part of the state may match, but the replica stays wrong.
+    replicaDigest: () =>
+      replica.isDiverged() ? crypto.randomUUID() : replica.digest(DIGEST_BUDGET),
+    onOutvoted,
+    get outvotedIndex() {
+      return replica.outvotedIndex;
+    },
+    // A state that no snapshot can hold is rebuilt from the whole log.
+    firstReplayableIndex: () =>
+      progress.upgradeIndex > 0 && backend.canSave ? progress.upgradeIndex + 1 : 0,
+    // A database is synced when it closes.
+    get snapshotsAtClose() {
+      return effects === null && replica.outvotedIndex === 0;
+    },
+    acceptsSuccessor: (capabilities) =>
+      !progress.hasEffects || fitOf(capabilities, progress.enabled) >= progress.fit,
+    encodeResult: (result) => result,
+    decodeResult: (bytes) => bytes,
+    declinedResult: DECLINED,
+  };
+}
+
+/** A replica that is known to be wrong must not pass its state to a new member or a backup. */
+function withoutWrongSnapshots(storage: Storage, replica: Replica): Storage {
+  const guard =
+    <T>(take: (level: number) => T) =>
+    (level: number): T => {
+      if (replica.outvotedIndex > 0) {
+        throw replica.progress.diverged("its digest is not the majority's", "Replace the node");
+      }
+      return take(level);
+    };
+  const { takeSnapshot, streamSnapshot } = storage;
+  return {
+    ...storage,
+    ...(takeSnapshot && { takeSnapshot: guard(takeSnapshot) }),
+    ...(streamSnapshot && { streamSnapshot: guard(streamSnapshot) }),
+  };
 }

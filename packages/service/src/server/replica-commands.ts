@@ -1,161 +1,83 @@
 // Hot path: per call. Bench: apps/bench service.
-import { isPromise } from "@dt/codec/internal";
-import { failRequest, RaftError, type RaftGroup } from "@dt/raft";
-import { type ByteWriter, type CommandTable, type IncomingRequest, Status } from "@dt/rpc";
+import { failRequest, RaftError } from "@dt/raft";
 import {
-  commandOf,
-  describe,
-  describeCommand,
-  ReadMode,
-  shardOf,
-} from "../definition/description.ts";
-import type { Method, ReadContext } from "../definition/service.ts";
-import { encodeValue, readInput } from "../definition/values.ts";
-import { INPUT, Rejection, SHARD } from "../errors.ts";
-import { methodCapability } from "../replica/capabilities.ts";
-import { encodeWrite, failureOf, type Replica } from "../replica/replica.ts";
+  type ByteWriter,
+  type CommandTable,
+  type IncomingRequest,
+  type ServiceError,
+  Status,
+} from "@dt/rpc";
+import { describe, describeCommand, ReadMode } from "../definition/description.ts";
+import type { ReplicatedService } from "../definition/service.ts";
+import { failureOf } from "../replica/entries.ts";
+import type { Call } from "../shard/shard-context.ts";
+import { type Shard, WRITE } from "../shard/shard.ts";
 import { callerOf } from "./caller.ts";
-import type { Upgrader } from "./upgrader.ts";
 
-/** The running parts of one replica. */
-export interface Shard {
-  readonly shard: number;
-  readonly replica: Replica;
-  readonly group: RaftGroup<Buffer>;
-  readonly upgrader: Upgrader;
-  /** False rejects writes. A committed write that no database can store would also block linearizable reads. */
-  readonly hasSpace: () => boolean;
-}
-
-type Read = (state: unknown, input: unknown, context: ReadContext) => unknown;
-
-/** Adds one command for each method, and the one that describes them. */
-export function addReplicaCommands(table: CommandTable, shard: Shard): void {
-  const { service } = shard.replica;
+/** Adds one command for each method, and the one that describes them. The RPC server sends a `Rejection` that one throws to the caller. */
+export function addReplicaCommands(
+  table: CommandTable,
+  service: ReplicatedService,
+  shard: Shard,
+): void {
   const description = JSON.stringify(describe(service));
   table.on(
     describeCommand(service.name),
     (request) => request.reply(writeText, description),
     `${service.name}/dt.describe`,
   );
-  for (const [name, method] of Object.entries(service.methods)) {
-    const handler = new MethodHandler(shard, name, method);
+  for (const [name, route] of shard.routes) {
+    const isRead = service.methods[name]?.kind === "read";
     table.on(
-      handler.command,
-      (request, body, start, end) => handler.handle(request, body, start, end),
+      route.command,
+      (request, body, start, end) => {
+        const call = new RequestCall(request);
+        if (!isRead) {
+          return shard.handle(route, WRITE, body, start, end, call);
+        }
+        const mode = start < end ? (body[start] as number) : ReadMode.leader;
+        return shard.handle(route, mode, body, Math.min(start + 1, end), end, call);
+      },
       `${service.name}/${name}`,
     );
   }
 }
 
-class MethodHandler {
-  readonly command: number;
-  readonly #shard: Shard;
-  readonly #name: string;
-  readonly #method: Method;
-  readonly #capability: string;
+class RequestCall implements Call {
+  readonly caller: string;
+  readonly #request: IncomingRequest;
 
-  constructor(shard: Shard, name: string, method: Method) {
-    this.command = commandOf(shard.replica.service.name, name, method);
-    this.#shard = shard;
-    this.#name = name;
-    this.#method = method;
-    this.#capability = methodCapability(name, method);
+  constructor(request: IncomingRequest) {
+    this.caller = callerOf(request);
+    this.#request = request;
   }
 
-  /** The RPC server sends a `Rejection` that is thrown here to the caller. */
-  handle(
-    request: IncomingRequest,
-    body: Buffer,
-    start: number,
-    end: number,
-  ): Promise<void> | undefined {
-    const { kind, schema } = this.#method;
-    const mode = kind === "read" && start < end ? (body[start] as number) : -1;
-    const input = readInput(schema, body, mode < 0 ? start : start + 1, end);
-    if (isPromise(input) || !this.#shard.replica.enabled.has(this.#capability)) {
-      return this.#runLater(request, input, mode);
-    }
-    this.#run(request, input, mode);
-    return undefined;
+  get isOver(): boolean {
+    return this.#request.isAnswered;
   }
 
-  async #runLater(request: IncomingRequest, pending: unknown, mode: number): Promise<void> {
-    const { replica, upgrader } = this.#shard;
-    const input = await pending;
-    try {
-      if (!replica.enabled.has(this.#capability)) {
-        await upgrader.require(this.#capability);
-      }
-    } catch (error) {
-      if (!(error instanceof RaftError)) {
-        throw error;
-      }
-      // The upgrade may have been executed, but this call was not.
-      const leader = this.#shard.group.leader();
-      failRequest(
-        request,
-        error.mayHaveExecuted ? new RaftError({ code: "DT_RAFT_NOT_LEADER", leader }) : error,
-      );
+  succeed(result: string | Buffer): void {
+    if (typeof result === "string") {
+      this.#request.reply(writeText, result);
       return;
     }
-    this.#run(request, input, mode);
-  }
-
-  #run(request: IncomingRequest, input: unknown, mode: number): void {
-    const { shard, replica, group } = this.#shard;
-    const wanted = shardOf(input, replica.service);
-    if (wanted !== null && wanted !== shard) {
-      throw new Rejection(
-        SHARD,
-        `the validated input belongs to shard ${wanted}, not ${shard}; a schema must not change the key`,
-      );
-    }
-    const fail = (error: RaftError): void => failRequest(request, error);
-    if (
-      this.#method.kind === "write" &&
-      !this.#shard.hasSpace() &&
-      group.status().role === "leader"
-    ) {
-      fail(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
-    } else if (this.#method.kind === "write") {
-      const payload = encodeWrite(
-        callerOf(request),
-        encodeValue(input, "the schema's output", INPUT),
-      );
-      group.propose(this.command, payload, 0, payload.length, {
-        succeed: (result) => respond(request, result),
-        fail,
-      });
-    } else if (mode === ReadMode.stale) {
-      this.#read(request, input);
+    const failure = failureOf(result);
+    if (failure === null) {
+      this.#request.replyBytes(result);
     } else {
-      group.read({ ready: () => this.#read(request, input), fail }, mode === ReadMode.replica);
+      this.#request.fail(Status.invalid, ...failure);
     }
   }
 
-  #read(request: IncomingRequest, input: unknown): void {
-    const { replica } = this.#shard;
-    const run = this.#method.run as Read;
-    let result: string;
-    try {
-      result = replica.backend.read((state) =>
-        encodeValue(run(state, input, { caller: callerOf(request) }), "the result"),
-      );
-    } catch (error) {
-      request.reject(replica.reject(error, this.#name));
+  fail(error: RaftError | ServiceError): void {
+    if (this.isOver) {
       return;
     }
-    request.reply(writeText, result);
-  }
-}
-
-function respond(request: IncomingRequest, result: Buffer): void {
-  const failure = failureOf(result);
-  if (failure === null) {
-    request.replyBytes(result);
-  } else {
-    request.fail(Status.invalid, ...failure);
+    if (error instanceof RaftError) {
+      failRequest(this.#request, error);
+    } else {
+      this.#request.reject(error);
+    }
   }
 }
 

@@ -20,6 +20,7 @@ import type { ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
 import { loadSqlite } from "../sqlite/connection.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
+import { type ReadyOptions, whenReady } from "./readiness.ts";
 import { addressOf, type RunningService } from "./serve-rpc.ts";
 import { serviceKind } from "./service-kind.ts";
 
@@ -77,6 +78,11 @@ export interface ReplicaOptions
 export interface RunningReplica extends RunningService {
   /** The node of `dt/cluster`. `node.raft.groups()` has the status of its replicas. */
   readonly node: RunningNode;
+  /**
+   * Resolves when all shards exist, and each replica on this node knows its leader and has caught up. In a rolling deploy, wait for
+   * it before you stop the next node. Rejects with DT_SERVICE_UNAVAILABLE, which names the reason, at the timeout or when the node closes.
+   */
+  ready(options?: ReadyOptions): Promise<void>;
 }
 
 export async function serveReplica(
@@ -135,6 +141,7 @@ export async function serveReplica(
   return {
     node,
     endpoint: formatAddress({ host, port: port || node.port }),
+    ready: (given) => whenReady(service, node, closing.signal, given),
     close,
     [Symbol.asyncDispose]: close,
   };

@@ -6,12 +6,12 @@ import {
   type ServerOptions,
   type ServiceContext,
 } from "@dt/rpc";
-import { RepeatLog } from "@dt/rpc/internal";
 import { describe, describeCommand } from "../definition/description.ts";
 import { rpcDefinition } from "../definition/rpc-definition.ts";
 import type { CallContext, Method, RpcService } from "../definition/service.ts";
 import { encodeValue, readInput } from "../definition/values.ts";
 import { asRejection, checker, isUnexpected } from "../errors.ts";
+import { MethodErrors } from "../method-errors.ts";
 import { callerOf } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 
@@ -21,7 +21,7 @@ const DRAIN_MS = 5000;
 export interface RpcServeOptions extends ServerOptions {
   /** The address as `host:port`. Port 0 selects a free port. */
   readonly listen: string | HostPort;
-  /** A logger such as pino. Default: errors go to standard error. */
+  /** A logger such as pino. Default: warnings and errors go to standard error. */
   readonly logger?: Logger | undefined;
   /** Interceptors of `dt/rpc`, such as `RpcMetrics`. Default: none. */
   readonly interceptors?: readonly Interceptor[] | undefined;
@@ -42,9 +42,7 @@ export async function serveRpc(
   const { listen, logger = DEFAULT_LOGGER, interceptors = [], ...serverOptions } = options;
   const address = addressOf(listen, "listen");
   const server = new RpcServer(serverOptions, { logger, interceptors });
-  const errors = new RepeatLog((facts, message) => logger.error(facts, message), {
-    message: "method failed",
-  });
+  const errors = new MethodErrors(service.name, logger);
   const implement =
     (name: string, { schema, run }: Method) =>
     async (body: Buffer, rpc: ServiceContext) => {
@@ -55,7 +53,7 @@ export async function serveRpc(
       } catch (err) {
         const rejection = asRejection(err, name);
         if (isUnexpected(rejection.code) && !rpc.isCancelled) {
-          errors.note(name, { address: undefined, service: service.name, method: name, err });
+          errors.note(name, err);
         }
         throw rejection;
       }

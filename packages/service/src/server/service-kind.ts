@@ -1,21 +1,30 @@
+import { randomUUID } from "node:crypto";
 import type { GroupKind } from "@dt/cluster";
 import type { Logger } from "@dt/raft";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
-import { openReplica } from "../replica/open-replica.ts";
+import { Replica } from "../replica/replica.ts";
+import { ShardContext } from "../shard/shard-context.ts";
+import { Shard } from "../shard/shard.ts";
+import { compareSqliteVersions } from "../shard/sqlite-versions.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 import { addReplicaCommands } from "./replica-commands.ts";
-import { Upgrader } from "./upgrader.ts";
+
+const INPUTS_NOTICE =
+  'with state: "sqlite", every replica runs each write, so writes must not change; deploy database: "sqlite" instead';
 
 /**
  * Turns a service into a group kind, for `startNode`, `dt/server`, and the backup and recovery functions. Register it under the
- * service's name, and add one group for each shard, starting at the service's `groupId`. `serve` does both. By default, errors
- * are logged to standard error.
+ * service's name, and add one group for each shard, starting at the service's `groupId`. `serve` does both. By default, warnings
+ * and errors are logged to standard error.
  */
 export function serviceKind(
   service: ReplicatedService,
   logger: Logger = DEFAULT_LOGGER,
 ): GroupKind<Buffer> {
+  const isSqlite = service.state === "sqlite";
+  const otherVersions = new Set<string>();
+  let needsNotice = isSqlite && service.database === undefined;
   return (groupId, _entry, node) => {
     const shard = groupId - service.groupId;
     if (shard < 0 || shard >= service.shards) {
@@ -24,18 +33,30 @@ export function serviceKind(
         `groupId: ${service.name} has the groups ${service.groupId} to ${last}, not ${groupId}`,
       ]);
     }
-    const replica = openReplica(service, shard, () => node.directory, logger);
-    const hasSpace = service.state === "sqlite" ? node.hasSpace : (): boolean => true;
-    let upgrader: Upgrader | null = null;
+    const replica = new Replica(service, shard, node.directory, logger);
+    let running: { readonly context: ShardContext; readonly shard: Shard } | null = null;
     return {
       stateMachine: replica.stateMachine,
       commands(table, group) {
-        upgrader = new Upgrader(replica, group, logger);
-        replica.isDiverged = () => (group.status().divergedIndex ?? 0) > 0;
-        addReplicaCommands(table, { shard, replica, group, upgrader, hasSpace });
+        const context = new ShardContext(replica, group, logger, () => randomUUID());
+        running = {
+          context,
+          shard: new Shard(shard, context, isSqlite ? node.hasSpace : () => true),
+        };
+        addReplicaCommands(table, service, running.shard);
+        if (isSqlite) {
+          compareSqliteVersions(context, otherVersions);
+        }
+        if (needsNotice) {
+          needsNotice = false;
+          logger.warn({ service: service.name }, INPUTS_NOTICE);
+        }
       },
-      onLeading: (term) => upgrader?.onLeading(term),
-      onStopped: () => replica.close(),
+      onLeading: (term) => running?.shard.onLeading(term),
+      onStopped() {
+        running?.context.close();
+        replica.close();
+      },
     };
   };
 }

@@ -3,7 +3,15 @@ import type * as Sqlite from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { checker, CONSTRAINT, MAX_MESSAGE_LENGTH, Rejection } from "../errors.ts";
 import type { Database, Query, SqlValue } from "./database.ts";
-import { type Access, checkText, deniedReason } from "./sql-rules.ts";
+import { FAILS, type Recording, restore, type Step, SUCCEEDS } from "./recording.ts";
+import {
+  type Access,
+  checkText,
+  deniedReason,
+  isSkipped,
+  kindOf,
+  type StatementKind,
+} from "./sql-rules.ts";
 
 const MAX_STATEMENTS = 500;
 /** The primary result codes that depend on the machine: BUSY, NOMEM, READONLY, INTERRUPT, IOERR, CORRUPT, FULL, CANTOPEN, PROTOCOL, NOLFS and NOTADB. */
@@ -23,6 +31,16 @@ export function loadSqlite(): typeof Sqlite {
   return sqlite as NonNullable<typeof sqlite>;
 }
 
+type How = "get" | "all" | "run";
+type Bound = Exclude<SqlValue, boolean | undefined>;
+
+interface Prepared {
+  readonly statement: Sqlite.StatementSync;
+  readonly text: string;
+  readonly kind: StatementKind;
+  readsBigInts: boolean;
+}
+
 /** A connection on which a service's methods run their statements. It limits what they may do, and sorts their errors. */
 export class Connection {
   /** For dt's own statements, which are not limited. */
@@ -34,21 +52,32 @@ export class Connection {
   });
   /** What the running method may do. Null between methods. */
   access: Access | null = null;
+  /** The entry is in the format of 0.3.0, where `run` fails after it has inserted a rowid that is too large for a number. */
+  isOldEntry = false;
   /** The first fault of the machine since this was reset. The method's later statements fail with it too. */
   fault: Error | null = null;
-  /** A running checksum of the values of writes. SQL is deterministic here, so it covers every change. */
+  /** A running checksum of the values of writes, or of the rowids of replayed statements. */
   checksum = 0;
-  readonly #statements = new Map<Query[0], Sqlite.StatementSync>();
+  /** Receives the changing statements while the leader prepares a write. */
+  recording: Recording | null = null;
+  /** The position in the random sequence of the current write. */
+  random: { draws: number } = { draws: 0 };
+  readonly #statements = new Map<Query[0], Prepared>();
+  /** Replayed statements are not checked, so methods must not share them. */
+  readonly #replayed = new Map<string, Sqlite.StatementSync>();
+  #changes: Sqlite.StatementSync | null = null;
   #denied: string | null = null;
 
   constructor(path: string, isReadOnly: boolean) {
     const { DatabaseSync, constants } = loadSqlite();
     this.db = new DatabaseSync(path, { readOnly: isReadOnly });
     this.db.setAuthorizer((action, first, second, database) => {
+      const { access } = this;
+      if (access !== null && isSkipped(constants, access, action, first)) {
+        return constants.SQLITE_IGNORE;
+      }
       const reason =
-        this.access === null
-          ? null
-          : deniedReason(constants, this.access, action, first, second, database);
+        access === null ? null : deniedReason(constants, access, action, first, second, database);
       this.#denied ??= reason;
       return reason === null ? constants.SQLITE_OK : constants.SQLITE_DENY;
     });
@@ -57,22 +86,62 @@ export class Connection {
   /** Runs the statements of a migration. */
   script(sql: string): void {
     checkText(sql);
+    const { draws } = this.random;
     try {
       this.db.exec(sql);
     } catch (error) {
       throw this.#sort(error);
     }
+    this.recording?.add(sql, draws, SUCCEEDS, []);
   }
 
-  #execute([sql, ...values]: Query, how: "get" | "all" | "run"): unknown {
+  /** Runs a logged statement. Calls `onDifference` unless it does what it did on the leader. Throws a fault of the machine. */
+  replay(text: string, step: Step, onDifference: (what: string, cause?: unknown) => void): void {
+    const [, draws, expected, ...values] = step;
+    this.random.draws = draws;
+    let changes = SUCCEEDS;
+    let cause: unknown;
+    try {
+      if (expected === SUCCEEDS && values.length === 0) {
+        this.db.exec(text);
+      } else {
+        const done = this.#replayedStatement(text).run(
+          ...values.map((value) => toBound(restore(value))),
+        );
+        changes = expected === SUCCEEDS ? SUCCEEDS : Number(done.changes);
+        this.checksum += Number(BigInt.asUintN(32, BigInt(done.lastInsertRowid)));
+      }
+    } catch (error) {
+      changes = FAILS;
+      cause = this.#sort(error);
+      if (this.fault !== null) {
+        throw this.fault;
+      }
+    }
+    if (changes !== expected) {
+      onDifference(
+        `${JSON.stringify(text.slice(0, 200))} ${describe(changes)} here, but ${describe(expected)} there`,
+        cause,
+      );
+    }
+  }
+
+  /** Call it when the schema has changed. Node 24.11 would otherwise return the old columns of `SELECT *` once more. */
+  forgetStatements(): void {
+    this.#statements.clear();
+    this.#replayed.clear();
+  }
+
+  #execute([sql, ...values]: Query, how: How): unknown {
     if (this.access === null) {
       throw new Error("the database is valid only until the method returns");
     }
     if (this.fault !== null) {
       throw this.fault;
     }
+    const { recording } = this;
     const bound = values.map(toBound);
-    if (this.access !== "read") {
+    if (this.access !== "read" && recording === null) {
       for (const value of bound) {
         this.checksum = crc32(
           value instanceof Uint8Array ? value : `${String(value)};`,
@@ -81,22 +150,67 @@ export class Connection {
       }
     }
     try {
-      return (this.#statements.get(sql) ?? this.#prepare(sql))[how](...bound);
+      const prepared = this.#statements.get(sql) ?? this.#prepare(sql);
+      if (recording === null || prepared.kind === "query") {
+        const isWide = how === "run" && !this.isOldEntry;
+        const result = run(prepared, how, bound, isWide);
+        return isWide ? narrow(result, how) : result;
+      }
+      return narrow(this.#record(recording, prepared, how, values, bound), how);
     } catch (error) {
       throw this.#sort(error);
     }
   }
 
-  #prepare(sql: Query[0]): Sqlite.StatementSync {
+  /** Returns integers as bigints, because a conversion that throws would look like a statement that has failed. */
+  #record(
+    recording: Recording,
+    prepared: Prepared,
+    how: How,
+    values: SqlValue[],
+    bound: Bound[],
+  ): unknown {
+    recording.checkSize();
+    const { draws } = this.random;
+    let changes = FAILS;
+    try {
+      const result = run(prepared, how, bound, true);
+      if (prepared.kind === "other") {
+        changes = SUCCEEDS;
+      } else if (how === "run") {
+        changes = Number((result as Sqlite.StatementResultingChanges).changes);
+      } else {
+        this.#changes ??= this.db.prepare("SELECT changes() AS count");
+        changes = Number(this.#changes.get()?.["count"]);
+      }
+      return result;
+    } finally {
+      recording.add(prepared.text, draws, changes, values);
+    }
+  }
+
+  #prepare(sql: Query[0]): Prepared {
     const text = typeof sql === "string" ? sql : sql.join("?");
     checkText(text, true);
-    const statement = this.db.prepare(text);
+    const prepared = {
+      statement: this.db.prepare(text),
+      text,
+      kind: kindOf(text),
+      readsBigInts: false,
+    };
     // A migration may do more than a write, so its statements must be checked again there.
-    if (this.access !== "migration") {
-      if (this.#statements.size === MAX_STATEMENTS) {
-        this.#statements.clear();
-      }
-      this.#statements.set(sql, statement);
+    if (this.access === "read" || this.access === "write") {
+      keep(this.#statements, sql, prepared);
+    }
+    return prepared;
+  }
+
+  #replayedStatement(text: string): Sqlite.StatementSync {
+    let statement = this.#replayed.get(text);
+    if (statement === undefined) {
+      statement = this.db.prepare(text);
+      statement.setReadBigInts(true);
+      keep(this.#replayed, text, statement);
     }
     return statement;
   }
@@ -118,12 +232,60 @@ export class Connection {
   }
 }
 
+function keep<Key, Value>(cache: Map<Key, Value>, key: Key, value: Value): void {
+  if (cache.size === MAX_STATEMENTS) {
+    cache.clear();
+  }
+  cache.set(key, value);
+}
+
+function run(prepared: Prepared, how: How, bound: Bound[], readsBigInts: boolean): unknown {
+  if (prepared.readsBigInts !== readsBigInts) {
+    prepared.readsBigInts = readsBigInts;
+    prepared.statement.setReadBigInts(readsBigInts);
+  }
+  return prepared.statement[how](...bound);
+}
+
+/** Converts the bigints of a result to numbers. A rowid that is too large fails only a method that reads it. */
+function narrow(result: unknown, how: How): unknown {
+  if (how === "run") {
+    const { changes, lastInsertRowid: rowid } = result as Sqlite.StatementResultingChanges;
+    const counted = { changes: Number(changes), lastInsertRowid: Number(rowid) };
+    return Number.isSafeInteger(counted.lastInsertRowid)
+      ? counted
+      : Object.defineProperty(counted, "lastInsertRowid", { get: () => toNumber(rowid) });
+  }
+  for (const row of (how === "all" ? result : [result]) as Record<string, unknown>[]) {
+    for (const key in row) {
+      const value = row[key];
+      row[key] = typeof value === "bigint" ? toNumber(value) : value;
+    }
+  }
+  return result;
+}
+
+function toNumber(integer: number | bigint): number {
+  if (!Number.isSafeInteger(Number(integer))) {
+    throw new RangeError(`${integer} is too large for a number; select it with CAST(... AS TEXT)`);
+  }
+  return Number(integer);
+}
+
+function describe(changes: number): string {
+  if (changes === FAILS) {
+    return "failed";
+  }
+  return changes === SUCCEEDS ? "succeeded" : `changed ${changes} rows`;
+}
+
 /** `node:sqlite` binds every number as a real, so a text column would store 1 as "1.0". */
-function toBound(value: SqlValue): Exclude<SqlValue, boolean | undefined> {
+function toBound(value: SqlValue): Bound {
   if (typeof value === "boolean" || (typeof value === "number" && Number.isSafeInteger(value))) {
     return BigInt(value);
   }
-  if (typeof value === "object" && value !== null && !(value instanceof Uint8Array)) {
+  const isObject = typeof value === "object" && value !== null && !(value instanceof Uint8Array);
+  if (isObject || typeof value === "function" || typeof value === "symbol") {
     throw new TypeError("a SQL value must not be an object or an array; use JSON.stringify");
   }
   return value ?? null;

@@ -10,6 +10,6 @@ export interface Database {
   get<Row = Record<string, string | number | null>>(...query: Query): Row | undefined;
   /** Returns all rows. */
   all<Row = Record<string, string | number | null>>(...query: Query): Row[];
-  /** Returns the number of changed rows, and the last rowid that this call has inserted, or else 0. */
+  /** Returns the number of changed rows, and the last rowid that this call has inserted, or else 0. Reading a rowid above 2^53 throws. */
   run(...query: Query): { readonly changes: number; readonly lastInsertRowid: number };
 }

@@ -1,6 +1,8 @@
 import { createHash } from "node:crypto";
 import type { DatabaseSync, SQLInputValue, SQLOutputValue, StatementSync } from "node:sqlite";
+import type { WriteStart } from "../replica/backend.ts";
 import { loadSqlite } from "./connection.ts";
+import { keywordsOf } from "./sql-rules.ts";
 
 const MAX_BLOB_BYTES = 1 << 20;
 /** The date functions, with the positions of their time values. */
@@ -20,15 +22,22 @@ const statements = new Map<string, StatementSync>();
 
 /**
  * Replaces SQLite's clock and random numbers with values that derive from the log entry, also in column defaults and triggers.
- * The date functions count as nondeterministic, so no index can depend on a value of 'now'.
+ * A function cannot tell whether it runs for an index or a generated column, which must not depend on the time. So a date
+ * function that one of them uses rejects 'now' everywhere.
  */
 export class ReplicatedFunctions {
-  #index = 0;
+  /** The number of random values that the current write has drawn. */
+  draws = 0;
+  readonly #db: DatabaseSync;
+  #seed: WriteStart["seed"] = 0;
   #timestampMs = 0;
-  #draws = 0;
+  /** The date functions that an index or a generated column uses. */
+  #indexed: ReadonlySet<string> = new Set();
+  /** The date functions that have read the clock in the current write. */
+  readonly #timed = new Set<string>();
 
   constructor(db: DatabaseSync) {
-    const options = { useBigIntArguments: true };
+    this.#db = db;
     db.function("random", () => this.#bytes(8).readBigInt64BE());
     db.function("randomblob", (length) =>
       this.#bytes(Math.max(1, Math.trunc(Number(length)) || 1)),
@@ -36,16 +45,42 @@ export class ReplicatedFunctions {
     db.function("current_timestamp", () => this.#evaluate("datetime", []));
     db.function("current_date", () => this.#evaluate("date", []));
     db.function("current_time", () => this.#evaluate("time", []));
+    this.allowInIndexes(true);
+  }
+
+  /** Whether an index or a generated column may use a date function. 0.3.0 did not allow that. */
+  allowInIndexes(deterministic: boolean): void {
+    const options = { useBigIntArguments: true, varargs: true, deterministic };
     for (const name of Object.keys(TIME_VALUES)) {
-      db.function(name, { ...options, varargs: true }, (...args) => this.#evaluate(name, args));
+      this.#db.function(name, options, (...args) => this.#evaluate(name, args, true));
     }
   }
 
   /** Starts the next entry. */
-  reset({ index, timestampMs }: { readonly index: number; readonly timestampMs: number }): void {
-    this.#index = index;
+  reset({ seed, timestampMs }: WriteStart): void {
+    this.#seed = seed;
     this.#timestampMs = timestampMs;
-    this.#draws = 0;
+    this.draws = 0;
+    if (this.#timed.size > 0) {
+      this.#timed.clear();
+    }
+  }
+
+  /** An index or a generated column uses a date function. */
+  get isIndexed(): boolean {
+    return this.#indexed.size > 0;
+  }
+
+  readSchema(): void {
+    this.#indexed = indexedFunctions(this.#db);
+  }
+
+  /** Throws if the current migration may have stored the time in an index or a generated column. */
+  checkMigration(): void {
+    const name = [...indexedFunctions(this.#db)].find((each) => this.#timed.has(each));
+    if (name !== undefined) {
+      throw timeInIndex(name);
+    }
   }
 
   #bytes(outputLength: number): Buffer {
@@ -53,11 +88,11 @@ export class ReplicatedFunctions {
       throw new RangeError(`randomblob is limited to ${MAX_BLOB_BYTES} bytes`);
     }
     return createHash("shake128", { outputLength })
-      .update(`${this.#index} ${this.#timestampMs} ${this.#draws++}`)
+      .update(`${this.#seed} ${this.#timestampMs} ${this.draws++}`)
       .digest();
   }
 
-  #evaluate(name: string, given: readonly SQLOutputValue[]): SQLInputValue {
+  #evaluate(name: string, given: readonly SQLOutputValue[], mayBeIndexed = false): SQLInputValue {
     const now = new Date(this.#timestampMs).toISOString();
     const args = [...given];
     // SQLite reads a word in a blob too, and only up to a NUL character.
@@ -77,6 +112,13 @@ export class ReplicatedFunctions {
         args.splice(at, 1, now, ...(name === "timediff" ? [] : ["subsec"]));
       }
     }
+    const readsClock = args.some((value, at) => value !== given[at]);
+    if (readsClock && mayBeIndexed) {
+      if (this.#indexed.has(name)) {
+        throw timeInIndex(name);
+      }
+      this.#timed.add(name);
+    }
     const sql = `SELECT ${name}(${args.map(() => "?").join()}) AS value`;
     let statement = statements.get(sql);
     if (statement === undefined) {
@@ -86,4 +128,37 @@ export class ReplicatedFunctions {
     }
     return statement.get(...args)?.["value"] ?? null;
   }
+}
+
+function timeInIndex(name: string): Error {
+  return new Error(
+    `an index or a generated column uses ${name}(), so it does not accept 'now'; outside of them, pass CURRENT_TIMESTAMP instead`,
+  );
+}
+
+function indexedFunctions(db: DatabaseSync): Set<string> {
+  const rows = db
+    .prepare(
+      "SELECT type, sql FROM sqlite_schema WHERE type IN ('index', 'table') AND sql NOT NULL",
+    )
+    .all();
+  const expressions = rows.flatMap(({ type, sql }) => {
+    // A function's name may be quoted.
+    const text = keywordsOf(String(sql).replaceAll(/["`[](\w+)["`\]]/gu, " $1 "));
+    return type === "index" ? text.slice(text.indexOf("(")) : generatedValues(text);
+  });
+  const isUsed = (name: string): boolean =>
+    expressions.some((text) => new RegExp(`\\b${name}\\s*\\(`, "iu").test(text));
+  return new Set(Object.keys(TIME_VALUES).filter(isUsed));
+}
+
+/** The expressions in `AS (...)` of a table's definition. */
+function generatedValues(definition: string): string[] {
+  return Array.from(definition.matchAll(/\bAS\s*\(/giu), ({ index, 0: opening }) => {
+    let end = index + opening.length;
+    for (let depth = 1; depth > 0 && end < definition.length; end++) {
+      depth += Number(definition[end] === "(") - Number(definition[end] === ")");
+    }
+    return definition.slice(index, end);
+  });
 }

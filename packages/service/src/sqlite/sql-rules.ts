@@ -1,7 +1,13 @@
 import type { constants } from "node:sqlite";
 
-/** What a method may do in the database. */
-export type Access = "read" | "write" | "migration";
+/**
+ * What a method may do in the database. A migration that 0.3.0 has logged keeps that version's rules, because one that failed must
+ * fail again. The leader has already checked a replayed migration.
+ */
+export type Access = "read" | "write" | "migration" | "old migration" | "replayed migration";
+
+/** What a statement does: it only reads, it changes rows, or it does something else. */
+export type StatementKind = "query" | "rows" | "other";
 
 /** Strings, quoted names and comments. */
 const NOT_KEYWORDS = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[^]*?(?:\*\/|$)/gu;
@@ -24,7 +30,7 @@ const LOCAL_TABLES = /^(?:_dt_|dbstat$|sqlite_dbpage$)/iu;
  * it nor make its commit fail.
  */
 export function checkText(sql: string, isSingle: boolean = false): void {
-  const keywords = sql.replaceAll(NOT_KEYWORDS, " ");
+  const keywords = keywordsOf(sql);
   if (/\bROLLBACK\b/iu.test(keywords)) {
     throw new Error("ROLLBACK is not allowed; use ABORT, or throw to undo the call");
   }
@@ -33,6 +39,55 @@ export function checkText(sql: string, isSingle: boolean = false): void {
   }
   if (isSingle && /;\s*[^\s;]/u.test(keywords) && !/\bTRIGGER\b/iu.test(keywords)) {
     throw new Error("a query must be one statement");
+  }
+}
+
+/** Removes what is not a keyword, a name or punctuation. */
+export function keywordsOf(sql: string): string {
+  return sql.replaceAll(NOT_KEYWORDS, " ");
+}
+
+export function kindOf(sql: string): StatementKind {
+  const keywords = keywordsOf(sql);
+  const first = /\w+/u.exec(keywords)?.[0].toUpperCase() ?? "";
+  if (first === "WITH") {
+    return /\b(?:INSERT|UPDATE|DELETE|REPLACE\s+INTO)\b/iu.test(keywords) ? "rows" : "query";
+  }
+  if (["INSERT", "REPLACE", "UPDATE", "DELETE"].includes(first)) {
+    return "rows";
+  }
+  return ["SELECT", "VALUES", "PRAGMA", "EXPLAIN"].includes(first) ? "query" : "other";
+}
+
+/**
+ * Whether a migration runs with foreign key actions. SQLite can turn them off only before a transaction, so the text of the
+ * script or the function decides. With `protectsChildren`, dropping a table never deletes the rows that refer to it.
+ */
+export function usesForeignKeys(migration: unknown, protectsChildren: boolean): boolean {
+  const text = String(migration);
+  const isTurnedOff = /\bPRAGMA\s+foreign_keys\s*[=(]\s*['"]?(?:OFF|FALSE|NO|0)\b/iu.test(text);
+  return !isTurnedOff && !(protectsChildren && /\bDROP\s+TABLE\b/iu.test(text));
+}
+
+/** Whether SQLite should skip this part of a migration. Schema tools write it, and dt does the same around the migration. */
+export function isSkipped(
+  codes: typeof constants,
+  access: Access,
+  action: number,
+  first: string | null,
+): boolean {
+  if (access !== "migration" && access !== "replayed migration") {
+    return false;
+  }
+  switch (action) {
+    case codes.SQLITE_TRANSACTION:
+      return true;
+    case codes.SQLITE_PRAGMA:
+      return /^(?:defer_)?foreign_keys$/iu.test(first ?? "");
+    case codes.SQLITE_ANALYZE:
+      return LOCAL_TABLES.test(first ?? "");
+    default:
+      return false;
   }
 }
 
@@ -45,6 +100,9 @@ export function deniedReason(
   second: string | null,
   database: string | null,
 ): string | null {
+  if (access === "replayed migration") {
+    return null;
+  }
   switch (action) {
     case codes.SQLITE_SELECT:
     case codes.SQLITE_RECURSIVE:
@@ -56,7 +114,9 @@ export function deniedReason(
     case codes.SQLITE_PRAGMA: {
       const name = first?.toLowerCase() ?? "";
       const isAllowed = PRAGMAS.has(name) && !(name === "page_size" && second !== null);
-      return isAllowed ? null : `PRAGMA ${first} is not allowed`;
+      // SQLite runs it when a column is added to a STRICT table, or has a CHECK or a generated value.
+      const isCheck = access === "migration" && name === "quick_check";
+      return isAllowed || isCheck ? null : `PRAGMA ${first} is not allowed`;
     }
     case codes.SQLITE_TRANSACTION:
     case codes.SQLITE_SAVEPOINT:
@@ -70,7 +130,7 @@ export function deniedReason(
     case codes.SQLITE_DELETE:
       return LOCAL_TABLES.test(first ?? "") ? `the table ${first} is reserved` : null;
     default:
-      if (access !== "migration") {
+      if (access === "read" || access === "write") {
         return "only a migration may change the schema";
       }
       if (database === "temp") {

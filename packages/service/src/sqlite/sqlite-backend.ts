@@ -3,10 +3,14 @@ import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { StateStore, StoreRecord, StoreRecords } from "@dt/raft";
 import { ServiceError, Status } from "@dt/rpc";
-import { UNAVAILABLE } from "../errors.ts";
-import type { Backend, Progress, Storage } from "../replica/backend.ts";
+import { CONSTRAINT, Rejection, UNAVAILABLE } from "../errors.ts";
+import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
+import { EntryKind } from "../replica/entries.ts";
+import type { Progress } from "../replica/progress.ts";
 import { Connection } from "./connection.ts";
 import type { Database } from "./database.ts";
+import { EffectParts } from "./effect-parts.ts";
+import type { Recording, Step } from "./recording.ts";
 import { ReplicatedFunctions } from "./replicated-functions.ts";
 import { removeCopies, restoreDatabase, streamDatabase } from "./snapshots.ts";
 import { addRowidGuards, checksumTables, dropRowidGuards } from "./tables.ts";
@@ -21,9 +25,12 @@ const SETUP = `
 const SYNC =
   "INSERT INTO _dt_service VALUES ('syncs', 1) ON CONFLICT DO UPDATE SET value = value + 1";
 
+const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
+
 const STATEMENTS = {
   begin: "BEGIN IMMEDIATE",
   commit: "COMMIT",
+  rollback: "ROLLBACK",
   savepoint: "SAVEPOINT call",
   release: "RELEASE call",
   undo: "ROLLBACK TO call",
@@ -34,15 +41,22 @@ const STATEMENTS = {
   save: "REPLACE INTO _dt_service VALUES ('progress', ?)",
 };
 
-/** Keeps the state in a SQLite file. A batch of entries is one transaction, and each entry is a savepoint in it. */
+/** Keeps the state in a SQLite file. A batch of entries is one transaction, and each run of a method is a savepoint in it. */
 export class SqliteBackend implements Backend {
   readonly state: Database;
+  readonly canSave = true;
+  readonly remedy: string;
+  readonly parts: EffectParts;
   readonly #path: string;
   readonly #writer: Connection;
   /** Sees only committed batches, and cannot write. */
   readonly #reader: Connection;
   readonly #functions: ReplicatedFunctions;
   readonly #sql: Readonly<Record<keyof typeof STATEMENTS, StatementSync>>;
+  #isRestoring = false;
+  /** The open transaction may have changed the schema. */
+  #hasMigrated = false;
+  #hasForeignKeys = true;
 
   constructor(directory: string) {
     this.#path = join(directory, "state.db");
@@ -51,7 +65,9 @@ export class SqliteBackend implements Backend {
     const { db } = this.#writer;
     try {
       this.#functions = new ReplicatedFunctions(db);
+      this.#writer.random = this.#functions;
       db.exec(SETUP);
+      this.#functions.readSchema();
       addRowidGuards(db);
       // `run` returns the last rowid, which an input can make too large for a number.
       const prepared = Object.entries(STATEMENTS).map(
@@ -65,6 +81,8 @@ export class SqliteBackend implements Backend {
       throw error;
     }
     this.state = this.#writer.database;
+    this.parts = new EffectParts(db);
+    this.remedy = `If another replica is right, stop this node and delete ${directory}, which the next start rebuilds`;
   }
 
   attach(progress: Progress): Storage {
@@ -77,19 +95,19 @@ export class SqliteBackend implements Backend {
       begin: () => void this.#sql.begin.run(),
       commit: (records) => this.#commit(records, progress),
       rollback: () => {
-        this.#writer.access = null;
-        if (db.isTransaction) {
-          db.exec("ROLLBACK");
-        }
+        this.#rollBack();
         progress.load(progressOf(db));
       },
       sync: () => db.exec(`PRAGMA synchronous = FULL; ${SYNC}; PRAGMA synchronous = NORMAL`),
     };
     return {
       appliesAsync: true,
+      // It may have to start its transaction again, without foreign keys.
+      isolatedBizType: EntryKind.migration,
       store,
       streamSnapshot: () => streamDatabase(this.#path),
       restoreSnapshot: async (chunks) => {
+        this.#isRestoring = true;
         dropRowidGuards(db);
         await restoreDatabase(this.#path, chunks, (received) => {
           received.exec("BEGIN; DELETE FROM _dt_raft");
@@ -99,31 +117,101 @@ export class SqliteBackend implements Backend {
         });
         progress.load(progressOf(db));
         addRowidGuards(db);
+        this.#readSchema();
+        this.#isRestoring = false;
       },
     };
   }
 
-  beginWrite(
-    entry: { readonly index: number; readonly timestampMs: number },
-    isMigration: boolean,
-  ): void {
-    const writer = this.#writer;
-    this.#sql.savepoint.run();
-    this.#sql.resetRowid.run();
-    if (isMigration) {
-      dropRowidGuards(writer.db);
+  tryOut(work: () => void, foreignKeys: boolean): boolean {
+    if (this.#writer.db.isTransaction || this.#isRestoring) {
+      return false;
     }
-    this.#functions.reset(entry);
-    writer.fault = null;
-    writer.checksum = 0;
-    writer.access = isMigration ? "migration" : "write";
+    try {
+      this.#setForeignKeys(foreignKeys);
+      this.#sql.begin.run();
+      work();
+    } finally {
+      this.#rollBack();
+    }
+    return true;
   }
 
-  migrate(state: unknown, migration: string | ((state: never) => void)): void {
-    if (typeof migration === "string") {
-      this.#writer.script(migration);
-    } else {
-      migration(state as never);
+  /** Within `tryOut`: the next write adds its changing statements to `recording`. */
+  record(recording: Recording): void {
+    this.#writer.recording = recording;
+  }
+
+  /**
+   * Runs logged statements. They need no savepoint, because an error stops the replica or repeats the batch. Returns a checksum of
+   * the rowids that they have inserted.
+   */
+  replay(
+    start: WriteStart,
+    texts: readonly string[],
+    steps: readonly Step[],
+    isMigration: boolean,
+    onDifference: (what: string, cause?: unknown) => void,
+  ): number {
+    const writer = this.#writer;
+    if (steps.length === 0) {
+      return 0;
+    }
+    this.#start(start, isMigration);
+    writer.access = isMigration ? "replayed migration" : null;
+    for (const step of steps) {
+      writer.replay(texts[step[0]] as string, step, onDifference);
+    }
+    writer.access = null;
+    if (isMigration) {
+      addRowidGuards(writer.db);
+    }
+    return writer.checksum;
+  }
+
+  suspendForeignKeys(): void {
+    // The pragma has no effect inside a transaction.
+    this.#sql.rollback.run();
+    this.#setForeignKeys(false);
+    this.#sql.begin.run();
+  }
+
+  beginWrite(start: WriteStart, isMigration: boolean): void {
+    const writer = this.#writer;
+    this.#sql.savepoint.run();
+    this.#start(start, isMigration);
+    writer.isOldEntry = typeof start.seed === "number";
+    const migration = writer.isOldEntry ? "old migration" : "migration";
+    writer.access = isMigration ? migration : "write";
+  }
+
+  migrate(migrations: readonly Migration[]): void {
+    const writer = this.#writer;
+    const { isOldEntry } = writer;
+    // A schema that already has such an index could not be read without the permission.
+    const restricts = isOldEntry && !this.#functions.isIndexed;
+    try {
+      if (restricts) {
+        this.#functions.allowInIndexes(false);
+      }
+      for (const migration of migrations) {
+        if (typeof migration === "string") {
+          writer.script(migration);
+        } else {
+          migration(this.state as never);
+        }
+      }
+    } finally {
+      if (restricts) {
+        this.#functions.allowInIndexes(true);
+      }
+    }
+    this.#functions.checkMigration();
+    const orphan = this.#hasForeignKeys ? undefined : writer.db.prepare(FIND_ORPHAN).get();
+    if (orphan !== undefined) {
+      const { child, parent } = orphan;
+      const message = `FOREIGN KEY constraint failed: a row of ${String(child)} has no parent in ${String(parent)}`;
+      throw new Rejection(CONSTRAINT, message);
     }
   }
 
@@ -142,7 +230,7 @@ export class SqliteBackend implements Backend {
     writer.access = null;
     if (failed !== null) {
       this.#sql.undo.run();
-    } else if (access === "migration") {
+    } else if (access !== "write") {
       addRowidGuards(writer.db);
     }
     this.#sql.release.run();
@@ -182,6 +270,53 @@ export class SqliteBackend implements Backend {
     }
     sql.save.run(progress.save());
     sql.commit.run();
+    this.#afterTransaction();
+  }
+
+  #rollBack(): void {
+    const writer = this.#writer;
+    writer.access = null;
+    writer.recording = null;
+    if (writer.db.isTransaction) {
+      this.#sql.rollback.run();
+    }
+    this.#afterTransaction();
+  }
+
+  #afterTransaction(): void {
+    this.#setForeignKeys(true);
+    if (this.#hasMigrated) {
+      this.#hasMigrated = false;
+      this.#readSchema();
+    }
+  }
+
+  #start(start: WriteStart, isMigration: boolean): void {
+    const writer = this.#writer;
+    this.#sql.resetRowid.run();
+    if (isMigration) {
+      writer.forgetStatements();
+      this.#hasMigrated = true;
+      dropRowidGuards(writer.db);
+    }
+    this.#functions.reset(start);
+    writer.fault = null;
+    writer.checksum = 0;
+  }
+
+  #readSchema(): void {
+    this.#functions.readSchema();
+    this.#writer.forgetStatements();
+    this.#reader.forgetStatements();
+    // A connection learns of a new schema only when a statement runs.
+    this.#reader.db.exec("SELECT count(*) FROM sqlite_schema");
+  }
+
+  #setForeignKeys(isOn: boolean): void {
+    if (this.#hasForeignKeys !== isOn) {
+      this.#writer.db.exec(`PRAGMA foreign_keys = ${isOn}`);
+      this.#hasForeignKeys = isOn;
+    }
   }
 }
 

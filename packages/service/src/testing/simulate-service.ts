@@ -1,172 +1,228 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { isPromise } from "@dt/codec/internal";
-import type { AsyncStateMachine, Logger, StateMachine } from "@dt/raft";
+import type { RaftGroup, StateMachine } from "@dt/raft";
 import {
   type SimRandom,
-  type SimulatedCommand,
+  type SimulatedCluster,
   simulateStateMachine,
+  type SimulationDriver,
   type SimulationReport,
 } from "@dt/raft/testing";
-import { commandOf } from "../definition/description.ts";
 import type { Method, ReplicatedService } from "../definition/service.ts";
-import { encodeValue, readInput } from "../definition/values.ts";
-import { checker, FAILED, INPUT, MethodError } from "../errors.ts";
-import { MemoryBackend } from "../memory/memory-backend.ts";
-import { capabilitiesOf } from "../replica/capabilities.ts";
-import { openReplica } from "../replica/open-replica.ts";
-import { encodeWrite, type Entry, failureOf, type Replica, UPGRADE } from "../replica/replica.ts";
+import { checker } from "../errors.ts";
+import { Fit } from "../replica/capabilities.ts";
+import { type NextCall, SimulatedClient } from "./simulated-client.ts";
+import { SimulatedReplicas } from "./simulated-replicas.ts";
 
-/** A write of a service: its name, its input, and optionally the caller. */
+const CLIENTS = 5;
+
+/** A call of a service: the method's name, its input, and optionally the caller. */
 export type SimulatedWrite<S extends ReplicatedService> = {
   [Name in keyof S["methods"]]: S["methods"][Name] extends Method<infer Input>
     ? readonly [method: Name, input: Input, caller?: string]
     : never;
 }[keyof S["methods"]];
 
+type CallOfAny<Later extends ReplicatedService> = Later extends unknown
+  ? SimulatedWrite<Later>
+  : never;
+
 /** The load of `simulateService`. */
-export interface ServiceWorkload<S extends ReplicatedService> {
-  /** Determines the writes and the faults, so a failure can be reproduced. */
+export interface ServiceWorkload<
+  S extends ReplicatedService,
+  Later extends readonly ReplicatedService[] = [],
+> {
+  /** Determines the calls and the faults, so a failure can be reproduced. */
   readonly seed: number;
   /** Generates the next write. It must use only `random` for randomness. Its input must pass a synchronous schema. */
-  readonly write: (random: SimRandom) => SimulatedWrite<S>;
+  readonly write: (random: SimRandom) => SimulatedWrite<S> | CallOfAny<Later[number]>;
+  /** Generates the next read, in the same way. A read that throws an unexpected error fails the run, so it can check an invariant. Default: none. */
+  readonly read?: ((random: SimRandom) => SimulatedWrite<S> | CallOfAny<Later[number]>) | undefined;
+  /**
+   * The versions that follow the first one. Each is deployed node by node during the faults, sometimes after a canary that is
+   * withdrawn. List an earlier version again to roll back. Only the migrations of the last version must succeed. Default: none.
+   */
+  readonly deploys?: Later | undefined;
 }
 
 /**
- * Runs one shard of a service on three nodes in this process, in virtual time, with crashes, power failures, partitions and
- * snapshots. Rejects if the replicas differ, or if their state is not that of one node that applied every committed write
- * once. Also rejects if a method throws an unexpected error, or breaks a rule for state in memory. Run it with many seeds.
+ * Runs one shard of a service on three nodes in this process, in virtual time, with crashes, power failures, partitions, snapshots
+ * and deploys. Rejects if the replicas differ or stop, if a write is lost or applied twice, or if a read is stale. Also rejects if a
+ * method throws an unexpected error, or breaks a rule for state in memory. Run it with many seeds.
  */
-export async function simulateService<S extends ReplicatedService>(
+export async function simulateService<
+  S extends ReplicatedService,
+  const Later extends readonly ReplicatedService[] = [],
+>(
   service: S,
-  { seed, write }: ServiceWorkload<S>,
+  { seed, write, read, deploys }: ServiceWorkload<S, Later>,
 ): Promise<SimulationReport> {
-  const run = new Run(service);
-  const workload = {
-    command: (random: SimRandom) =>
-      run.command(() => write(random) as readonly [string, unknown, string?]),
-    state: (machine: StateMachine) => (run.digest = run.replicaOf(machine).digest(Infinity)),
+  const versions = [service, ...(deploys ?? [])];
+  const run = new Run(
+    versions,
+    checked(versions, "write", write),
+    read && checked(versions, "read", read),
+  );
+  const { replicas, history } = run;
+  const shared = {
+    driver: run,
+    command: () => ({ payload: Buffer.alloc(0) }),
+    state: (machine: StateMachine) => replicas.of(machine).replica.digest(Infinity),
   };
   try {
     const report = await simulateStateMachine(
       seed,
       service.state === "sqlite"
         ? {
-            ...workload,
+            ...shared,
             open: (directory) => run.open(directory),
-            close: (machine) => run.replicaOf(machine).close(),
+            close: (machine) => replicas.of(machine).replica.close(),
           }
-        : { ...workload, create: () => run.open("") },
+        : { ...shared, create: () => run.open(null) },
     );
-    await run.replay();
-    return report;
+    const applied = replicas.writes.size;
+    if (applied < history.answered || applied > history.answered + history.unknown) {
+      replicas.fail(`${history.answered} writes were acknowledged, but ${applied} were applied`);
+    }
+    return { ...report, writes: history.answered };
   } finally {
     run.throwFirstError();
   }
 }
 
-class Run {
-  /** The digest of the replicas at the end. */
-  digest = "";
-  readonly #service: ReplicatedService;
-  readonly #replicas = new Map<StateMachine, Replica>();
-  /** Every entry that a replica has applied, by index. Each acknowledged write is among them. */
-  readonly #entries = new Map<number, Entry>();
-  #error: Error | null = null;
-  readonly #logger: Logger = {
-    debug() {},
-    info() {},
-    warn() {},
-    error: (facts, message) => {
-      const { method, problem, err } = facts as {
-        method?: string;
-        problem?: string;
-        err?: unknown;
-      };
-      this.#error ??= new MethodError(FAILED, problem ?? `${method}: ${message}`, { cause: err });
-    },
+/** Makes the generator reject a method that no version has. */
+function checked(
+  versions: readonly ReplicatedService[],
+  kind: "write" | "read",
+  next: (random: SimRandom) => unknown,
+): NextCall {
+  return (random) => {
+    const call = next(random) as ReturnType<NextCall>;
+    const isKnown = versions.some(({ methods }) => methods[call[0]]?.kind === kind);
+    checker.reject(isKnown ? [] : [`${kind}: ${call[0]} is not a ${kind} of ${versions[0]?.name}`]);
+    return call;
   };
+}
 
-  constructor(service: ReplicatedService) {
-    this.#service = service;
+/** Runs the clients, and deploys the versions as an operator does. */
+class Run implements SimulationDriver<StateMachine> {
+  readonly replicas: SimulatedReplicas;
+  readonly history = { answered: 0, unknown: 0, index: 0 };
+  readonly #deploys: number;
+  readonly #write: NextCall;
+  readonly #read: NextCall | undefined;
+  /** The deploy with which each node starts next. */
+  readonly #installed = new Map<number, number>();
+  #clients: SimulatedClient[] = [];
+  #starting = 0;
+
+  constructor(versions: readonly ReplicatedService[], write: NextCall, read: NextCall | undefined) {
+    this.replicas = new SimulatedReplicas(versions);
+    this.#deploys = versions.length;
+    this.#write = write;
+    this.#read = read;
   }
 
-  replicaOf(machine: StateMachine): Replica {
-    return this.#replicas.get(machine) as Replica;
+  onStart(nodeId: number): void {
+    this.#starting = nodeId;
   }
 
-  open(directory: string): StateMachine {
-    const replica = openReplica(this.#service, 0, () => directory, this.#logger);
-    if (replica.backend instanceof MemoryBackend) {
-      replica.backend.isStrict = true;
-    }
-    const machine: StateMachine = {
-      ...replica.stateMachine,
-      applyBatch: (entries, results) => {
-        while (entries.next()) {
-          const { index, bizType, timestampMs, start, end } = entries;
-          const buf = Buffer.from(entries.buf.subarray(start, end));
-          this.#entries.set(index, { index, bizType, timestampMs, buf, start: 0, end: buf.length });
-          const result = replica.apply(entries);
-          const failure = bizType === UPGRADE ? failureOf(result) : null;
-          this.#error ??=
-            failure && new MethodError(FAILED, `a migration failed with ${failure.join(": ")}`);
-          results.push(result);
-        }
-      },
-    };
-    this.#replicas.set(machine, replica);
-    return machine;
+  open(directory: string | null): StateMachine {
+    return this.replicas.open(this.#installed.get(this.#starting) ?? 0, directory);
   }
 
-  /** Proposes the upgrade until it is committed, as a leader does, and then the user's writes. */
-  command(next: () => readonly [string, unknown, string?]): SimulatedCommand {
-    if (this.#entries.size === 0) {
-      return {
-        bizType: UPGRADE,
-        payload: Buffer.from(JSON.stringify(capabilitiesOf(this.#service, 0))),
-      };
-    }
-    const [name, given, caller = "anonymous:"] = next();
-    const method = this.#service.methods[name];
-    checker.reject(
-      method?.kind === "write" ? [] : [`write: ${name} is not a write of ${this.#service.name}`],
+  onOpened(machine: StateMachine, group: RaftGroup): void {
+    this.replicas.start(machine, group as RaftGroup<Buffer>);
+  }
+
+  onLeading(machine: StateMachine, term: number | null): void {
+    this.replicas.of(machine).running?.shard.onLeading(term);
+  }
+
+  isIdle(): boolean {
+    return !this.#clients.some(({ isBusy }) => isBusy);
+  }
+
+  /** A majority may apply a corrected migration before the last node has its text. That node is the next to be restarted. */
+  mayStop(machine: StateMachine): boolean {
+    const { deploy, replica, running } = this.replicas.of(machine);
+    return (
+      replica.progress.hasEffects && deploy < (this.#installed.get(running?.group.nodeId ?? 0) ?? 0)
     );
-    const body = Buffer.from(encodeValue(given, "the input", INPUT));
-    const input = readInput((method as Method).schema, body, 0, body.length);
-    checker.reject(isPromise(input) ? [`write: the schema of ${name} is asynchronous`] : []);
-    const payload = encodeWrite(caller, encodeValue(input, "the schema's output", INPUT));
-    return { bizType: commandOf(this.#service.name, name, method as Method), payload };
   }
 
-  /** Applies the committed entries to a new replica, without faults, and compares it with the others. */
-  async replay(): Promise<void> {
-    const directory = mkdtempSync(join(tmpdir(), "dt-sim-"));
-    const replica = this.replicaOf(this.open(directory));
-    try {
-      const { store } = replica.stateMachine as AsyncStateMachine<Buffer>;
-      await store?.begin?.();
-      [...this.#entries.values()]
-        .toSorted((a, b) => a.index - b.index)
-        .forEach((entry) => replica.apply(entry));
-      await store?.commit(new Map());
-      if (replica.digest(Infinity) !== this.digest) {
-        throw new MethodError(
-          FAILED,
-          "the replicas differ from one that applied every committed write once",
-        );
-      }
-    } finally {
-      replica.close();
-      rmSync(directory, { recursive: true, force: true });
+  async play(cluster: SimulatedCluster<StateMachine>): Promise<void> {
+    const { replicas, history } = this;
+    const parts = { cluster, replicas, history, write: this.#write, read: this.#read };
+    this.#clients = Array.from({ length: CLIENTS }, () => new SimulatedClient(parts));
+    for (const client of this.#clients) {
+      client.run().catch((error: unknown) => (replicas.error ??= error as Error));
+    }
+    for (let deploy = 1; deploy < this.#deploys; deploy++) {
+      await this.#untilUpgraded(cluster, deploy - 1);
+      await this.#deploy(cluster, deploy);
+    }
+    if (this.#deploys > 1) {
+      await this.#untilUpgraded(cluster, this.#deploys - 1);
     }
   }
 
   /** An error of the service explains more than the difference that it caused. */
   throwFirstError(): void {
-    if (this.#error !== null) {
-      throw this.#error;
+    if (this.replicas.error !== null) {
+      throw this.replicas.error;
     }
+  }
+
+  async #deploy(cluster: SimulatedCluster<StateMachine>, deploy: number): Promise<void> {
+    const { random, nodeIds } = cluster;
+    if (random.chance(0.5)) {
+      const canary = random.pick(nodeIds);
+      await this.#restart(cluster, canary, deploy);
+      await this.#restart(cluster, canary, deploy - 1);
+    }
+    const first = random.int(0, nodeIds.length - 1);
+    for (const [at, nodeId] of [...nodeIds.slice(first), ...nodeIds.slice(0, first)].entries()) {
+      if (at === 1) {
+        // From now on, the last node also starts the new version after a crash.
+        nodeIds.forEach((id) => this.#installed.set(id, deploy));
+      }
+      await this.#restart(cluster, nodeId, deploy);
+    }
+  }
+
+  /** Restarts a node with a version, and waits until it has caught up. */
+  async #restart(
+    cluster: SimulatedCluster<StateMachine>,
+    nodeId: number,
+    deploy: number,
+  ): Promise<void> {
+    this.#installed.set(nodeId, deploy);
+    await cluster.restart(nodeId);
+    const { index } = this.history;
+    await this.#until(cluster, () => {
+      const machine = cluster.machineOf(nodeId);
+      return machine !== null && this.replicas.of(machine).replica.progress.index >= index;
+    });
+  }
+
+  /** Waits until every node has applied the upgrade of a version, or the upgrade has failed, and then lets the version serve. */
+  async #untilUpgraded(cluster: SimulatedCluster<StateMachine>, deploy: number): Promise<void> {
+    const isUpgraded = (nodeId: number): boolean => {
+      const machine = cluster.machineOf(nodeId);
+      const progress = machine === null ? null : this.replicas.of(machine).replica.progress;
+      return progress !== null && (progress.fit === Fit.older || progress.pending().length === 0);
+    };
+    await this.#until(
+      cluster,
+      () => this.replicas.failedDeploys.has(deploy) || cluster.nodeIds.every(isUpgraded),
+    );
+    const goal = this.history.answered + this.history.unknown + 10 * CLIENTS;
+    await this.#until(cluster, () => this.history.answered + this.history.unknown >= goal);
+  }
+
+  async #until(cluster: SimulatedCluster<StateMachine>, isDone: () => boolean): Promise<void> {
+    do {
+      await cluster.sleep(cluster.random.between(0.2, 2) * cluster.electionMs);
+      this.throwFirstError();
+    } while (!isDone());
   }
 }

@@ -25,7 +25,7 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
   } else if (s.hasWitness) {
     finishReleases(s);
   }
-  if (s.nowMs < s.electionDeadlineMs + campaignDelayMs(s)) {
+  if (s.nowMs < s.electionDeadlineMs + campaignDelayMs(s) || s.nowMs < s.postponedUntilMs) {
     return;
   }
   if (!mayCampaign(s)) {

@@ -10,6 +10,7 @@ export function enterTerm(s: CoreState, term: number, vote: NodeId): void {
   s.term = term;
   s.vote = vote;
   s.grantTo = 0;
+  s.postponedUntilMs = 0;
   // The same leader may return after a restart with leases enabled.
   s.isLeaderLeaseless = false;
   s.acks.clear();

@@ -57,7 +57,11 @@ export function leaderHeard(s: CoreState): void {
  * leader's lease relies on every voter that responded until it expires on the leader's clock.
  */
 export function isLeaderAlive(s: CoreState): boolean {
-  return s.role === Role.leader || s.nowMs - s.heardLeaderMs < s.options.electionTimeoutMinMs;
+  return (
+    s.role === Role.leader ||
+    s.nowMs - s.heardLeaderMs < s.options.electionTimeoutMinMs ||
+    s.nowMs < s.postponedUntilMs
+  );
 }
 
 /** How long a follower promises not to vote or campaign after a message from the leader; -1 = no promise. */

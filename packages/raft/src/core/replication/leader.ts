@@ -94,7 +94,7 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
     advanceTransfer(s);
   }
   if (s.options.checkQuorum && !hasHeardQuorum(s) && !awaitsRelease(s)) {
-    if (!excuseStall(s, sinceLastTickMs)) {
+    if (s.nowMs >= s.postponedUntilMs && !excuseStall(s, sinceLastTickMs)) {
       becomeFollower(s, s.term, 0);
       return;
     }

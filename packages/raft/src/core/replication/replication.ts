@@ -179,7 +179,7 @@ function probe(s: CoreState, peer: Peer): void {
   const batches = peer.isProbeBare
     ? null
     : s.log.slice(peer.nextIndex, s.log.lastIndex, s.options.maxAppendBytes);
-  if (sendAppend(s, peer, batches ?? NONE)) {
+  if (peer.nextIndex >= s.firstReplayableIndex && sendAppend(s, peer, batches ?? NONE)) {
     peer.isProbeSent = true;
   } else {
     needsSnapshot(s, peer);
@@ -192,6 +192,10 @@ function needsSnapshot(s: CoreState, peer: Peer): void {
 }
 
 function replicate(s: CoreState, peer: Peer): void {
+  if (peer.nextIndex < s.firstReplayableIndex) {
+    needsSnapshot(s, peer);
+    return;
+  }
   const { windowAppends, windowBytes, maxAppendBytes } = s.options;
   const lastIndex = s.log.lastIndex;
   const firstSent = peer.nextIndex;

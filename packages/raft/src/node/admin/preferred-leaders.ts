@@ -114,8 +114,13 @@ export class PreferredLeaders {
       factor: Math.min(2 * factor, MAX_BACKOFF),
       untilMs: nowMs + RECENT_HOLDS * holdMs,
     });
-    logger.info({ groupId, to }, "transferring leadership to a preferred node");
-    group.transferLeadership(to).catch((err: unknown) => {
+    const transfer = async (): Promise<void> => {
+      if (await group.acceptsSuccessor(to)) {
+        logger.info({ groupId, to }, "transferring leadership to a preferred node");
+        await group.transferLeadership(to);
+      }
+    };
+    transfer().catch((err: unknown) => {
       logger.warn({ groupId, to, err }, "failed to transfer leadership to a preferred node");
     });
     return true;

@@ -37,7 +37,7 @@ export interface DiskHandoverParts {
   readonly writes: WriteStage;
   /** Null for a synchronous state machine. */
   readonly tasks: MachineTasks | null;
-  readonly stateMachine: Pick<StateMachine, "lacksSpace" | "spareBytes">;
+  readonly stateMachine: Pick<StateMachine, "lacksSpace" | "spareBytes" | "outvotedIndex">;
   readonly logger: Logger;
   readonly nowMs: () => number;
   /** How long a callback typically waits for the event loop. */
@@ -63,12 +63,13 @@ const WHY = {
   slowState: "the state machine is much slower than another member's",
   stalled: "the state machine has stalled",
   snapshot: "this node cannot build a snapshot for a follower",
+  outvoted: "this replica differs from the majority",
 } as const;
 type Reason = keyof typeof WHY;
 
 /**
- * Transfers leadership when this node's disk or state machine cannot keep up and another voter's can, or when it cannot build a
- * snapshot for a follower. Writes are held during the transfer. If no voter can take over, writes are rejected while the disk is
+ * Transfers leadership when this node's disk or state machine cannot keep up and another voter's can, when it cannot build a
+ * snapshot for a follower, or when its state is known to be wrong. Writes are held during the transfer. If no voter can take over, writes are rejected while the disk is
  * full or too far behind.
  */
 export class DiskHandover {
@@ -111,6 +112,10 @@ export class DiskHandover {
     return this.#parts.writes.isFull || this.#parts.tasks?.isFull === true;
   }
 
+  #isOutvoted(): boolean {
+    return (this.#parts.stateMachine.outvotedIndex ?? 0) > 0;
+  }
+
   /** A follower's disk is low on space. */
   get isFollowerLow(): boolean {
     return this.#peers.isLow(this.#parts.nowMs());
@@ -146,7 +151,9 @@ export class DiskHandover {
       tasks.watchesLoop = isHigh;
     }
     const isSlow = isHigh && (tasks?.isBlocking === true || measuredMs >= this.#leastSlowMs());
-    const ms = isSlow ? measuredMs : 0;
+    const slowMs = isSlow ? measuredMs : 0;
+    // Leaders of every version avoid a member whose state machine has stalled.
+    const ms = this.#isOutvoted() ? STALLED_MS : slowMs;
     if (ms !== core.applyMs) {
       core.step({ kind: InputKind.applyLatency, ms }, nowMs, wallMs);
     }
@@ -163,7 +170,9 @@ export class DiskHandover {
     const left = isLow ? DiskSpace.low : DiskSpace.free;
     const unfit = isLow ? DiskSpace.fullAndLow : DiskSpace.full;
     const isAvoided =
-      now - this.#fullMs < FULL_LASTS_MS || now - this.#noSnapshotMs < NO_SNAPSHOT_LASTS_MS;
+      this.#isOutvoted() ||
+      now - this.#fullMs < FULL_LASTS_MS ||
+      now - this.#noSnapshotMs < NO_SNAPSHOT_LASTS_MS;
     const diskSpace = isAvoided ? unfit : left;
     const spare = this.#isFull() ? 0 : stateMachine.spareBytes;
     const spareBytes = spare === undefined ? 0 : Math.max(1, spare);
@@ -207,7 +216,9 @@ export class DiskHandover {
     }
     if (nowMs >= this.#nextCheckMs) {
       this.#nextCheckMs = nowMs + CHECK_MS;
-      if (core.applyMs >= STALLED_MS) {
+      if (this.#isOutvoted()) {
+        this.#transfer("outvoted", nowMs, wallMs);
+      } else if (core.applyMs >= STALLED_MS) {
         this.#transfer("stalled", nowMs, wallMs);
       } else if (this.#lacksSnapshot && this.#transfer("snapshot", nowMs, wallMs)) {
         this.#noSnapshotMs = nowMs;
@@ -288,6 +299,7 @@ export class DiskHandover {
         );
       case "full":
       case "snapshot":
+      case "outvoted":
         return this.#peers.withSpace(nowMs) || this.#peers.untried(nowMs);
     }
   }

@@ -1,5 +1,12 @@
 import { asError } from "@dt/codec/internal";
-import { EntryType, recordLength, recordTimestamp, storedBytes } from "../../entry/record.ts";
+import {
+  EntryType,
+  recordBizType,
+  recordLength,
+  recordTimestamp,
+  recordType,
+  storedBytes,
+} from "../../entry/record.ts";
 import { recordOffset, sliceBatch, type EntryBatch } from "../../entry/entry-batch.ts";
 import { roomForOne } from "../../entry/short-lists.ts";
 import type { Configuration } from "../../core/membership/membership.ts";
@@ -50,7 +57,7 @@ const START: AppliedPosition = { index: 0, term: 0, chain: 0, timestampMs: 0 };
 export class ApplyStage<R> {
   readonly #core: RaftCore;
   readonly #log: RaftLog;
-  readonly #stateMachine: Pick<AsyncStateMachine<R>, "applyBatch">;
+  readonly #stateMachine: Pick<AsyncStateMachine<R>, "applyBatch" | "isolatedBizType">;
   /** Null for a synchronous state machine. */
   readonly #tasks: MachineTasks | null;
   readonly #proposals: ProposalQueue<R>;
@@ -222,7 +229,7 @@ export class ApplyStage<R> {
       this.#fetch(TASK_BYTES);
       return;
     }
-    const batch = copyFirstTerm(batches);
+    const batch = isolate(copyFirstTerm(batches), this.#stateMachine.isolatedBizType);
     if (fetched !== null) {
       this.#keepRest(fetched, batch.lastIndex + 1);
     }
@@ -417,6 +424,21 @@ export class ApplyStage<R> {
 
 function releaseBatch({ memory }: EntryBatch): void {
   memory?.release();
+}
+
+/** Cuts the batch before its first entry of this type, or after that entry if the batch starts with it. */
+function isolate(batch: EntryBatch, bizType: number | undefined): EntryBatch {
+  const { bytes, firstIndex, lastIndex } = batch;
+  if (bizType === undefined) {
+    return batch;
+  }
+  for (let at = 0, index = firstIndex; index <= lastIndex; index++) {
+    if (recordType(bytes, at) === EntryType.normal && recordBizType(bytes, at) === bizType) {
+      return sliceBatch(batch, firstIndex, Math.max(firstIndex, index - 1));
+    }
+    at += storedBytes(recordLength(bytes, at));
+  }
+  return batch;
 }
 
 /** Joins the batches of the first term in new memory, because theirs may be reused before the next turn. */

@@ -8,7 +8,7 @@ import type { GroupQuiescence } from "../quiesce/group-quiescence.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { GroupAvailability } from "../group-availability.ts";
 import { ReadQueue, type ReadLane } from "./read-queue.ts";
-import type { Freshness, ReadWaiter } from "../state-machine.ts";
+import type { Freshness, ReadWaiter, StateMachine } from "../state-machine.ts";
 import type { TurnSignal } from "../scheduler/turn-signal.ts";
 import type { WaiterGuard } from "./waiter-guard.ts";
 
@@ -20,6 +20,7 @@ export interface ReadParts {
   readonly signal: TurnSignal;
   readonly options: Pick<ResolvedGroupOptions, "maxPendingReads" | "electionTimeoutMinMs">;
   readonly waiters?: WaiterGuard;
+  readonly stateMachine?: Pick<StateMachine, "outvotedIndex">;
   readonly lane?: ReadLane | undefined;
   /** The store cannot apply a committed entry, and no other voter can take over. Another replica may have served that entry. */
   readonly isOutOfSpace?: () => boolean;
@@ -54,6 +55,7 @@ export class ReadStage {
     return (
       core.isReadable &&
       availability.rejection === null &&
+      !this.#isOutvoted() &&
       applies.appliedIndex >= core.commitIndex &&
       this.#hasLease()
     );
@@ -64,6 +66,10 @@ export class ReadStage {
     const { core, availability, signal, options } = this.#parts;
     if (availability.rejection !== null) {
       waiter.fail(availability.rejection);
+    } else if (this.#isOutvoted()) {
+      const isLeader = core.role === Role.leader;
+      const leader = isLeader ? null : availability.leader();
+      waiter.fail(new RaftError({ code: "DT_RAFT_NOT_LEADER", leader }));
     } else if (
       core.role !== Role.leader &&
       (!mayAskLeader || core.leaderId === 0 || this.#completeIndex() < this.#overdueIndex)
@@ -118,6 +124,10 @@ export class ReadStage {
     } else {
       core.step({ kind: InputKind.read, token, mayAskLeader: true }, nowMs, wallMs);
     }
+  }
+
+  #isOutvoted(): boolean {
+    return (this.#parts.stateMachine?.outvotedIndex ?? 0) > 0;
   }
 
   /** The applied index, or 0 during a restore. */

@@ -88,7 +88,8 @@ export class SessionStage<R> {
   /** Stores the result of the most recently admitted call. */
   keep(result: R): void {
     const call = this.#admitted.at(-1)?.call ?? null;
-    if (call !== null) {
+    const { declinedResult } = this.#codec;
+    if (call !== null && (declinedResult === undefined || result !== declinedResult)) {
       this.#table.remember(call, this.#codec.encodeResult(result));
     }
   }

@@ -108,9 +108,8 @@ export class SnapshotManager {
       this.#retain();
     }
     this.#dropHead();
-    const { appliedIndex, appliedBytes } = this.#parts.applies;
     const { syncState, takeState } = this.#parts;
-    const isDue = this.#isOverdue || this.#policy.isDue(appliedIndex, appliedBytes, nowMs);
+    const isDue = this.#isOverdue || this.#isDue(nowMs);
     const mayBuild = nowMs >= this.#backoff.retryAtMs || this.#waiters.length > 0;
     if (mayBuild && (this.#isWanted || (isDue && syncState === undefined))) {
       this.#build(nowMs);
@@ -132,6 +131,12 @@ export class SnapshotManager {
     const waiters = this.#waiters;
     this.#waiters = [];
     waiters.forEach((waiter) => waiter.reject(this.#stopped()));
+  }
+
+  #isDue(nowMs: number): boolean {
+    const { applies, firstReplayableIndex } = this.#parts;
+    const leastIndex = (firstReplayableIndex?.() ?? 0) - 1;
+    return this.#policy.isDue(applies.appliedIndex, applies.appliedBytes, nowMs, leastIndex);
   }
 
   #sync(syncState: () => Promise<void>, nowMs: number): void {
@@ -169,7 +174,7 @@ export class SnapshotManager {
     this.#isWanted = false;
     const meta = this.#describe();
     if (this.#parts.syncState === undefined) {
-      this.#isOverdue ||= this.#policy.isDue(meta.index, applies.appliedBytes, nowMs);
+      this.#isOverdue ||= this.#isDue(nowMs);
       this.#policy.taken(meta.index, applies.appliedBytes, nowMs);
     }
     const waiters = this.#waiters;

@@ -39,6 +39,8 @@ export interface SnapshotParts {
   readonly target: RestoreTarget;
   /** The first index that must be kept regardless of snapshots, or Infinity if there is none. */
   readonly firstRetainedIndex: () => number;
+  /** See `StateMachine.firstReplayableIndex`. */
+  readonly firstReplayableIndex?: (() => number) | undefined;
   /** Encodes the session table for a snapshot. */
   readonly encodeSessions: () => Buffer;
   readonly catalog: SnapshotCatalog;

@@ -18,13 +18,14 @@ export class SnapshotPolicy {
     this.#lastMs = nowMs;
   }
 
-  /** `bytes` is the total applied since the process started. */
-  isDue(index: number, bytes: number, nowMs: number): boolean {
+  /** `bytes` is the total applied since the process started. A snapshot is also due if the last one is before `leastIndex`. */
+  isDue(index: number, bytes: number, nowMs: number, leastIndex: number = 0): boolean {
     const { snapshotEveryBytes, snapshotEveryEntries, snapshotEveryMs } = this.#options;
     const entries = index - this.#lastIndex;
     return (
       entries > 0 &&
       (entries >= snapshotEveryEntries ||
+        this.#lastIndex < leastIndex ||
         bytes - this.#lastBytes >= snapshotEveryBytes ||
         nowMs - this.#lastMs >= snapshotEveryMs)
     );

@@ -45,6 +45,13 @@ export class SnapshotStage {
       firstNeeded: () => catchUps.firstNeeded(matchOf, clock.nowMs()),
     });
     this.#installer = new SnapshotInstaller(parts);
+    core.setFirstReplayableIndex(parts.firstReplayableIndex?.() ?? 0);
+    // An older snapshot would leave entries to replay that an earlier process has applied.
+    const openedIndex = parts.applies.appliedIndex;
+    const leastReplayBase = (): number => {
+      const first = parts.firstReplayableIndex?.() ?? 0;
+      return first === 0 ? 0 : Math.max(first - 1, openedIndex);
+    };
     this.#sender = new SnapshotSender({
       groupId,
       nodeId: core.id,
@@ -58,7 +65,10 @@ export class SnapshotStage {
       lastIndex: () => core.lastIndex,
       levelAt: (index) => core.levelAt(index),
       startFor: (leastIndex) =>
-        catalog.startFor(Math.max(leastIndex, core.firstIndex - 1), parts.firstRetainedIndex()),
+        catalog.startFor(
+          Math.max(leastIndex, core.firstIndex - 1, leastReplayBase()),
+          parts.firstRetainedIndex(),
+        ),
       isFollower: (id) => core.role === Role.leader && core.progress().some((p) => p.id === id),
       build: () => this.#manager.want(),
       send: parts.send,
@@ -126,6 +136,7 @@ export class SnapshotStage {
       this.#sender.onTick();
     }
     this.#receiver.onTick(nowMs);
+    core.setFirstReplayableIndex(this.#parts.firstReplayableIndex?.() ?? 0);
     if (log.firstIndex > core.firstIndex) {
       const { firstIndex } = log;
       onInput({ kind: InputKind.headDropped, firstIndex });

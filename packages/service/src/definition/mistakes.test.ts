@@ -1,0 +1,86 @@
+import { expect, test } from "vitest";
+import * as z from "zod";
+import type { SqlValue } from "../sqlite/database.ts";
+import { defineService } from "./define-service.ts";
+import type { Methods, ReplicatedService, Schema, StateBuilders } from "./service.ts";
+
+const state = () => new Map<string, number>();
+const Keyed = z.object({ account: z.string() });
+
+test("a method that always fails does not compile", () => {
+  const methods = ({ write, read }: StateBuilders<object>): Methods => ({
+    // @ts-expect-error An async write.
+    deferred: write(Keyed, async () => 1),
+    // @ts-expect-error A map.
+    all: read(() => new Map<string, number>()),
+    // @ts-expect-error A date in a row.
+    rows: read(z.int(), (_, id) => [{ id, at: new Date(0) }]),
+    // @ts-expect-error A bigint or null.
+    large: write(z.boolean(), (_, isSet) => (isSet ? 1n : null)),
+  });
+  expect(() => defineService({ name: "shop", state, methods })).toThrow("must be synchronous");
+});
+
+test("a misspelt shardBy does not compile", () => {
+  const services: ReplicatedService[] = [
+    // @ts-expect-error No input has this field.
+    defineService({
+      name: "a",
+      state,
+      shards: 2,
+      shardBy: "acount",
+      methods: ({ write }) => ({ add: write(Keyed, (map, { account }) => map.has(account)) }),
+    }),
+    // @ts-expect-error No input has this field.
+    defineService({
+      name: "a",
+      database: "sqlite",
+      shards: 2,
+      shardBy: "acount",
+      methods: ({ write }) => ({ add: write(Keyed, (db) => db.run`SELECT 1`) }),
+    }),
+  ];
+  expect(services.map(({ shardBy }) => shardBy)).toEqual(["acount", "acount"]);
+});
+
+test("definitions that can run correctly compile, and keep their types", () => {
+  interface Tree {
+    readonly children: readonly Tree[];
+    readonly seen?: Date;
+  }
+  const generic = <T>(schema: Schema<T>, value: T) =>
+    defineService({
+      name: "a",
+      state,
+      shardBy: "key",
+      methods: ({ write }) => ({ put: write(schema, () => value) }),
+    });
+  const wrap = <M extends Methods>(
+    methods: (builders: StateBuilders<object>) => M,
+  ): ReplicatedService<M> =>
+    defineService({ name: "a", state: () => ({}), shardBy: "account", methods });
+  const concrete = defineService({
+    name: "a",
+    database: "sqlite",
+    shardBy: "account",
+    methods: ({ write, read }) => ({
+      open: write(Keyed, (db, { account }) => db.get<Record<string, SqlValue>>`SELECT ${account}`),
+      tree: read((): Tree => ({ children: [] })),
+      parsed: read(z.string(), (_, text) => JSON.parse(text) as unknown),
+      none: read(() => [] as never[]),
+      pair: read(() => ["a", 1] as const),
+      fail: write(() => {
+        throw new Error("always");
+      }),
+    }),
+  });
+  const pair: readonly ["a", 1] = concrete.methods.pair.run();
+  const scalars = defineService({
+    name: "a",
+    state,
+    shardBy: "account",
+    methods: ({ read }) => ({ get: read(z.string(), () => 1) }),
+  });
+  const services: ReplicatedService[] = [generic(z.int(), 1), wrap(() => ({})), concrete, scalars];
+  expect([services.length, pair]).toEqual([4, ["a", 1]]);
+});

@@ -1,0 +1,65 @@
+// Types that turn a mistake into a compile error. Each is used by an overload that matches only the mistake and returns a `Mistake`.
+// A constraint on the ordinary overload would also reject generic code, whose types the compiler cannot examine.
+
+/** What a definition with a mistake returns. It is accepted nowhere, so the compiler shows `Message`. */
+export interface Mistake<Message extends string> {
+  readonly mistake: Message;
+}
+
+type IsUnknown<T> = unknown extends T ? true : false;
+
+type NeverJson =
+  | bigint
+  | symbol
+  | Date
+  | RegExp
+  | ReadonlyMap<unknown, unknown>
+  | ReadonlySet<unknown>
+  | ArrayBufferView
+  | PromiseLike<unknown>
+  | ((...args: never[]) => unknown);
+
+/** True if no value of this type is JSON, apart from null and undefined. The first four levels are examined. */
+type IsNotJson<T, Depth extends unknown[] = []> =
+  IsUnknown<T> extends true
+    ? false
+    : [NonNullable<T>] extends [never]
+      ? false
+      : false extends IsMemberNotJson<NonNullable<T>, Depth>
+        ? false
+        : true;
+
+type IsMemberNotJson<T, Depth extends unknown[]> = T extends string | number | boolean
+  ? false
+  : T extends NeverJson
+    ? true
+    : Depth["length"] extends 4
+      ? false
+      : T extends readonly (infer Item)[]
+        ? IsNotJson<Item, [...Depth, 0]>
+        : true extends { [Key in keyof T]: IsPropertyNotJson<T, Key, Depth> }[keyof T]
+          ? true
+          : false;
+
+/** An optional property may always be absent. */
+type IsPropertyNotJson<T, Key extends keyof T, Depth extends unknown[]> = Key extends symbol
+  ? false
+  : undefined extends T[Key]
+    ? false
+    : IsNotJson<T[Key], [...Depth, 0]>;
+
+/** `unknown` if a method with this result always fails, and `never` otherwise. */
+export type IfNotJson<Result> = IsNotJson<Result> extends true ? unknown : never;
+
+/** The fields of an input. An input of unknown type may have any. */
+type FieldsOf<Input> =
+  IsUnknown<Input> extends true ? string : Input extends object ? keyof Input : never;
+
+/** `unknown` if some inputs are objects and none has the field `Key`, and `never` otherwise. */
+export type IfNoField<Key extends string, Inputs> = string extends Key
+  ? never
+  : [FieldsOf<Inputs>] extends [never]
+    ? never
+    : [Extract<Key, FieldsOf<Inputs> | `${FieldsOf<Inputs> & number}`>] extends [never]
+      ? unknown
+      : never;

@@ -1,0 +1,66 @@
+import { isDate, isMap, isSet } from "node:util/types";
+import { problemOf } from "./inspect-state.ts";
+
+/** `v8.serialize` accepts more levels than `v8.deserialize`, which manages about 1,800 on the default stack. */
+const MAX_DEPTH = 1000;
+
+/**
+ * Finds what a snapshot of a state would not restore. It walks the state in steps, so that a large one does not block the event
+ * loop, and in the order of `v8.serialize`, so that it reaches the same depth.
+ */
+export class StateCheck {
+  /** Null while none was found. */
+  problem: string | null = null;
+  readonly #seen = new Set<object>();
+  readonly #path: Iterator<unknown>[];
+
+  constructor(state: object) {
+    this.#path = [[state].values()];
+  }
+
+  /** Checks up to `budget` more values, and returns `problem`. */
+  step(budget: number): string | null {
+    const path = this.#path;
+    for (let left = budget; left > 0 && this.problem === null; left--) {
+      const next = path.at(-1)?.next();
+      if (next === undefined) {
+        break;
+      }
+      if (next.done === true) {
+        path.pop();
+      } else {
+        this.#visit(next.value);
+      }
+    }
+    return this.problem;
+  }
+
+  #visit(value: unknown): void {
+    this.problem ??= problemOf(value);
+    if (typeof value !== "object" || value === null || this.#seen.has(value)) {
+      return;
+    }
+    this.#seen.add(value);
+    if (this.#path.length > MAX_DEPTH) {
+      this.problem ??= `it nests or links objects more than ${MAX_DEPTH} deep, which a snapshot could not restore; link them by id`;
+    } else if (!isDate(value) && !ArrayBuffer.isView(value)) {
+      this.#path.push(Array.isArray(value) || isSet(value) ? value.values() : this.#itemsOf(value));
+    }
+  }
+
+  *#itemsOf(value: object): Generator {
+    if (isMap(value)) {
+      for (const entry of value) {
+        yield* entry;
+      }
+      return;
+    }
+    for (const key of Object.keys(value)) {
+      const property = Object.getOwnPropertyDescriptor(value, key);
+      if (property !== undefined && !("value" in property)) {
+        this.problem ??= `it contains the getter ${key}, which a snapshot would restore as a constant`;
+      }
+      yield property?.value;
+    }
+  }
+}

@@ -1,0 +1,240 @@
+// Hot path: per write. Bench: apps/bench service.
+import { crc32 as crc32OfText } from "node:zlib";
+import { crc32 } from "@dt/codec";
+import { commandOf } from "../definition/description.ts";
+import type { ReplicatedService, WriteContext } from "../definition/service.ts";
+import { decodeValue } from "../definition/values.ts";
+import { FAILED } from "../errors.ts";
+import type { Backend } from "./backend.ts";
+import { Fit, isMigration, type Version, versionsOf } from "./capabilities.ts";
+import { DECLINED, encodeJson, type Entry, EntryKind, NO_RESULT, type Upgrade } from "./entries.ts";
+import type { MethodRunner, Outcome } from "./method-runner.ts";
+import type { Mark, Progress } from "./progress.ts";
+
+export type Write = (state: unknown, input: unknown, context: WriteContext) => unknown;
+
+/** The payload of a write once inputs are checked. Before that, it is `[caller, input]`. */
+interface CheckedInput {
+  /** The caller. */
+  readonly c: string;
+  /** The version of the write, and the checksum of its source text on the leader. */
+  readonly v: number;
+  readonly f: number;
+  /** The random seed. */
+  readonly s: string;
+  /** The input. */
+  readonly i?: unknown;
+}
+
+/** The payload of a migration. It applies only directly after the entry `after`, where the leader has tried it. */
+interface TriedUpgrade extends Upgrade {
+  readonly after: number;
+  readonly seed: string;
+}
+
+const ON_THE_LEADER =
+  "Start the version that wrote the log, and give each changed write a new version";
+
+/** Encodes and applies the entries of a log that has the inputs of writes. Every replica runs the user's code. */
+export class InputLog {
+  /** The results up to this entry are known to match the leader's. */
+  confirmedIndex = 0;
+  readonly #progress: Progress;
+  readonly #runner: MethodRunner;
+  readonly #backend: Backend;
+  readonly #writes = new Map<number, readonly Version[]>();
+  readonly #sources = new Map<unknown, number>();
+
+  constructor(
+    service: ReplicatedService,
+    progress: Progress,
+    runner: MethodRunner,
+    backend: Backend,
+  ) {
+    this.#progress = progress;
+    this.#runner = runner;
+    this.#backend = backend;
+    for (const [name, method] of Object.entries(service.methods)) {
+      if (method.kind === "write") {
+        const versions = versionsOf(name, method);
+        this.#writes.set(commandOf(service.name, name, method), versions);
+        versions.forEach(({ method: { run } }) => this.#sources.set(run, crc32OfText(String(run))));
+      }
+    }
+  }
+
+  hasWrite(command: number): boolean {
+    return this.#writes.has(command);
+  }
+
+  /** `input` is the output of `encodeValue`. `seed` needs no escaping. */
+  encodeWrite({ number, method }: Version, caller: string, input: string, seed: string): Buffer {
+    const who = JSON.stringify(caller);
+    if (!this.#progress.isChecked) {
+      return Buffer.from(`[${who}${input === "" ? "" : ","}${input}]`);
+    }
+    const rest = input === "" ? "" : `,"i":${input}`;
+    const source = this.#sources.get(method.run);
+    return Buffer.from(`{"c":${who},"v":${number},"f":${source},"s":"${seed}"${rest}}`);
+  }
+
+  /** Under load, later writes precede the entry, so it also confirms the mark that the previous check has left. */
+  encodeCheck(): Buffer {
+    const { mark, index, checksum } = this.#progress;
+    return encodeJson([mark, [index, checksum]]);
+  }
+
+  /**
+   * Runs the migrations of an upgrade and undoes them. Returns their outcome with the entry to propose. A state that cannot be
+   * copied is not tried, and gets the entry of 0.3.0, which may fail.
+   */
+  tryUpgrade(
+    upgrade: Upgrade,
+    seed: string,
+    timestampMs: number,
+  ): { outcome: Outcome | null; bizType: number; payload: Buffer } {
+    const { isChecked, index } = this.#progress;
+    const start = { seed: isChecked ? seed : index, timestampMs };
+    let outcome: Outcome | null = null;
+    const isTried = this.#backend.tryOut(
+      () => void (outcome = this.#runner.migrate(upgrade.enables, start, 0)),
+      upgrade.foreignKeys || !isChecked,
+    );
+    const tried: TriedUpgrade = { ...upgrade, after: index, seed };
+    return isTried && isChecked
+      ? { outcome, bizType: EntryKind.migration, payload: encodeJson(tried) }
+      : { outcome, bizType: EntryKind.upgrade, payload: encodeJson(upgrade.enables) };
+  }
+
+  apply(entry: Entry): Buffer {
+    const payload = decodeValue(entry.buf, entry.start, entry.end);
+    switch (entry.bizType) {
+      case EntryKind.upgrade:
+        return this.#upgrade(entry, payload as string[]);
+      case EntryKind.migration:
+        return this.#migrate(entry, payload as TriedUpgrade);
+      case EntryKind.check:
+        return this.#check(payload as Mark[]);
+      default:
+        return this.#write(entry, payload as CheckedInput | [string, unknown]);
+    }
+  }
+
+  #write(
+    { bizType, index, timestampMs }: Entry,
+    payload: CheckedInput | [string, unknown],
+  ): Buffer {
+    const progress = this.#progress;
+    const isOld = Array.isArray(payload);
+    const number = isOld ? 1 : payload.v;
+    const version = this.#writes.get(bizType)?.find((each) => each.number === number);
+    if (version === undefined) {
+      throw progress.otherVersion(`version ${number} of the write with the number ${bizType}`);
+    }
+    const { name, method } = version;
+    const input = isOld ? payload[1] : payload.i;
+    const context = { caller: isOld ? payload[0] : payload.c, now: timestampMs };
+    const start = { seed: isOld ? index : payload.s, timestampMs };
+    const outcome = this.#runner.write(name, start, this.#checksumBefore(index), (state) =>
+      (method.run as Write)(state, input, context),
+    );
+    // The write probably needs its migration, and has succeeded on the leader. Stop before the failure is stored.
+    const isPremature = outcome.failure?.code === FAILED && progress.fit === Fit.newer;
+    if (isPremature && !isOld && payload.f !== this.#sources.get(method.run)) {
+      const what = `${name} has changed, and fails before the migrations of this version have run`;
+      this.#runner.stop(progress.diverged(what, ON_THE_LEADER, outcome.failure.cause));
+    }
+    return this.#record(index, outcome);
+  }
+
+  /** Enables capabilities. If it lists migrations and one fails, nothing is enabled. */
+  #upgrade({ index, timestampMs }: Entry, capabilities: readonly string[]): Buffer {
+    const progress = this.#progress;
+    progress.checkKnown(capabilities);
+    // A leader lists a migration again only after it has failed.
+    const repeated = capabilities.find((each) => isMigration(each) && progress.enabled.has(each));
+    if (repeated !== undefined) {
+      const remedy = "Start the version in which it failed, and stop it cleanly";
+      this.#runner.stop(progress.diverged(`${repeated} had failed, and has now succeeded`, remedy));
+    }
+    const added = capabilities.filter((capability) => !progress.enabled.has(capability));
+    const checksum = this.#checksumBefore(index);
+    const outcome = added.some((each) => isMigration(each))
+      ? this.#runner.migrate(added, { seed: index, timestampMs }, checksum)
+      : { result: "", failure: null, checksum };
+    return this.#enable(index, added, outcome);
+  }
+
+  #migrate(
+    { index, timestampMs }: Entry,
+    { enables, foreignKeys, after, seed }: TriedUpgrade,
+  ): Buffer {
+    const progress = this.#progress;
+    if (after !== progress.index) {
+      return DECLINED;
+    }
+    progress.checkKnown(enables);
+    if (!foreignKeys) {
+      this.#backend.suspendForeignKeys();
+    }
+    const outcome = this.#runner.migrate(
+      enables,
+      { seed, timestampMs },
+      this.#checksumBefore(index),
+    );
+    if (outcome.failure !== null) {
+      const what = "a migration that had succeeded has failed here";
+      this.#runner.stop(
+        progress.diverged(what, "Start the version that wrote the log", outcome.failure),
+      );
+    }
+    return this.#enable(index, enables, outcome);
+  }
+
+  #enable(index: number, capabilities: readonly string[], outcome: Outcome): Buffer {
+    const result = this.#record(index, outcome);
+    if (outcome.failure === null) {
+      this.#progress.enable(capabilities);
+    }
+    return result;
+  }
+
+  #check(marks: readonly Mark[]): Buffer {
+    const progress = this.#progress;
+    for (const [index, checksum] of marks) {
+      const own = [[progress.index, progress.checksum] as const, progress.mark].find(
+        ([at]) => at === index,
+      );
+      if (own === undefined) {
+        continue;
+      }
+      if (own[1] !== checksum) {
+        const what = `the results up to entry ${index} are not the acknowledged ones, so a write has changed or is not deterministic`;
+        this.#runner.stop(progress.diverged(what, `${ON_THE_LEADER}. ${this.#backend.remedy}`));
+        // Later checks pass again if the later results match.
+        progress.checksum = (progress.checksum + checksum - own[1]) >>> 0;
+      }
+      this.confirmedIndex = index;
+    }
+    progress.mark = [progress.index, progress.checksum];
+    return NO_RESULT;
+  }
+
+  /** Checked results are added up, so that a replica can adopt the leader's sum. Earlier ones are chained, as in 0.3.0. */
+  #checksumBefore(index: number): number {
+    return this.#progress.isChecked ? index >>> 0 : this.#progress.checksum;
+  }
+
+  #record(index: number, { result, failure, checksum }: Outcome): Buffer {
+    const progress = this.#progress;
+    const bytes = Buffer.from(result);
+    // Messages may differ between versions of Node and SQLite.
+    const sum =
+      failure === null
+        ? crc32(bytes, 0, bytes.length, checksum)
+        : crc32OfText(failure.code, checksum);
+    progress.checksum = progress.isChecked ? (progress.checksum + sum) >>> 0 : sum;
+    progress.index = index;
+    return bytes;
+  }
+}

@@ -1,0 +1,105 @@
+// Hot path: per write. Bench: apps/bench service.
+import type { Logger } from "@dt/raft";
+import type { ServiceError } from "@dt/rpc";
+import type { ReplicatedService } from "../definition/service.ts";
+import { encodeValue } from "../definition/values.ts";
+import { asRejection, isUnexpected, type MethodError, UNAVAILABLE } from "../errors.ts";
+import { MethodErrors } from "../method-errors.ts";
+import type { Backend, WriteStart } from "./backend.ts";
+import { migrationCapability } from "./capabilities.ts";
+import { encodeFailure } from "./entries.ts";
+
+/** What a write or a migration did. */
+export interface Outcome {
+  /** The encoded result or failure. */
+  readonly result: string;
+  readonly failure: ServiceError | null;
+  /** The given checksum, extended by what the backend knows of the change. */
+  readonly checksum: number;
+}
+
+/** Runs the user's writes and migrations on a backend, and turns their errors into results. */
+export class MethodRunner {
+  readonly #service: ReplicatedService;
+  readonly #backend: Backend;
+  readonly #logger: Logger;
+  readonly #errors: MethodErrors;
+  #hasIgnored = false;
+
+  constructor(service: ReplicatedService, backend: Backend, logger: Logger) {
+    this.#service = service;
+    this.#backend = backend;
+    this.#logger = logger;
+    this.#errors = new MethodErrors(service.name, logger);
+  }
+
+  /** Throws only for a fault of the machine. */
+  write(
+    name: string,
+    start: WriteStart,
+    checksum: number,
+    method: (state: unknown) => unknown,
+  ): Outcome {
+    this.#backend.beginWrite(start, false);
+    return this.#run(name, checksum, method);
+  }
+
+  /** Runs the migrations among these capabilities as one change. `check` may fail it afterwards. */
+  migrate(
+    capabilities: readonly string[],
+    start: WriteStart,
+    checksum: number,
+    check?: () => void,
+  ): Outcome {
+    const migrations = this.#service.migrations.filter((migration, at) =>
+      capabilities.includes(migrationCapability(migration, at)),
+    );
+    this.#backend.beginWrite(start, true);
+    return this.#run("a migration", checksum, () => {
+      this.#backend.migrate(migrations);
+      check?.();
+    });
+  }
+
+  /** Converts what a method threw, and logs it if it is a bug. */
+  reject(error: unknown, method: string): ServiceError {
+    const rejection = asRejection(error, method);
+    if (isUnexpected(rejection.code) || rejection.code === UNAVAILABLE) {
+      this.#errors.note(method, error);
+    }
+    return rejection;
+  }
+
+  /** Throws `err`, which stops the replica, unless the service ignores divergence. */
+  stop(err: MethodError): void {
+    if (this.#service.ignoreDivergence !== true) {
+      throw err;
+    }
+    if (!this.#hasIgnored) {
+      this.#hasIgnored = true;
+      this.#logger.error({ service: this.#service.name, err }, "ignoring a divergence");
+    }
+  }
+
+  close(): void {
+    this.#errors.flush();
+  }
+
+  #run(name: string, checksum: number, method: (state: unknown) => unknown): Outcome {
+    const backend = this.#backend;
+    let result: string;
+    let failure: ServiceError | null = null;
+    try {
+      result = encodeValue(method(backend.state), "the result");
+    } catch (error) {
+      backend.throwIfFaulty();
+      failure = this.reject(error, name);
+      result = encodeFailure(failure.code, failure.message);
+    }
+    return {
+      result,
+      failure,
+      checksum: backend.endWrite(failure === null ? null : name, checksum),
+    };
+  }
+}

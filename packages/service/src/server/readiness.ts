@@ -1,0 +1,70 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { CONFIG_GROUP_ID, type RunningNode } from "@dt/cluster";
+import { is } from "@dt/codec/internal";
+import type { ReplicatedService } from "../definition/service.ts";
+import { checker, MethodError, UNAVAILABLE } from "../errors.ts";
+
+const POLL_MS = 50;
+
+/** The options of `RunningReplica.ready`. */
+export interface ReadyOptions {
+  /** How long to wait in milliseconds. 0 only checks, as a probe should. Default: until the node closes. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Implements `RunningReplica.ready`. */
+export async function whenReady(
+  service: ReplicatedService,
+  node: RunningNode,
+  closing: AbortSignal,
+  options: ReadyOptions | undefined,
+): Promise<void> {
+  const { timeoutMs = Infinity } = checker.resolve<ReadyOptions>(
+    options,
+    { timeoutMs: undefined },
+    { timeoutMs: is.integer(0) },
+  );
+  for (const endMs = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
+    const obstacle = closing.aborted ? "it is closing" : obstacleOf(service, node);
+    if (obstacle === null) {
+      return;
+    }
+    if (closing.aborted || performance.now() >= endMs) {
+      throw new MethodError(UNAVAILABLE, `the node is not ready: ${obstacle}`);
+    }
+  }
+}
+
+function obstacleOf({ groupId, shards }: ReplicatedService, node: RunningNode): string | null {
+  const config = problemOf(node, CONFIG_GROUP_ID);
+  if (config !== null) {
+    return `the config group ${config}`;
+  }
+  for (let shard = 0; shard < shards; shard++) {
+    const members = node.locate(groupId + shard);
+    if (members.length === 0) {
+      return `shard ${shard} has not been created`;
+    }
+    const isMember = members.some(({ nodeId }) => nodeId === node.configGroup.nodeId);
+    const problem = isMember ? problemOf(node, groupId + shard) : null;
+    if (problem !== null) {
+      return `shard ${shard} ${problem}`;
+    }
+  }
+  return null;
+}
+
+/** Sends no message, so a probe does not wake a quiescent group. */
+function problemOf({ raft }: RunningNode, groupId: number): string | null {
+  const group = raft.group(groupId);
+  if (group === null || group.stopped !== null) {
+    return "is not running here; see the log";
+  }
+  if ((group.stateMachine.outvotedIndex ?? 0) > 0) {
+    return "differs from the majority here";
+  }
+  if (group.leader() === null) {
+    return "has no leader";
+  }
+  return group.freshness().ageMs > group.options.electionTimeoutMaxMs ? "has not caught up" : null;
+}

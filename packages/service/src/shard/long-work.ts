@@ -1,0 +1,25 @@
+/** How long the members wait for a leader that runs a migration, unless it has taken longer before. */
+export const MIGRATION_MS = 30_000;
+/** The leader runs the work, then applies it, and then the followers do. */
+const RUNS = 4;
+/** A pause of the machine also makes a method look slow, so it is forgotten after this time. */
+const REMEMBERED_MS = 600_000;
+
+/** Remembers which methods have blocked this node for long, so that it can postpone elections before it runs them again. */
+export class LongWork {
+  readonly #slow = new Map<string, { readonly ms: number; readonly untilMs: number }>();
+
+  note(name: string, ms: number, nowMs: number): void {
+    const longest = Math.max(ms, this.#slow.get(name)?.ms ?? 0);
+    this.#slow.set(name, { ms: longest, untilMs: nowMs + REMEMBERED_MS });
+  }
+
+  /** How long to postpone elections for this work; 0 if it is not known to be slow. */
+  pauseMs(work: { readonly name: string; readonly upgrade?: unknown }, nowMs: number): number {
+    const slow = this.#slow.size === 0 ? undefined : this.#slow.get(work.name);
+    if (slow !== undefined && nowMs > slow.untilMs) {
+      this.#slow.delete(work.name);
+    }
+    return Math.max(RUNS * (slow?.ms ?? 0), work.upgrade === undefined ? 0 : MIGRATION_MS);
+  }
+}

@@ -1,0 +1,220 @@
+// Hot path: per call. Bench: apps/bench service.
+import { isPromise, isRecord } from "@dt/codec/internal";
+import { RaftError } from "@dt/raft";
+import { ServiceError } from "@dt/rpc";
+import { commandOf, ReadMode, shardOf } from "../definition/description.ts";
+import type { ReadContext } from "../definition/service.ts";
+import { decodeValue, encodeValue, readInput } from "../definition/values.ts";
+import { Rejection, SHARD, UNSUPPORTED } from "../errors.ts";
+import { Fit, type Version, versionsOf } from "../replica/capabilities.ts";
+import type { Write } from "../replica/input-log.ts";
+import { EffectWriter } from "./effect-writer.ts";
+import { InputWriter } from "./input-writer.ts";
+import type { Call, ShardContext } from "./shard-context.ts";
+import { Upgrader } from "./upgrader.ts";
+
+/** A method as clients call it. */
+export interface Route {
+  readonly command: number;
+  /** Newest first. */
+  readonly versions: readonly Version[];
+}
+
+/** In place of a `ReadMode`. */
+export const WRITE = -1;
+
+type Read = (state: unknown, input: unknown, context: ReadContext) => unknown;
+
+/** Serves the calls that reach one replica of a shard. */
+export class Shard {
+  readonly routes: ReadonlyMap<string, Route>;
+  readonly #number: number;
+  readonly #context: ShardContext;
+  readonly #hasSpace: () => boolean;
+  readonly #inputs: InputWriter;
+  /** Null for state in memory. */
+  readonly #effects: EffectWriter | null;
+  readonly #upgrader: Upgrader;
+
+  /** Writes are rejected while `hasSpace` is false. A committed write that no database can store would also block linearizable reads. */
+  constructor(number: number, context: ShardContext, hasSpace: () => boolean) {
+    const { replica, group } = context;
+    const { service, progress, effects } = replica;
+    this.#number = number;
+    this.#context = context;
+    this.#hasSpace = hasSpace;
+    this.#inputs = new InputWriter(context);
+    this.#effects = effects && new EffectWriter(context, effects, () => this.#mayRun(WRITE));
+    this.#upgrader = new Upgrader(context, (upgrade) =>
+      ((progress.hasEffects ? this.#effects : null) ?? this.#inputs).migrate(upgrade),
+    );
+    this.routes = new Map(
+      Object.entries(service.methods).map(([name, method]) => [
+        name,
+        { command: commandOf(service.name, name, method), versions: versionsOf(name, method) },
+      ]),
+    );
+    replica.isDiverged = () => (group.status().divergedIndex ?? 0) > 0;
+  }
+
+  onLeading(term: number | null): void {
+    this.#upgrader.onLeading(term);
+    this.#inputs.check();
+  }
+
+  /** Handles a call whose input is body[start, end). `mode` is a `ReadMode` or `WRITE`. Throws or rejects with a `Rejection`. */
+  handle(
+    route: Route,
+    mode: number,
+    body: Buffer,
+    start: number,
+    end: number,
+    call: Call,
+  ): Promise<void> | undefined {
+    const { replica, group } = this.#context;
+    if (replica.outvotedIndex > 0) {
+      const leader = group.isLeader ? null : group.leader();
+      call.fail(new RaftError({ code: "DT_RAFT_NOT_LEADER", leader }));
+      return undefined;
+    }
+    const version = this.#mayRun(mode) ? this.#versionOf(route) : undefined;
+    return version === undefined
+      ? this.#handleLater(route, mode, Buffer.from(body.subarray(start, end)), call)
+      : this.#validate(route, version, mode, body, start, end, call);
+  }
+
+  /** Whether this version's methods may run on this replica's state now. */
+  #mayRun(mode: number): boolean {
+    const { replica, group } = this.#context;
+    const { hasEffects, fit } = replica.progress;
+    if (replica.outvotedIndex > 0) {
+      return false;
+    }
+    if (!hasEffects) {
+      return (
+        mode !== WRITE || !group.isLeader || (this.#upgrader.isSettled && !this.#inputs.isPaused)
+      );
+    }
+    const hasNoChoice = mode === ReadMode.stale && group.leader() === null;
+    return fit === Fit.exact || this.#upgrader.isSettled || hasNoChoice;
+  }
+
+  /** The version that runs, or undefined if none is enabled. */
+  #versionOf({ versions }: Route): Version | undefined {
+    const { hasEffects, fit, enabled } = this.#context.replica.progress;
+    if (hasEffects && fit !== Fit.newer) {
+      return versions[0];
+    }
+    return versions.find(({ capability }) => enabled.has(capability));
+  }
+
+  async #handleLater(route: Route, mode: number, body: Buffer, call: Call): Promise<void> {
+    const context = this.#context;
+    try {
+      await this.#upgrader.settle();
+    } catch (error) {
+      if (!(error instanceof RaftError || error instanceof ServiceError)) {
+        throw error;
+      }
+      call.fail(error instanceof RaftError ? context.beforeCall(error) : error);
+      return;
+    }
+    const version = this.#versionOf(route);
+    if (version === undefined) {
+      const capability = route.versions.at(-1)?.capability;
+      throw new Rejection(
+        UNSUPPORTED,
+        `${capability} is not enabled yet: ${this.#upgrader.obstacle}`,
+      );
+    }
+    await this.#validate(route, version, mode, body, 0, body.length, call);
+  }
+
+  #validate(
+    route: Route,
+    version: Version,
+    mode: number,
+    body: Buffer,
+    start: number,
+    end: number,
+    call: Call,
+  ): Promise<void> | undefined {
+    const input = readInput(version.method.schema, body, start, end);
+    if (!isPromise(input)) {
+      this.#checkShard(input, mode, body, start, end);
+      this.#run(route, version, mode, input, end - start, call);
+      return undefined;
+    }
+    const copy = Buffer.from(body.subarray(start, end));
+    return Promise.resolve(input).then((validated) => {
+      this.#checkShard(validated, mode, copy, 0, copy.length);
+      this.#run(route, version, mode, validated, copy.length, call);
+    });
+  }
+
+  #checkShard(input: unknown, mode: number, body: Buffer, start: number, end: number): void {
+    const { service } = this.#context.replica;
+    const wanted = shardOf(input, service);
+    if (wanted === null || wanted === this.#number) {
+      return;
+    }
+    // A string or a number is no key if the caller has chosen another shard, unless it is a write's only possible key.
+    const mayChoose = !isRecord(input) && (mode !== WRITE || service.shardBy !== undefined);
+    if (!mayChoose || shardOf(decodeValue(body, start, end), service) === this.#number) {
+      const message = `the validated input belongs to shard ${wanted}, not ${this.#number}; a schema must not change the key`;
+      throw new Rejection(SHARD, message);
+    }
+  }
+
+  #run(
+    route: Route,
+    version: Version,
+    mode: number,
+    input: unknown,
+    bytes: number,
+    call: Call,
+  ): void {
+    const { replica, group } = this.#context;
+    if (mode === ReadMode.stale) {
+      this.#read(version, mode, input, call);
+    } else if (mode !== WRITE) {
+      const ready = (): void => this.#read(version, mode, input, call);
+      group.read({ ready, fail: (error) => call.fail(error) }, mode === ReadMode.replica);
+    } else if (!this.#hasSpace() && group.isLeader) {
+      call.fail(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
+    } else if (call.isOver) {
+      call.fail(this.#context.retry());
+    } else if (replica.progress.hasEffects && this.#effects !== null) {
+      const write = version.method.run as Write;
+      const { caller } = call;
+      this.#effects.write(
+        version.name,
+        (state, now) => write(state, input, { caller, now }),
+        bytes,
+        call,
+      );
+    } else {
+      this.#inputs.write(route.command, version, input, call);
+    }
+  }
+
+  #read({ name, method }: Version, mode: number, input: unknown, call: Call): void {
+    const { replica } = this.#context;
+    // A migration may have been applied while the read waited.
+    if (!this.#mayRun(mode)) {
+      call.fail(this.#context.retry());
+      return;
+    }
+    const run = method.run as Read;
+    let result: string;
+    try {
+      result = replica.backend.read((state) =>
+        encodeValue(run(state, input, { caller: call.caller }), "the result"),
+      );
+    } catch (error) {
+      call.fail(replica.runner.reject(error, name));
+      return;
+    }
+    call.succeed(result);
+  }
+}

@@ -1,0 +1,41 @@
+import { SQLITE_VERSION } from "../replica/replica.ts";
+import type { ShardContext } from "./shard-context.ts";
+
+const FIRST_MS = 500;
+/** A member that is down for longer makes the comparison itself when it starts. */
+const LAST_MS = 32_000;
+
+/**
+ * After a start, warns if a member runs another version of SQLite, which may format or compute values differently. `reported` has
+ * the versions that this process has already named.
+ */
+export function compareSqliteVersions(
+  context: ShardContext,
+  reported: Set<string>,
+  ms: number = FIRST_MS,
+): void {
+  const { group, logger } = context;
+  const own = process.versions["sqlite"];
+  const compare = async (): Promise<void> => {
+    const members = [...(await group.memberCapabilities())];
+    for (const [nodeId, capabilities] of members) {
+      const version = capabilities
+        ?.find((each) => each.startsWith(SQLITE_VERSION))
+        ?.slice(SQLITE_VERSION.length);
+      if (version !== undefined && version !== own && !reported.has(version)) {
+        reported.add(version);
+        const facts = { nodeId, version, ownVersion: own };
+        logger.warn(
+          facts,
+          "a member runs another version of SQLite, so replicas may differ; run one version of Node",
+        );
+      }
+    }
+    // A node that waits to be added knows no members yet.
+    const isWaiting = members.length === 0;
+    if (isWaiting || (ms < LAST_MS && members.some(([, capabilities]) => capabilities === null))) {
+      compareSqliteVersions(context, reported, Math.min(2 * ms, LAST_MS));
+    }
+  };
+  context.after(ms, () => void compare());
+}

@@ -1,0 +1,282 @@
+import { globSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { ClusterAdmin } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
+import { QUICK, until } from "@dt/test-kit";
+import { describe, expect, test } from "vitest";
+import * as z from "zod";
+import { defineService, type Method, type StateBuilders } from "../src/index.ts";
+import { encodeJson, EntryKind } from "../src/replica/entries.ts";
+import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
+import { openReplica } from "./replica.kit.ts";
+
+type Wallet = { balance: number };
+type Write = StateBuilders<Wallet>["write"];
+const payWith = (fee: number) => (state: Wallet, price: number) => (state.balance -= price + fee);
+
+function wallet(
+  pay: (write: Write) => Method<number, number>,
+  options: { migrations?: ((state: Wallet) => void)[]; ignoreDivergence?: boolean } = {},
+) {
+  return defineService({
+    name: "wallet",
+    state: (): Wallet => ({ balance: 100 }),
+    ...options,
+    methods: ({ write, read }) => ({ pay: pay(write), balance: read(({ balance }) => balance) }),
+  });
+}
+const withFee = (fee: number, options?: Parameters<typeof wallet>[1]) =>
+  wallet((write) => write(z.int(), payWith(fee)), options);
+
+/** Waits until the log ends with a check of the last write, which the leader adds by itself. */
+const untilChecked = (cluster: Cluster, nodeId: number) =>
+  until("a check entry", async () => {
+    const group = cluster.group(nodeId)!;
+    const { entries } = await group.entries(group.status().commitIndex, 1);
+    return entries[0]?.bizType === EntryKind.check;
+  });
+
+describe("state in memory", () => {
+  test("keeps its past when a write changes across a clean restart", async () => {
+    const cluster = await Cluster.start(withFee(1), 1);
+    const client = await cluster.connect(withFee(1));
+    await client.pay(9);
+    await cluster.group(1)?.takeSnapshot();
+    await client.pay(9);
+    await cluster.run(1, withFee(5));
+    expect(await client.pay(9)).toBe(66);
+  });
+
+  test("stops when a replay after a crash gives other results, and starts again in two ways", async () => {
+    const cluster = await Cluster.start(withFee(1), 1);
+    const client = await cluster.connect(withFee(1));
+    await client.pay(9);
+    await cluster.group(1)?.takeSnapshot();
+    await client.pay(9);
+    await untilChecked(cluster, 1);
+    await cluster.crash(1);
+    await cluster.run(1, withFee(5));
+    await expect
+      .poll(() => cluster.logOf(1))
+      .toMatch(/DT_SERVICE_DIVERGED.*Start the version that wrote the log/u);
+    await cluster.run(1, withFee(1));
+    expect(await client.balance()).toBe(80);
+
+    await cluster.crash(1);
+    await cluster.run(1, withFee(5, { ignoreDivergence: true }));
+    expect(await client.balance()).toBe(76);
+    expect(cluster.logOf(1)).toContain("ignoring a divergence");
+    await cluster.run(1, withFee(5));
+    expect(await client.pay(1)).toBe(70);
+  });
+
+  test("runs the previous version of a write until every member has the new one", async () => {
+    const second = (write: Write, previous?: Method) =>
+      write(z.int(), payWith(5), { version: 2, previous });
+    const Both = wallet((write) => second(write, write(z.int(), payWith(1))));
+    const cluster = await Cluster.start(withFee(1), 3);
+    const client = await cluster.connect(Both);
+    await client.pay(9);
+    await cluster.deploy(Both, [1, 2]);
+    await cluster.lead(1);
+    expect(await client.pay(9)).toBe(80);
+    await cluster.deploy(Both, [3]);
+    let balance = 80;
+    await expect.poll(async () => balance - (balance = await client.pay(0))).toBe(5);
+
+    // A new member starts from a snapshot, so nobody needs the first version again.
+    await cluster.deploy(wallet(second));
+    await cluster.replace(3, 4, wallet(second));
+    await cluster.lead(4);
+    expect(await client.pay(0)).toBe(balance - 5);
+    await cluster.run(1, withFee(1));
+    await expect.poll(() => cluster.logOf(1)).toContain("needs version 2 of write pay");
+  });
+
+  test("logs no failed migration, so neither a rollback nor a correction meets it", async () => {
+    const fail = (state: Wallet) => {
+      state.balance = 0;
+      throw new Error("a typing error");
+    };
+    const cluster = await Cluster.start(withFee(1), 1);
+    const client = await cluster.connect(withFee(1));
+    await client.pay(9);
+    await cluster.run(1, withFee(1, { migrations: [fail] }));
+    expect(await client.pay(9)).toBe(80);
+    expect(cluster.logOf(1)).toContain("migration failed");
+    await cluster.crash(1);
+    await cluster.run(1, withFee(1));
+    expect(await client.balance()).toBe(80);
+    await cluster.crash(1);
+    await cluster.run(1, withFee(1, { migrations: [(state) => void (state.balance *= 2)] }));
+    await expect.poll(() => client.balance()).toBe(160);
+  });
+
+  test("stops if a migration that failed in the log of 0.3.0 now succeeds", async () => {
+    const { apply } = await openReplica(withFee(1, { migrations: [() => {}] }));
+    apply(EntryKind.upgrade, encodeJson(["migration 1"]));
+    expect(() => apply(EntryKind.upgrade, encodeJson(["migration 1"]))).toThrow(
+      "Start the version in which it failed",
+    );
+  });
+
+  test("keeps the format of 0.3.0 while maxLevel allows a downgrade", async () => {
+    const cluster = await Cluster.start(withFee(1), 1, { group: { ...QUICK, maxLevel: 3 } });
+    await (await cluster.connect(withFee(1))).pay(9);
+    const { entries } = await cluster.group(1)!.entries(1, 1 << 20);
+    expect(entries.map(({ payload }) => String(payload)).join()).not.toMatch(/checked|\{/u);
+  });
+
+  type Odd = { value: unknown; count: number };
+  test.each<[string, (state: Odd) => unknown]>([
+    [
+      "the getter total",
+      (state) => ({
+        get total() {
+          return state.count;
+        },
+      }),
+    ],
+    ["1000 deep", () => Array.from({ length: 3000 }).reduce((previous) => ({ previous }), null)],
+    [
+      "an instance of Seat",
+      () => [
+        ...Array.from({ length: 300_000 }, () => 0),
+        new (class Seat {
+          readonly number = 1;
+        })(),
+      ],
+    ],
+  ])("reports %s, keeps the log, and gives it to a new member", async (problem, create) => {
+    const Service = defineService({
+      name: "odd",
+      state: (): Odd => ({ value: null, count: 0 }),
+      methods: ({ write }) => ({
+        add: write((state) => ((state.value ??= create(state)), ++state.count)),
+      }),
+    });
+    const cluster = await Cluster.start(Service, 3);
+    const client = await cluster.connect(Service);
+    await client.add();
+    await cluster.settled();
+    await expect(cluster.group(1)?.takeSnapshot()).rejects.toThrow("DT_RAFT_SNAPSHOT_FAILED");
+    expect(cluster.logOf(1)).toMatch(problem);
+    await cluster.deploy(Service, [1]);
+    await cluster.replace(3, 4, Service);
+    await cluster.lead(4);
+    expect(await client.add()).toBe(2);
+  });
+
+  test("that differs from the majority neither leads nor serves, also after a restart, and the status names it", async () => {
+    const Line = defineService({
+      name: "line",
+      state: () => [] as string[],
+      methods: ({ write, read }) => ({
+        join: write(z.string(), (line, name) => line.push(name)),
+        first: read((line) => line[0]),
+        // oxlint-disable-next-line unicorn/no-array-sort -- The mistake: a read that changes the state.
+        sorted: read((line) => line.sort()),
+      }),
+    });
+    const cluster = await Cluster.start(Line, 3);
+    const client = await cluster.connect(Line);
+    await client.join("z");
+    await client.join("a");
+    await cluster.settled();
+    const wrong = await until("a read that changes the leader", async () => {
+      await client.sorted();
+      return [1, 2, 3].find((nodeId) => cluster.group(nodeId)?.isLeader);
+    });
+    await until(
+      "the report",
+      async () => (await client.join("b"), (cluster.group(wrong)?.status().divergedIndex ?? 0) > 0),
+    );
+    for (const restarts of [false, true]) {
+      if (restarts) {
+        await cluster.run(wrong, Line);
+      }
+      for (const options of [
+        {},
+        { replica: true },
+        { replica: true },
+        { replica: true },
+        { stale: true },
+      ]) {
+        expect(await client.first(undefined, options)).toBe("z");
+      }
+      await expect
+        .poll(() => cluster.nodes.get(wrong)?.ready({ timeoutMs: 0 }).catch(String))
+        .toContain("differs");
+      await until("the leader to reject a transfer", () =>
+        [1, 2, 3].some((id) => cluster.group(id)?.successors().length === 1),
+      );
+    }
+    await using raft = new RaftClient({ endpoints: cluster.endpoints });
+    const { groups } = await new ClusterAdmin(raft).status();
+    expect(groups[1]?.problems).toMatchObject([
+      { nodeId: wrong, reason: expect.stringContaining("differs") as unknown },
+    ]);
+  });
+});
+
+describe('state: "sqlite"', NEEDS_SQLITE, () => {
+  const V1 = notes("inputs", [TABLE], addSame);
+
+  test("stops a replica before it stores the failure of a write that needs its migration", async () => {
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.add(1);
+    await cluster.settled();
+    await cluster.lead(1);
+    await cluster.run(3, notes("inputs", [TABLE, COLUMN], addWithToken));
+    await client.add(2);
+    await expect
+      .poll(() => cluster.logOf(3))
+      .toContain("add has changed, and fails before the migrations");
+    await cluster.deploy(V1, [3]);
+    await cluster.lead(3);
+    expect(await client.count()).toBe(2);
+  });
+
+  test("stops a replica whose changed write stores other values, and rebuilds it as the error says", async () => {
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.add(1);
+    await cluster.settled();
+    await cluster.lead(1);
+    await cluster.run(3, notes("inputs", [TABLE], addUnique));
+    await client.add(2);
+    const directory = dirname(globSync(join(cluster.dataDir(3), "**/state.db"))[0]!);
+    await expect.poll(() => cluster.logOf(3)).toContain(`delete ${directory}`);
+    await cluster.stop(3);
+    rmSync(directory, { recursive: true });
+    await cluster.deploy(V1, [3]);
+    await cluster.lead(3);
+    expect(await client.add(3)).toBe(1);
+    expect(await client.count()).toBe(3);
+  });
+});
+
+test.each(["state", "database"])(
+  "with %s in SQLite, shards draw different random values",
+  NEEDS_SQLITE,
+  async (key) => {
+    const Ids = defineService({
+      name: "ids",
+      ...({ [key]: "sqlite" } as { state: "sqlite" }),
+      shards: 4,
+      methods: ({ write }) => ({
+        draw: write((db) => db.get`SELECT hex(randomblob(16)) AS id`?.["id"]),
+      }),
+    });
+    const client = await (await Cluster.start(Ids, 1)).connect(Ids);
+    const ids = [];
+    for (let round = 0; round < 50; round++) {
+      ids.push(
+        ...(await Promise.all([0, 1, 2, 3].map((shard) => client.draw(undefined, { shard })))),
+      );
+    }
+    expect(new Set(ids).size).toBe(200);
+  },
+);

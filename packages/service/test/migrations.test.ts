@@ -1,0 +1,143 @@
+import { describe, expect, test } from "vitest";
+import type { Database } from "../src/index.ts";
+import { NEEDS_SQLITE } from "./cluster.kit.ts";
+import { type Format, openSqlite } from "./replica.kit.ts";
+
+const SHOP = `
+  CREATE TABLE customers (id INTEGER PRIMARY KEY, email TEXT, joined TEXT) STRICT;
+  CREATE TABLE invoices (id INTEGER PRIMARY KEY, customer NOT NULL REFERENCES customers ON DELETE CASCADE);
+  INSERT INTO customers VALUES (1, 'ann@example.com', '2020-01-02 03:04:05');
+  INSERT INTO invoices (customer) VALUES (1), (1), (1)`;
+const REBUILD = `
+  CREATE TABLE new_customers (id INTEGER PRIMARY KEY, email TEXT NOT NULL COLLATE NOCASE);
+  INSERT INTO new_customers SELECT id, email FROM customers;
+  DROP TABLE customers;
+  ALTER TABLE new_customers RENAME TO customers;`;
+
+const invoices = (db: Database) => db.get`SELECT count(*) AS count FROM invoices`?.["count"];
+
+/** Creates the shop, and restarts it with one more migration. */
+async function migrate(format: Format, migration: string | ((db: Database) => void)) {
+  const { replica, directory } = await openSqlite(format, [SHOP]);
+  replica.close();
+  return await openSqlite(format, [SHOP, migration], directory);
+}
+
+const USUAL = [
+  ["ALTER TABLE customers ADD paid INTEGER", "SELECT paid AS value FROM customers", null],
+  [
+    "ALTER TABLE invoices ADD total DEFAULT 1 CHECK (total > 0)",
+    "SELECT total AS value FROM invoices",
+    1,
+  ],
+  [
+    "ALTER TABLE customers ADD loud TEXT AS (upper(email))",
+    "SELECT loud AS value FROM customers",
+    "ANN@EXAMPLE.COM",
+  ],
+  [
+    "ALTER TABLE customers ADD day TEXT AS (date(joined))",
+    "SELECT day AS value FROM customers",
+    "2020-01-02",
+  ],
+  [
+    "CREATE INDEX days ON customers (date(joined))",
+    "SELECT id AS value FROM customers WHERE date(joined) = '2020-01-02'",
+    1,
+  ],
+  [
+    "CREATE INDEX owners ON invoices (customer); ANALYZE",
+    "SELECT stat AS value FROM sqlite_stat1 WHERE idx = 'owners'",
+    "3 3",
+  ],
+] as const;
+
+describe.each(["checked inputs", "effects"] as const)(
+  "with %s in the log",
+  NEEDS_SQLITE,
+  (format) => {
+    test.each(USUAL)("%s works, also after a restart", async (migration, query, value) => {
+      const { upgraded, replica, directory, read } = await migrate(format, migration);
+      expect(upgraded).toBeUndefined();
+      expect(read((db) => db.get(query))).toEqual({ value });
+      replica.close();
+      const { write } = await openSqlite(format, [SHOP, migration], directory);
+      expect(write((db) => db.get(query))).toEqual({ value });
+    });
+
+    test.each<[string, string | ((db: Database) => void)]>([
+      [
+        "SQLite's manual",
+        `PRAGMA foreign_keys=OFF; BEGIN TRANSACTION; ${REBUILD} PRAGMA foreign_key_check; COMMIT; PRAGMA foreign_keys=ON;`,
+      ],
+      [
+        "a schema tool",
+        `PRAGMA defer_foreign_keys=ON; PRAGMA foreign_keys = 0;--> next\n${REBUILD} PRAGMA foreign_keys=ON; PRAGMA defer_foreign_keys=OFF`,
+      ],
+      [
+        "a function",
+        (db) =>
+          ["PRAGMA foreign_keys = OFF", ...REBUILD.split(";").slice(0, -1)].forEach((sql) =>
+            db.run(sql),
+          ),
+      ],
+    ])(
+      "the table rebuild of %s keeps child rows, and foreign keys apply again afterwards",
+      async (_, migration) => {
+        const { upgraded, write, read } = await migrate(format, migration);
+        expect(upgraded).toBeUndefined();
+        expect(read(invoices)).toBe(3);
+        expect(write((db) => db.run`INSERT INTO invoices (customer) VALUES (2)`)).toContain(
+          "FOREIGN KEY",
+        );
+        write((db) => db.run`DELETE FROM customers`);
+        expect(read(invoices)).toBe(0);
+      },
+    );
+
+    test("a rebuild without the pragma cascades only with state, as 0.3.0 documents", async () => {
+      expect((await migrate(format, REBUILD)).read(invoices)).toBe(format === "effects" ? 3 : 0);
+    });
+
+    test("a rebuild that loses a parent fails, and changes nothing", async () => {
+      const lossy = `PRAGMA foreign_keys=OFF; ${REBUILD.replace("FROM customers", "FROM customers WHERE id > 1")}`;
+      const { upgraded, write, read } = await migrate(format, lossy);
+      expect(upgraded).toContain("a row of invoices has no parent in customers");
+      write((db) => db.run`DELETE FROM customers`);
+      expect(read(invoices)).toBe(0);
+    });
+
+    test("no input can store the current time in an index", async () => {
+      const { write, errors } = await migrate(
+        format,
+        "CREATE INDEX days ON customers (date(joined))",
+      );
+      const join = (time: string) =>
+        write((db) => db.run`INSERT INTO customers (joined) VALUES (${time})`.changes);
+      expect(join("2021-01-01")).toBe(1);
+      expect(join("NOW")).toContain("DT_SERVICE_FAILED");
+      expect(String(errors[0]?.["err"])).toContain("pass CURRENT_TIMESTAMP");
+      expect(
+        write((db) => db.get`SELECT date(CURRENT_TIMESTAMP) AS day, time('now') AS time`),
+      ).toEqual({ day: "2030-01-02", time: "03:04:05" });
+    });
+
+    test("a row can have a 64-bit key", async () => {
+      const { write, read } = await openSqlite(format, [SHOP]);
+      expect(
+        write((db) => db.run`INSERT INTO customers (id) VALUES (${1234567890123456789n})`.changes),
+      ).toBe(1);
+      expect(read((db) => db.get`SELECT CAST(max(id) AS TEXT) AS id FROM customers`)).toEqual({
+        id: "1234567890123456789",
+      });
+    });
+  },
+);
+
+test.each([...USUAL.map(([sql]) => sql), `PRAGMA foreign_keys=OFF; ${REBUILD}`])(
+  "%s still fails in an entry that 0.3.0 has logged",
+  NEEDS_SQLITE,
+  async (migration) => {
+    expect((await migrate("inputs of 0.3.0", migration)).upgraded).toContain("DT_SERVICE_FAILED");
+  },
+);
