@@ -7,6 +7,8 @@ import { listTests, TIERS } from "./scripts/tiers.mjs";
 // Tests run against the build output, which is the code that is published.
 const tests = listTests();
 
+const FAILURE_REPORT = "./apps/server/dist/test/failure-report.kit.js";
+
 /** Starts the files in the order of the tiers' lists, so that short files end the run. */
 class ListOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -37,6 +39,7 @@ export default defineConfig({
         name,
         include: tests.filter(({ tier }) => tier === name).map(({ path }) => path),
         isolate: name !== "unit",
+        setupFiles: ["e2e", "interop", "stress"].includes(name) ? [FAILURE_REPORT] : [],
       },
     })),
     // Node itself loads the built code, unchanged; only the test files go through vitest.

@@ -10,6 +10,7 @@ import { stringify } from "yaml";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer, type RunningServer } from "../src/start-server.ts";
 import { QUICK } from "./e2e/scratch.ts";
+import { LogTail, trackNode } from "./tracked-nodes.ts";
 
 export interface MonitoredNode {
   readonly server: RunningServer;
@@ -41,7 +42,7 @@ export async function startNodes(
   { http, endpointsOf, ...sections }: Sections = {},
   directory: string = scratch(),
   atEnd: AtEnd = onTestFinished,
-  logger: Logger = pino({ level: "silent" }),
+  logger?: Logger,
 ): Promise<MonitoredNode[]> {
   const ports = await freePorts(2 * count);
   const members = ports
@@ -61,8 +62,19 @@ export async function startNodes(
       ...endpointsOf?.(id),
     };
     writeFileSync(file, stringify(config));
-    const server = await startServer(loadConfig({ file }), logger, () => {});
-    atEnd(() => server.close());
+    const log = new LogTail();
+    let isRunning = true;
+    trackNode({
+      name: () => `node ${id} in this process`,
+      isRunning: () => isRunning,
+      configFile: () => file,
+      log: () => log.text,
+    });
+    const server = await startServer(loadConfig({ file }), logger ?? pino({}, log), () => {});
+    atEnd(() => {
+      isRunning = false;
+      return server.close();
+    });
     nodes.push({ server, port, httpPort });
   }
   return nodes;

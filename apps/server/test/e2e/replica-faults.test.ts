@@ -40,11 +40,14 @@ async function fixture(): Promise<Fixture> {
  * faults, a leader stays degraded for a minute before it releases the witness.
  */
 function untilPair({ admin }: Fixture, groupId: number): Promise<GroupRow> {
+  let last = "";
   const isPair = async (): Promise<GroupRow | null> => {
     const { groups } = await admin.look().catch(() => ({ groups: [] }));
-    return groups.find((each) => each.groupId === groupId && each.outlook.spare === 1) ?? null;
+    const group = groups.find((each) => each.groupId === groupId);
+    last = JSON.stringify(group?.outlook ?? "no status");
+    return group?.outlook.spare === 1 ? group : null;
   };
-  return until(`both replicas of group ${groupId} are well`, isPair, 4 * TIMEOUT_MS);
+  return until(() => `both replicas of group ${groupId}: ${last}`, isPair, 4 * TIMEOUT_MS);
 }
 
 async function rowOf({ admin }: Fixture, groupId: number): Promise<GroupRow | null> {
