@@ -98,7 +98,7 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-describe.each(["a21dfb20", "2cc2ba62", "0.3.0"])("the services of %s", (version) => {
+describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8"])("the services of %s", (version) => {
   const stored = (name: string): string => join(RELEASED, version, name);
   const expected = JSON.parse(readFileSync(stored("services.json"), "utf8")) as Record<
     string,
@@ -164,9 +164,9 @@ describe.each(["a21dfb20", "2cc2ba62", "0.3.0"])("the services of %s", (version)
   });
 });
 
-describe("the replicated services of 0.3.0", () => {
+describe.each(["0.3.0", "b04252e8"])("the replicated services of %s", (version) => {
   async function expectBookings(state: (typeof STATES)[number], directory: string): Promise<void> {
-    const json = readFileSync(join(RELEASED, "0.3.0", `seats-${state}.json`), "utf8");
+    const json = readFileSync(join(RELEASED, version, `seats-${state}.json`), "utf8");
     await using replica = await serveSeats(state, directory);
     expect(await book(replica, "cleo")).toEqual([
       ...(JSON.parse(json) as string[]),
@@ -175,11 +175,11 @@ describe("the replicated services of 0.3.0", () => {
   }
 
   test.each(STATES)("a state in %s opens and accepts writes", async (state) => {
-    await expectBookings(state, await unpacked(join(RELEASED, "0.3.0", `seats-${state}.gz`)));
+    await expectBookings(state, await unpacked(join(RELEASED, version, `seats-${state}.gz`)));
   });
 
   test("a lost database is rebuilt with the same times and random values", async () => {
-    const directory = await unpacked(join(RELEASED, "0.3.0", "seats-sqlite.gz"));
+    const directory = await unpacked(join(RELEASED, version, "seats-sqlite.gz"));
     rmSync(join(directory, "2", "state"), { recursive: true });
     await expectBookings("sqlite", directory);
   });
