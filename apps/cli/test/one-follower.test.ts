@@ -201,6 +201,8 @@ test("dt mq with jobs", async () => {
     mq job add jobs x --queue mail --id a --delay 1h
     mq job add jobs x --queue mail --id b --delay 1h
     mq job add jobs x --queue mail --id c --delay 1h
+    mq job add jobs x --queue mail --id d --delay 1h
+    mq job abort jobs d --queue mail
     mq job get jobs a --queue mail
     mq job list jobs --queue mail
     mq job cancel jobs a --queue mail
