@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
-export const RELEASES: readonly string[] = ["bdf1e77", "a21dfb20", "2cc2ba62"];
+export const RELEASES: readonly string[] = ["bdf1e77", "a21dfb20", "2cc2ba62", "b04252e8"];
 
 const runFile = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));

@@ -35,6 +35,9 @@ export function checkOutTests(root: string, commit: string, directory: string): 
   symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
   // The history checkers.
   symlinkSync(join(root, "tools", "dist"), join(directory, "tools", "dist"));
+  if (existsSync(join(directory, "test-kit"))) {
+    symlinkSync(join(root, "test-kit", "dist"), join(directory, "test-kit", "dist"));
+  }
   const packages = ["apps", "packages"].flatMap((group) =>
     readdirSync(join(directory, group)).map((name) => join(group, name)),
   );

@@ -11,7 +11,7 @@ import { compare, type FileResult } from "./compare.ts";
 import { EXPECTED_FAILURES } from "./expected-failures.ts";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const PREVIOUS_RELEASE = "2cc2ba62";
+const PREVIOUS_RELEASE = "b04252e8";
 const END_TO_END = ["apps/cli/test/", "apps/server/test/"];
 const USAGE = `usage: node tools/dist/src/released-tests/main.js [--release COMMIT] [--workers N] [FILTER...]
 A filter is a part of the path of a test file. Default: --release ${PREVIOUS_RELEASE} --workers 1 ${END_TO_END.join(" ")}`;
