@@ -25,7 +25,7 @@ export const JobHeader = {
 } as const;
 
 export const UNIQUE_POLICIES = ["ignore", "replace", "debounce"] as const;
-export type UniquePolicy = (typeof UNIQUE_POLICIES)[number];
+type UniquePolicy = (typeof UNIQUE_POLICIES)[number];
 
 /** Ascending. */
 export const PRIORITIES = ["low", "normal", "high", "urgent"] as const;
