@@ -11,10 +11,12 @@ import { NO_KEY, type JobLanes } from "./job-lanes.ts";
 import { JOB_BYTES, MAX_EXAMINED, runnableOf, type JobOrder } from "./job-order.ts";
 import type { OpenBatch } from "./open-batch.ts";
 import { TakeResponse } from "./take-response.ts";
-import { MAX_OPEN, MAX_SOON, type WorkPlan } from "./work-plan.ts";
+import { MAX_OPEN, type WorkPlan } from "./work-plan.ts";
 
 /** The number of ranges of delayed jobs that are read per response. */
 const MAX_RANGES = 16;
+/** The number of due jobs that a plain queue sorts. With more, consecutive jobs would be far apart in the log. */
+const MAX_MERGED = 1000;
 /** How often a worker that has to wait for an expired job is checked. The job that it waits for may be in another partition. */
 const ISOLATION_POLL_MS = 25;
 
@@ -187,7 +189,7 @@ export class JobDelivery {
       const offset = lanes.next(plan);
       if (offset !== null) {
         if (batch?.has(offset) !== true) {
-          batch = await response.open(order.again, offset);
+          batch = await response.open(order.waiting, offset);
         }
         response.add(batch, offset);
       }
@@ -250,7 +252,7 @@ function precedesLanes(plan: WorkPlan, lanes: JobLanes, id: number): boolean {
   }
   const [timeMs, offset] = first;
   // Long lanes are worked off first. Postponed jobs return, so they would keep the lanes long forever.
-  if (lanes.size >= MAX_SOON && plan.find(offset)?.isPostponed !== true) {
+  if (lanes.size >= MAX_MERGED && plan.find(offset)?.isPostponed !== true) {
     return false;
   }
   const dueMs = plan.ranges.find(id)?.dueMs ?? Infinity;

@@ -32,7 +32,7 @@ const RANGE_CHANGES = 64;
 /** A job that is due within this time becomes an open job, which saves a read of its range. */
 const SOON_MS = 10_000;
 /** At this many open jobs, only due jobs leave their ranges. */
-export const MAX_SOON = 10_000;
+const MAX_SOON = 10_000;
 const EXPIRED = "the lease expired without a response from the worker";
 
 /** A message that may be a job. */
