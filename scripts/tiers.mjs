@@ -56,6 +56,7 @@ export const TIERS = {
     "packages/cluster/test/readme",
     "packages/service/test/logged-inputs",
     "packages/service/test/deploy",
+    "packages/service/test/processes",
     "packages/service/test/operations",
     "packages/service/test/upgrade",
     "packages/cluster/test/replica-directory",

@@ -3,6 +3,21 @@ import type { ExpectedFailure } from "./compare.ts";
 const REWORDED = "it matches the wording of a text that 2cc2ba62 changed";
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
+  ...["golden", "sqlite"].map((name) => ({
+    releases: ["b04252e8"],
+    file: `packages/service/test/${name}.test.ts`,
+    tests: [],
+    kind: "internals" as const,
+    reason:
+      "it drives a private class that was split; the current file runs its cases on entries of 0.3.0",
+  })),
+  {
+    releases: ["b04252e8"],
+    file: "packages/service/test/replicated.test.ts",
+    tests: ["a key selects the shard"],
+    kind: "corrected",
+    reason: "a read whose input is a number was rejected although the caller had chosen the shard",
+  },
   {
     releases: ["2cc2ba62"],
     file: "apps/cli/test/arguments.test.ts",

@@ -405,6 +405,15 @@ export class GroupCluster {
         });
         return true;
       },
+      inspect: (_groupId, to, request) =>
+        new Promise((resolve) => {
+          this.clock.setTimer(this.clock.nowMs() + 100, () => resolve(null));
+          this.#carry(
+            from,
+            to,
+            () => void this.#receivers.get(to)?.onInspect?.(request).then(resolve),
+          );
+        }),
       register: (_groupId, receiver) => this.#receivers.set(from, receiver),
       setMembers: () => undefined,
       unregister: () => this.#receivers.delete(from),

@@ -131,14 +131,14 @@ export class EffectLog {
     if (upgrade?.foreignKeys === false) {
       this.#backend.suspendForeignKeys();
     }
-    const rowids = this.#backend.replay(
+    this.#backend.replay(
       { seed, timestampMs },
       texts,
       steps,
       upgrade !== undefined,
       this.#onDifference,
     );
-    progress.checksum = crc32(buf, start, end, (progress.checksum + rowids) >>> 0);
+    progress.checksum = crc32(buf, start, end, progress.checksum);
     progress.head = seed;
     progress.index = index;
     if (upgrade !== undefined) {

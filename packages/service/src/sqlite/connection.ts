@@ -56,7 +56,7 @@ export class Connection {
   isOldEntry = false;
   /** The first fault of the machine since this was reset. The method's later statements fail with it too. */
   fault: Error | null = null;
-  /** A running checksum of the values of writes, or of the rowids of replayed statements. */
+  /** A running checksum of the values of writes whose input is logged. SQL is deterministic here, so it covers every change. */
   checksum = 0;
   /** Receives the changing statements while the leader prepares a write. */
   recording: Recording | null = null;
@@ -109,7 +109,6 @@ export class Connection {
           ...values.map((value) => toBound(restore(value))),
         );
         changes = expected === SUCCEEDS ? SUCCEEDS : Number(done.changes);
-        this.checksum += Number(BigInt.asUintN(32, BigInt(done.lastInsertRowid)));
       }
     } catch (error) {
       changes = FAILS;

@@ -142,20 +142,17 @@ export class SqliteBackend implements Backend {
     this.#writer.recording = recording;
   }
 
-  /**
-   * Runs logged statements. They need no savepoint, because an error stops the replica or repeats the batch. Returns a checksum of
-   * the rowids that they have inserted.
-   */
+  /** Runs logged statements. They need no savepoint, because an error stops the replica or repeats the batch. */
   replay(
     start: WriteStart,
     texts: readonly string[],
     steps: readonly Step[],
     isMigration: boolean,
     onDifference: (what: string, cause?: unknown) => void,
-  ): number {
+  ): void {
     const writer = this.#writer;
     if (steps.length === 0) {
-      return 0;
+      return;
     }
     this.#start(start, isMigration);
     writer.access = isMigration ? "replayed migration" : null;
@@ -166,7 +163,6 @@ export class SqliteBackend implements Backend {
     if (isMigration) {
       addRowidGuards(writer.db);
     }
-    return writer.checksum;
   }
 
   suspendForeignKeys(): void {

@@ -1,0 +1,43 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { freePorts } from "@dt/raft/testing";
+import { connect, defineService, serve } from "@dt/service";
+import { STEADY, TIMEOUT_MS } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
+import { CliExit } from "../src/exit-code.ts";
+import { dt } from "./run-dt.kit.ts";
+
+test("cluster status and cluster groups name a replica of a service that differs", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "dt-service-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  const start = (nodeId: number) => {
+    const service = defineService({
+      name: "list",
+      state: (): boolean[] => [],
+      methods: ({ write }) => ({ add: write((list) => void list.push(nodeId === 2)) }),
+    });
+    return serve(service, {
+      members,
+      nodeId,
+      dataDir: join(directory, String(nodeId)),
+      logger,
+      group: STEADY,
+    });
+  };
+  const nodes = await Promise.all([1, 2, 3].map((nodeId) => start(nodeId)));
+  await using stack = new AsyncDisposableStack();
+  nodes.forEach((node) => stack.use(node));
+  await using list = await connect("list", members, { timeoutMs: TIMEOUT_MS });
+  await list["add"]?.();
+
+  const named =
+    /group 2 on node 2: the replica differs from the majority since entry \d+; replace the node/u;
+  await expect
+    .poll(async () => (await dt(["cluster", "status", "--endpoints", members])).stdout)
+    .toMatch(named);
+  const { code, stdout, stderr } = await dt(["cluster", "groups", "--endpoints", members]);
+  expect([code, stdout + stderr]).toEqual([CliExit.failed, expect.stringMatching(named)]);
+});
