@@ -113,6 +113,20 @@ describe("state in memory", () => {
     await expect.poll(() => client.balance()).toBe(160);
   });
 
+  test("runs a corrected migration function only when every member has its text", async () => {
+    const Failing = withFee(1, { migrations: [() => JSON.parse("{") as void] });
+    const Corrected = withFee(1, { migrations: [(state) => void (state.balance *= 2)] });
+    const cluster = await Cluster.start(withFee(1), 2);
+    const client = await cluster.connect(Failing);
+    await client.pay(9);
+    await cluster.run(2, Failing);
+    await cluster.deploy(Corrected, [1]);
+    await cluster.lead(1);
+    expect(await client.pay(9)).toBe(80);
+    await cluster.deploy(Corrected, [2]);
+    await expect.poll(() => client.balance()).toBe(160);
+  });
+
   test("stops if a migration that failed in the log of 0.3.0 now succeeds", async () => {
     const { apply } = await openReplica(withFee(1, { migrations: [() => {}] }));
     apply(EntryKind.upgrade, encodeJson(["migration 1"]));

@@ -5,6 +5,8 @@ import type { Method, ReplicatedService } from "../definition/service.ts";
 export const CHECKED = "checked inputs";
 /** Once it is enabled, the log has the effects of writes instead of their inputs. */
 export const EFFECTS = "effects in the log";
+/** The prefix with which a member announces its version of SQLite. */
+export const SQLITE_VERSION = "SQLite ";
 
 /** Names everything in a service that a group enables with an entry before it uses it. The names are stored in the log. */
 export function capabilitiesOf(service: ReplicatedService, shard: number): string[] {
@@ -41,10 +43,38 @@ export function versionsOf(name: string, newest: Method): Version[] {
   return versions;
 }
 
-/** The checksum of a script ignores whitespace, which formatters and checkouts change. A function has none. */
+/** A function has no checksum, because bundlers change its text. */
 export function migrationCapability(migration: unknown, at: number): string {
-  const script = typeof migration === "string" ? migration.replaceAll(/\s+/gu, "") : null;
-  return `migration ${at + 1}${script === null ? "" : ` (checksum ${crc32(script).toString(16)})`}`;
+  return `migration ${at + 1}${typeof migration === "string" ? ` (checksum ${checksumOf(migration)})` : ""}`;
+}
+
+/** What a member announces beside its capabilities. These names are only compared, and never enabled. */
+export function factsOf({ state, migrations }: ReplicatedService): string[] {
+  const sources = migrations.flatMap((migration, at) =>
+    typeof migration === "string"
+      ? []
+      : `${sourceOf(migrationCapability(migration, at))}${checksumOf(String(migration))}`,
+  );
+  return state === "sqlite" ? [SQLITE_VERSION + process.versions["sqlite"], ...sources] : sources;
+}
+
+/** Whether a member has a capability in the same form. A migration function that is being corrected has two texts for a while. */
+export function hasSame(
+  theirs: readonly string[],
+  own: readonly string[],
+  capability: string,
+): boolean {
+  const source = theirs.find((each) => each.startsWith(sourceOf(capability)));
+  return theirs.includes(capability) && (source === undefined || own.includes(source));
+}
+
+function sourceOf(capability: string): string {
+  return `source of ${capability}: `;
+}
+
+/** Ignores whitespace, which formatters and checkouts change. */
+function checksumOf(text: string): string {
+  return crc32(text.replaceAll(/\s+/gu, "")).toString(16);
 }
 
 export function isMigration(capability: string): boolean {

@@ -6,7 +6,7 @@ import type { ReplicatedService } from "../definition/service.ts";
 import { MemoryBackend } from "../memory/memory-backend.ts";
 import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import type { Backend, Storage } from "./backend.ts";
-import { fitOf } from "./capabilities.ts";
+import { factsOf, fitOf } from "./capabilities.ts";
 import { EffectLog } from "./effect-log.ts";
 import { DECLINED, type Entry, EntryKind } from "./entries.ts";
 import { InputLog } from "./input-log.ts";
@@ -16,9 +16,6 @@ import { Progress } from "./progress.ts";
 const DIGEST_BUDGET = 20_000;
 /** Holds the index at which the replica was found to differ. A restart must not clear that, because a digest is only a sample. */
 const OUTVOTED_FILE = "outvoted";
-
-/** Members announce their SQLite version beside their capabilities, with this prefix. It is never enabled. */
-export const SQLITE_VERSION = "SQLite ";
 
 /** One replica of a shard: its state, and the state machine that applies the log to it. */
 export class Replica {
@@ -107,10 +104,9 @@ function makeStateMachine(
 ): StateMachine<Buffer> {
   const { backend, progress, inputs, effects } = replica;
   const storage = withoutWrongSnapshots(backend.attach(progress), replica);
-  const sqliteVersion = effects === null ? [] : [SQLITE_VERSION + process.versions["sqlite"]];
   return {
     ...storage,
-    replicaCapabilities: [...progress.capabilities, ...sqliteVersion],
+    replicaCapabilities: [...progress.capabilities, ...factsOf(replica.service)],
     servesStaleReads: true,
     // An input that follows the switch to effects is declined, so it needs no method.
     accepts: (bizType) =>

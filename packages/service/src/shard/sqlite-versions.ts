@@ -1,4 +1,4 @@
-import { SQLITE_VERSION } from "../replica/replica.ts";
+import { SQLITE_VERSION } from "../replica/capabilities.ts";
 import type { ShardContext } from "./shard-context.ts";
 
 const FIRST_MS = 500;

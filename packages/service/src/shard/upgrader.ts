@@ -4,6 +4,7 @@ import {
   CHECKED,
   EFFECTS,
   Fit,
+  hasSame,
   isMethod,
   isMigration,
   migrationCapability,
@@ -100,9 +101,10 @@ export class Upgrader {
     const members = [...(await group.memberCapabilities())];
     // A new group does not wait for members that are down. An older one among them stops when it starts.
     const { isNew } = progress;
+    const own = replica.stateMachine.replicaCapabilities ?? [];
     const lacking = (capability: string): number[] =>
       members
-        .filter(([, names]) => !(names === null ? isNew : names.includes(capability)))
+        .filter(([, names]) => !(names === null ? isNew : hasSame(names, own, capability)))
         .map(([nodeId]) => nodeId);
     const isShared = (capability: string): boolean => lacking(capability).length === 0;
     const isFormat = (capability: string): boolean =>
