@@ -2,7 +2,19 @@
 image: ""
 imagePullSecrets: []
 
-# The number of nodes. Before you lower it, run `dt cluster remove` for the last nodes.
+# The label app.kubernetes.io/name. Default: dt.
+nameOverride: ""
+# NAME, with which the names of all objects start. Default: the release's name. Never change it after the install.
+fullnameOverride: ""
+# The domain in which the pods find each other. Default: NAME.NAMESPACE.svc. Never change it after the install.
+domain: ""
+# Replaces the labels that select the pods. Never change it after the install.
+selectorLabels: {}
+# Further labels for all objects and pods, and for the nodes' pods only.
+commonLabels: {}
+podLabels: {}
+
+# The number of nodes. Before you lower it, run `dt cluster remove` for the last nodes. Then delete their volume claims.
 replicas: 3
 # The number of nodes that create the cluster. Never change it after the install.
 initialMembers: 3
@@ -11,7 +23,7 @@ initialMembers: 3
 # to be deleted together.
 tls:
   # Enables TLS on all ports. The Secret needs tls.crt, tls.key and ca.crt, as cert-manager writes them.
-  # The certificate must cover *.RELEASE.NAMESPACE.svc and RELEASE-client.NAMESPACE.svc.
+  # The certificate must cover *.NAME.NAMESPACE.svc and NAME-client.NAMESPACE.svc, and NAME-all.NAMESPACE.svc if clients use it.
   secretName: ""
 
 auth:
@@ -37,6 +49,15 @@ http:
   # Host names in addition to those of the services, such as that of an ingress.
   allowedHosts: []
 
+# The Service NAME-client.
+service:
+  type: ClusterIP
+  annotations: {}
+
+# Ports for the clients of etcd and Kafka. They connect to single pods, so they must run in the Kubernetes cluster.
+etcd: { enabled: false, port: 2379 }
+kafka: { enabled: false, port: 9092 }
+
 # Further server settings, which override the generated ones. For example: { log: { level: debug } }
 config: {}
 
@@ -44,6 +65,8 @@ storage:
   size: 20Gi
   # Empty selects the default storage class.
   className: ""
+  # Delete deletes the volume of a pod that is scaled away. Scaling to 0 then deletes all data.
+  whenScaled: Retain
 
 resources:
   requests: { cpu: 500m, memory: 1Gi }
@@ -53,3 +76,46 @@ resources:
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+# Further environment variables of the nodes, such as { name: TZ, value: UTC }.
+env: []
+
+# dt does not call the Kubernetes API, so no token is mounted.
+serviceAccount:
+  create: false
+  # Default: NAME if it is created, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
+
+# On OpenShift, set runAsUser and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+
+# Requires the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: 30s
+  # Required with logins: a Secret with the keys `username` and `password` of any dt user.
+  secretName: ""
+
+# A CronJob that saves and verifies backups.
+backup:
+  enabled: false
+  schedule: "0 3 * * *"
+  # Required: an existing PersistentVolumeClaim for the files.
+  claimName: ""
+  # The topics whose messages and jobs are included, separated by commas, or `all`.
+  messages: ""
+  # Older files are deleted after a successful backup.
+  keepDays: 14
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }

@@ -1,20 +1,113 @@
-{{- define "dt.labels" -}}
-{ app.kubernetes.io/name: dt, app.kubernetes.io/instance: {{ quote .Release.Name }} }
+{{/* `helm upgrade --reuse-values` from 0.3.0 does not apply the defaults of the values that were added since. */}}
+{{- define "dt.defaults" -}}
+{{- if not (hasKey .Values "service") }}
+{{- $_ := merge .Values (include "dt.addedValues" . | fromYaml) }}
+{{- end }}
 {{- end }}
 
-{{/* The domain of the pods. It resolves from every namespace. */}}
+{{- define "dt.addedValues" -}}
+commonLabels: {}
+podLabels: {}
+service: { type: ClusterIP, annotations: {} }
+etcd: { port: 2379 }
+kafka: { port: 9092 }
+serviceAccount: { create: false }
+serviceMonitor: { labels: {}, interval: 30s }
+backup: { schedule: "0 3 * * *", keepDays: 14 }
+storage: { whenScaled: Retain }
+podSecurityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }
+securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+{{- end }}
+
+{{- define "dt.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{/* The labels that select the nodes' pods, as JSON. */}}
+{{- define "dt.selector" -}}
+{{- $own := dict "app.kubernetes.io/name" (.Values.nameOverride | default "dt") "app.kubernetes.io/instance" .Release.Name }}
+{{- .Values.selectorLabels | default $own | toJson }}
+{{- end }}
+
+{{- define "dt.labels" -}}
+{{ merge (include "dt.selector" . | fromJson) .Values.commonLabels | toJson }}
+{{- end }}
+
+{{/* The domain of the pods. By default, it resolves from every namespace. */}}
 {{- define "dt.domain" -}}
-{{ .Release.Name }}.{{ .Release.Namespace }}.svc
+{{ .Values.domain | default (printf "%s.%s.svc" (include "dt.name" .) .Release.Namespace) }}
+{{- end }}
+
+{{/* The number of each port by its name, as JSON. */}}
+{{- define "dt.ports" -}}
+{{- $ports := dict "dt" 7001 "http" 9101 }}
+{{- range $name := list "etcd" "kafka" }}
+{{- $value := index $.Values $name }}
+{{- if $value.enabled }}
+{{- $_ := set $ports $name $value.port }}
+{{- end }}
+{{- end }}
+{{- toJson $ports }}
+{{- end }}
+
+{{- define "dt.servicePorts" -}}
+{{- range $name, $port := include "dt.ports" . | fromJson }}
+    - { name: {{ $name }}, port: {{ int $port }} }
+{{- end }}
+{{- end }}
+
+{{/* The fields that the pods of the nodes and of backups share. */}}
+{{- define "dt.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+{{- with .Values.serviceAccount.name | default (ternary (include "dt.name" .) "" .Values.serviceAccount.create) }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- end }}
+
+{{/* The variables with which the dt command logs in as a node. */}}
+{{- define "dt.login" -}}
+{{- if .Values.tls.secretName }}
+- { name: DT_TLS_CA, value: /etc/dt-tls/ca.crt }
+{{- end }}
+{{- if .Values.auth.secretName }}
+- { name: DT_USER, value: node }
+- { name: DT_PASSWORD_FILE, value: /etc/dt-auth/node.password }
+{{- end }}
+{{- end }}
+
+{{- define "dt.secretMounts" -}}
+{{- range $name := list "tls" "auth" }}
+{{- if (index $.Values $name).secretName }}
+- { name: {{ $name }}, mountPath: /etc/dt-{{ $name }}, readOnly: true }
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "dt.secretVolumes" -}}
+{{- range $name := list "tls" "auth" }}
+{{- with (index $.Values $name).secretName }}
+- { name: {{ $name }}, secret: { secretName: {{ quote . }} } }
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* The server's configuration, before the value `config` is applied. */}}
 {{- define "dt.config" -}}
 {{- $domain := include "dt.domain" . }}
+{{- $name := include "dt.name" . }}
 cluster:
   id: {{ quote .Release.Name }}
   members:
     {{- range until (int .Values.initialMembers) }}
-    - { id: {{ add1 . }}, host: {{ $.Release.Name }}-{{ . }}.{{ $domain }}, port: 7001 }
+    - { id: {{ add1 . }}, host: {{ $name }}-{{ . }}.{{ $domain }}, port: 7001 }
     {{- end }}
 node: { id: auto }
 advertise: { host: "${POD_NAME}.{{ $domain }}", port: 7001 }
@@ -25,13 +118,22 @@ http:
   api: {{ or .Values.http.api .Values.http.console }}
   console: {{ .Values.http.console }}
   allowedHosts:
-    - {{ .Release.Name }}-client
+    {{- range $service := list "client" "all" }}
+    - {{ $name }}-{{ $service }}
     {{- range list "" ".svc" ".svc.cluster.local" }}
-    - {{ $.Release.Name }}-client.{{ $.Release.Namespace }}{{ . }}
+    - {{ $name }}-{{ $service }}.{{ $.Release.Namespace }}{{ . }}
+    {{- end }}
     {{- end }}
     {{- range .Values.http.allowedHosts }}
     - {{ quote . }}
     {{- end }}
+{{- range $protocol := list "etcd" "kafka" }}
+{{- $value := index $.Values $protocol }}
+{{- if $value.enabled }}
+{{ $protocol }}:
+  listen: { host: 0.0.0.0, port: {{ $value.port }} }
+{{- end }}
+{{- end }}
 reload: { everySeconds: 10 }
 {{- if .Values.tls.secretName }}
 tls:

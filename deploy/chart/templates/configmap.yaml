@@ -1,7 +1,8 @@
+{{- include "dt.defaults" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "dt.name" . }}
   labels: {{ include "dt.labels" . }}
 data:
   server.yaml: |

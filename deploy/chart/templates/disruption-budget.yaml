@@ -1,9 +1,10 @@
+{{- include "dt.defaults" . -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "dt.name" . }}
   labels: {{ include "dt.labels" . }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{ include "dt.labels" . }}
+    matchLabels: {{ include "dt.selector" . }}

@@ -1,3 +1,4 @@
+{{- include "dt.defaults" . -}}
 {{- if and .Release.IsInstall (lt (int .Values.replicas) (int .Values.initialMembers)) }}
 {{- fail "replicas must be at least initialMembers, because a new cluster waits for all initial members" }}
 {{- end }}
@@ -5,18 +6,21 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "dt.name" . }}
   labels: {{ include "dt.labels" . }}
 spec:
-  serviceName: {{ .Release.Name }}
+  serviceName: {{ include "dt.name" . }}
   replicas: {{ .Values.replicas }}
   # A new cluster needs all initial members to bootstrap, so the pods must start in parallel.
   podManagementPolicy: Parallel
+  {{- if eq .Values.storage.whenScaled "Delete" }}
+  persistentVolumeClaimRetentionPolicy: { whenScaled: Delete }
+  {{- end }}
   selector:
-    matchLabels: {{ include "dt.labels" . }}
+    matchLabels: {{ include "dt.selector" . }}
   template:
     metadata:
-      labels: {{ include "dt.labels" . }}
+      labels: {{ merge (include "dt.selector" . | fromJson) .Values.podLabels .Values.commonLabels | toJson }}
       annotations:
         # A changed configuration restarts the pods, one at a time.
         checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
@@ -24,24 +28,14 @@ spec:
         {{ $name }}: {{ quote $value }}
         {{- end }}
     spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
+      {{- include "dt.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: 60
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: {{ .Values.zones.label }}
           whenUnsatisfiable: {{ .Values.zones.required | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector:
-            matchLabels: {{ include "dt.labels" . }}
+            matchLabels: {{ include "dt.selector" . }}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -49,7 +43,7 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {{ include "dt.labels" . }}
+                  matchLabels: {{ include "dt.selector" . }}
       containers:
         - name: dt
           image: {{ required "set image to the image that you built from deploy/Dockerfile" .Values.image | quote }}
@@ -65,16 +59,12 @@ spec:
                 fieldRef: { fieldPath: spec.nodeName }
             # These variables configure the dt command, for preStop and `kubectl exec`.
             - { name: DT_ENDPOINTS, value: "$(POD_NAME).{{ include "dt.domain" . }}:7001" }
-            {{- if .Values.tls.secretName }}
-            - { name: DT_TLS_CA, value: /etc/dt-tls/ca.crt }
-            {{- end }}
-            {{- if .Values.auth.secretName }}
-            - { name: DT_USER, value: node }
-            - { name: DT_PASSWORD_FILE, value: /etc/dt-auth/node.password }
-            {{- end }}
+            {{- with include "dt.login" . | trim }}{{ nindent 12 . }}{{ end }}
+            {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
-            - { name: dt, containerPort: 7001 }
-            - { name: http, containerPort: 9101 }
+            {{- range $name, $port := include "dt.ports" . | fromJson }}
+            - { name: {{ $name }}, containerPort: {{ int $port }} }
+            {{- end }}
           # Passes while a long log is read, but not while the initial members wait for each other.
           startupProbe:
             httpGet: { path: /livez, port: http, scheme: {{ $scheme }} }
@@ -96,33 +86,18 @@ spec:
                   - -c
                   - dt cluster drain --yes --timeout 20000 --endpoints "$DT_ENDPOINTS" || true
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/dt }
             - { name: config, mountPath: /etc/dt }
             - { name: tmp, mountPath: /tmp }
-            {{- with .Values.tls.secretName }}
-            - { name: tls, mountPath: /etc/dt-tls, readOnly: true }
-            {{- end }}
-            {{- with .Values.auth.secretName }}
-            - { name: auth, mountPath: /etc/dt-auth, readOnly: true }
-            {{- end }}
+            {{- with include "dt.secretMounts" . | trim }}{{ nindent 12 . }}{{ end }}
       volumes:
         - name: config
-          configMap: { name: {{ .Release.Name }} }
+          configMap: { name: {{ include "dt.name" . }} }
         - name: tmp
           emptyDir: {}
-        {{- with .Values.tls.secretName }}
-        - name: tls
-          secret: { secretName: {{ quote . }} }
-        {{- end }}
-        {{- with .Values.auth.secretName }}
-        - name: auth
-          secret: { secretName: {{ quote . }} }
-        {{- end }}
+        {{- with include "dt.secretVolumes" . | trim }}{{ nindent 8 . }}{{ end }}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -2,10 +2,11 @@ import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
+import { isDeepStrictEqual, promisify } from "node:util";
 import { makeScramSecret } from "@dt/rpc";
 import { needsPrograms, TIMEOUT_MS } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
+import { parseAllDocuments } from "yaml";
 import { selfSignedCertificate } from "../certificate.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startKubeApi } from "./kube-apiserver.ts";
@@ -17,6 +18,9 @@ vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 const CHART = fileURLToPath(new URL("../../../../../deploy/chart", import.meta.url));
 const SECURE =
   "--set=image=dt,tls.secretName=certificate,auth.secretName=logins,auth.tokens=true,zones.required=true";
+const OPTIONAL =
+  "--set=etcd.enabled=true,kafka.enabled=true,service.type=NodePort,serviceAccount.create=true,priorityClassName=critical," +
+  "commonLabels.team=a,podLabels.tier=b,env[0].name=TZ,env[0].value=UTC,storage.whenScaled=Delete,backup.enabled=true,backup.claimName=files";
 
 /** Runs helm without the user's configuration, so that it cannot reach the user's cluster. */
 function helm(...argv: string[]): Promise<{ stdout: string; stderr: string }> {
@@ -53,12 +57,74 @@ test(
     expect((await api.call("/api/v1/namespaces/shop/configmaps/dt")).body).toContain(
       "level: debug",
     );
+    await deploy(SECURE, OPTIONAL);
+    const pods = (await api.call("/apis/apps/v1/namespaces/shop/statefulsets/dt")).body;
+    for (const text of ["9092", "2379", "critical", "UTC", "team", "serviceAccountName"]) {
+      expect(pods).toContain(text);
+    }
+    expect((await api.call("/apis/batch/v1/namespaces/shop/cronjobs/dt-backup")).status).toBe(200);
+    expect((await api.call("/api/v1/namespaces/shop/services/dt-all")).body).toMatch(
+      /"publishNotReadyAddresses": ?true/u,
+    );
   },
 );
+
+interface Manifest {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly labels: object };
+  readonly spec?: { readonly selector?: { readonly matchLabels?: object } };
+}
+
+test(
+  "the ServiceMonitor selects only the Service that keeps its pods without a quorum",
+  needsPrograms("helm"),
+  async () => {
+    const values =
+      "--set=fullnameOverride=kv,serviceMonitor.enabled=true,serviceMonitor.secretName=metrics";
+    const { stdout } = await helm("template", "dt", CHART, SECURE, values);
+    const all = parseAllDocuments(stdout).map((document) => document.toJS() as Manifest);
+    const wanted = all.find(({ kind }) => kind === "ServiceMonitor")?.spec?.selector?.matchLabels;
+    const selected = all.filter(({ metadata }) => isDeepStrictEqual(metadata.labels, wanted));
+    expect(selected.map(({ metadata }) => metadata.name)).toEqual(["kv-all"]);
+    expect(stdout).toContain("kv-0.kv.shop.svc");
+  },
+);
+
+test(
+  "the chart renders the same with only the values that 0.3.0 had",
+  needsPrograms("helm"),
+  async () => {
+    const added =
+      "commonLabels podLabels selectorLabels service etcd kafka serviceAccount serviceMonitor backup storage.whenScaled podSecurityContext securityContext env";
+    const without = `--set=${added
+      .split(" ")
+      .map((name) => `${name}=null`)
+      .join()}`;
+    expect(await helm("template", "dt", CHART, SECURE, without)).toEqual(
+      await helm("template", "dt", CHART, SECURE),
+    );
+  },
+);
+
+// After a change to the chart, run this test with --update.
+test("deploy/kubernetes.yaml is generated from the chart", needsPrograms("helm"), async () => {
+  // These are the names and selectors of the released file, which Kubernetes does not allow to change.
+  const values =
+    "--set=image=dt,domain=dt,selectorLabels.app=dt,http.api=false,config.http.allowedHosts={dt,dt-client,dt-all}";
+  const { stdout } = await helm("template", "dt", CHART, values);
+  const head = [
+    "# Generated from deploy/chart. Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.",
+    "# Clients in the same namespace connect to dt:7001. For TLS and logins, use the chart.",
+  ];
+  await expect(
+    [...head, stdout.replace(/^---\n/u, "").replace(/\n+/gu, "\n")].join("\n"),
+  ).toMatchFileSnapshot(join(CHART, "../kubernetes.yaml"));
+});
 
 test.for([
   ["replicas=3", "set image"],
   ["image=dt,replicas=1", "at least initialMembers"],
+  ["image=dt,backup.enabled=true", "backup.claimName"],
   ["image=dt,tls.secretname=a", "secretname"],
 ] as const)("the chart rejects the values %s", needsPrograms("helm"), async ([values, message]) => {
   await expect(helm("template", "dt", CHART, `--set=${values}`)).rejects.toMatchObject({
@@ -81,7 +147,7 @@ test(
     }).map(([name, stringData]) =>
       JSON.stringify({ kind: "Secret", metadata: { name }, stringData }),
     );
-    const { stdout } = await helm("template", "dt", CHART, SECURE);
+    const { stdout } = await helm("template", "dt", CHART, SECURE, OPTIONAL);
     const file = join(scratchDirectory(), "manifests.yaml");
     writeFileSync(file, [stdout, ...secrets].join("\n---\n"));
     expect(await runPods(file)).toEqual({
