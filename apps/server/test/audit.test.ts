@@ -1,6 +1,7 @@
 import { ClusterAdmin, CONFIG_GROUP_ID, startNode } from "@dt/cluster";
 import { readAudit, recordReveal } from "@dt/cluster/internal";
 import { KvClient, Releases } from "@dt/kv";
+import { recordPolls } from "@dt/kv/internal";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
@@ -59,7 +60,7 @@ test("releases are recorded under the login, without values, and outlive their n
     "scram:alice publish shop/web ok release 2",
     "scram:alice rollback shop/web ok release 1",
     "scram:alice publish shop/web rejected release 1",
-    "scram:alice policy shop/web ok",
+    "scram:alice policy shop/web ok no schema; secret keys: password",
     "scram:alice delete shop/web ok",
     "scram:alice edit-release shop/a ok",
     "scram:alice promote shop/b ok",
@@ -90,6 +91,11 @@ test("the HTTP and Kafka ports record their own client, and only a node may name
   }).admin();
   onTestFinished(() => admin.disconnect());
   await admin.createTopics({ topics: [{ topic: "orders" }] });
+  const trim = { topic: "orders", partitions: [{ partition: 0, offset: "0" }] };
+  await expect
+    .poll(() => admin.deleteTopicRecords(trim).catch((error: object) => JSON.stringify(error)))
+    .toBeUndefined();
+  await expect.poll(() => linesOf(root, { action: "trim" })).toHaveLength(1);
   await new TopicAdmin(root).delete("orders");
   const rpc = {
     auth: scramCredentials("alice", "alice"),
@@ -98,12 +104,59 @@ test("the HTTP and Kafka ports record their own client, and only a node may name
   await using forged = new RaftClient({ endpoints: root.endpoints(), rpc });
   await treeOf(forged).delete("config/shop/current");
   const lines = (await linesOf(root)).filter((line) => !/permissions|groups/u.test(line));
-  expect([...new Set(lines)]).toEqual([
+  expect(lines).toContainEqual(expect.stringMatching(/topic orders ok .*"partitions":1/u));
+  expect([...new Set(lines.map((line) => line.replace(/ \{.*/u, "")))]).toEqual([
     "scram:alice promote shop ok",
     "scram:alice topic orders ok",
+    "scram:alice trim orders ok partition 0 before offset 0",
     "scram:root delete-topic orders ok",
     "scram:alice delete shop ok",
   ]);
+});
+
+test("the etcd port records the login that changes permissions", async () => {
+  const node = await startSecured("etcd", false, onTestFinished);
+  const post = (path: string, body: object, headers = {}) =>
+    fetch(`http://${node.host}:${node.port}/v3/auth/${path}`, {
+      method: "POST",
+      headers,
+      body: JSON.stringify(body),
+    });
+  const token = await until(async () => {
+    const response = await post("authenticate", { name: "root", password: "root" });
+    return ((await response.json()) as { token?: string }).token ?? null;
+  });
+  await post("role/add", { name: "dev" }, { Authorization: token });
+  expect(await linesOf(node.connect("root"), { target: "roles/dev" })).toEqual([
+    expect.stringMatching(/^scram:root permissions/u),
+  ]);
+});
+
+test("a rollback by a failed wave is recorded as automatic", async () => {
+  const [node] = await startNodes(1);
+  await using raft = new RaftClient({ endpoints: `127.0.0.1:${node!.port}` });
+  const releases = new Releases(treeOf(raft), "web");
+  await publish(releases, "1");
+  const instance = { id: "a", addresses: [], labels: {} };
+  const report = {
+    key: "config/web/instances/a",
+    instance,
+    release: 2,
+    problem: "no",
+    isUnconfirmed: false,
+  };
+  await until(() =>
+    recordPolls(treeOf(raft), [report]).then(
+      () => true,
+      () => false,
+    ),
+  );
+  await releases.replace(await releases.state(), new Map(), { author: "ci", rolling: {} });
+  await expect
+    .poll(() => linesOf(raft, { action: "rollback" }))
+    .toEqual([
+      "anonymous: rollback web ok release 1; automatic, because release 2 failed in wave 3",
+    ]);
 });
 
 test("a change of the members is recorded, and the records survive the leader", async () => {

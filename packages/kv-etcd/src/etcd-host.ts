@@ -40,6 +40,8 @@ export interface EtcdRoles {
   revoke(role: string, prefix: string): Promise<void>;
   /** Adds roles to a user and removes others. */
   assign(user: string, added: readonly string[], removed: readonly string[]): Promise<void>;
+  /** Returns these roles with changes attributed to a client, whose permission has been checked. Default: unchanged. */
+  changedBy?(caller: EtcdCaller): EtcdRoles;
 }
 
 /** Authenticates clients and checks their permissions. */

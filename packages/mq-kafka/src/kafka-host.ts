@@ -106,6 +106,8 @@ export interface KafkaHost {
   readonly partitions: PartitionHost;
   /** Routes calls to the leader of any group. */
   readonly channel: MqChannel;
+  /** Like `channel`, for a deletion that is attributed to `peer`. Default: `channel`. */
+  channelFor?(peer: KafkaPeer): MqChannel;
   /** Returns the options of the partition that a raft group holds. */
   optionsOf(groupId: number): PartitionOptions;
   /**

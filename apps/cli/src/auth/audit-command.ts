@@ -21,7 +21,7 @@ interface AuditOptions extends AdminCommandOptions {
 /** Adds `dt audit`, and makes each `dt config` command with `--reveal` leave a record. */
 export function registerAuditCommand(program: Command, context: CliContext): void {
   adminCommand(program, "audit")
-    .description("show who changed releases, permissions, topics and members, newest first")
+    .description("show who changed releases, permissions, topics, queues and nodes, newest first")
     .option("--by <user>", "only this login, such as alice or token:ci")
     .addOption(new Option("--action <action>", "only this action").choices(AUDIT_ACTIONS))
     .option("--target <prefix>", "only namespaces or topics that start with this")

@@ -6,6 +6,7 @@ import {
   type EtcdAccess,
   type EtcdRight,
   type EtcdRoles,
+  type EtcdCaller,
 } from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
@@ -28,7 +29,7 @@ export class EtcdLogins implements EtcdAccess {
 
   constructor(
     access: ClientAccess,
-    client: () => RaftClient,
+    client: (caller?: EtcdCaller) => RaftClient,
     group: EtcdGroup,
     stores?: LocalStores,
   ) {

@@ -1,5 +1,12 @@
 import { ClusterAcl, ServerError } from "@dt/cluster";
-import { EtcdError, GrpcStatus, type EtcdRole, type EtcdRoles, type EtcdUser } from "@dt/kv-etcd";
+import {
+  EtcdError,
+  GrpcStatus,
+  type EtcdCaller,
+  type EtcdRole,
+  type EtcdRoles,
+  type EtcdUser,
+} from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
 import type { ClientAccess } from "./client-access.ts";
 
@@ -9,13 +16,21 @@ const KIND = "scram:";
 /** The cluster's roles, restricted to the etcd store. Changes use the node's identity. */
 export class ClusterRoles implements EtcdRoles {
   readonly #access: ClientAccess;
-  readonly #client: () => RaftClient;
+  readonly #client: (caller?: EtcdCaller) => RaftClient;
   readonly #groupId: () => Promise<number>;
 
-  constructor(access: ClientAccess, client: () => RaftClient, groupId: () => Promise<number>) {
+  constructor(
+    access: ClientAccess,
+    client: (caller?: EtcdCaller) => RaftClient,
+    groupId: () => Promise<number>,
+  ) {
     this.#access = access;
     this.#client = client;
     this.#groupId = groupId;
+  }
+
+  changedBy(caller: EtcdCaller): EtcdRoles {
+    return new ClusterRoles(this.#access, () => this.#client(caller), this.#groupId);
   }
 
   async users(): Promise<readonly EtcdUser[]> {

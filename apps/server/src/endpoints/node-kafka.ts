@@ -79,6 +79,10 @@ export class NodeKafka implements KafkaHost {
     return this.#node.client();
   }
 
+  channelFor(peer: Caller): RaftClient {
+    return this.#node.client(peer);
+  }
+
   get nodeCount(): number {
     return this.#node.raft.group(CONFIG_GROUP_ID)?.configuration.members.length ?? 1;
   }

@@ -51,12 +51,19 @@ function releaseEvent({ key, kind, value }: ObservedWrite): AuditEvent[] {
       : [{ action: "delete", target: key.slice(RELEASES_PREFIX.length), detail }];
   }
   if (part === "current" && kind === "put") {
-    const { kind: how, release, newest } = parse(value);
-    const action =
-      (Object.hasOwn(ASSIGNMENTS, String(how)) && ASSIGNMENTS[String(how)]) || "promote";
-    const number = action === "publish" ? newest : release;
+    return [assignmentEvent(target, parse(value))];
+  }
+  if (part === "releases" && rest === "policy" && kind === "put") {
+    const { secrets, schema } = parse(value);
+    const keys =
+      (Array.isArray(secrets) && secrets.filter((each) => typeof each === "string").join(", ")) ||
+      "none";
     return [
-      { action, target, detail: isCount(number) && action !== "canary" ? `release ${number}` : "" },
+      {
+        action: "policy",
+        target,
+        detail: `${isRecord(schema) ? "a" : "no"} schema; secret keys: ${keys}`,
+      },
     ];
   }
   if (part === "draft" || part === "instances") {
@@ -71,23 +78,64 @@ function releaseEvent({ key, kind, value }: ObservedWrite): AuditEvent[] {
   return [{ action, target, detail: "" }];
 }
 
+function assignmentEvent(target: string, change: Readonly<Record<string, unknown>>): AuditEvent {
+  const { kind, release, newest, rules, rollout } = change;
+  const action =
+    (typeof kind === "string" && Object.hasOwn(ASSIGNMENTS, kind) && ASSIGNMENTS[kind]) ||
+    "promote";
+  const number = action === "publish" ? newest : release;
+  const {
+    state,
+    wave,
+    release: rolled,
+  } = isRecord(rollout) ? rollout : ({} as Record<string, unknown>);
+  const canaries = (Array.isArray(rules) ? rules : [])
+    .filter(isRecord)
+    .map(
+      ({ release: canary, ...selectors }) =>
+        `release ${JSON.stringify(canary)} for ${JSON.stringify(selectors)}`,
+    );
+  const steps = {
+    running: `wave ${JSON.stringify(wave)}`,
+    done: "automatic, after the last wave",
+    failed: `automatic, because release ${JSON.stringify(rolled)} failed in wave ${JSON.stringify(wave)}`,
+  };
+  const parts = [
+    ...(isCount(number) && action !== "canary" ? [`release ${number}`] : []),
+    ...canaries,
+    ...Object.entries(steps).flatMap(([name, text]) => (name === state ? text : [])),
+  ];
+  return { action, target, detail: parts.join("; ") };
+}
+
 /** The events of one request to the cluster metadata. The groups of a topic count as part of it. */
 export function metadataEvents(writes: readonly ObservedWrite[]): AuditEvent[] {
   const events: AuditEvent[] = [];
   const groupIds: string[] = [];
+  const groupDetails = new Set<string>();
   for (const { key, kind, value } of writes) {
     const [root = "", name = ""] = key.split(/\/(.*)/su);
     if (root === TOPICS) {
-      const isDeleted = kind !== "put" || parse(value)["state"] === "removing";
-      events.push({ action: isDeleted ? "delete-topic" : "topic", target: name, detail: "" });
+      const { groups, ...entry } = parse(value);
+      const isDeleted = kind !== "put" || entry["state"] === "removing";
+      const detail = JSON.stringify({
+        ...(Array.isArray(groups) && { partitions: groups.length }),
+        ...entry,
+      });
+      events.push(
+        isDeleted
+          ? { action: "delete-topic", target: name, detail: "" }
+          : { action: "topic", target: name, detail },
+      );
     } else if (root === ACL_ROOT) {
       events.push({ action: "permissions", target: name, detail: value?.toString() ?? "deleted" });
     } else if (root === GROUPS) {
       groupIds.push(name);
+      groupDetails.add(value?.toString() ?? "deleted");
     }
   }
   return events.length === 0 && groupIds.length > 0
-    ? [{ action: "groups", target: groupIds.join(","), detail: "" }]
+    ? [{ action: "groups", target: groupIds.join(","), detail: [...groupDetails].join(" ") }]
     : distinct(events);
 }
 

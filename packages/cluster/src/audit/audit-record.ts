@@ -21,6 +21,14 @@ export const AUDIT_ACTIONS = [
   "delete-topic",
   "groups",
   "members",
+  "drain",
+  "take-over",
+  "backup",
+  "trim",
+  "queue",
+  "delete-jobs",
+  "schedule",
+  "delete-offsets",
 ] as const;
 
 /** What a request changes. It never contains a value of a user's key. */

@@ -7,8 +7,8 @@
 // - Drafts and keys outside `config/` are not recorded. Reads are not recorded either: `reveal` covers the console and
 //   `--reveal`, but any client with read permission can read a secret. Within ten minutes, a user gets one such record for
 //   each of up to 100 namespaces.
-// - The expiry of a leased key, actions on jobs and schedules, and an administrator's direct changes to the trail leave no
-//   record.
+// - Trims, drains, backups and changes to queues and schedules are recorded afterwards; see audited-commands.ts.
+// - The expiry of a leased key and an administrator's direct changes to the trail leave no record.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { ByteWriter } from "@dt/codec";
 import {
@@ -36,6 +36,21 @@ const MAX_NOTES = 100;
 const TRIM_RECORDS = 1000;
 const TRIM_MS = 600_000;
 const IGNORE: OnOutcome = () => {};
+
+/** A record of a command that another part of the cluster has run. */
+export type Report = Omit<AuditRecord, "timeMs">;
+
+type Caller = Pick<AuditRecord, "user" | "address">;
+
+/** Only a node may name another caller. */
+export function callerOf(peer: PeerInfo, isMember: AuditParts["isMember"]): Caller {
+  return (
+    (isMember(peer.identity) ? onBehalfOf(peer) : null) ?? {
+      user: nameOf(peer.identity),
+      address: peer.address,
+    }
+  );
+}
 
 export interface AuditParts {
   readonly group: RaftGroup<KvResult>;
@@ -82,11 +97,11 @@ export class AuditTrail {
 
   /** Stores the records of a change that is proposed next. Returns an error if the change must not be proposed without them. */
   begin(peer: PeerInfo, events: readonly AuditEvent[]): OnOutcome | RaftError {
-    const { group, logger } = this.#parts;
+    const { group, logger, isMember } = this.#parts;
     if (group.status().role !== "leader") {
       return IGNORE;
     }
-    const records = this.#recordsOf(peer, events);
+    const records = this.#recordsOf(callerOf(peer, isMember), events);
     let rejection: RaftError | undefined;
     this.#store(records, "unknown", { succeed() {}, fail: (error) => (rejection = error) });
     // The other errors also fail the change, or mean that the group's feature level has no cluster metadata.
@@ -123,25 +138,41 @@ export class AuditTrail {
     event: AuditEvent,
     proposal: Pick<Proposal<void>, "fail"> & { succeed(): void },
   ): void {
-    const records = this.#recordsOf(peer, [event]);
-    const [{ user = "", target = "" } = {}] = records.values();
+    const caller = callerOf(peer, this.#parts.isMember);
+    const { user } = caller;
+    const target = event.target.slice(0, MAX_TEXT_LENGTH);
     const noted = this.#noted.get(user) ?? new Set();
     if (noted.has(target) || noted.size >= MAX_NOTES) {
       proposal.succeed();
       return;
     }
     this.#noted.set(user, noted.add(target));
-    this.#store(records, "ok", {
+    this.add(
+      { ...caller, ...event, outcome: "ok" },
+      {
+        succeed: () => proposal.succeed(),
+        fail: (error) => {
+          noted.delete(target);
+          proposal.fail(error);
+        },
+      },
+    );
+  }
+
+  /** Stores a record whose outcome is known. */
+  add(
+    { user, address, outcome, ...event }: Report,
+    proposal: Pick<Proposal<void>, "fail"> & { succeed(): void },
+  ): void {
+    const records = this.#recordsOf({ user, address }, [event]);
+    this.#store(records, outcome, {
       succeed: () => {
         records.forEach((record) =>
-          this.#parts.logger.info({ ...record, outcome: "ok" }, "audit record"),
+          this.#parts.logger.info({ ...record, outcome }, "audit record"),
         );
         proposal.succeed();
       },
-      fail: (error) => {
-        noted.delete(target);
-        proposal.fail(error);
-      },
+      fail: (error) => proposal.fail(error),
     });
   }
 
@@ -171,14 +202,10 @@ export class AuditTrail {
   };
 
   #recordsOf(
-    peer: PeerInfo,
+    caller: Caller,
     events: readonly AuditEvent[],
   ): Map<string, Omit<AuditRecord, "outcome">> {
-    const { group, isMember } = this.#parts;
-    const caller = (isMember(peer.identity) ? onBehalfOf(peer) : null) ?? {
-      user: nameOf(peer.identity),
-      address: peer.address,
-    };
+    const { group } = this.#parts;
     const [extra, ...rest] = events.slice(MAX_EVENTS);
     const kept = [
       ...events.slice(0, MAX_EVENTS),

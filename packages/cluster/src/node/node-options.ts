@@ -16,6 +16,7 @@ import type { AdminPolicy } from "../acl/acl-service.ts";
 import type { DenialLog } from "../acl/denial-log.ts";
 import type { HostPort } from "../address.ts";
 import type { FailureDomain } from "../admin/fault-tolerance.ts";
+import type { AuditedCommands } from "../audit/audited-commands.ts";
 import type { ReplicaCheck } from "../consistency/replica-check.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { GroupKind, KindSource } from "../groups/group-kinds.ts";
@@ -94,6 +95,8 @@ export interface StartingNode {
   readonly guard: AclGuard;
   /** The audit log of denied requests. */
   readonly denials: DenialLog;
+  /** Adds commands outside the config group's log to the audit trail. @internal */
+  readonly audited: AuditedCommands;
   /** Reports the replicas that differ from this node in the groups that it leads. */
   readonly check: ReplicaCheck;
   loggerFor(component: string): Logger;

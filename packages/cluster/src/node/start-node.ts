@@ -23,6 +23,8 @@ import { StoredAcl } from "../acl/stored-acl.ts";
 import { formatAddress } from "../address.ts";
 import { memberEvent } from "../audit/audit-events.ts";
 import { AuditTrail } from "../audit/audit-trail.ts";
+import { addReportCommand, AuditedCommands } from "../audit/audited-commands.ts";
+import { auditNodeCommands } from "../audit/node-commands.ts";
 import { addRevealCommand } from "../audit/reveal-command.ts";
 import { addBackupService } from "../backup/backup-service.ts";
 import { addDigestService } from "../consistency/digest-service.ts";
@@ -207,6 +209,12 @@ class NodeHost {
       directory,
       client,
       denials,
+      audited: new AuditedCommands(
+        client,
+        security.isMember ?? (() => true),
+        loggerFor("audit"),
+        settings.auditRetentionMs > 0,
+      ),
       guard: new AclGuard((caller) => security.hasAllPermissions(caller), denials),
       check: new ReplicaCheck(raft, client, loggerFor("replicas"), settings.compareEveryMs),
       loggerFor,
@@ -260,6 +268,7 @@ class NodeHost {
         logger: auditLogger,
       });
       addRevealCommand(commands, this.#audit, guard);
+      addReportCommand(commands, this.#audit, isMember);
     }
     const acl = new LocalAcl(stateMachine);
     this.#storedAcl = new StoredAcl(group, log);
@@ -322,6 +331,7 @@ class NodeHost {
       abandoned,
       logger,
     });
+    auditNodeCommands(node.audited, commands, nodeId);
     addWitnessService(commands, group, stateMachine);
     addAclService(commands, { group, acl, security, logger: auditLogger, audit: this.#audit });
     return {

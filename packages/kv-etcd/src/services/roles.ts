@@ -1,6 +1,7 @@
-import type { EtcdRole } from "../etcd-host.ts";
+import type { EtcdRole, EtcdRoles } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
+import { callerOf, type EtcdOrigin } from "./auth.ts";
 import { toBytes, toText, type EtcdStore } from "./store.ts";
 
 interface Permission {
@@ -35,22 +36,24 @@ export async function userGet(store: EtcdStore, { name = "" }: NamedRole): Promi
 export async function userGrantRole(
   store: EtcdStore,
   { user = "", role = "" }: NamedRole & { readonly user?: string },
+  origin: EtcdOrigin,
 ): Promise<Plain> {
   await userGet(store, { name: user });
   await findRole(store, role);
-  await store.host.access.roles.assign(user, [role], []);
+  await (await rolesFor(store, origin)).assign(user, [role], []);
   return { header: store.header() };
 }
 
 export async function userRevokeRole(
   store: EtcdStore,
   { name = "", role = "" }: NamedRole,
+  origin: EtcdOrigin,
 ): Promise<Plain> {
   const { roles } = await userGet(store, { name });
   if (!(roles as readonly string[]).includes(role)) {
     throw failedPrecondition("role is not granted to the user");
   }
-  await store.host.access.roles.assign(name, [], [role]);
+  await (await rolesFor(store, origin)).assign(name, [], [role]);
   return { header: store.header() };
 }
 
@@ -59,8 +62,12 @@ export async function roleList(store: EtcdStore): Promise<Plain> {
   return { header: store.header(), roles: roles.map(({ name }) => name) };
 }
 
-export async function roleAdd(store: EtcdStore, { name = "" }: NamedRole): Promise<Plain> {
-  const { roles } = store.host.access;
+export async function roleAdd(
+  store: EtcdStore,
+  { name = "" }: NamedRole,
+  origin: EtcdOrigin,
+): Promise<Plain> {
+  const roles = await rolesFor(store, origin);
   if ((await roles.all()).some((role) => role.name === name)) {
     throw failedPrecondition("role name already exists");
   }
@@ -68,9 +75,13 @@ export async function roleAdd(store: EtcdStore, { name = "" }: NamedRole): Promi
   return { header: store.header() };
 }
 
-export async function roleDelete(store: EtcdStore, { role = "" }: NamedRole): Promise<Plain> {
+export async function roleDelete(
+  store: EtcdStore,
+  { role = "" }: NamedRole,
+  origin: EtcdOrigin,
+): Promise<Plain> {
   await findRole(store, role);
-  await store.host.access.roles.remove(role);
+  await (await rolesFor(store, origin)).remove(role);
   return { header: store.header() };
 }
 
@@ -86,6 +97,7 @@ export async function roleGet(store: EtcdStore, { role = "" }: NamedRole): Promi
 export async function roleGrant(
   store: EtcdStore,
   { name = "", perm = {} }: NamedRole & { readonly perm?: Permission },
+  origin: EtcdOrigin,
 ): Promise<Plain> {
   await findRole(store, name);
   const { permType = "READ" } = perm;
@@ -93,21 +105,27 @@ export async function roleGrant(
     throw unsupported("write-only permissions are not supported; use readwrite");
   }
   const right = permType === "READ" ? "read" : "write";
-  await store.host.access.roles.grant(name, right, toPrefix(perm));
+  await (await rolesFor(store, origin)).grant(name, right, toPrefix(perm));
   return { header: store.header() };
 }
 
 export async function roleRevoke(
   store: EtcdStore,
   { role = "", ...range }: NamedRole & Permission,
+  origin: EtcdOrigin,
 ): Promise<Plain> {
   const prefix = toPrefix(range);
   const { grants } = await findRole(store, role);
   if (!grants.some((grant) => grant.prefix === prefix)) {
     throw failedPrecondition("permission is not granted to the role");
   }
-  await store.host.access.roles.revoke(role, prefix);
+  await (await rolesFor(store, origin)).revoke(role, prefix);
   return { header: store.header() };
+}
+
+async function rolesFor(store: EtcdStore, origin: EtcdOrigin): Promise<EtcdRoles> {
+  const { roles } = store.host.access;
+  return roles.changedBy?.(await callerOf(store, origin)) ?? roles;
 }
 
 async function findRole(store: EtcdStore, name: string): Promise<EtcdRole> {

@@ -4,6 +4,7 @@ import { coordinatorParts } from "../group/coordinator-parts.ts";
 import { PartitionHost } from "../server/partition-host.ts";
 import { addTopicCommands } from "../server/topic-commands.ts";
 import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
+import { auditCoordinator, auditPartition, auditSchedules } from "./audited-commands.ts";
 import { LocalTopics } from "./local-topics.ts";
 import { addSchedules } from "./schedules/schedule-commands.ts";
 import { SpaceReserve } from "./space-reserve.ts";
@@ -34,12 +35,14 @@ export function addBroker(node: OpenNode): Broker {
   );
   addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
   addSchedules(node, topics);
+  auditSchedules(node);
   const coordinator: GroupKind = (_, __, { guard }): GroupParts => {
     const parts = coordinatorParts(topics, guard === null ? null : groupGuard(guard));
     return {
       ...parts,
       commands: (table, group: Parameters<typeof parts.commands>[1]) => {
         parts.commands(table, group);
+        auditCoordinator(node, table);
         if (guard !== null) {
           requireCurrentAcl(table, guard);
         }
@@ -69,6 +72,7 @@ export function addBroker(node: OpenNode): Broker {
       ...parts,
       commands: (table, group: Parameters<typeof parts.commands>[1]) => {
         parts.commands(table, group);
+        auditPartition(node, table, topics);
         if (guard !== null) {
           guardTopic(table, guard, topics);
           requireCurrentAcl(table, guard);

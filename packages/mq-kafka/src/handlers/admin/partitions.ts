@@ -93,7 +93,7 @@ export async function deleteRecords(
       try {
         const end = offset === -1 ? await findOffset(host, groupId, "latest") : offset;
         const options = { idempotent: true };
-        const lowWatermark = await host.channel.call(
+        const lowWatermark = await (host.channelFor?.(peer) ?? host.channel).call(
           MqCommand.trim,
           groupId,
           encodeOffset,

@@ -46,6 +46,7 @@ export async function callCoordinator<T>(
   request: object,
   timeoutMs = 10_000,
   decode: Decode<T> = decodeJson<T>,
+  channel: KafkaHost["channel"] = host.channel,
 ): Promise<T> {
   if (!isGroupId(group)) {
     throw new KafkaRejection(ErrorCode.invalidGroupId);
@@ -58,7 +59,26 @@ export async function callCoordinator<T>(
     throw new KafkaRejection(ErrorCode.notCoordinator);
   }
   const options = { idempotent: true, timeoutMs };
-  return host.channel.call(command, coordinator, encodeJson, request, decode, options);
+  return channel.call(command, coordinator, encodeJson, request, decode, options);
+}
+
+/** Like `callCoordinator`, for a deletion that is attributed to `peer`. */
+export function deleteFor<T>(
+  host: KafkaHost,
+  peer: KafkaPeer,
+  group: string,
+  command: number,
+  request: object,
+): Promise<T> {
+  return callCoordinator<T>(
+    host,
+    group,
+    command,
+    request,
+    undefined,
+    undefined,
+    host.channelFor?.(peer),
+  );
 }
 
 export function callClassic<T>(

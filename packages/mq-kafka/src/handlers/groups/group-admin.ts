@@ -13,7 +13,7 @@ import { parseFields, type Field } from "../../protocol/schema.ts";
 import { mapPaced, type Caller } from "../handler.ts";
 import { GROUP_OPERATIONS, NOT_ASKED } from "../operations.ts";
 import {
-  callCoordinator,
+  deleteFor,
   checkUse,
   codeOfDeletion,
   codeOfGroup,
@@ -134,8 +134,9 @@ export async function deleteGroups(
       try {
         await checkUse(host, peer, groupId);
         const request = { group: groupId };
-        const { isDeleted } = await callCoordinator<DeleteReply>(
+        const { isDeleted } = await deleteFor<DeleteReply>(
           host,
+          peer,
           groupId,
           MqCommand.deleteGroup,
           request,

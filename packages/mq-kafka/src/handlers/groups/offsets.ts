@@ -20,6 +20,7 @@ import {
 import { isTopicName, MAX_PARTITIONS } from "../topic-identity.ts";
 import {
   callCoordinator,
+  deleteFor,
   checkUse,
   codeOfDeletion,
   codeOfGroup,
@@ -256,8 +257,9 @@ export async function offsetDelete(
     await checkUse(host, peer, groupId);
     do {
       const request = { group: groupId, partitions: pending.splice(0, COMMIT_POSITIONS) };
-      const reply = await callCoordinator<CommitReply | null>(
+      const reply = await deleteFor<CommitReply | null>(
         host,
+        peer,
         groupId,
         MqCommand.deleteOffsets,
         request,

@@ -11,10 +11,10 @@ import { changeJobs, showJobs, type JobAccess } from "./job-api.ts";
 
 /** The route of a node's jobs page. */
 export function jobRoute(client: NodeClient, admission: Admission): Route {
-  const accessOf = async (request: IncomingMessage): Promise<JobAccess> => {
+  const accessOf = async (request: IncomingMessage, isChange: boolean): Promise<JobAccess> => {
     const user = await admission.admit(request);
     return {
-      mq: new MqClient(client.raft),
+      mq: new MqClient((isChange ? client.onBehalfOf(user.caller) : client).raft),
       may: (right, topic) => user.may(right, topic, TOPIC_SPACE),
       check: (right, topic) => checkTopic(user, right, topic),
       async workQueues(names) {
@@ -27,8 +27,8 @@ export function jobRoute(client: NodeClient, admission: Admission): Route {
   };
   return {
     GET: async ({ request, parameters }) =>
-      jsonResponse(200, await showJobs(await accessOf(request), parameters)),
+      jsonResponse(200, await showJobs(await accessOf(request, false), parameters)),
     POST: async ({ request, parameters }) =>
-      jsonResponse(200, await changeJobs(await accessOf(request), parameters)),
+      jsonResponse(200, await changeJobs(await accessOf(request, true), parameters)),
   };
 }
