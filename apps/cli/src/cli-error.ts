@@ -97,7 +97,7 @@ export type CliFault =
   /**
    * `--wait` or `--rolling` failed: an instance rejected the release or did not load it in time, no
    * instance runs it, or another change replaced it.
-   * Remedy: Fix the listed reasons. After `--wait`, run `dt config rollback`.
+   * Remedy: Fix the listed reasons. A failed rolling release has been rolled back. After `--wait` alone, run `dt config rollback`.
    */
   | {
       readonly code: "DT_CLI_ROLLOUT";

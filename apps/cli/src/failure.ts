@@ -248,8 +248,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     "rerun the command when the cluster is available (dt cluster status); importing again is safe",
   DT_CLI_PRODUCE_BROKEN_OFF:
     "send only the remaining messages, to avoid duplicates. To see what is stored: dt mq tail TOPIC",
-  DT_CLI_ROLLOUT:
-    "nothing was undone: see dt config who NAMESPACE, or run dt config rollback NAMESPACE",
+  DT_CLI_ROLLOUT: "see dt config history NAMESPACE and dt config who NAMESPACE",
   DT_CLI_NO_DATA:
     "pass a directory that contains the file `identity`, such as .dt-data/node-1/data",
   DT_CLI_OTHER_HISTORY:

@@ -8,6 +8,8 @@ import {
   readTrees,
   startReading,
   type Grouping,
+  sourceOf,
+  type SpringDocument,
   formatOfFile,
   isSettingsFile,
   SOURCE_FORMATS,
@@ -87,17 +89,22 @@ export async function readSources(
   return { path, files };
 }
 
-/** Merges each group of documents separately. Without `grouping`, all are in the group "". Throws like `readNodes`. */
+/** Merges the documents of each application and profile separately. Without `grouping`, all are in the group "". Throws like `readNodes`. */
 export function groupSources(
   { path, files }: Sources,
   prefix: string,
   subject: string,
   options: SourceOptions,
   grouping: Grouping | null,
-): { readonly groups: Map<string, StoredNode[]>; readonly notes: string[] } {
+): {
+  readonly groups: Map<string, StoredNode[]>;
+  readonly documents: SpringDocument[];
+  readonly notes: string[];
+} {
   const notes: string[] = [];
   const problems: TreeProblem[] = [];
   const replaced: string[] = [];
+  const all: SpringDocument[] = [];
   const joined = new Map<string, Tree>();
   const assign = grouping?.([...files.keys()]);
   for (const [file, bytes] of files) {
@@ -108,11 +115,13 @@ export function groupSources(
       reading.problems.unshift({ path: "", message: adviceFor(file) });
     }
     const assigned =
-      assign?.(file, documents, reading) ?? documents.map((tree) => ["", tree] as const);
-    for (const [group, members] of Map.groupBy(assigned, ([name]) => name)) {
+      assign?.(file, documents, reading) ??
+      documents.map((tree) => ({ application: "", profile: "", fileProfile: "", tree }));
+    all.push(...assigned);
+    for (const [group, members] of Map.groupBy(assigned, sourceOf)) {
       const tree =
         joinDocuments(
-          members.map(([, each]) => each),
+          members.map((each) => each.tree),
           reading,
         ) ?? null;
       const lower = joined.get(group);
@@ -138,7 +147,7 @@ export function groupSources(
       `several documents define these keys, and the last one wins: ${replaced.join(", ")}`,
     );
   }
-  return { groups, notes };
+  return { groups, documents: all, notes };
 }
 
 function adviceFor(file: string): string {

@@ -151,7 +151,7 @@ function notStarted(file: string, cause: unknown): CliError {
 }
 
 /** Returns false if the target has exited or belongs to another user. */
-function send(target: number, signal: NodeJS.Signals | 0): boolean {
+export function send(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal);
   } catch (error) {

@@ -87,6 +87,78 @@ pool: 5
     expect(await spring("cart/test,eu")).toMatchObject({ a: "test", b: "both" });
   });
 
+  it("lets the later document win, in whatever order the profiles are requested", async () => {
+    const documents = ["a: us\nl: [1, 2]\nb: prod", "a: eu\nl: [3]", "a: test"];
+    const text = ["prod", "prod & eu", "test"]
+      .map((profile, i) => `spring.profiles: ${profile}\n${documents[i]}`)
+      .join("\n---\n");
+    await publish("order", { "application.yml": `a: local\n---\n${text}\n---\nb: last` });
+    expect(await spring("order/prod")).toEqual({ a: "us", "l[0]": 1, "l[1]": 2, b: "last" });
+    const both = await spring("order/eu,prod");
+    expect([both, "l[1]" in both]).toMatchObject([{ a: "eu", "l[0]": 3 }, false]);
+    expect(await spring("order/test,prod,draft")).toMatchObject({ a: "test" });
+    expect((await publish("order", {})).stdout).not.toContain("published release");
+    const { stderr } = await publish("order", { "application.yml": "a: local" });
+    expect(stderr).toContain("keep their releases: order/prod");
+  });
+
+  it("serves the later of two spellings", async () => {
+    const text = "a.b: 1\na: {b: 2}\nc: {d: 1, l: [1, 2]}\nc.d: 2\nc.l[0]: 3\ne.f: 1\ne: {f: 1}";
+    await config("publish spellings --from -", text);
+    expect(await spring("spellings/default")).toEqual({
+      "a.b": 2,
+      "c.d": 2,
+      "c.l[0]": 3,
+      "c.l[1]": 2,
+      "e.f": 1,
+    });
+  });
+
+  it("masks a key in the profiles that were published before it became secret", async () => {
+    await publish("late", {
+      "application.yml": "db: {password: a}",
+      "application-prod.properties": "db.password=hunter2",
+    });
+    await config("secret late db/password");
+    expect((await config("get late/prod")).stdout).toBe("db.password: ******\n");
+    await config("draft late/new db/password=hunter3");
+    expect((await config("diff late/new")).stdout).toBe("+ db/password: ******\n");
+    // The copy is for logins that may not read the parent.
+    await config("delete late --yes");
+    expect((await config("secret late/prod")).stdout).toBe("db/password\n");
+  });
+
+  it("imports a repository with Spring's precedence between its files", async () => {
+    const files = {
+      "application.yml":
+        "a: shared\nb: shared\n---\nspring.config.activate.on-profile: docker\na: docker\nb: docker",
+      "application-prod.yml": "c: shared-prod\nd: shared-prod",
+      "order-service.yml": "a: own\nc: own\ne: yml\nkey: '{cipher}AQ'",
+      "order-service.properties": "e=properties",
+      "order-service-prod.yml": "d: own-prod",
+      "order-service-prod-eu.yml": "d: eu",
+      "bills-docker.yaml": "b: bills",
+      "notes.json": "{}",
+    };
+    mkdirSync(join(cwd, "repo"));
+    Object.entries(files).forEach(([name, text]) => writeFileSync(join(cwd, "repo", name), text));
+    const { stderr } = await config("import repo --prefix stage");
+    expect(stderr).toMatch(/skipped.*notes\.json[^]*order-service: key is a \{cipher\} value/u);
+    expect(await spring("order-service/prod,docker/stage")).toEqual({
+      a: "own",
+      b: "docker",
+      c: "shared-prod",
+      d: "own-prod",
+      e: "properties",
+      key: "{cipher}AQ",
+    });
+    expect(await spring("order-service/prod-eu/stage")).toMatchObject({ c: "own", d: "eu" });
+    expect(await spring("bills/docker/stage")).toEqual({ a: "docker", b: "bills" });
+    expect((await config("import repo --prefix stage")).stdout).not.toContain("published release");
+    const { stdout } = await config("import repo --application bills-docker --dry-run");
+    expect(stdout).toContain("bills-docker: nothing was published");
+  });
+
   it("merges other files, and everything with --no-profiles", async () => {
     await publish("plain", { "plain.yml": "a: 1", "plain-db.yml": "b: 2" });
     expect(await spring("plain/default")).toEqual({ a: 1, b: 2 });

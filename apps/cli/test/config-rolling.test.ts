@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { connect, connectSettings, Releases, type Rollout, type SettingsSchema } from "@dt/kv";
 import { startCluster } from "@dt/server";
@@ -96,6 +99,58 @@ it(
       code: 1,
       stderr: expect.stringContaining("exited with code 9 during the rollout"),
     });
+  },
+  TEST_MS,
+);
+
+it(
+  "rejects a release that never passes the health check, or stops passing it during its rollout",
+  async () => {
+    await publish("health", 1);
+    const check = '[ "$N" = 1 ] || { [ "$N" = 3 ] && [ ! -e sick ]; }';
+    const flags =
+      "--id a --timeout 60000 --health-interval 50ms --health-start 200ms --health-timeout 1m".split(
+        " ",
+      );
+    const words = ["config", "exec", "health", ...flags, "--health-cmd", check];
+    const instance = new DtProcess([...words, "--", "sh", "-c", 'echo "$N"; exec sleep 600'], {
+      cwd,
+      env,
+    });
+    await listed("health", 1);
+    expect((await publish("health --rolling", 2)).stderr).toMatch(
+      /a rejected the release: .*did not pass within 200ms: exit code 1/u,
+    );
+    await listed("health", 1);
+    await publish("health --healthy-for 1h --detach", 3);
+    await listed("health", 1);
+    await config("export health --out sick --format env");
+    expect((await config("rollout health --wait")).stderr).toContain("failed 3 times in a row");
+    await expect.poll(() => instance.stdout).toBe("1\n2\n1\n3\n1\n");
+  },
+  TEST_MS,
+);
+
+it(
+  "rejects a release with which the health URL hangs",
+  async () => {
+    const server = createServer().listen(0, "127.0.0.1");
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    await publish("hanging", 1);
+    exec(
+      `hanging --id a --health-url ${url} --health-interval 50ms --health-start 1ms --health-timeout 100ms`,
+      "exec sleep 600",
+    );
+    await listed("hanging", 1);
+    expect((await publish("hanging --rolling", 2)).stderr).toContain("no result within 100ms");
+    server.on("request", (_, response) => response.end());
+    await listed("hanging", 1);
+    await until(
+      "a healthy release",
+      async () => (await publish("hanging --wait", Date.now())).code === 0,
+    );
   },
   TEST_MS,
 );

@@ -185,6 +185,45 @@ it("tolerates maxFailures instances, but needs a healthy one", async () => {
   expect(await fleet.step()).toMatchObject({ state: "failed" });
 });
 
+it("fails a wave as soon as an instance has restarted twice", async () => {
+  const fleet = new Fleet("looping", 4);
+  const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS });
+  // The record of a killed process remains, and the next process writes its own.
+  const start = async (n: number): Promise<Rollout | undefined> => {
+    const report = { instance: instanceOf(id), release: 2, problem: null, isUnconfirmed: false };
+    await recordPolls(kv, [{ ...report, key: fleet.keyOf(`${id} ${n}`) }]);
+    return fleet.step();
+  };
+  await fleet.step();
+  expect(await start(1)).toMatchObject({ state: "running" });
+  expect((await start(2))?.problems[0]).toBe(`${id} keeps restarting`);
+});
+
+it("replaces the stopped instances of a small wave until maxFailures is used up", async () => {
+  const fleet = new Fleet("small", 6);
+  await fleet.roll({ healthyMs: HOUR_MS, maxFailures: 2 });
+  for (const expected of [{ stopped: 1 }, { stopped: 2 }, { state: "failed" }]) {
+    await fleet.step();
+    await Promise.all((await fleet.members()).map((id) => kv.delete(fleet.keyOf(id))));
+    expect(await fleet.step()).toMatchObject({
+      state: "running",
+      wave: 1,
+      instances: 1,
+      ...expected,
+    });
+  }
+});
+
+it("adds an instance to a small wave whose only instance is late", async () => {
+  const fleet = new Fleet("late", 6);
+  await fleet.roll({ healthyMs: HOUR_MS, maxFailures: 1 });
+  await fleet.step();
+  expect(await fleet.step(120_001)).toMatchObject({ state: "running" });
+  expect((await fleet.members()).length).toBeGreaterThan(1);
+  await fleet.step();
+  expect(await fleet.step(120_001)).toMatchObject({ state: "failed" });
+});
+
 it("rejects a rollout that it cannot check, and ends one at any other change", async () => {
   const fleet = new Fleet("guards", 2);
   await fleet.publish(1, {});

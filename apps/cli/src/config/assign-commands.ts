@@ -43,6 +43,13 @@ export async function rollBackRelease(
       before: release ?? (await releaseBefore(releases, state)),
     }),
   );
+  const failed = seen.current?.rollout;
+  if (release === undefined && failed?.state === "failed" && seen.current?.rules.length === 0) {
+    warn(
+      context.terminal.stderr,
+      `dt: warning: release ${failed.release} was already rolled back, so this goes further back\n`,
+    );
+  }
   await assign(context, namespace, seen, { release: before, rules: [] }, options);
 }
 
@@ -136,19 +143,27 @@ async function assign(
   const preview = await readReleases(context, namespace, options, (releases) =>
     releases.preview(seen, next, options),
   );
-  await printPreview(terminal, terminal.stderr, preview);
+  await printPreview(
+    terminal,
+    terminal.stderr,
+    options.rolling === true ? { ...preview, endedRollout: undefined } : preview,
+  );
   const details = { audiences: audiencesJson(preview) };
   if (options.dryRun) {
     await printAssignment(
       terminal,
       "nothing was changed; it would be release ",
-      next,
+      preview.assignment,
       options.output,
       details,
     );
     return;
   }
-  await confirm(terminal, `release ${describeAssignment(next)} in ${namespace}`, options.yes);
+  await confirm(
+    terminal,
+    `release ${describeAssignment(preview.assignment)} in ${namespace}`,
+    options.yes,
+  );
   const rolling = rollingOf(options);
   if (rolling !== undefined) {
     await warnOfOldLeader(context, options, ROLLOUT_WARNING);
@@ -159,7 +174,11 @@ async function assign(
   );
   await printAssignment(terminal, "release ", made, options.output, details);
   if (rolling === undefined) {
-    await awaitRollout(context, { namespace, change: made.change, only }, options);
+    await awaitRollout(
+      context,
+      { namespace, change: made.change, only, isRollback: made.kind === "rollback" },
+      options,
+    );
   } else if (options.detach !== true) {
     await followRollout(context, namespace, next.release, options);
   }

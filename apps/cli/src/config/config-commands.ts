@@ -9,6 +9,7 @@ import { diffReleases } from "./diff-command.ts";
 import { changeDraft } from "./draft-command.ts";
 import { execWithRelease } from "./exec-command.ts";
 import { exportRelease } from "./export-command.ts";
+import { importRepository } from "./import-command.ts";
 import { showReleases, showWho } from "./show-commands.ts";
 import { publishRelease } from "./publish-command.ts";
 import { deleteNamespace, showNamespaces, showValues } from "./namespace-commands.ts";
@@ -26,6 +27,9 @@ const SELECTORS = ["label", "address", "percent"];
 const WAIT_MS = 60_000;
 const RELOAD_MS = 30_000;
 const RELOAD_RETRY_MS = 5000;
+const HEALTH_START_MS = 60_000;
+const HEALTH_INTERVAL_MS = 2000;
+const HEALTH_TIMEOUT_MS = 3000;
 
 /** Registers the commands for settings that are edited as a draft and published together. */
 export function registerConfigCommands(program: Command, context: CliContext): void {
@@ -89,9 +93,31 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     )
     .addOption(
       new Option(
+        "--health-url <url>",
+        "reject a new release unless a GET of this URL has a status below 400",
+      )
+        .argParser(httpUrl)
+        .conflicts("healthCmd"),
+    )
+    .option(
+      "--health-cmd <command>",
+      "reject a new release unless this shell command succeeds",
+      nonEmpty,
+    )
+    .addOption(
+      timeOption(
+        "--health-start",
+        "time for a new release to pass its first health check",
+        HEALTH_START_MS,
+      ),
+    )
+    .addOption(timeOption("--health-interval", "time between health checks", HEALTH_INTERVAL_MS))
+    .addOption(timeOption("--health-timeout", "time limit of one health check", HEALTH_TIMEOUT_MS))
+    .addOption(
+      new Option(
         "--once",
         "run a job: never restart it, list no instance, and keep no local copy without --cache",
-      ).conflicts(["signal", "minUptime"]),
+      ).conflicts(["signal", "minUptime", "healthUrl", "healthCmd"]),
     )
     .action((namespace, command, options) => execWithRelease(context, namespace, command, options));
 
@@ -120,7 +146,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addHelpText(
       "after",
       notes(
-        "With Spring profiles, all namespaces are checked first, and then published one at a time. Each has " +
+        "With Spring profiles, all namespaces are checked first, and then published in one transaction, or in several if they exceed its limits. Each has " +
           "its own releases, schema and rollback. A profile that is no longer in the files keeps its release " +
           "until you run `dt config delete`, and a warning names it.",
       ),
@@ -151,6 +177,32 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     )
     .option("--no-profiles", "merge the documents of all Spring profiles")
     .action((namespace, options) => publishRelease(context, namespace, options));
+
+  withNote(withConnectOptions(config.command("import")))
+    .description(
+      "publish each application and profile of a Spring Cloud Config repository in its own namespace",
+    )
+    .addHelpText(
+      "after",
+      notes(
+        "A file NAME-PROFILE belongs to the application NAME if NAME has a file of its own, or if another file or document has that " +
+          "profile. Otherwise the whole name is an application. Unchanged files create no release.",
+      ),
+    )
+    .argument("<directory>", "the directory with the .yml, .yaml and .properties files")
+    .option(
+      "--prefix <namespace>",
+      "publish below this namespace, which Spring requests as a label",
+      nonEmpty,
+    )
+    .option(
+      "--application <name>",
+      "an application's name, if the file names are ambiguous",
+      append,
+      [],
+    )
+    .option("--normalize-numbers", "store numbers in their shortest form, such as 1.1 for 1.10")
+    .action((directory, options) => importRepository(context, directory, options));
 
   withPublishing(withConnectOptions(config.command("promote")))
     .description("publish the release of one namespace in another")
@@ -362,6 +414,16 @@ function append(text: string, texts: readonly string[]): string[] {
 function nonEmpty(text: string): string {
   if (text === "") {
     throw new InvalidArgumentError("Expected at least one character.");
+  }
+  return text;
+}
+
+function httpUrl(text: string): string {
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/u.test(url.protocol) || url.username + url.password !== "") {
+    throw new InvalidArgumentError(
+      "Expected a URL without a login, such as http://127.0.0.1:8080/health.",
+    );
   }
   return text;
 }

@@ -1,5 +1,5 @@
 import { diffValues, type StoredValues } from "@dt/kv";
-import { byProfile, toValues, type Grouping } from "@dt/server/internal";
+import { byProfile, sourceOf, SpringOrder, toValues, type Grouping } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
@@ -48,22 +48,48 @@ export async function readDocuments(
   return documents;
 }
 
+/** Returns the documents of each application. Without `grouping`, there is one. Throws like `readDocuments`. */
+export function toApplications(
+  sources: Sources,
+  options: SourceOptions,
+  grouping: Grouping | null,
+): Map<string, Documents> {
+  const subject = `${sources.path} cannot be published`;
+  const typed = { ...options, keepsTypes: true };
+  const { groups, documents, notes } = groupSources(sources, "", subject, typed, grouping);
+  if (groups.size === 0) {
+    const problems = [{ path: "", message: "no documents found" }];
+    throw new CliError({ code: "DT_CLI_TREE", subject, problems });
+  }
+  const order = new SpringOrder(documents);
+  const valuesOf = (application: string, profile: string): StoredValues => {
+    const source = sourceOf({ application, profile });
+    return order.mark(source, toValues(groups.get(source) ?? []));
+  };
+  return new Map(
+    Array.from(
+      Map.groupBy(documents, ({ application }) => application),
+      ([name, own]) => {
+        const named = [...new Set(own.map(({ profile }) => profile))].filter(
+          (profile) => profile !== "",
+        );
+        const profiles = new Map(named.map((profile) => [profile, valuesOf(name, profile)]));
+        return [name, { values: valuesOf(name, ""), profiles, notes }];
+      },
+    ),
+  );
+}
+
 function toDocuments(
   sources: Sources,
   options: SourceOptions,
   grouping: Grouping | null,
 ): Documents {
-  const subject = `${sources.path} cannot be published`;
-  const typed = { ...options, keepsTypes: true };
-  const { groups, notes } = groupSources(sources, "", subject, typed, grouping);
-  if (groups.size === 0) {
-    const problems = [{ path: "", message: "no documents found" }];
-    throw new CliError({ code: "DT_CLI_TREE", subject, problems });
+  const [documents] = toApplications(sources, options, grouping).values();
+  if (documents === undefined) {
+    throw new Error("files with documents have no application");
   }
-  const profiles = new Map(Array.from(groups, ([name, nodes]) => [name, toValues(nodes)]));
-  const values = profiles.get("") ?? new Map();
-  profiles.delete("");
-  return { values, profiles, notes };
+  return documents;
 }
 
 /** Returns the values of the current release, or null if there is none or a profile already has a namespace. */

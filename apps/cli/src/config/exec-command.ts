@@ -3,6 +3,8 @@
 // - If the restarted command fails within a second (`--min-uptime`), dt rejects the release and runs the previous one again.
 //   Otherwise dt exits when the command exits, with the same code.
 // - During a rolling release, a later crash also rejects the release.
+// - With a health check, a new release must also pass it within `--health-start`. During a rolling release, three failed checks
+//   in a row reject it later too. At other times dt runs no checks.
 // - dt does not run a rejected release again, even after its own restart, until the assignment or the command changes.
 // - If a new release fails at dt's own start, dt exits and keeps its local copy. With an explicit `--min-uptime`, it runs
 //   that copy instead.
@@ -27,6 +29,7 @@ import {
   type FollowOptions,
   type LoadedRelease,
 } from "./follow-release.ts";
+import { HealthCheck, type HealthOptions } from "./health-check.ts";
 import { ReleaseFile, type FileOptions } from "./release-file.ts";
 
 /** SIGHUP is only forwarded, because many programs reload on it. */
@@ -35,7 +38,7 @@ const MIN_UPTIME_MS = 1000;
 /** A release that failed for another reason than the command, such as a full disk, is tried again after this time. */
 const RETRY_MS = 5000;
 
-interface ExecOptions extends FollowOptions, FileOptions {
+interface ExecOptions extends FollowOptions, FileOptions, HealthOptions {
   readonly signal?: NodeJS.Signals;
   readonly killTimeout: number;
   readonly minUptime?: number;
@@ -85,6 +88,11 @@ class Supervisor {
   readonly #command: readonly string[];
   readonly #options: ExecOptions;
   readonly #file: ReleaseFile | null;
+  readonly #health: HealthCheck | null;
+  /** Ends the checks of the running release. */
+  #monitoring = new AbortController();
+  /** The next load returns to the previous release, which needs no check. */
+  #isReverting = false;
   readonly #exit = Promise.withResolvers<number>();
   #isStopping = false;
   #isInterrupted = false;
@@ -103,6 +111,10 @@ class Supervisor {
     this.#options = options;
     this.#file =
       options.out === undefined ? null : new ReleaseFile(terminal.cwd, options.out, options);
+    this.#health =
+      (options.healthUrl ?? options.healthCmd) === undefined
+        ? null
+        : new HealthCheck(options, terminal);
     STOP_SIGNALS.forEach((signal) => process.on(signal, this.#onStop));
     // Between two runs, nothing else handles SIGHUP.
     process.on("SIGHUP", ignore);
@@ -126,6 +138,7 @@ class Supervisor {
     if (this.#options.once === true && this.#running !== null) {
       return;
     }
+    this.#monitoring.abort();
     try {
       await this.#load(loaded, loading);
     } catch (error) {
@@ -133,23 +146,43 @@ class Supervisor {
         this.#end(this.#crashCode);
       }
       throw error;
+    } finally {
+      this.#isReverting = false;
     }
-    this.#reject = loading.isRolling && this.#hasChanged ? reject : null;
+    const revert = (reason: string): void => {
+      this.#isReverting = true;
+      reject(reason);
+    };
+    this.#reject = loading.isRolling && this.#hasChanged ? revert : null;
+    if (loading.isRolling && !this.#isStopping) {
+      void this.#monitor(revert);
+    }
   }
 
   close(): void {
+    this.#monitoring.abort();
     STOP_SIGNALS.forEach((signal) => process.off(signal, this.#onStop));
     process.off("SIGHUP", ignore);
   }
 
-  async #load(loaded: LoadedRelease, { isTrial }: Loading): Promise<void> {
+  async #monitor(reject: (reason: string) => void): Promise<void> {
+    this.#monitoring = new AbortController();
+    const problem =
+      (await this.#health?.untilUnhealthy(this.#variables, this.#monitoring.signal)) ?? null;
+    if (problem !== null && !this.#isStopping) {
+      reject(problem);
+    }
+  }
+
+  async #load(loaded: LoadedRelease, { isTrial, isRolling }: Loading): Promise<void> {
     const { prefix, signal } = this.#options;
     const variables = await variablesOf(loaded, prefix);
     this.#checkNotStopping();
     const restore = (await this.#file?.write(loaded)) ?? null;
     const running = this.#running;
     if (running === null) {
-      await this.#launch(variables, restore, isTrial && this.#options.once !== true);
+      const isChecked = this.#health !== null && (isTrial || isRolling) && !this.#isReverting;
+      await this.#launch(variables, restore, isChecked || (isTrial && this.#options.once !== true));
     } else if (restore !== null || !isDeepStrictEqual(variables, this.#variables)) {
       const action = signal === undefined ? "restarting" : `sending ${signal} to`;
       warn(this.#terminal.stderr, `dt: release ${loaded.release}: ${action} the command\n`);
@@ -157,20 +190,25 @@ class Supervisor {
         await this.#restart(running, variables, restore);
       } else {
         running.signal(signal);
+        await this.#awaitHealth(running, variables).catch(async (error: unknown) => {
+          await restore?.();
+          running.signal(signal);
+          throw error;
+        });
       }
       this.#hasChanged = true;
     }
     this.#variables = variables;
   }
 
-  /** A failed trial runs the command again only with --min-uptime. Without it, the command may be a job that must run once. */
+  /** A failed trial runs the command again only with --min-uptime or a health check. Without them, the command may be a job that must run once. */
   async #launch(variables: NodeJS.ProcessEnv, restore: Restore, isTrial: boolean): Promise<void> {
     const first = this.#start(variables);
-    if (!isTrial || this.#options.minUptime === undefined) {
+    if (!isTrial || (this.#options.minUptime === undefined && this.#health === null)) {
       this.#adopt(first);
     }
     if (isTrial) {
-      await this.#awaitUptime(first, "its start").catch(async (error: unknown) => {
+      await this.#awaitUptime(first, variables, "its start").catch(async (error: unknown) => {
         await restore?.();
         throw error;
       });
@@ -189,7 +227,7 @@ class Supervisor {
     await old.exit;
     try {
       const next = this.#start(variables);
-      await this.#awaitUptime(next, "its restart");
+      await this.#awaitUptime(next, variables, "its restart");
       this.#reject = null;
       this.#adopt(next);
       await (this.#isStopping ? next.exit : null);
@@ -199,13 +237,45 @@ class Supervisor {
     }
   }
 
-  async #awaitUptime(running: RunningCommand, since: string): Promise<void> {
-    const code = await within(running.exit, this.#options.minUptime ?? MIN_UPTIME_MS, 0);
+  /** Rejects if the command fails or does not become healthy. It has then exited. */
+  async #awaitUptime(
+    running: RunningCommand,
+    variables: NodeJS.ProcessEnv,
+    since: string,
+  ): Promise<void> {
+    const uptime = within(running.exit, this.#options.minUptime ?? MIN_UPTIME_MS, 0);
+    // The wait for the health check also reports a failed start.
+    uptime.catch(ignore);
+    const early = await this.#awaitHealth(running, variables).catch(async (error: unknown) => {
+      running.stop(this.#options.killTimeout);
+      await running.exit;
+      throw error;
+    });
+    const code = early ?? (await uptime);
     if (code !== 0) {
       // A command that was told to stop has not failed.
       const Failure = this.#isInterrupted ? Error : LastingRejection;
       throw new Failure(`the command exited with code ${code} after ${since}`);
     }
+  }
+
+  /** Resolves with the exit code if the command exits before its health check passes. */
+  async #awaitHealth(
+    running: RunningCommand,
+    variables: NodeJS.ProcessEnv,
+  ): Promise<number | null> {
+    if (this.#health === null || this.#isReverting) {
+      return null;
+    }
+    const checking = new AbortController();
+    const result = await Promise.race([
+      running.exit,
+      this.#health.untilHealthy(variables, checking.signal),
+    ]).finally(() => checking.abort());
+    if (typeof result === "string") {
+      throw new LastingRejection(result);
+    }
+    return result;
   }
 
   async #revert(restore: Restore): Promise<void> {

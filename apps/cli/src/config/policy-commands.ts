@@ -36,8 +36,16 @@ export async function changeSecrets(
     secrets = options.remove
       ? secrets.filter((key) => !keys.includes(key))
       : [...new Set([...secrets, ...keys])].toSorted();
-    await changeReleases(context, namespace, options, (releases) =>
-      releases.setPolicy(seen, { secrets }),
+    secrets = await changeReleases(context, namespace, options, async (releases) => {
+      await releases.setPolicy(seen, { secrets });
+      return (await releases.state()).policy.secrets;
+    });
+  }
+  const inherited = options.remove ? keys.filter((key) => secrets.includes(key)) : [];
+  if (inherited.length > 0) {
+    warn(
+      stderr,
+      `dt: warning: these keys stay secret, because the parent namespace marks them: ${listNames(inherited)}\n`,
     );
   }
   const names = [...seen.values.keys()];

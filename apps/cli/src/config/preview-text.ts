@@ -11,7 +11,7 @@ const SHOWN_NAMES = 20;
 export async function printPreview(
   { stderr }: Terminal,
   stream: Terminal["stdout"],
-  { audiences, canaryKeys, unmatched, violations }: Preview,
+  { assignment, audiences, canaryKeys, unmatched, violations, endedRollout }: Preview,
 ): Promise<void> {
   for (const { from, changes } of audiences) {
     const heading = `instances with ${releaseName(from)} get${changes.length === 0 ? " no changes" : ":"}\n`;
@@ -24,6 +24,15 @@ export async function printPreview(
   const warnings = unmatched.map((rule) => `${describeTarget(rule)} matches no running instance`);
   if (canaryKeys.length > 0) {
     warnings.push(`this spreads the changes of the canary release: ${listNames(canaryKeys)}`);
+  }
+  if (endedRollout !== undefined) {
+    const isKept = [assignment, ...assignment.rules].some(
+      ({ release }) => release === endedRollout,
+    );
+    const effect = isKept
+      ? "it stays assigned, and is no longer rolled back automatically"
+      : "its instances lose it";
+    warnings.push(`this ends the rollout of release ${endedRollout}; ${effect}`);
   }
   const lines = [
     ...(moves.length === 0 ? ["no running instance moves"] : moves),

@@ -5,10 +5,12 @@ import {
   type CanaryTarget,
   type Preview,
   type PublishProposal,
-  type Releases,
+  Releases,
+  MAX_VALUE_BYTES,
   type ReleaseState,
   type StoredValues,
 } from "@dt/kv";
+import { commitChanges, MAX_TXN_OPERATIONS, type PendingRelease } from "@dt/kv/internal";
 import {
   findLostFormats,
   isRejected,
@@ -18,18 +20,19 @@ import {
 } from "@dt/server/internal";
 import { CliError, usageError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead } from "../client/connect.ts";
+import { withTree, withTreeToRead } from "../client/connect.ts";
 import { warnOfOldLeader } from "../client/old-leader.ts";
+import { trimKey } from "../kv/trim-key.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
-import { readDocuments, type DocumentOptions } from "./documents.ts";
+import { readDocuments, type DocumentOptions, type Documents } from "./documents.ts";
 import { audiencesJson, listNames, printPreview } from "./preview-text.ts";
 import { changeJson, describeTarget } from "./release-text.ts";
 import { followRollout, ROLLOUT_WARNING, rollingOf, type RollingFlags } from "./rolling-command.ts";
 import { awaitRollout, type WaitOptions } from "./rollout.ts";
-import { changeReleases, ifDenied, readReleases } from "./with-releases.ts";
+import { ifDenied, readReleases } from "./with-releases.ts";
 
 /** The options of every command that changes what instances run. */
 export interface NoteOptions extends AuthorOptions, WaitOptions, RollingFlags {
@@ -49,7 +52,7 @@ export interface PublishOptions extends NoteOptions, TargetOptions {
   readonly formatCheck: FormatCheck;
 }
 
-interface FromOptions extends DocumentOptions {
+export interface FromOptions extends DocumentOptions {
   readonly from?: string;
   readonly propertyTypes?: "text" | "infer";
 }
@@ -57,7 +60,7 @@ interface FromOptions extends DocumentOptions {
 type Propose = (releases: Releases, seen: ReleaseState) => Promise<PublishProposal>;
 
 /** What a publish would do in one namespace. */
-interface Plan extends PublishProposal {
+export interface Plan extends PublishProposal {
   readonly namespace: string;
   readonly seen: ReleaseState;
   readonly preview: Preview;
@@ -91,7 +94,21 @@ export async function publishRelease(
     await publishValues(context, namespace, options, () => Promise.resolve({}));
     return;
   }
-  const { values, profiles } = await readDocuments(context, from, namespace, options);
+  const documents = await readDocuments(context, from, namespace, options);
+  const plans = await planDocuments(context, namespace, documents, options);
+  await publishPlans(context, plans, options, (results) => {
+    const { namespace: _, ...main } = results.at(-1) ?? {};
+    return { ...main, ...(results.length > 1 && { profiles: results.slice(0, -1) }) };
+  });
+}
+
+/** Returns the plans of an application's profiles, and then its own. In that order, a setting that moves into a profile is never missing. */
+export async function planDocuments(
+  context: CliContext,
+  namespace: string,
+  { values, profiles }: Pick<Documents, "values" | "profiles">,
+  options: PublishOptions & FromOptions,
+): Promise<Plan[]> {
   const propose =
     (read: StoredValues, secrets?: readonly string[]): Propose =>
     async (_, { base }) => ({
@@ -102,13 +119,10 @@ export async function publishRelease(
   const { secrets } = main.seen.policy;
   const plans = [];
   for (const [profile, own] of profiles) {
-    // A key that is secret in the application is secret in its profiles.
     plans.push(await plan(context, `${namespace}/${profile}`, options, propose(own, secrets)));
   }
-  if (plans.length > 0) {
-    await warnOfOthers(context, namespace, plans, options);
-  }
-  await publishPlans(context, main, plans, options);
+  await warnOfOthers(context, namespace, plans, options);
+  return [...plans, main];
 }
 
 /** Shows the changes and publishes exactly those. Never overwrites a concurrent change. */
@@ -118,7 +132,8 @@ export async function publishValues(
   options: PublishOptions,
   propose: Propose,
 ): Promise<void> {
-  await publishPlans(context, await plan(context, namespace, options, propose), [], options);
+  const plans = [await plan(context, namespace, options, propose)];
+  await publishPlans(context, plans, options, ([result]) => ({ ...result, namespace: undefined }));
 }
 
 function plan(
@@ -145,7 +160,8 @@ function plan(
       ...proposal,
       namespace,
       seen,
-      preview,
+      // A second rollout is rejected, and ends nothing.
+      preview: isRolling ? { ...preview, endedRollout: undefined } : preview,
       changes: changed?.changes ?? [],
       lost: changed === undefined ? [] : await findLostFormats(releases, preview, values),
       rollingRelease: isResumed ? rollout.release : null,
@@ -153,84 +169,130 @@ function plan(
   });
 }
 
-/** Checks all plans before it publishes one. The profiles go first, so that a setting that moves into one is never missing. */
-async function publishPlans(
+/** Checks all plans before it publishes any. `toJson` arranges their results for `-o json`. */
+export async function publishPlans(
   context: CliContext,
-  main: Plan,
-  profiles: readonly Plan[],
+  plans: readonly Plan[],
   options: PublishOptions,
+  toJson: (results: readonly { readonly namespace?: string }[]) => object,
+  isNamed: boolean = plans.length > 1,
 ): Promise<void> {
   const { terminal } = context;
-  const { only } = main;
+  const only = targetOf(options);
   const isJson = options.output === "json";
   const rolling = rollingOf(options);
-  const plans = [...profiles, main];
   const changed = plans.filter(({ changes }) => changes.length > 0);
   for (const { namespace, preview, lost } of changed) {
     const stream = isJson ? terminal.stderr : terminal.stdout;
-    await print(stream, profiles.length === 0 ? "" : `${printable(namespace)}:\n`);
+    await print(stream, isNamed ? `${printable(namespace)}:\n` : "");
     await printPreview(terminal, stream, preview);
     checkFormats(terminal, lost, options);
   }
-  const whom =
-    only === undefined
-      ? `all instances${rolling === undefined ? "" : ", in waves"}`
-      : describeTarget(only);
+  const whom = (isInWaves: boolean): string =>
+    only === undefined ? `all instances${isInWaves ? ", in waves" : ""}` : describeTarget(only);
   const isPublishing = changed.length > 0 && !options.dryRun;
   if (isPublishing) {
     const names = changed.map(({ namespace }) => namespace).join(", ");
-    await confirm(terminal, `publish this in ${names} for ${whom}`, options.yes);
+    await confirm(
+      terminal,
+      `publish this in ${names} for ${whom(rolling !== undefined)}`,
+      options.yes,
+    );
   }
   if (isPublishing && rolling !== undefined) {
     await warnOfOldLeader(context, options, ROLLOUT_WARNING);
   }
-  const author = isPublishing ? await authorOf(context, options) : null;
-  const published = new Map<Plan, number>();
-  for (const each of plans) {
-    const { namespace, seen, values, secrets, changes, rollingRelease } = each;
-    let text = "nothing was published";
+  const say = (namespace: string, text: string): Promise<void> =>
+    print(terminal.stdout, isJson ? "" : `${isNamed ? `${printable(namespace)}: ` : ""}${text}\n`);
+  const published = new Map<string, number>();
+  for (const batch of isPublishing
+    ? inTransactions(await prepare(context, changed, options))
+    : []) {
+    await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
+      commitChanges(tree, batch),
+    );
+    for (const { namespace, release, change } of batch) {
+      published.set(namespace, release.release);
+      await say(
+        namespace,
+        `published release ${release.release} for ${whom(change.rollout !== undefined)}`,
+      );
+    }
+  }
+  for (const { namespace, seen, preview, changes, rollingRelease } of plans) {
     if (changes.length === 0) {
       const why =
         rollingRelease === null
-          ? describeLast(seen, each.preview)
+          ? describeLast(seen, preview)
           : `release ${rollingRelease} is rolling out these values`;
-      text = `nothing to publish: ${why}`;
-    } else if (author !== null) {
-      const note = { ...author, comment: options.comment, only, secrets, rolling };
-      const { release } = await changeReleases(context, namespace, options, (releases) =>
-        values === undefined ? releases.publish(seen, note) : releases.replace(seen, values, note),
-      );
-      published.set(each, release);
-      text = `published release ${release} for ${whom}`;
+      await say(namespace, `nothing to publish: ${why}`);
+    } else if (!isPublishing) {
+      await say(namespace, "nothing was published");
     }
-    await print(
-      terminal.stdout,
-      isJson ? "" : `${profiles.length === 0 ? "" : `${printable(namespace)}: `}${text}\n`,
-    );
   }
   if (isJson) {
-    const toJson = (each: Plan): object => ({
-      release: published.get(each) ?? null,
-      changes: each.changes.map(changeJson),
-      audiences: each.changes.length === 0 ? [] : audiencesJson(each.preview),
-    });
-    const more = profiles.map((each) => ({ namespace: each.namespace, ...toJson(each) }));
-    await print(
-      terminal.stdout,
-      formatJson({ ...toJson(main), ...(more.length > 0 && { profiles: more }) }),
-    );
+    const results = plans.map(({ namespace, changes, preview }) => ({
+      namespace,
+      release: published.get(namespace) ?? null,
+      changes: changes.map(changeJson),
+      audiences: changes.length === 0 ? [] : audiencesJson(preview),
+    }));
+    await print(terminal.stdout, formatJson(toJson(results)));
   }
   for (const each of plans) {
     const { namespace, seen } = each;
-    const release = published.get(each) ?? each.rollingRelease;
+    const release = published.get(namespace) ?? each.rollingRelease;
     if (rolling === undefined || release === null) {
       // A pipeline that is run again must fail again while the instances reject the release.
-      const change = (seen.current?.change ?? 0) + Number(published.has(each));
+      const change = (seen.current?.change ?? 0) + Number(published.has(namespace));
       await awaitRollout(context, { namespace, change, only }, options);
     } else if (options.detach !== true && !options.dryRun) {
       await followRollout(context, namespace, release, options);
     }
   }
+}
+
+async function prepare(
+  context: CliContext,
+  plans: readonly Plan[],
+  options: PublishOptions,
+): Promise<PendingRelease[]> {
+  const note = {
+    ...(await authorOf(context, options)),
+    comment: options.comment,
+    rolling: rollingOf(options),
+  };
+  const pending = [];
+  for (const { namespace, seen, values, only, secrets } of plans) {
+    pending.push(
+      await withTreeToRead(context, options, (tree) =>
+        new Releases(tree, namespace).prepare(seen, values, { ...note, only, secrets }),
+      ),
+    );
+  }
+  return pending;
+}
+
+/** Returns one batch, unless the releases exceed the limits of a transaction. */
+function inTransactions(pending: readonly PendingRelease[]): PendingRelease[][] {
+  const fits = (batch: readonly PendingRelease[]): boolean => {
+    const writes = batch.flatMap((each) => each.writes);
+    const bytes = writes.reduce(
+      (sum, write) => sum + (write.op === "put" ? Buffer.byteLength(write.value ?? "") : 0),
+      0,
+    );
+    return writes.length <= MAX_TXN_OPERATIONS && bytes <= MAX_VALUE_BYTES;
+  };
+  const batches: PendingRelease[][] = [];
+  for (const each of pending) {
+    const last = batches.at(-1);
+    if (last !== undefined && fits([...last, each])) {
+      last.push(each);
+    } else {
+      batches.push([each]);
+    }
+  }
+  return batches;
 }
 
 /** Throws DT_KV_RELEASE_INVALID for the lost formats that `--format-check` rejects, and warns of the others. */
@@ -260,8 +322,9 @@ async function warnOfOthers(
   const stored = await withTreeToRead(context, options, (tree) =>
     listNamespaces(tree, namespace).catch(ifDenied<string[]>([])),
   );
+  const own = trimKey(namespace);
   const others = stored.filter(
-    (name) => name !== namespace && !plans.some((each) => each.namespace === name),
+    (name) => name !== own && !plans.some((each) => each.namespace === name),
   );
   if (others.length > 0) {
     warn(

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { CanaryRule, CanaryTarget, ReleaseChange, ValueChange } from "@dt/kv";
-import { canonicalOf, diffLines, typeOf } from "@dt/kv/internal";
+import { canonicalOf, diffLines, overridersOf, typeOf } from "@dt/kv/internal";
 import { keyName } from "../kv/node-text.ts";
 import { valueJson } from "../kv/value-json.ts";
 import { printable } from "../terminal.ts";
@@ -32,9 +32,15 @@ function describeChange({ key, before, after }: ValueChange): string[] {
         : (typeOf(before) ?? typeOf(after)) === undefined
           ? ""
           : ` (${typeOf(value) ?? "untyped"})`;
+  const order = (value: Buffer | null = null): string => {
+    const sources = overridersOf(value).map((source) => source || "another spelling");
+    return isRetyped && sources.length > 0
+      ? printable(` (in Spring, overridden by ${sources.join(", ")})`)
+      : "";
+  };
   return [
-    ...describeValue(key, before).map((line) => `- ${line}${type(before)}`),
-    ...describeValue(key, after).map((line) => `+ ${line}${type(after)}`),
+    ...describeValue(key, before).map((line) => `- ${line}${type(before)}${order(before)}`),
+    ...describeValue(key, after).map((line) => `+ ${line}${type(after)}${order(after)}`),
   ];
 }
 

@@ -92,7 +92,7 @@ export function followRollout(
       if (rollout?.state === "failed") {
         throw new CliError({
           code: "DT_CLI_ROLLOUT",
-          reason: describe(rollout),
+          reason: `${namespace}: ${describe(rollout)}`,
           instances: rollout.problems.map(printable),
         });
       }

@@ -21,6 +21,8 @@ interface Rollout {
   readonly change: number;
   /** Default: all instances. */
   readonly only: CanaryTarget | undefined;
+  /** Another rollback would not undo the change. */
+  readonly isRollback?: boolean;
 }
 
 /** With `--wait`, waits until the selected instances run their assigned release. Throws DT_CLI_ROLLOUT if they do not. */
@@ -34,6 +36,13 @@ export async function awaitRollout(
   }
   const endMs = performance.now() + options.waitTimeout;
   const awaited = new Set<string>();
+  const unloaded = (reason: string, late: readonly RunningInstance[]): CliError => {
+    context.advice =
+      rollout.isRollback === true
+        ? null
+        : `nothing was undone: see dt config who ${rollout.namespace}, or run dt config rollback ${rollout.namespace}`;
+    return failure(reason, late);
+  };
   const poll = async (releases: Releases): Promise<RunningInstance[]> => {
     for (;;) {
       const instances = await readSelected(releases, rollout);
@@ -42,10 +51,10 @@ export async function awaitRollout(
         return instances;
       }
       if (late.some(({ status }) => status === "rejected")) {
-        throw failure("an instance rejected the release", late);
+        throw unloaded("an instance rejected the release", late);
       }
       if (performance.now() >= endMs) {
-        throw failure(
+        throw unloaded(
           `some instances did not load the release within ${formatTime(options.waitTimeout)}`,
           late,
         );

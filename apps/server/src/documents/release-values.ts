@@ -1,5 +1,12 @@
 import type { StoredValues } from "@dt/kv";
-import { canonicalOf, leafOf, typedValue, typeOf } from "@dt/kv/internal";
+import {
+  canonicalOf,
+  leafOf,
+  overridersOf,
+  typedValue,
+  typeOf,
+  withOverriders,
+} from "@dt/kv/internal";
 import type { StoredNode } from "./flatten-tree.ts";
 
 /** Converts the nodes of a document that was read with `keepsTypes` to the values of a release. */
@@ -40,7 +47,7 @@ export function keepTypes(
   return new Map(
     Array.from(values, ([key, value]) => {
       const isUntyped = value !== null && typeOf(value) === "text" && isInferred(key, value);
-      return [key, isUntyped ? Buffer.from(value) : value];
+      return [key, isUntyped ? withOverriders(Buffer.from(value), overridersOf(value)) : value];
     }),
   );
 }

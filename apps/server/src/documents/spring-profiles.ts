@@ -1,19 +1,15 @@
 import { basename } from "node:path";
 import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
+import { ON_PROFILE, SHARED, type SpringDocument } from "./spring-order.ts";
 import type { Reading } from "./reading.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
-/** Assigns the documents of the files to groups. */
+/** Assigns the documents of the files to applications and profiles. */
 export type Grouping = (
   files: readonly string[],
-) => (
-  file: string,
-  documents: readonly Tree[],
-  reading: Reading,
-) => [group: string, document: Tree][];
+) => (file: string, documents: readonly Tree[], reading: Reading) => SpringDocument[];
 
-const ON_PROFILE = "spring.config.activate.on-profile";
-/** Matches that key, and `spring.profiles` of Spring Boot before 2.4, in the form that `relaxed` returns. */
+/** Matches `ON_PROFILE`, and `spring.profiles` of Spring Boot before 2.4, in the form that `relaxed` returns. */
 const CONDITION = /^spring\.(?:config\.activate\.onprofile|profiles)(?:\[\d+\])?$/u;
 const PLATFORM = "spring.config.activate.oncloudplatform";
 const SPRING_FILE = /^(.+)\.(?:ya?ml|properties)$/iu;
@@ -29,7 +25,6 @@ const INVALID = /[/\p{Cc}]|^(?:current|draft|history|instances|releases)$/u;
 export function byProfile(path: string, namespace: string, isSpring: boolean): Grouping {
   const own = basename(namespace);
   return (files) => {
-    const stemOf = (file: string): string => SPRING_FILE.exec(basename(file))?.[1] ?? "";
     const hasSpringFile = files.some((file) =>
       SPRING_NAMES.includes(stemOf(file).split("-")[0] ?? ""),
     );
@@ -38,21 +33,64 @@ export function byProfile(path: string, namespace: string, isSpring: boolean): G
       const stem = file === path && !isSpring ? "" : stemOf(file);
       const name = stem === own ? undefined : names.find((each) => stem.startsWith(`${each}-`));
       const ofFile = name === undefined ? "" : stem.slice(name.length + 1);
-      return documents.flatMap((document) => {
-        const conditions: string[] = [];
-        const tree = withoutConditions(document, "", conditions, reading) ?? new Map();
-        return profilesOf(ofFile, conditions, reading).map((profile): [string, Tree] => {
-          // Spring Boot also requests the default profile, and must then be able to drop this source.
-          const isExpression = PROFILE_OPERATOR.test(profile) && isTreeMap(tree);
-          // The files of a profile may be published in that profile's namespace.
-          return [
-            profile === own && namespace !== own ? "" : profile,
-            isExpression ? new Map([...tree, [ON_PROFILE, profile]]) : tree,
-          ];
-        });
-      });
+      // The files of a profile may be published in that profile's namespace.
+      return toDocuments(own, ofFile, documents, reading).map((each) =>
+        each.profile === own && namespace !== own ? { ...each, profile: "" } : each,
+      );
     };
   };
+}
+
+/** Returns the name of a Spring file without its extension, and "" for any other file. */
+export function stemOf(file: string): string {
+  return SPRING_FILE.exec(basename(file))?.[1] ?? "";
+}
+
+/**
+ * Groups the files of a Spring Cloud Config repository. Spring's server is told an application's name, but here `a-b.yml` can be the
+ * profile `b` of `a` or the application `a-b`. It is a profile if `a` is in `applications` or has a file, or else if `b` is a known profile.
+ */
+export function byApplication(
+  applications: readonly string[],
+  profiles: ReadonlySet<string>,
+): Grouping {
+  return (files) => {
+    const stems = new Set([SHARED, ...files.map(stemOf)]);
+    return (file, documents, reading) => {
+      const stem = stemOf(file);
+      const names = [...stem.matchAll(/(?<=.)-(?=.)/gsu)].map(({ index }) => stem.slice(0, index));
+      const profileAfter = (name: string): string => stem.slice(name.length + 1);
+      const application =
+        [...names, stem].findLast((name) => applications.includes(name)) ??
+        names.find((name) => stems.has(name)) ??
+        names.find((name) => profiles.has(profileAfter(name))) ??
+        stem;
+      return toDocuments(application, profileAfter(application), documents, reading);
+    };
+  };
+}
+
+/** Returns one copy of each document for each of its profiles. */
+function toDocuments(
+  application: string,
+  fileProfile: string,
+  documents: readonly Tree[],
+  reading: Reading,
+): SpringDocument[] {
+  return documents.flatMap((document) => {
+    const conditions: string[] = [];
+    const tree = withoutConditions(document, "", conditions, reading) ?? new Map();
+    return profilesOf(fileProfile, conditions, reading).map((profile) => {
+      // Spring Boot also requests the default profile, and must then be able to drop this source.
+      const isExpression = PROFILE_OPERATOR.test(profile) && isTreeMap(tree);
+      return {
+        application,
+        profile,
+        fileProfile,
+        tree: isExpression ? new Map([...tree, [ON_PROFILE, profile]]) : tree,
+      };
+    });
+  });
 }
 
 /** Returns the profiles to which a document applies. */

@@ -29,7 +29,7 @@ export async function listNamespaces(kv: KvClient, prefix: string = ""): Promise
   return found;
 }
 
-async function childrenOf(kv: KvClient, directory: string): Promise<KvKey[]> {
+export async function childrenOf(kv: KvClient, directory: string): Promise<KvKey[]> {
   const children: KvKey[] = [];
   for (let startAfter = ""; ;) {
     const { entries, hasMore } = await kv.listKeys(directory, { startAfter });

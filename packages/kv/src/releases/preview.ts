@@ -8,6 +8,7 @@ import {
   type Instance,
 } from "./canary-rule.ts";
 import type { ReleaseState } from "./release-state.ts";
+import type { RollingAssignment } from "./rollout.ts";
 import { maskChanges } from "./secrets.ts";
 import { diffValues, type StoredValues, type ValueChange } from "./stored-values.ts";
 
@@ -41,6 +42,8 @@ export interface Preview {
   readonly canaryKeys: readonly string[];
   /** The new or changed rules that match no running instance. */
   readonly unmatched: readonly CanaryRule[];
+  /** The release whose running rollout the change ends. */
+  readonly endedRollout?: number | undefined;
   /** The violations of the namespace's schema. If there are any, the change will be rejected. */
   readonly violations: readonly string[];
 }
@@ -48,7 +51,7 @@ export interface Preview {
 interface PreviewInput {
   readonly namespace: string;
   readonly seen: ReleaseState;
-  readonly assignment: Assignment;
+  readonly assignment: RollingAssignment;
   readonly isDraft: boolean;
   readonly secrets: readonly string[];
   readonly instances: readonly Instance[];
@@ -78,7 +81,16 @@ export async function makePreview(input: PreviewInput): Promise<Omit<Preview, "v
       !instances.some((instance) => matches(namespace, rule, instance)),
   );
   const canaryKeys = input.isDraft ? inheritedKeys(seen, audiences) : [];
-  return { assignment, audiences, canaryKeys, unmatched };
+  const { release, rules, rollout } = assignment;
+  const last = seen.current?.rollout;
+  const isEnding = last?.state === "running" && rollout === undefined;
+  return {
+    assignment: { release, rules },
+    audiences,
+    canaryKeys,
+    unmatched,
+    ...(isEnding && { endedRollout: last.release }),
+  };
 }
 
 /** Returns the changed keys that the draft does not edit. Only a canary release can be their origin. */

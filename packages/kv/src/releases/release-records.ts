@@ -74,7 +74,7 @@ export interface ReleaseChange extends Assignment {
   readonly onBehalfOf?: string | undefined;
   readonly comment: string;
   readonly timeMs: number;
-  /** Set if the change is a step of a rolling release. Any other change ends that release's rollout. */
+  /** Set if the change is a step of a rolling release. A change without it ends that release's rollout. */
   readonly rollout?: Rollout | undefined;
 }
 
@@ -133,6 +133,7 @@ const ROLLOUT: Shape<Rollout> = {
   healthyMs: isCount,
   timeoutMs: isCount,
   maxFailures: isCount,
+  stopped: optional(isCount),
   problems: isTexts,
 };
 const CHANGE: Shape<ReleaseChange> = {

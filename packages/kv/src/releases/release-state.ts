@@ -44,8 +44,10 @@ export interface ReleaseState {
   readonly draft: readonly DraftEntry[];
   /** The base with the draft applied. `publish` releases these values. */
   readonly values: StoredValues;
-  /** The schema and the secret keys. The values in this state are not masked. */
+  /** The schema and the secret keys, including those of the parent namespace. The values in this state are not masked. */
   readonly policy: Policy;
+  /** The secret keys that only the parent namespace marks. The next release or policy stores them here too. */
+  readonly inheritedSecrets?: readonly string[] | undefined;
   /** Mod revisions of the `current`, `draft` and `policy` keys, or 0 if absent. */
   readonly currentRevision: number;
   readonly draftRevision: number;

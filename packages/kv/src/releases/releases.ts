@@ -22,6 +22,7 @@ import { movesBetween, UNASSIGNED, withRule } from "./assignment.ts";
 import { checkTarget, type Assignment, type CanaryTarget } from "./canary-rule.ts";
 import { followersOf, listInstances } from "./listed-instances.ts";
 import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
+import { markInProfiles, parentSecrets } from "./profile-secrets.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import {
   fromReleaseRecord,
@@ -43,7 +44,13 @@ import type {
   ReleaseState,
   RunningInstance,
 } from "./release-state.ts";
-import { nextWave, planRollout, type RollingAssignment, type RollingOptions } from "./rollout.ts";
+import {
+  besideRollout,
+  nextWave,
+  planRollout,
+  type RollingAssignment,
+  type RollingOptions,
+} from "./rollout.ts";
 import type { StoredValues } from "./stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
@@ -52,6 +59,19 @@ const HISTORY_LIMIT = 100;
 
 /** A key that a change depends on. The change is rejected if the key was modified after it was read. */
 type Precondition = "current" | "draft" | "policy";
+
+/** A checked change that is not written yet. */
+export interface PendingChange {
+  readonly namespace: string;
+  readonly seen: ReleaseState;
+  readonly preconditions: readonly Precondition[];
+  readonly writes: readonly TxnOperation[];
+}
+
+export interface PendingRelease extends PendingChange {
+  readonly release: Release;
+  readonly change: ReleaseChange;
+}
 
 type ValuesOf = (release: number) => Promise<StoredValues>;
 
@@ -91,12 +111,17 @@ export class Releases {
     const base = change === null ? 0 : (change.rules[0]?.release ?? change.release);
     const release = base === 0 ? null : await this.release(base);
     const entries = draft === null ? [] : this.#readDraft(draft);
+    const own = readPolicy(this.#keys.policy, policy);
+    const inherited = (await parentSecrets(this.#kv, this.#keys)).filter(
+      (key) => !own.secrets.includes(key),
+    );
     return {
       current: change,
       base: release,
       draft: entries,
       values: applyDraft(release?.values ?? new Map(), entries),
-      policy: readPolicy(this.#keys.policy, policy),
+      policy: { ...own, secrets: [...own.secrets, ...inherited] },
+      ...(inherited.length > 0 && { inheritedSecrets: inherited }),
       currentRevision: current?.modRevision ?? 0,
       draftRevision: draft?.modRevision ?? 0,
       policyRevision: policy?.modRevision ?? 0,
@@ -114,14 +139,14 @@ export class Releases {
     return fromReleaseRecord(key, node);
   }
 
-  /** Reads the schema and the secret keys. */
+  /** Reads the schema and the secret keys that are stored in this namespace. */
   async policy(options?: RevisionOptions): Promise<Policy> {
     return readPolicy(this.#keys.policy, await this.#kv.get(this.#keys.policy, options));
   }
 
   /**
    * Replaces the given fields of the policy. Rejects with DT_KV_RELEASE_INVALID if a new schema is invalid, or if an
-   * assigned release violates it.
+   * assigned release violates it. New secret keys are also marked in the namespaces directly below this one.
    */
   async setPolicy(seen: ReleaseState, change: Partial<Policy>): Promise<void> {
     const { secrets = seen.policy.secrets, schema = seen.policy.schema } = change;
@@ -135,6 +160,9 @@ export class Releases {
       rejectViolations(await this.#violations(schema, UNASSIGNED, assigned, this.#reader(seen)));
     }
     await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, schema)]);
+    if (secrets.some((key) => !seen.policy.secrets.includes(key))) {
+      await markInProfiles(this.#kv, this.#keys, secrets.map(checkedKey));
+    }
   }
 
   /**
@@ -172,7 +200,10 @@ export class Releases {
     { reveal = false }: { readonly reveal?: boolean | undefined } = {},
   ): Promise<Preview> {
     const isNew = !("rules" in proposal);
-    const assignment = isNew ? assignNext(seen, proposal.only) : proposal;
+    const assignment = besideRollout(
+      seen.current,
+      isNew ? assignNext(seen, proposal.only) : proposal,
+    );
     assignment.rules.forEach(checkTarget);
     const valuesOf = this.#reader(seen, isNew ? (proposal.values ?? seen.values) : undefined);
     const { schema, secrets } = seen.policy;
@@ -192,16 +223,23 @@ export class Releases {
   }
 
   /** Publishes the draft in `seen` as a new release. Rejects with DT_KV_RELEASE_INVALID if it violates the schema. */
-  publish(seen: ReleaseState, note: PublishNote): Promise<Release> {
-    return this.#release(seen, ["current", "draft", "policy"], seen.values, note);
+  async publish(seen: ReleaseState, note: PublishNote): Promise<Release> {
+    const pending = await this.prepare(seen, undefined, note);
+    await commitChanges(this.#kv, [pending]);
+    return pending.release;
   }
 
   /** Publishes exactly these values, for example from a repository. The draft is kept for the next release. */
-  replace(seen: ReleaseState, values: StoredValues, note: PublishNote): Promise<Release> {
-    return this.#release(seen, ["current", "policy"], values, note);
+  async replace(seen: ReleaseState, values: StoredValues, note: PublishNote): Promise<Release> {
+    const pending = await this.prepare(seen, values, note);
+    await commitChanges(this.#kv, [pending]);
+    return pending.release;
   }
 
-  /** Assigns existing releases to instances. Use it to roll back, to start a canary release or to promote one. */
+  /**
+   * Assigns existing releases to instances. Use it to roll back, to start a canary release or to promote one. A running rollout
+   * ends, unless the change only gives its release to more instances.
+   */
   async assign(
     seen: ReleaseState,
     { release, rules }: Assignment,
@@ -264,7 +302,7 @@ export class Releases {
     rolling: RollingOptions | undefined,
   ): Promise<RollingAssignment> {
     if (rolling === undefined) {
-      return goal;
+      return besideRollout(current, goal);
     }
     if (goal.rules.length > 0) {
       throw malformed("a rolling release goes to all instances, and cannot have selectors");
@@ -287,12 +325,18 @@ export class Releases {
     return nextWave(this.namespace, current, rollout, running);
   }
 
-  async #release(
+  /**
+   * Makes the checks of `replace`, or of `publish` without `given`, and writes nothing. It is for `dt config`, and can change in any release.
+   * @internal
+   */
+  async prepare(
     seen: ReleaseState,
-    preconditions: readonly Precondition[],
-    values: StoredValues,
+    given: StoredValues | undefined,
     note: PublishNote,
-  ): Promise<Release> {
+  ): Promise<PendingRelease> {
+    const values = given ?? seen.values;
+    const preconditions: Precondition[] =
+      given === undefined ? ["current", "draft", "policy"] : ["current", "policy"];
     const number = nextRelease(seen);
     const assignment = assignNext(seen, note.only);
     const first = await this.#inWaves(seen, assignment, note.rolling);
@@ -310,15 +354,15 @@ export class Releases {
     if (preconditions.includes("draft")) {
       writes.push({ op: "delete", key: this.#keys.draft });
     }
-    if (note.secrets?.some((key) => !secrets.includes(key)) === true) {
-      writes.push(this.#putPolicy(seen, [...secrets, ...note.secrets], schema));
+    const added = note.secrets?.filter((key) => !secrets.includes(key)) ?? [];
+    if (added.length > 0 || seen.inheritedSecrets !== undefined) {
+      writes.push(this.#putPolicy(seen, [...secrets, ...added], schema));
     }
     const old = number - KEPT_RELEASES;
     if (old > 0 && old !== change.release && !change.rules.some((rule) => rule.release === old)) {
       writes.push({ op: "delete", key: this.#keys.release(old) });
     }
-    await this.#commit(seen, preconditions, writes);
-    return release;
+    return { namespace: this.namespace, seen, preconditions, writes, release, change };
   }
 
   /** Returns a function that reads each release once. `next` has the values of the release that is not stored yet. */
@@ -381,24 +425,39 @@ export class Releases {
     ];
   }
 
-  /** Writes only if the keys in `preconditions` are unchanged since `seen` was read. */
-  async #commit(
+  #commit(
     seen: ReleaseState,
     preconditions: readonly Precondition[],
-    success: readonly TxnOperation[],
+    writes: readonly TxnOperation[],
   ): Promise<void> {
-    const compare = preconditions.map((precondition) => ({
-      key: this.#keys[precondition],
-      modRevision: seen[`${precondition}Revision`],
-    }));
-    const { isSuccess } = await this.#kv.txn({ compare, success });
-    if (!isSuccess) {
-      throw conflictBetween(seen, await this.state());
-    }
+    return commitChanges(this.#kv, [{ namespace: this.namespace, seen, preconditions, writes }]);
   }
 
   #readDraft(node: KvNode): DraftEntry[] {
     return readDraft(this.#keys.draft, node).map(fromEntryJson);
+  }
+}
+
+/** Writes the changes in one transaction, if the keys in their `preconditions` are unchanged since `seen` was read. */
+export async function commitChanges(
+  kv: KvClient,
+  changes: readonly PendingChange[],
+): Promise<void> {
+  const compare = changes.flatMap(({ namespace, seen, preconditions }) =>
+    preconditions.map((name) => ({
+      key: new ReleaseKeys(namespace)[name],
+      modRevision: seen[`${name}Revision`],
+    })),
+  );
+  const { isSuccess } = await kv.txn({ compare, success: changes.flatMap(({ writes }) => writes) });
+  for (const [i, { namespace, seen, preconditions }] of isSuccess ? [] : changes.entries()) {
+    const now = await new Releases(kv, namespace).state();
+    const hasChanged = preconditions.some(
+      (name) => now[`${name}Revision`] !== seen[`${name}Revision`],
+    );
+    if (hasChanged || i === changes.length - 1) {
+      throw conflictBetween(seen, now);
+    }
   }
 }
 

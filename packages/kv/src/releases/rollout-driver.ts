@@ -18,6 +18,8 @@ import { failRollout, nextWave, type RollingAssignment, type Rollout } from "./r
 /** Every instance receives the problems with the assignment, so they are bounded. */
 const MAX_PROBLEMS = 5;
 const MAX_PROBLEM_CHARACTERS = 500;
+/** An instance that starts again this often in one wave is in a crash loop. */
+const LOOP_RESTARTS = 2;
 
 /** What a driver has observed of one wave under one leader. Times are by its own clock. */
 interface Observed {
@@ -26,7 +28,21 @@ interface Observed {
   readonly startMs: number;
   /** When each record was first seen with the release, by the record's lease and mod revision. */
   readonly sinceMs: Map<string, number>;
-  readonly ids: Set<string>;
+  /** The leases of each instance's records, and how many it had when it was first seen. Each process has its own lease. */
+  readonly starts: Map<
+    string,
+    { readonly leases: Set<bigint | undefined>; readonly first: number }
+  >;
+}
+
+/** The IDs of a wave's instances, by their state. */
+interface Census {
+  readonly rejected: ReadonlySet<string>;
+  readonly looping: ReadonlySet<string>;
+  /** Neither of these, and still reporting. */
+  readonly alive: ReadonlySet<string>;
+  readonly loaded: ReadonlySet<string>;
+  readonly gone: readonly string[];
 }
 
 interface Member {
@@ -73,7 +89,7 @@ export class RolloutDriver {
     const revision = node.modRevision;
     if (this.#observed?.revision !== revision || this.#observed.term !== term) {
       const startMs = this.#nowMs();
-      this.#observed = { revision, term, startMs, sinceMs: new Map(), ids: new Set() };
+      this.#observed = { revision, term, startMs, sinceMs: new Map(), starts: new Map() };
     }
     const observed = this.#observed;
     const listed = await listInstances(this.#kv, keys, node);
@@ -81,15 +97,22 @@ export class RolloutDriver {
       (each: ListedInstance): each is Member =>
         !(each.instance instanceof KvError) && each.instance.due === rollout.release,
     );
-    const instances = members.map(({ instance }) => instance);
-    const problems = problemsOf(rollout, instances, observed.ids, this.#nowMs() - observed.startMs);
+    const census = takeCensus(members, observed);
+    const running = followersOf(listed.map(({ instance }) => instance));
+    const problems = problemsOf(rollout, members, census, this.#nowMs() - observed.startMs);
     if (problems.length > 0) {
-      return this.#commit(current, revision, failRollout(current, rollout, problems));
+      const hasOthers = running.some(({ due }) => due !== rollout.release);
+      const stopped = (rollout.stopped ?? 0) + Math.max(0, rollout.instances - census.alive.size);
+      const next =
+        hasOthers && lacksEvidence(rollout, census)
+          ? nextWave(keys.namespace, current, rollout, running, stopped)
+          : failRollout(current, rollout, problems);
+      return this.#commit(current, revision, next);
     }
-    if (!(await this.#isHealthy(rollout, members, observed))) {
+    const steady = members.filter(({ instance }) => !census.looping.has(instance.id));
+    if (!(await this.#isHealthy(rollout, steady, observed))) {
       return current;
     }
-    const running = followersOf(listed.map(({ instance }) => instance));
     return this.#commit(current, revision, nextWave(keys.namespace, current, rollout, running));
   }
 
@@ -155,29 +178,54 @@ export class RolloutDriver {
   }
 }
 
-/** Returns why the wave has failed, or nothing. Adds the members to `seen`, which names those that disappear later. */
+/** Adds the members to `starts`, which names those that disappear later. */
+function takeCensus(members: readonly Member[], { starts }: Observed): Census {
+  const following = members.filter(({ instance }) => isFollowing(instance));
+  for (const [id, records] of Map.groupBy(following, ({ instance }) => instance.id)) {
+    const known = starts.get(id) ?? { leases: new Set(), first: records.length };
+    records.forEach(({ node }) => known.leases.add(node.lease));
+    starts.set(id, known);
+  }
+  const idsOf = (test: (each: RunningInstance) => boolean): Set<string> =>
+    new Set(members.flatMap(({ instance }) => (test(instance) ? instance.id : [])));
+  const rejected = idsOf(({ status }) => status === "rejected");
+  const looping = idsOf(({ id }) => {
+    const known = starts.get(id);
+    return known !== undefined && known.leases.size >= known.first * (1 + LOOP_RESTARTS);
+  });
+  const alive = idsOf(
+    (each) => isFollowing(each) && !rejected.has(each.id) && !looping.has(each.id),
+  );
+  const loaded = idsOf((each) => isLoaded(each) && alive.has(each.id));
+  const gone = [...starts.keys()].filter(
+    (id) => ![alive, rejected, looping].some((ids) => ids.has(id)),
+  );
+  return { rejected, looping, alive, loaded, gone };
+}
+
+/** Whether no instance speaks for or against the release, and `maxFailures` covers the whole wave. */
+function lacksEvidence(rollout: Rollout, { rejected, looping, loaded }: Census): boolean {
+  return (
+    rejected.size + looping.size + loaded.size === 0 && rollout.instances <= toleratedBy(rollout)
+  );
+}
+
+/** Returns why the wave cannot pass, or nothing. */
 function problemsOf(
   rollout: Rollout,
-  members: readonly RunningInstance[],
-  seen: Set<string>,
+  members: readonly Member[],
+  { rejected, looping, alive, loaded, gone }: Census,
   elapsedMs: number,
 ): string[] {
-  const idsOf = (test: (each: RunningInstance) => boolean): Set<string> =>
-    new Set(members.filter(test).map(({ id }) => id));
-  const rejected = idsOf(({ status }) => status === "rejected");
-  const alive = idsOf((each) => isFollowing(each) && !rejected.has(each.id));
-  const loaded = idsOf(isLoaded);
   const needed = neededBy(rollout);
-  alive.forEach((id) => seen.add(id));
   let problems: string[] = [];
-  if (rejected.size > rollout.maxFailures || alive.size < needed) {
+  if (new Set([...rejected, ...looping]).size > toleratedBy(rollout) || alive.size < needed) {
     problems = [
       ...members
-        .filter(({ status }) => status === "rejected")
-        .map(({ id, problem }) => `${id} rejected the release: ${problem}`),
-      ...[...seen]
-        .filter((id) => !alive.has(id) && !rejected.has(id))
-        .map((id) => `${id} stopped or restarted`),
+        .filter(({ instance }) => instance.status === "rejected")
+        .map(({ instance }) => `${instance.id} rejected the release: ${instance.problem}`),
+      ...[...looping].map((id) => `${id} keeps restarting`),
+      ...gone.map((id) => `${id} stopped or restarted`),
       `${alive.size} of ${rollout.instances} instances of the wave remain`,
     ];
   } else if (loaded.size < needed && elapsedMs > rollout.timeoutMs) {
@@ -196,7 +244,12 @@ function isLoaded(instance: RunningInstance): boolean {
   return instance.status === "current" && instance.isUnconfirmed !== true;
 }
 
+/** The number of instances that may still fail in the wave. */
+function toleratedBy({ maxFailures, stopped = 0 }: Rollout): number {
+  return maxFailures - stopped;
+}
+
 /** The number of healthy instances with which a wave passes. */
-function neededBy({ instances, maxFailures }: Rollout): number {
-  return Math.max(1, instances - maxFailures);
+function neededBy(rollout: Rollout): number {
+  return Math.max(1, rollout.instances - toleratedBy(rollout));
 }

@@ -1,6 +1,13 @@
+import { isDeepStrictEqual } from "node:util";
 import { isCount } from "@dt/codec/internal";
 import { malformed } from "../client/client-check.ts";
-import { positionOf, resolveRelease, type Assignment, type Instance } from "./canary-rule.ts";
+import {
+  positionOf,
+  resolveRelease,
+  type Assignment,
+  type CanaryRule,
+  type Instance,
+} from "./canary-rule.ts";
 
 /** How a rolling release proceeds. */
 export interface RollingOptions {
@@ -10,7 +17,10 @@ export interface RollingOptions {
   readonly healthyMs?: number | undefined;
   /** How long the instances of a wave may take to load the release. Default 120,000. */
   readonly timeoutMs?: number | undefined;
-  /** How many instances may reject the release, stop or be late in a wave. Default 0. */
+  /**
+   * How many instances may reject the release, stop or be late in a wave. A wave still needs one healthy instance. If all its
+   * instances stop or are late, further ones join it. If they all reject the release, it fails. Default 0.
+   */
   readonly maxFailures?: number | undefined;
 }
 
@@ -27,6 +37,8 @@ export interface Rollout {
   readonly healthyMs: number;
   readonly timeoutMs: number;
   readonly maxFailures: number;
+  /** The instances that stopped before further ones joined the current wave. They count against `maxFailures`. */
+  readonly stopped?: number | undefined;
   /** Why the rollout failed. */
   readonly problems: readonly string[];
 }
@@ -64,12 +76,14 @@ export function planRollout(release: number, options: RollingOptions): Rollout {
 /**
  * Returns the assignment of the next wave, or the promotion after the last one. The rule's percentage is chosen to
  * select the wave's share of `running` exactly, because the hashes of a few instances are spread unevenly.
+ * With `stopped`, the current wave is repeated if its share now includes further instances.
  */
 export function nextWave(
   namespace: string,
   { release, rules }: Assignment,
   rollout: Rollout,
   running: readonly Instance[],
+  stopped?: number,
 ): RollingAssignment {
   const [reached, others] = rollout.wave === 0 ? [0, rules] : [rules[0]?.percent, rules.slice(1)];
   if (reached === undefined || reached === 100) {
@@ -79,8 +93,9 @@ export function nextWave(
     .map((id) => positionOf(namespace, id))
     .toSorted((a, b) => a - b);
   const lastOf = (share: number): number => Math.ceil((positions.length * share) / 100) - 1;
+  const first = stopped === undefined ? rollout.wave : rollout.wave - 1;
   const at = rollout.waves.findIndex(
-    (share, i) => i >= rollout.wave && (positions[lastOf(share)] ?? 100) >= reached,
+    (share, i) => i >= first && (positions[lastOf(share)] ?? 100) >= reached,
   );
   const last = lastOf(rollout.waves[at] ?? 100);
   const [included, excluded] = [positions[last], positions[last + 1]];
@@ -92,7 +107,39 @@ export function nextWave(
   );
   const wave = percent === 100 ? rollout.waves.length : at + 1;
   const instances = new Set(members.map(({ id }) => id)).size;
-  return { ...next, rollout: { ...rollout, wave, instances } };
+  return { ...next, rollout: { ...rollout, wave, instances, stopped } };
+}
+
+/**
+ * Returns what a manual change assigns while a rollout may be running. The rollout continues if the change only gives
+ * its release to more instances. A canary of another release withdraws the waves, which nothing would watch any more.
+ */
+export function besideRollout(
+  current: RollingAssignment | null,
+  goal: Assignment,
+): RollingAssignment {
+  const { release, rules } = goal;
+  if (current?.rollout?.state !== "running") {
+    return { release, rules };
+  }
+  const { rollout } = current;
+  const others = rules.filter((rule) => rule.release !== rollout.release);
+  const isKnown = (rule: CanaryRule): boolean =>
+    current.rules.some((each) => isDeepStrictEqual(each, rule));
+  if (release !== current.release || !others.every(isKnown)) {
+    return { release, rules: rules.filter((rule) => others.includes(rule) || !isKnown(rule)) };
+  }
+  const reached = current.rules[0]?.percent ?? 100;
+  const wave = rules.find(
+    (rule) =>
+      rule.release === rollout.release &&
+      rule.addresses === undefined &&
+      Object.keys(rule.labels ?? {}).length === 0 &&
+      (rule.percent ?? 0) >= reached,
+  );
+  return wave === undefined
+    ? { release, rules }
+    : { release, rules: [wave, ...rules.filter((rule) => rule !== wave)], rollout };
 }
 
 /** Returns the assignment that takes the release from all instances. Other canary releases remain. */

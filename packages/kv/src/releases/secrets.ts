@@ -4,9 +4,13 @@ import type { StoredValues, ValueChange } from "./stored-values.ts";
 /** Replaces a secret value of any length. */
 export const MASK = "******";
 
-/** Whether a key is one of `secrets` or below one of them. */
+/** Whether a key is one of `secrets` or below one of them. `db.password` and `db/password` are the same property. */
 export function isSecret(key: string, secrets: readonly string[]): boolean {
-  return secrets.some((secret) => isWithin(key, secret));
+  return secrets.some((secret) => isWithin(key, secret) || dotted(key) === dotted(secret));
+}
+
+function dotted(key: string): string {
+  return key.replaceAll("/", ".");
 }
 
 /** Returns the values with `******` in place of each secret one. */

@@ -1,6 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { pace } from "@dt/rpc/internal";
+import { overridersOf, withOverriders } from "./overriders.ts";
 import { canonicalOf, spelledNumber } from "./spelled-number.ts";
 import { typedValue, typeOf, type ValueType } from "./value-type.ts";
 
@@ -39,7 +41,12 @@ export function fromValueJson(value: ValueJson): Buffer | null {
 export type MarkJson = string | { readonly type: ValueType };
 
 /** A key and its value in JSON. */
-export type EntryJson = readonly [key: string, value: ValueJson, mark?: MarkJson];
+export type EntryJson = readonly [
+  key: string,
+  value: ValueJson,
+  mark?: MarkJson,
+  overriders?: readonly string[],
+];
 
 export function markOf(value: Buffer | null): [] | [MarkJson] {
   const [canonical, type] = [canonicalOf(value), typeOf(value)];
@@ -56,11 +63,24 @@ export function withMark(value: Buffer | null, mark: MarkJson | undefined): Buff
 }
 
 function toJsonEntry([key, value]: readonly [string, Buffer | null]): EntryJson {
-  return [key, toValueJson(value), ...markOf(value)];
+  const overriders = overridersOf(value);
+  return overriders.length === 0
+    ? [key, toValueJson(value), ...markOf(value)]
+    : [key, toValueJson(value), markOf(value)[0] ?? "", overriders];
 }
 
 export function fromEntries(entries: readonly EntryJson[]): StoredValues {
-  return new Map(entries.map(([key, value, mark]) => [key, withMark(fromValueJson(value), mark)]));
+  return new Map(
+    entries.map(([key, json, mark, overriders]) => {
+      const value = withMark(fromValueJson(json), mark);
+      return [
+        key,
+        value !== null && Array.isArray(overriders)
+          ? withOverriders(value, overriders.map(String))
+          : value,
+      ];
+    }),
+  );
 }
 
 /** Returns the values in the canonical form for storing and hashing, sorted in tree order. */
@@ -102,7 +122,8 @@ function isSame({ before, after }: ValueChange): boolean {
   return before instanceof Buffer && after instanceof Buffer
     ? before.equals(after) &&
         canonicalOf(before) === canonicalOf(after) &&
-        typeOf(before) === typeOf(after)
+        typeOf(before) === typeOf(after) &&
+        isDeepStrictEqual(overridersOf(before), overridersOf(after))
     : before === after;
 }
 

@@ -1,5 +1,6 @@
 import { unicodeEscape } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
+import { propertyName } from "../../documents/spring-order.ts";
 import {
   isScalar,
   leavesOf,
@@ -92,19 +93,14 @@ function shellQuote(text: string): string {
 /** Flattens a document as Spring Boot flattens YAML: `db.hosts[0]`, with an empty string for null and for an empty list. */
 export async function propertiesOf(
   document: Document,
+  lastWins: boolean = false,
 ): Promise<[string, string | number | boolean][]> {
-  return (await flatten(document, propertyName)).map(([name, { value }]) => {
+  return (await flatten(document, propertyName, lastWins)).map(([name, { value }]) => {
     if (typeof value === "boolean" || (typeof value === "number" && Number.isFinite(value))) {
       return [name, value];
     }
     return [name, value === null || !isScalar(value) ? "" : textOf(value)];
   });
-}
-
-function propertyName(path: Path): string {
-  return path
-    .map((name) => (typeof name === "number" ? `[${name}]` : name))
-    .reduce((head, name) => (name.startsWith("[") ? head + name : `${head}.${name}`));
 }
 
 /** Writes only ASCII, so Java reads the file correctly as Latin-1 and as UTF-8. */
@@ -121,10 +117,11 @@ export async function writeProperties(document: Document): Promise<string> {
     .join("");
 }
 
-/** Names each leaf except empty maps. Throws if two leaves get the same name. */
+/** Names each leaf except empty maps. Throws if two leaves get the same name, unless `lastWins`. */
 async function flatten(
   document: Document,
   nameOf: (path: Path) => string,
+  lastWins: boolean = false,
 ): Promise<[string, Leaf][]> {
   const named = new Map<string, Leaf>();
   for (const [i, leaf] of leavesOf(document).entries()) {
@@ -134,7 +131,7 @@ async function flatten(
     if (isScalar(leaf.value) || Array.isArray(leaf.value)) {
       const name = nameOf(leaf.path);
       const other = named.get(name);
-      if (other !== undefined) {
+      if (other !== undefined && !lastWins) {
         throw unwritable(
           leaf.path,
           `this key and ${other.path.join("/")} both become ${name}`,

@@ -49,8 +49,7 @@ export async function findLostFormats(
       isLost ||= (await failureOf((await releases.release(release)).values, format)) === null;
     }
     if (isLost && failure !== null && "problems" in failure.fault) {
-      const readers = { env: "env or by dt config exec", properties: "properties or by Spring" };
-      const how = readers[format as keyof typeof readers] ?? format;
+      const how = format === "env" ? "env or by dt config exec" : format;
       const moving = new Set(audiences.flatMap(({ instances }) => instances));
       const reader = (await releases.instances())
         .flatMap((each) => (each instanceof KvError ? [] : each))

@@ -1,13 +1,16 @@
 import { createHash } from "node:crypto";
 import { ignore } from "@dt/codec/internal";
 import { KvError, Releases, type KvClient } from "@dt/kv";
+import { overridersOf } from "@dt/kv/internal";
 import { memoryBudget } from "@dt/rpc";
+import { propertyOf } from "../../documents/spring-order.ts";
 import { HttpError } from "../http-error.ts";
 import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
 
 const MAX_BYTES = 16 << 20;
 /** The estimated size of an entry without its key and body. */
 const ENTRY_BYTES = 4096;
+const OVERRIDDEN_BYTES = 256;
 
 /** The release that an instance should run, or 0 for none, and the mod revisions of the assignment and the policy. */
 export interface DueRelease {
@@ -20,6 +23,8 @@ export interface DueRelease {
 export interface WrittenRelease {
   readonly body: Buffer;
   readonly etag: string;
+  /** In the format `spring`: the properties that other sources override, each with those sources. */
+  readonly overridden: readonly (readonly [property: string, sources: readonly string[]])[];
 }
 
 /** An error means that the format cannot represent the release. */
@@ -95,9 +100,11 @@ export class ReleaseCache {
 }
 
 function sizeOf(key: string, entry: Entry): number {
-  return (
-    ENTRY_BYTES + key.length + (entry instanceof HttpError ? entry.message : entry.body).length
-  );
+  const bytes =
+    entry instanceof HttpError
+      ? entry.message.length
+      : entry.body.length + OVERRIDDEN_BYTES * entry.overridden.length;
+  return ENTRY_BYTES + key.length + bytes;
 }
 
 async function load(releases: Releases, due: DueRelease, style: ReleaseStyle): Promise<Entry> {
@@ -108,7 +115,10 @@ async function load(releases: Releases, due: DueRelease, style: ReleaseStyle): P
   try {
     const body = Buffer.from(await writeRelease(values, schema, style));
     const hash = createHash("sha256").update(body).digest("hex");
-    return { body, etag: `"${release}-${hash.slice(0, 16)}"` };
+    const overridden = [...(style.format === "spring" ? values : [])]
+      .filter(([, value]) => overridersOf(value).some((source) => source !== ""))
+      .map(([key, value]) => [propertyOf(key), overridersOf(value)] as const);
+    return { body, overridden, etag: `"${release}-${hash.slice(0, 16)}"` };
   } catch (error) {
     // A check that did not run may succeed later, so its error is not cached.
     if (

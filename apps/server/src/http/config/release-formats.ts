@@ -1,6 +1,7 @@
 import type { StoredValues } from "@dt/kv";
 import { hasSpelledNumbers, toDocument, typedValue, typeOf } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
+import { withLastSpellings } from "../../documents/spring-order.ts";
 import { unwritable, type Document } from "./document.ts";
 import { propertiesOf, variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
 import { writeJson, writeToml, writeYaml } from "./nested-formats.ts";
@@ -43,10 +44,11 @@ export async function writeRelease(
       return writeEnv(await releaseVariables(values, prefix, schema));
     case "properties":
       return writeProperties(await untypedDocumentOf(values, schema));
-    case "spring":
-      return JSON.stringify(
-        Object.fromEntries(await propertiesOf(await documentOf(values, schema))),
-      );
+    case "spring": {
+      const winners = withLastSpellings(values);
+      const properties = await propertiesOf(await documentOf(winners, schema), true);
+      return JSON.stringify(Object.fromEntries(properties));
+    }
   }
 }
 

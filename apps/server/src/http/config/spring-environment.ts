@@ -4,6 +4,7 @@ import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import { matchesProfiles, PROFILE_OPERATOR } from "../../documents/profile-expression.ts";
+import { SHARED, unitOf } from "../../documents/spring-order.ts";
 import {
   noQuorum,
   noRelease,
@@ -13,11 +14,10 @@ import {
 } from "./release-reader.ts";
 import { badRequest, parseInstance, type ReleaseRequest } from "./release-request.ts";
 
-/** Spring's name for the settings that all applications share. */
-const SHARED = "application";
 /** The default branches of a Spring Cloud Config repository. Without a directory of that name, they mean no label. */
 const DEFAULT_LABELS = new Set(["main", "master"]);
-const OWN_NAMES = new Set(["history", "instances", "releases"]);
+/** These cannot be the names of profiles with settings. */
+const OWN_NAMES = new Set(["current", "draft", "history", "instances", "releases"]);
 const MAX_SOURCES = 64;
 
 /** The names in the path of a request. */
@@ -83,16 +83,49 @@ export async function springEnvironment(
     version: sources.map(({ keys, release }) => `${keys.namespace}@${release}`).join(),
     state: isStale ? "stale" : null,
   });
+  const unitsOf = new Map<ServedRelease, ReadonlySet<string>>();
   const body = Buffer.concat([
     Buffer.from(`${head.slice(0, -1)},"propertySources":[`),
     ...sources.flatMap((source, i) => [
       Buffer.from(`${i === 0 ? "" : ","}{"name":${JSON.stringify(source.name)},"source":`),
-      source.body,
+      withoutOverridden(source, sources, unitsOf),
       Buffer.from("}"),
     ]),
     Buffer.from("]}\n"),
   ]);
   return { status: 200, body, contentType: "application/json; charset=utf-8", isStale };
+}
+
+/** Removes the properties that a later document defines in another of the sources. `unitsOf` caches their properties and lists. */
+function withoutOverridden(
+  { body, overridden }: ServedRelease,
+  sources: Found["sources"],
+  unitsOf: Map<ServedRelease, ReadonlySet<string>>,
+): Buffer {
+  const parse = (json: Buffer): Record<string, unknown> =>
+    JSON.parse(json.toString()) as Record<string, unknown>;
+  const defines = (name: string, property: string): boolean => {
+    const source = sources.find(({ keys }) => `/${keys.namespace}`.endsWith(`/${name}`));
+    if (source === undefined) {
+      return false;
+    }
+    const units = unitsOf.get(source) ?? new Set(Object.keys(parse(source.body)).map(unitOf));
+    unitsOf.set(source, units);
+    return units.has(unitOf(property));
+  };
+  const lost = new Set(
+    overridden
+      .filter(([property, names]) => names.some((name) => defines(name, property)))
+      .map(([property]) => property),
+  );
+  if (lost.size === 0) {
+    return body;
+  }
+  return Buffer.from(
+    JSON.stringify(
+      Object.fromEntries(Object.entries(parse(body)).filter(([name]) => !lost.has(name))),
+    ),
+  );
 }
 
 /** Rejects with DT_KV_DENIED if the caller may not read one of the application's sources that exist. */
@@ -153,7 +186,9 @@ function sourcesOf(
         .filter((each) => PROFILE_OPERATOR.test(each) && matchesProfiles(each, profiles) === true)
         .map((expression) => [name, expression]),
     ),
-    ...profiles.flatMap((profile) => all.map((name) => [name, profile])),
+    ...profiles
+      .filter((profile) => !OWN_NAMES.has(profile))
+      .flatMap((profile) => all.map((name) => [name, profile])),
   ];
   checkCount(paths.length);
   return paths

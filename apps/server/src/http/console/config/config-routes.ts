@@ -135,7 +135,7 @@ export class ConfigRoutes {
       proposal.release === undefined ? { only: proposal.only } : assignmentOf(seen, proposal),
       { reveal },
     );
-    const { audiences, canaryKeys, unmatched, violations } = preview;
+    const { audiences, canaryKeys, unmatched, violations, endedRollout } = preview;
     const lost =
       proposal.release === undefined ? await findLostFormats(releases, preview, seen.values) : [];
     const rejected = lost.filter((each) => isRejected(each, "used"));
@@ -148,7 +148,10 @@ export class ConfigRoutes {
       canaryKeys,
       unmatched,
       violations: [...violations, ...rejected.map(({ message }) => message)],
-      warnings: lost.filter((each) => !rejected.includes(each)).map(({ message }) => message),
+      warnings: [
+        ...lost.filter((each) => !rejected.includes(each)).map(({ message }) => message),
+        ...(endedRollout === undefined ? [] : [`this ends the rollout of release ${endedRollout}`]),
+      ],
     };
   }
 
@@ -256,7 +259,7 @@ async function compare(
   reveal: boolean,
 ): Promise<Difference[]> {
   const [before, after] = await Promise.all([valuesOf(releases, from), valuesOf(releases, to)]);
-  const secrets = reveal ? [] : (await releases.policy()).secrets;
+  const secrets = reveal ? [] : (await releases.state()).policy.secrets;
   return withLines(showChanges(diffValues(before, after), secrets));
 }
 

@@ -1,0 +1,20 @@
+import { canonicalOf, spelledNumber } from "./spelled-number.ts";
+import { typedValue, typeOf } from "./value-type.ts";
+
+const OVERRIDERS = new WeakMap<Buffer, readonly string[]>();
+
+/**
+ * Returns a copy of a value that names the Spring sources whose documents came later and define the same property. A source is the end
+ * of a namespace, such as `web/prod`, or "" for the value's own release. Only `/v1/spring` uses the mark. Earlier versions ignore it.
+ */
+export function withOverriders(value: Buffer, sources: readonly string[]): Buffer {
+  const [canonical, type] = [canonicalOf(value), typeOf(value)];
+  const typed = type === undefined ? Buffer.from(value) : typedValue(value, type);
+  const copy = canonical === undefined ? typed : spelledNumber(String(value), canonical);
+  OVERRIDERS.set(copy, sources);
+  return copy;
+}
+
+export function overridersOf(value: Buffer | null | undefined): readonly string[] {
+  return (value instanceof Buffer ? OVERRIDERS.get(value) : undefined) ?? [];
+}
