@@ -32,8 +32,9 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
   ["mq queue pause", "orders mail", /^queue orders mail \{"isPaused":true\}$/u],
   ["mq queue resume", "orders mail", /^queue orders mail \{"isPaused":false\}$/u],
   ["mq queue set", "orders mail --concurrency 2", /^queue orders mail .*"concurrency":2/u],
-  ["mq job cancel", "orders a --queue mail", /^delete-jobs orders cancelled a job of mail$/u],
+  ["mq job cancel", "orders a --queue mail", /^delete-jobs orders canceled a job of mail$/u],
   ["mq job remove", "orders --at 0/1 --queue mail", /^delete-jobs orders removed the job/u],
+  ["mq job abort", "orders c --queue other", /^delete-jobs orders canceled a job of other$/u],
   ["mq queue drain", "orders mail", /^delete-jobs orders drained the .* jobs of mail$/u],
   ["mq queue delete", "orders mail", /^delete-jobs orders deleted the queue mail$/u],
   ["mq schedule set", "orders daily x --cron @daily", /^schedule orders set daily$/u],
@@ -54,6 +55,7 @@ const BEFORE: Readonly<Record<string, readonly string[]>> = {
   "mq queue pause": ["a", "b"].map(
     (id) => `mq job add orders x --queue mail --key k --id ${id} --delay 1h`,
   ),
+  "mq job abort": ["mq job add orders x --queue other --id c --delay 1h"],
   "mq group delete": ["mq seek readers orders --to earliest"],
 };
 

@@ -558,8 +558,8 @@ test("a rolling release shows its wave and its failure, and is audited", async (
     .waitFor();
   const records = await readAudit(raft, { target: "shop/waves", limit: 9 });
   expect(records.map(({ user, action, detail }) => `${user} ${action} ${detail}`)).toEqual([
-    "scram:root rollback release 1",
-    "scram:bob publish release 2",
+    "scram:root rollback release 1; automatic, because release 2 failed in wave 3",
+    'scram:bob publish release 2; release 2 for {"percent":100}; wave 3',
     "scram:root publish release 1",
   ]);
 });

@@ -19,6 +19,28 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "a read whose input is a number was rejected although the caller had chosen the shard",
   },
   {
+    releases: ["b04252e8"],
+    file: "apps/cli/test/config-files.test.ts",
+    tests: ["rejects two keys with one name"],
+    kind: "corrected",
+    reason:
+      "similar keys failed a publish that 0.2.0 accepted, although no instance read the lost format",
+  },
+  {
+    releases: ["b04252e8"],
+    file: "apps/server/test/audit.test.ts",
+    tests: ["releases are recorded under the login", "the HTTP and Kafka ports record"],
+    kind: "corrected",
+    reason: "the records of policies and topics did not say what changed",
+  },
+  {
+    releases: ["b04252e8"],
+    file: "apps/server/test/console-tenant.test.ts",
+    tests: ["a rolling release shows its wave"],
+    kind: "corrected",
+    reason: "an automatic rollback was recorded like a manual one",
+  },
+  {
     releases: ["2cc2ba62"],
     file: "apps/cli/test/arguments.test.ts",
     tests: ["--version prints the package version"],

@@ -40,7 +40,7 @@ export function auditPartition(
   add(MqCommand.deleteQueue, (body) => ["delete-jobs", `deleted the queue ${body.toString()}`]);
   add(MqCommand.cancelJob, (body) => [
     "delete-jobs",
-    `cancelled a job of ${readJobRequest(body, 0, body.length)?.queue}`,
+    `canceled a job of ${readJobRequest(body, 0, body.length)?.queue}`,
   ]);
   for (const command of [MqCommand.changeJobs, MqCommand.manageQueue]) {
     add(command, (body) => {
@@ -49,6 +49,9 @@ export function auditPartition(
         const { partition: _, partitions: __, ...settings } = request.settings;
         const isRead = Object.keys(settings).length === 0;
         return isRead ? null : ["queue", `${request.queue} ${JSON.stringify(settings)}`];
+      }
+      if (request?.op === "cancel" || request?.op === "cancelAhead") {
+        return ["delete-jobs", `canceled a job of ${request.queue}`];
       }
       if (request?.op === "drain") {
         return ["delete-jobs", `drained the ${request.states.join(", ")} jobs of ${request.queue}`];
