@@ -55,7 +55,7 @@ const BEFORE: Readonly<Record<string, readonly string[]>> = {
   "mq queue pause": ["a", "b"].map(
     (id) => `mq job add orders x --queue mail --key k --id ${id} --delay 1h`,
   ),
-  "mq job abort": ["mq job add orders x --queue other --id c --delay 1h"],
+  "mq job abort": ["mq queue pause orders other", "mq job add orders x --queue other --id c"],
   "mq group delete": ["mq seek readers orders --to earliest"],
 };
 
