@@ -34,7 +34,7 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
   ["mq queue set", "orders mail --concurrency 2", /^queue orders mail .*"concurrency":2/u],
   ["mq job cancel", "orders a --queue mail", /^delete-jobs orders canceled a job of mail$/u],
   ["mq job remove", "orders --at 0/1 --queue mail", /^delete-jobs orders removed the job/u],
-  ["mq job abort", "orders c --queue other", /^delete-jobs orders canceled a job of other$/u],
+  ["mq job abort", "orders c --queue mail", /^delete-jobs orders aborted a job of mail$/u],
   ["mq queue drain", "orders mail", /^delete-jobs orders drained the .* jobs of mail$/u],
   ["mq queue delete", "orders mail", /^delete-jobs orders deleted the queue mail$/u],
   ["mq schedule set", "orders daily x --cron @daily", /^schedule orders set daily$/u],
@@ -52,10 +52,9 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
 ];
 
 const BEFORE: Readonly<Record<string, readonly string[]>> = {
-  "mq queue pause": ["a", "b"].map(
+  "mq queue pause": ["a", "b", "c"].map(
     (id) => `mq job add orders x --queue mail --key k --id ${id} --delay 1h`,
   ),
-  "mq job abort": ["mq queue pause orders other", "mq job add orders x --queue other --id c"],
   "mq group delete": ["mq seek readers orders --to earliest"],
 };
 

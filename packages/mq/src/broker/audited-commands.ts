@@ -51,7 +51,10 @@ export function auditPartition(
         return isRead ? null : ["queue", `${request.queue} ${JSON.stringify(settings)}`];
       }
       if (request?.op === "cancel" || request?.op === "cancelAhead") {
-        return ["delete-jobs", `canceled a job of ${request.queue}`];
+        return [
+          "delete-jobs",
+          `${request.op === "cancel" ? "aborted" : "canceled"} a job of ${request.queue}`,
+        ];
       }
       if (request?.op === "drain") {
         return ["delete-jobs", `drained the ${request.states.join(", ")} jobs of ${request.queue}`];
