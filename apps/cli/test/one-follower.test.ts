@@ -1,6 +1,6 @@
 // Runs every command that calls a cluster from outside its network, where only one follower is reachable.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { Socket, type TcpSocketConnectOpts } from "node:net";
 import { join } from "node:path";
 import { PassThrough, Readable, Writable } from "node:stream";
@@ -133,6 +133,8 @@ test("dt kv", async () => {
 
 test("dt config", async () => {
   save("schema.json", '{"type": "object"}');
+  mkdirSync(join(cwd, "repo"));
+  save("repo/web.yml", "a: 1");
   await run(`
     config schema web schema.json
     config secret web token
@@ -146,6 +148,7 @@ test("dt config", async () => {
     config promote web shop --yes
     config rollout web
     config rollback web 1 --yes
+    config import repo --prefix repo --yes
     config list
     config history web
     config who web
