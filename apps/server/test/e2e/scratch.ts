@@ -31,12 +31,14 @@ function directoryUntil(atEnd: AtEnd): string {
 
 /** Matches a log line about an internal error, or an error without a code. */
 const INTERNAL_ERROR = /"level":[56]0.*"err(?:or)?":\{(?!.*"code":"(?!DT_RAFT_INTERNAL|ERR_))/u;
+/** SQLite reports a full disk with an `ERR_` code. */
+const DISK_FULL = '"msg":"disk full"';
 
 function internalErrors({ nodes }: Cluster): readonly string[] {
   return nodes
     .filter(({ logFile }) => existsSync(logFile))
     .flatMap(({ logFile }) => readFileSync(logFile, "utf8").split("\n"))
-    .filter((line) => INTERNAL_ERROR.test(line));
+    .filter((line) => INTERNAL_ERROR.test(line) && !line.includes(DISK_FULL));
 }
 
 /** Starts a cluster of real processes. When the test ends, stops them and checks that they logged no internal error. */

@@ -1,7 +1,10 @@
-import { appendFileSync, rmSync } from "node:fs";
+import { appendFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { expect } from "vitest";
 import type { ClusterNode } from "../../src/index.ts";
+import { connectLedger } from "./ledger-load.ts";
+import { versionFile } from "./ledger.ts";
 import type { SecuredCluster } from "./secured-cluster.ts";
 import { GRACE_MS } from "./visitors.ts";
 
@@ -50,7 +53,30 @@ export const FAULTS: Record<
       await cluster.start();
     };
   },
+
+  // One node is rolled back, so later faults meet both versions.
+  "deploy of the service": async (node, secured) => {
+    await using ledger = await connectLedger(secured);
+    for (const each of secured.cluster.nodes) {
+      await deploy(each, 2, secured);
+    }
+    const lastNote = async () => (await ledger.entries()).at(-1)?.note;
+    await expect.poll(lastNote, { interval: 500 }).toBeTypeOf("string");
+    return () => deploy(node, 1, secured);
+  },
 };
+
+/** Restarts a node gracefully with a version of the service. */
+async function deploy(
+  node: ClusterNode,
+  version: number,
+  { cluster }: SecuredCluster,
+): Promise<void> {
+  writeFileSync(versionFile(node.configFile), String(version));
+  expect(await node.kill("SIGTERM")).toMatchObject({ code: 0 });
+  await node.start();
+  await cluster.waitUntilServing();
+}
 
 /** Grows a file until its disk has no free block. */
 function fill(file: string): void {

@@ -1,4 +1,5 @@
 import { KvClient } from "@dt/kv";
+import type { RaftClient } from "@dt/raft";
 import { seededIntegers, until } from "@dt/test-kit";
 import { expect } from "vitest";
 import { CONFIG_GROUP_ID, type ClusterNode } from "../../src/index.ts";
@@ -80,8 +81,8 @@ export class KeyLoad implements Workload {
 }
 
 /** Every second get is a linearizable read at a replica. */
-export function nativePort(secured: SecuredCluster): Port {
-  const kv = new KvClient(secured.connect(APP, 5000), { groupId: CONFIG_GROUP_ID });
+export function nativePort(raft: RaftClient): Port {
+  const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   let gets = 0;
   return {
     put: (key, value) => kv.put(key, value),

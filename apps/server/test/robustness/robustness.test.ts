@@ -9,6 +9,8 @@ import { FAULTS } from "./faults.ts";
 import { JobLoad } from "./job-load.ts";
 import { KafkaLoad } from "./kafka-load.ts";
 import { etcdPort, httpPort, KeyLoad, nativePort } from "./key-load.ts";
+import { LedgerLoad } from "./ledger-load.ts";
+import { NAMESPACE, RolloutLoad } from "./rollout-load.ts";
 import { ScheduleLoad } from "./schedule-load.ts";
 import { QueueHandleLoad } from "./queue-handle-load.ts";
 import { APP, SecuredCluster, VISITORS } from "./secured-cluster.ts";
@@ -100,12 +102,15 @@ async function startWorkloads(secured: SecuredCluster) {
     JSON.parse(store?.kind === "value" ? String(store.value) : "").group,
   );
   await acl.grant(ROLE, "write", "app", "topics");
+  await acl.grant(ROLE, "write", `config/${NAMESPACE}`);
   for (const user of [APP, ...VISITORS]) {
     await acl.assign(`scram:${user}`, [ROLE]);
   }
   await acl.turn(true);
   await new KvClient(root, { groupId: CONFIG_GROUP_ID }).mkdir("app");
 
+  const ledger = await LedgerLoad.start(secured, admin);
+  const rollouts = await RolloutLoad.start(secured);
   const compacted = new QueueLoad(secured.connect(APP), "app.users", SEND_PAUSE_MS, true);
   const compactions = new Loops();
   let passes = 0;
@@ -118,7 +123,11 @@ async function startWorkloads(secured: SecuredCluster) {
   });
   const visitors = new Visitors(secured, acl, local);
   const workloads: Record<string, Workload> = {
-    "native and HTTP keys": new KeyLoad([nativePort(secured), httpPort(secured)]),
+    "native and HTTP keys": new KeyLoad([
+      nativePort(secured.connect(APP, 5000)),
+      nativePort(secured.connectFromOutside(APP)),
+      httpPort(secured),
+    ]),
     "etcd keys": new KeyLoad([etcdPort(secured)]),
     messages: new QueueLoad(secured.connect(APP), "app.events", SEND_PAUSE_MS),
     "compacted messages": compacted,
@@ -131,6 +140,8 @@ async function startWorkloads(secured: SecuredCluster) {
     "Kafka messages": new KafkaLoad(secured, "app.kafka"),
     jobs: new JobLoad(secured, "app.jobs"),
     "jobs of a queue handle": await QueueHandleLoad.start(secured.connect(APP), root, "app.tasks"),
+    "ledger entries": ledger,
+    rollouts,
     "permitted reads": visitors,
     occurrences: new ScheduleLoad(secured, "app.ticks"),
   };

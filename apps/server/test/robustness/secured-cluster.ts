@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
@@ -10,6 +11,7 @@ import { selfSignedCertificate } from "../certificate.ts";
 import { preparedCluster, QUICK, scratchDirectory } from "../e2e/scratch.ts";
 import { mountSmallDisk } from "../e2e/small-disk.ts";
 import { ask, type Asked, type Asking } from "../monitored-nodes.ts";
+import { hideBehindBalancer, OUTSIDE_NAME } from "./one-address.ts";
 
 /** The user of the workloads, and the users whose permissions change. `root` is the administrator. */
 export const APP = "app";
@@ -22,9 +24,12 @@ const DISK_BYTES = 256 << 20;
 export class SecuredCluster {
   readonly cluster: Cluster;
   readonly ca: string;
+  /** The only address that clients outside the cluster's network can reach. */
+  readonly balancer: string;
   readonly #disks: readonly string[];
 
-  private constructor(cluster: Cluster, ca: string, disks: readonly string[]) {
+  private constructor(cluster: Cluster, ca: string, balancer: string, disks: readonly string[]) {
+    this.balancer = balancer;
     this.cluster = cluster;
     this.ca = ca;
     this.#disks = disks;
@@ -48,6 +53,7 @@ export class SecuredCluster {
     const [kafka] = await freePorts(3);
     const [etcd] = await freePorts(3);
     const cluster = await preparedCluster({
+      program: fileURLToPath(new URL("./ledger-server.kit.js", import.meta.url)),
       http: true,
       kafka,
       etcd,
@@ -74,7 +80,7 @@ export class SecuredCluster {
     }
     await cluster.start();
     await cluster.waitUntilServing();
-    return new SecuredCluster(cluster, cert, disks);
+    return new SecuredCluster(cluster, cert, await hideBehindBalancer(cluster), disks);
   }
 
   diskOf({ nodeId }: ClusterNode): string {
@@ -100,6 +106,18 @@ export class SecuredCluster {
   connect(user: string, timeoutMs: number = TIMEOUT_MS): RaftClient {
     const rpc = this.login(user);
     const client = new RaftClient({ endpoints: this.cluster.nodes, rpc, timeoutMs });
+    onTestFinished(() => client.close());
+    return client;
+  }
+
+  loginFromOutside(user: string) {
+    return { ...this.login(user), tls: { ca: this.ca, serverName: OUTSIDE_NAME } };
+  }
+
+  /** Connects through the load balancer, and reaches the other nodes through tunnels. */
+  connectFromOutside(user: string, timeoutMs: number = 5000): RaftClient {
+    const rpc = this.loginFromOutside(user);
+    const client = new RaftClient({ endpoints: this.balancer, rpc, timeoutMs });
     onTestFinished(() => client.close());
     return client;
   }

@@ -1,0 +1,90 @@
+import { connect, type ServiceClient } from "@dt/service";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { expect, onTestFinished } from "vitest";
+import type { ClusterAdmin } from "../../src/index.ts";
+import { LEDGER_GROUP, ledgerOf } from "./ledger.ts";
+import { APP, type SecuredCluster } from "./secured-cluster.ts";
+import { Loops, outcomeOf, type Workload } from "./workload.ts";
+
+const WRITERS = 3;
+const PAUSE_MS = 200;
+const CALL = { timeoutMs: 5000 };
+
+type Ledger = ServiceClient<ReturnType<typeof ledgerOf>>;
+
+/** Connects to the ledger service through the load balancer. */
+export async function connectLedger(secured: SecuredCluster): Promise<Ledger> {
+  const options = { ...secured.loginFromOutside(APP), timeoutMs: TIMEOUT_MS };
+  // The balancer may choose a node that is down.
+  let failure: unknown;
+  const ledger = await until(
+    () => `the ledger: ${String(failure)}`,
+    () =>
+      connect(ledgerOf(1), secured.balancer, options).then(
+        (client) => ({ client }),
+        (error: unknown) => void (failure = error),
+      ),
+  );
+  onTestFinished(() => ledger.client.close());
+  return ledger.client;
+}
+
+/** Appends to a SQLite service. Each write must be stored at most once, at the position that it returned, on every replica. */
+export class LedgerLoad implements Workload {
+  readonly #ledger: Ledger;
+  readonly #loops = new Loops();
+  /** The outcome of each id: its position if it was acknowledged. */
+  readonly #outcomes = new Map<number, number | "failed" | "unknown">();
+  readonly #staleReads: string[] = [];
+  #highest = 0;
+
+  static async start(secured: SecuredCluster, admin: ClusterAdmin): Promise<LedgerLoad> {
+    await admin.groups.add({ groupId: LEDGER_GROUP, kind: "ledger", members: [1, 2, 3] });
+    return new LedgerLoad(await connectLedger(secured));
+  }
+
+  private constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+    let nextId = 0;
+    for (let writer = 0; writer < WRITERS; writer++) {
+      this.#loops.add(PAUSE_MS, async () => {
+        const id = nextId++;
+        const outcome = await ledger.append(id, CALL).catch(outcomeOf);
+        this.#outcomes.set(id, outcome);
+        this.#highest = Math.max(this.#highest, typeof outcome === "number" ? outcome : 0);
+      });
+    }
+    for (const replica of [false, true]) {
+      this.#loops.add(PAUSE_MS, async () => {
+        const least = this.#highest;
+        const count = await ledger.count(undefined, { ...CALL, replica }).catch(() => Infinity);
+        if (count < least) {
+          this.#staleReads.push(`${count} entries after ${least} were acknowledged`);
+        }
+      });
+    }
+  }
+
+  get acknowledged(): number {
+    return this.#highest;
+  }
+
+  async check(): Promise<void> {
+    await this.#loops.stop();
+    expect(this.#staleReads).toEqual([]);
+    const entries = await this.#ledger.entries();
+    const positions = new Map(entries.map(({ id, position }) => [id, position]));
+    expect(positions.size).toBe(entries.length);
+    const wrong = [...this.#outcomes].filter(
+      ([id, outcome]) => outcome !== "unknown" && outcome !== (positions.get(id) ?? "failed"),
+    );
+    expect(wrong).toEqual([]);
+    // Both versions have written.
+    expect(new Set(entries.map(({ note }) => note === null)).size).toBe(2);
+    // Such reads go to the replicas in turn.
+    for (let read = 0; read < 6; read++) {
+      const copy = await this.#ledger.entries(undefined, { replica: true });
+      expect(copy.slice(0, entries.length)).toEqual(entries);
+    }
+  }
+}

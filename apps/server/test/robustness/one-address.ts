@@ -1,0 +1,27 @@
+import { Socket } from "node:net";
+import type { ConnectionOptions } from "node:tls";
+import { freePorts } from "@dt/raft/testing";
+import { onTestFinished } from "vitest";
+import type { Cluster } from "../../src/index.ts";
+import { startBalancer } from "../balancer.ts";
+
+/** A TLS client that expects this server name is outside the cluster's network. */
+export const OUTSIDE_NAME = "localhost";
+
+/** Starts a round-robin load balancer, and resolves with its address. Clients outside cannot connect to a node directly. */
+export async function hideBehindBalancer({ nodes }: Cluster): Promise<string> {
+  const [closedPort = 0] = await freePorts(1);
+  const connect = Reflect.get(Socket.prototype, "connect") as (...args: unknown[]) => Socket;
+  function filtered(this: Socket, ...args: unknown[]): Socket {
+    const [options] = args.flat() as [ConnectionOptions];
+    if (options.servername === OUTSIDE_NAME && nodes.some(({ port }) => port === options.port)) {
+      options.port = closedPort;
+    }
+    return connect.apply(this, args);
+  }
+  // A spy would keep every socket of a long run.
+  Socket.prototype.connect = filtered;
+  onTestFinished(() => void (Socket.prototype.connect = connect));
+  let count = 0;
+  return `127.0.0.1:${await startBalancer(() => nodes[count++ % nodes.length]?.port ?? 0)}`;
+}
