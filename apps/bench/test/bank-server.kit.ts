@@ -85,5 +85,5 @@ process.once(
   () => void node.close().finally(() => process.kill(process.pid, "SIGKILL")),
 );
 // 0.3.0 has no readiness signal.
-await (node as Partial<typeof node>).ready?.();
+await (node as Partial<typeof node>).ready?.({ timeoutMs: 50_000 });
 process.send?.("ready");

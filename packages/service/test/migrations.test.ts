@@ -124,6 +124,10 @@ describe.each(["checked inputs", "effects"] as const)(
 
     test("a row can have a 64-bit key", async () => {
       const { write, read } = await openSqlite(format, [SHOP]);
+      const rowid = write(
+        (db) => db.run`INSERT INTO customers (id) VALUES (${2n ** 60n})`.lastInsertRowid,
+      );
+      expect(rowid).toContain("DT_SERVICE_FAILED");
       expect(
         write((db) => db.run`INSERT INTO customers (id) VALUES (${1234567890123456789n})`.changes),
       ).toBe(1);

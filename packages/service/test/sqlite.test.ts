@@ -57,7 +57,7 @@ describe.each(FORMATS)("SQLite with %s in the log", NEEDS_SQLITE, (format) => {
     ],
     [
       "a large rowid",
-      (db) => db.run`INSERT INTO users (id) VALUES (${"9007199254740993"})`.lastInsertRowid,
+      (db) => db.get`INSERT INTO users (id) VALUES (${"9007199254740993"}) RETURNING id`,
       "DT_SERVICE_FAILED",
     ],
     ["a malformed search", (db) => db.all`SELECT * FROM notes(${'"'})`, "DT_SERVICE_FAILED"],
