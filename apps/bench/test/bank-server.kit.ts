@@ -84,6 +84,8 @@ process.once(
   "SIGTERM",
   () => void node.close().finally(() => process.kill(process.pid, "SIGKILL")),
 );
-// 0.3.0 has no readiness signal.
-await (node as Partial<typeof node>).ready?.({ timeoutMs: 50_000 });
+// 0.3.0 has no readiness signal. The failing version is deployed although it is never ready.
+if (version !== "failing") {
+  await (node as Partial<typeof node>).ready?.({ timeoutMs: 50_000 });
+}
 process.send?.("ready");

@@ -18,8 +18,8 @@ const V1 = notes("effects", [TABLE], addSame);
 const V2 = notes("effects", [TABLE, COLUMN], addWithToken);
 
 /** Keeps writes and reads in flight. `stop` resolves with the number of writes, and rejects if any call has failed. */
-function load(client: ServiceClient<typeof V1>) {
-  let next = 0;
+function load(client: ServiceClient<typeof V1>, lastId = 0) {
+  let next = lastId;
   let isRunning = true;
   const done = Promise.all(
     [false, true, true].map(async (replica) => {
@@ -48,6 +48,15 @@ describe("a service with a database", NEEDS_SQLITE, () => {
     expect(await client.count()).toBe(count);
     expect(await client.schema()).toContain("token");
     expect([1, 2, 3].map((nodeId) => cluster.logOf(nodeId)).join()).toContain("older code serves");
+
+    // The older code also goes before a canary, whose migration cannot run yet.
+    await cluster.deploy(
+      notes("effects", [TABLE, COLUMN, CORRECTED], () => -1),
+      [1],
+    );
+    const again = load(client, count);
+    await cluster.deploy(V1, [2]);
+    await again.stop();
   });
 
   test("keeps a canary from leading, so that it can be withdrawn", async () => {
@@ -72,6 +81,19 @@ describe("a service with a database", NEEDS_SQLITE, () => {
     await client.add(2);
     expect(await client.schema()).not.toContain("token");
     expect(cluster.group(1)?.isLeader).toBe(false);
+  });
+
+  test("stops a rolling deploy at its first node if a migration would fail", async () => {
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await Promise.all([client.add(1), client.add(2)]);
+    await cluster.run(1, notes("effects", [TABLE, COLUMN, FAILING], addWithToken));
+    await expect
+      .poll(() => cluster.nodes.get(1)?.ready({ timeoutMs: 0 }).catch(String))
+      .toContain("UNIQUE constraint failed: notes.text (migration 3)");
+    expect(await client.add(3)).toBe(1);
+    await cluster.deploy(notes("effects", [TABLE, COLUMN, CORRECTED], addWithToken), [1]);
+    expect(await client.schema()).not.toContain("token");
   });
 
   test("switches from inputs node by node, and a later member replays none of them", async () => {
@@ -116,7 +138,7 @@ describe("a service with a database", NEEDS_SQLITE, () => {
     const cluster = await Cluster.start(V1, 1);
     const client = await cluster.connect(withMethod(FAILING));
     await Promise.all([client.add(1), client.add(2)]);
-    await cluster.deploy(withMethod(FAILING));
+    await cluster.run(1, withMethod(FAILING));
     await expect(client.isUnique()).rejects.toThrow(
       /DT_SERVICE_UNSUPPORTED.*UNIQUE constraint failed/u,
     );
@@ -167,7 +189,9 @@ test("a node is ready when every shard has caught up, and the first calls wait f
       (error: unknown) => String(error),
     );
   await cluster.group(1, 13)?.close();
-  await expect.poll(isReady).toMatch(/DT_SERVICE_UNAVAILABLE.*shard 11 is not running/u);
+  await expect
+    .poll(isReady)
+    .toMatch(/DT_SERVICE_UNAVAILABLE.*shard 11 \(group 13\) is not running/u);
   await cluster.stop(2);
   await expect.poll(isReady).toContain("the config group has");
   const waiting = expect(node.ready()).rejects.toThrow("it is closing");

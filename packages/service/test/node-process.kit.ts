@@ -7,8 +7,9 @@ if (sqliteVersion !== undefined) {
   Object.defineProperty(process.versions, "sqlite", { value: sqliteVersion });
 }
 
+/** For longer than the members keep a silent connection open. */
 function block(): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);
 }
 
 const Slow = defineService({

@@ -57,12 +57,13 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   );
   const drained = reports.filter(({ isDrained }) => isDrained).map(({ nodeId }) => nodeId);
   const differences = reports.flatMap((report) => report.differences);
-  const problems = reports.flatMap(({ nodeId, groups }) =>
+  const sick = reports.flatMap(({ nodeId, groups }) =>
     groups
       .filter(({ phase, divergedIndex }) => phase === "failed" || divergedIndex !== undefined)
-      .flatMap((group) =>
-        problemsOf({ ...group, nodeId }).map((problem) => ({ groupId: group.groupId, ...problem })),
-      ),
+      .map((group) => ({ ...group, nodeId })),
+  );
+  const problems = [...Map.groupBy(sick, ({ groupId }) => groupId)].flatMap(([groupId, replicas]) =>
+    problemsOf(replicas).map((problem) => ({ groupId, ...problem })),
   );
   const underReplicated = underReplicatedIn(reports);
   const weakParts = layout === null ? [] : weakPartsOf(layout);

@@ -253,17 +253,24 @@ function rowOf(
     ...(leaderZones && { leaderZones }),
     nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),
     outlook: { ...health, advice: entry?.state === "wanted" ? advice : "" },
-    problems: found.flatMap((replica) => problemsOf(replica)),
+    problems: problemsOf(found),
   };
 }
 
-/** Why a replica needs attention, according to its node. */
-export function problemsOf({ nodeId, code, reason, divergedIndex }: Found): GroupRow["problems"] {
-  if (reason !== "") {
-    return [{ nodeId, code, reason }];
-  }
-  const differs = `the replica differs from the majority since entry ${divergedIndex}; replace the node`;
-  return divergedIndex === undefined ? [] : [{ nodeId, code: "", reason: differs }];
+/** Why the replicas of one group need attention, according to their nodes. */
+export function problemsOf(replicas: readonly Found[]): GroupRow["problems"] {
+  const diverged = replicas.filter(({ divergedIndex }) => divergedIndex !== undefined);
+  const voters = Math.max(0, ...replicas.map((replica) => replica.voters.length));
+  const hasMajority = 2 * diverged.length < voters;
+  return replicas.flatMap(({ nodeId, code, reason, divergedIndex }) => {
+    if (reason !== "" || divergedIndex === undefined) {
+      return reason === "" ? [] : { nodeId, code, reason };
+    }
+    const differs = hasMajority
+      ? `the replica differs from the majority since entry ${divergedIndex}; replace the node`
+      : "the replicas differ and no majority agrees, so a write has changed or is not deterministic; correct it, and replace every node but the leader";
+    return { nodeId, code, reason: differs };
+  });
 }
 
 function nodeRow(

@@ -229,6 +229,16 @@ export class RaftCore {
     this.#s.postponedUntilMs = untilMs;
   }
 
+  /** @internal */
+  get postponedUntilMs(): number {
+    return this.#s.postponedUntilMs;
+  }
+
+  /** Follower: when it last heard from a leader. @internal */
+  get heardLeaderMs(): number {
+    return this.#s.heardLeaderMs;
+  }
+
   /** A follower that needs an earlier entry gets a snapshot. @internal */
   setFirstReplayableIndex(index: number): void {
     this.#s.firstReplayableIndex = index;

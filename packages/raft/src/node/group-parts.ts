@@ -111,7 +111,6 @@ export function makeGroupParts<R>(
   };
   const onUnreachable = (peer: NodeId): void => {
     snapshots?.onUnreachable(peer);
-    inspector.onUnreachable(peer);
     onInput({ kind: InputKind.unreachable, peer });
   };
   const onLogFailed = (cause: unknown): void =>

@@ -516,6 +516,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     return this.#parts.inspector.respond(request);
   }
 
+  /** @internal */
+  onRefused(peer: NodeId): void {
+    this.#parts.inspector.onRefused(peer);
+  }
+
   onUnreachable(peer: NodeId): void {
     // A quiescent group has no messages in flight, and node heartbeats track the peer's liveness.
     if (!this.#ticks.quiescence.isQuiescent) {

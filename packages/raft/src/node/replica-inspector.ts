@@ -9,11 +9,8 @@ import type { StateMachine } from "./state-machine.ts";
 import type { MachineTasks } from "./store/machine-tasks.ts";
 
 const DIGEST_EVERY_MS = 10_000;
-/**
- * A connection that breaks this soon after the leader has announced long work shows a crash. Later, this node may have closed it
- * because the leader is silent.
- */
-const CRASH_WINDOW_MS = 10_000;
+/** A leader starts the work that it has announced within this time. */
+const START_MS = 5000;
 
 type Question = Partial<Omit<InspectRequest, "incarnation">>;
 
@@ -41,8 +38,8 @@ export interface InspectorParts {
 export class ReplicaInspector {
   readonly #parts: InspectorParts;
   #divergedIndex = 0;
-  /** When the leader last announced long work. */
-  #announcedMs = -Infinity;
+  /** When the leader announced long work; null if it has been heard since. */
+  #announcedMs: number | null = null;
   /** Receives the digest at `applies.holdIndex`. */
   #onDigest: ((digest: Promise<string | undefined> | undefined) => void) | null = null;
   /** The last index at which all members were compared. */
@@ -86,9 +83,10 @@ export class ReplicaInspector {
     };
   }
 
-  onUnreachable(peer: NodeId): void {
-    const { core, deps } = this.#parts;
-    if (peer === core.leaderId && deps.clock.nowMs() - this.#announcedMs < CRASH_WINDOW_MS) {
+  /** A leader that is only busy still accepts connections. */
+  onRefused(peer: NodeId): void {
+    const { core } = this.#parts;
+    if (peer === core.leaderId) {
       core.postponeElection(0);
     }
   }
@@ -97,6 +95,9 @@ export class ReplicaInspector {
   onTick(): void {
     const { config, core, deps } = this.#parts;
     const { stateMachine } = config;
+    if (this.#announcedMs !== null) {
+      this.#shortenPostponement(this.#announcedMs);
+    }
     if (stateMachine.replicaDigest === undefined || core.role !== Role.leader) {
       return;
     }
@@ -126,6 +127,19 @@ export class ReplicaInspector {
       ? this.respond(question)
       : (deps.transport.inspect?.(groupId, id, { incarnation, digestIndex: 0, ...question }) ??
           null);
+  }
+
+  /**
+   * A leader that is heard again has done its work once, and needs about as long to apply it. The message that ends the period
+   * may be lost.
+   */
+  #shortenPostponement(atMs: number): void {
+    const { core } = this.#parts;
+    const busyMs = core.heardLeaderMs - atMs;
+    if (busyMs > START_MS) {
+      this.#announcedMs = null;
+      core.postponeElection(Math.min(core.postponedUntilMs, core.heardLeaderMs + 2 * busyMs));
+    }
   }
 
   /** A replica has diverged if so many voters differ from it that no majority can have its digest. */

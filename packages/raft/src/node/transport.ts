@@ -15,6 +15,8 @@ export interface TransportReceiver {
   onMessage(message: Message): void;
   /** Messages to `peer` may have been lost. */
   onUnreachable(peer: NodeId): void;
+  /** A connection to `peer` was refused, so its process has probably ended. @internal */
+  onRefused?(peer: NodeId): void;
   /** Serves a member that has lost entries. Never rejects. */
   onFetch?(request: EntryRequest): Promise<EntryResponse>;
   /** Describes this replica to another member. Never rejects. */

@@ -4,11 +4,12 @@ import { GroupCluster, ListMachine } from "./group-cluster.ts";
 import { items, started, write } from "./snapshot-cluster.test.kit.ts";
 
 describe("a leader that announces long work", () => {
-  async function announce(ms: number) {
+  async function announce(ms: number, workMs = 0) {
     const cluster = await started(3);
     const leader = await cluster.leader();
     void leader.group.postponeElections(ms);
     await cluster.run(200);
+    await cluster.run(workMs);
     cluster.isolate(leader.id);
     const terms = () => new Set(cluster.nodes.map(({ group }) => group?.term));
     return { cluster, leader, terms };
@@ -16,15 +17,23 @@ describe("a leader that announces long work", () => {
 
   test("keeps its leadership while it is silent, but no longer", async () => {
     const { cluster, leader, terms } = await announce(12_000);
+    // Members close the connection to a silent peer.
+    cluster.nodes.forEach(({ id }) => cluster.loseConnection(id, leader.id));
     await cluster.run(11_000);
     expect([leader.group.isLeader, terms().size]).toEqual([true, 1]);
     await cluster.runUntilOther(leader.id);
     await cluster.runUntil("the old leader to step down", () => !leader.group.isLeader);
   });
 
-  test("is replaced without that delay if its connections break", async () => {
+  test("is replaced without that delay if it refuses connections", async () => {
     const { cluster, leader, terms } = await announce(600_000);
-    cluster.nodes.forEach(({ id }) => cluster.loseConnection(id, leader.id));
+    cluster.nodes.forEach(({ group }) => group !== leader.group && group?.onRefused(leader.id));
+    await cluster.runUntilOther(leader.id);
+    expect(terms().size).toBe(2);
+  });
+
+  test("is replaced without that delay if it has been heard since", async () => {
+    const { cluster, leader, terms } = await announce(600_000, 7000);
     await cluster.runUntilOther(leader.id);
     expect(terms().size).toBe(2);
   });

@@ -131,7 +131,7 @@ export function defineService(options: {
   checker.check(options, REQUIRED);
   const { database, state = database } = options;
   const resolved = checker.resolve(options, state === undefined ? RPC_DEFAULTS : DEFAULTS, RULES);
-  if (database !== undefined && state !== database) {
+  if (database !== undefined && options.state !== undefined) {
     checker.reject(["state: cannot be combined with database"]);
   }
   const builders = { write: builder("write"), read: builder("read"), call: builder("call") };

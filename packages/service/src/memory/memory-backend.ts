@@ -76,8 +76,10 @@ export class MemoryBackend implements Backend {
     }
   }
 
-  migrate(migrations: readonly Migration[]): void {
-    migrations.forEach((migration) => (migration as (state: unknown) => void)(this.state));
+  migrate(migrations: Iterable<Migration>): void {
+    for (const migration of migrations) {
+      (migration as (state: unknown) => void)(this.state);
+    }
   }
 
   throwIfFaulty(): void {}

@@ -37,7 +37,7 @@ export interface Backend {
   /** Turns off foreign key actions for the current batch, which must not have changed anything yet. */
   suspendForeignKeys(): void;
   beginWrite(start: WriteStart, isMigration: boolean): void;
-  migrate(migrations: readonly Migration[]): void;
+  migrate(migrations: Iterable<Migration>): void;
   /** Throws a fault of the machine that occurred during the write, even if the method has caught it. */
   throwIfFaulty(): void;
   /** `failed` names the method if it threw. Returns `checksum`, extended by what is known of the change. */

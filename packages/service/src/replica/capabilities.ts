@@ -111,7 +111,7 @@ function parseVersion(capability: string): [number: number, method: string] {
   return [Number(number), method];
 }
 
-/** How a version of the service relates to the applied migrations. A higher value makes a better leader. */
+/** How a version of the service relates to the applied migrations. */
 export const Fit = { older: 0, newer: 1, exact: 2 } as const;
 export type Fit = (typeof Fit)[keyof typeof Fit];
 

@@ -5,7 +5,7 @@ import type { ReplicatedService } from "../definition/service.ts";
 import { encodeValue } from "../definition/values.ts";
 import { asRejection, isUnexpected, type MethodError, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
-import type { Backend, WriteStart } from "./backend.ts";
+import type { Backend, Migration, WriteStart } from "./backend.ts";
 import { migrationCapability } from "./capabilities.ts";
 import { encodeFailure } from "./entries.ts";
 
@@ -51,14 +51,30 @@ export class MethodRunner {
     checksum: number,
     check?: () => void,
   ): Outcome {
-    const migrations = this.#service.migrations.filter((migration, at) =>
-      capabilities.includes(migrationCapability(migration, at)),
-    );
+    const { migrations } = this.#service;
+    let number = 0;
+    function* listed(): Generator<Migration> {
+      for (const [at, migration] of migrations.entries()) {
+        if (capabilities.includes(migrationCapability(migration, at))) {
+          number = at + 1;
+          yield migration;
+        }
+      }
+    }
     this.#backend.beginWrite(start, true);
-    return this.#run("a migration", checksum, () => {
-      this.#backend.migrate(migrations);
+    const migrate = (): void => {
+      this.#backend.migrate(listed());
       check?.();
-    });
+    };
+    const outcome = this.#run(() => `migration ${number}`, checksum, migrate);
+    const { failure } = outcome;
+    // The message of an unexpected error already names the migration.
+    return failure === null || isUnexpected(failure.code)
+      ? outcome
+      : {
+          ...outcome,
+          result: encodeFailure(failure.code, `${failure.message} (migration ${number})`),
+        };
   }
 
   /** Converts what a method threw, and logs it if it is a bug. */
@@ -85,21 +101,27 @@ export class MethodRunner {
     this.#errors.flush();
   }
 
-  #run(name: string, checksum: number, method: (state: unknown) => unknown): Outcome {
+  #run(
+    name: string | (() => string),
+    checksum: number,
+    method: (state: unknown) => unknown,
+  ): Outcome {
     const backend = this.#backend;
     let result: string;
+    let failed: string | null = null;
     let failure: ServiceError | null = null;
     try {
       result = encodeValue(method(backend.state), "the result");
     } catch (error) {
       backend.throwIfFaulty();
-      failure = this.reject(error, name);
+      failed = typeof name === "string" ? name : name();
+      failure = this.reject(error, failed);
       result = encodeFailure(failure.code, failure.message);
     }
     return {
       result,
       failure,
-      checksum: backend.endWrite(failure === null ? null : name, checksum),
+      checksum: backend.endWrite(failed, checksum),
     };
   }
 }

@@ -106,14 +106,16 @@ export class Progress {
   checkKnown(capabilities: readonly string[]): void {
     const missing = missingIn(this.capabilities, capabilities);
     if (missing.length > 0) {
-      throw this.otherVersion(missing.join(", "));
+      const mayHaveFailed =
+        missing.some((each) => isMigration(each)) && !capabilities.includes(EFFECTS);
+      const remedy =
+        "Start a version that has it. If the migration had failed, stop that version cleanly, and then start this one";
+      throw this.otherVersion(missing.join(", "), mayHaveFailed ? remedy : undefined);
     }
   }
 
-  otherVersion(what: string): MethodError {
-    const message =
-      `the data of ${this.#service.name} needs ${what}, which this version lacks or has changed. ` +
-      "Start a version that has it. If only a failed migration needs it, stop that version cleanly, and then start this one";
+  otherVersion(what: string, remedy: string = "Start a version that has it"): MethodError {
+    const message = `the data of ${this.#service.name} needs ${what}, which this version lacks or has changed. ${remedy}`;
     return new MethodError(VERSION, message, { mayHaveExecuted: true });
   }
 

@@ -6,7 +6,7 @@ import type { ReplicatedService } from "../definition/service.ts";
 import { MemoryBackend } from "../memory/memory-backend.ts";
 import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import type { Backend, Storage } from "./backend.ts";
-import { factsOf, fitOf } from "./capabilities.ts";
+import { factsOf, Fit, fitOf } from "./capabilities.ts";
 import { EffectLog } from "./effect-log.ts";
 import { DECLINED, type Entry, EntryKind } from "./entries.ts";
 import { InputLog } from "./input-log.ts";
@@ -133,7 +133,8 @@ function makeStateMachine(
       return effects === null && replica.outvotedIndex === 0;
     },
     acceptsSuccessor: (capabilities) =>
-      !progress.hasEffects || fitOf(capabilities, progress.enabled) >= progress.fit,
+      !progress.hasEffects ||
+      [Fit.exact, progress.fit].includes(fitOf(capabilities, progress.enabled)),
     encodeResult: (result) => result,
     decodeResult: (bytes) => bytes,
     declinedResult: DECLINED,

@@ -3,6 +3,7 @@ import { CONFIG_GROUP_ID, type RunningNode } from "@dt/cluster";
 import { is } from "@dt/codec/internal";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker, MethodError, UNAVAILABLE } from "../errors.ts";
+import { SHARDS } from "./service-kind.ts";
 
 const POLL_MS = 50;
 
@@ -48,7 +49,7 @@ function obstacleOf({ groupId, shards }: ReplicatedService, node: RunningNode): 
     const isMember = members.some(({ nodeId }) => nodeId === node.configGroup.nodeId);
     const problem = isMember ? problemOf(node, groupId + shard) : null;
     if (problem !== null) {
-      return `shard ${shard} ${problem}`;
+      return `shard ${shard} (group ${groupId + shard}) ${problem}`;
     }
   }
   return null;
@@ -58,7 +59,7 @@ function obstacleOf({ groupId, shards }: ReplicatedService, node: RunningNode): 
 function problemOf({ raft }: RunningNode, groupId: number): string | null {
   const group = raft.group(groupId);
   if (group === null || group.stopped !== null) {
-    return "is not running here; see the log";
+    return "is not running here; dt cluster status and the log give the reason";
   }
   if ((group.stateMachine.outvotedIndex ?? 0) > 0) {
     return "differs from the majority here";
@@ -66,5 +67,9 @@ function problemOf({ raft }: RunningNode, groupId: number): string | null {
   if (group.leader() === null) {
     return "has no leader";
   }
-  return group.freshness().ageMs > group.options.electionTimeoutMaxMs ? "has not caught up" : null;
+  if (group.freshness().ageMs > group.options.electionTimeoutMaxMs) {
+    return "has not caught up";
+  }
+  const migration = SHARDS.get(group)?.migrationProblem() ?? null;
+  return migration === null ? null : `cannot use this version: ${migration}`;
 }

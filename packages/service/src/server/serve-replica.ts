@@ -79,7 +79,8 @@ export interface RunningReplica extends RunningService {
   /** The node of `dt/cluster`. `node.raft.groups()` has the status of its replicas. */
   readonly node: RunningNode;
   /**
-   * Resolves when all shards exist, and each replica on this node knows its leader and has caught up. In a rolling deploy, wait for
+   * Resolves when all shards exist, and each replica on this node knows its leader and has caught up. With `database`, it
+   * also tries this version's pending migrations on each replica, and the node is not ready while one fails. In a rolling deploy, wait for
    * it before you stop the next node. Rejects with DT_SERVICE_UNAVAILABLE, which names the reason, at the timeout or when the node closes.
    */
   ready(options?: ReadyOptions): Promise<void>;

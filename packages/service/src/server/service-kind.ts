@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { GroupKind } from "@dt/cluster";
-import type { Logger } from "@dt/raft";
+import type { Logger, RaftGroup } from "@dt/raft";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
 import { Replica } from "../replica/replica.ts";
@@ -9,6 +9,9 @@ import { Shard } from "../shard/shard.ts";
 import { compareSqliteVersions } from "../shard/sqlite-versions.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 import { addReplicaCommands } from "./replica-commands.ts";
+
+/** The shard that each running group serves. */
+export const SHARDS: WeakMap<RaftGroup<never>, Shard> = new WeakMap();
 
 const INPUTS_NOTICE =
   'with state: "sqlite", every replica runs each write, so writes must not change; deploy database: "sqlite" instead';
@@ -43,6 +46,7 @@ export function serviceKind(
           context,
           shard: new Shard(shard, context, isSqlite ? node.hasSpace : () => true),
         };
+        SHARDS.set(group as RaftGroup<never>, running.shard);
         addReplicaCommands(table, service, running.shard);
         if (isSqlite) {
           compareSqliteVersions(context, otherVersions);

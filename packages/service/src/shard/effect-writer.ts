@@ -175,6 +175,11 @@ export class EffectWriter {
         nowMs += ms;
         if (ms > slowMs) {
           this.#longWork.note(job.name, ms, nowMs);
+          const facts = { groupId: group.groupId, method: job.name, ms: Math.round(ms) };
+          context.logger.warn(
+            facts,
+            "a write or a migration has blocked the leader; all calls waited for it",
+          );
         }
       }
     };

@@ -1,5 +1,8 @@
+import type { Work } from "../replica/effect-log.ts";
+import { isMigration } from "../replica/capabilities.ts";
+
 /** How long the members wait for a leader that runs a migration, unless it has taken longer before. */
-export const MIGRATION_MS = 30_000;
+export const MIGRATION_MS = 300_000;
 /** The leader runs the work, then applies it, and then the followers do. */
 const RUNS = 4;
 /** A pause of the machine also makes a method look slow, so it is forgotten after this time. */
@@ -15,11 +18,12 @@ export class LongWork {
   }
 
   /** How long to postpone elections for this work; 0 if it is not known to be slow. */
-  pauseMs(work: { readonly name: string; readonly upgrade?: unknown }, nowMs: number): number {
+  pauseMs(work: Work, nowMs: number): number {
     const slow = this.#slow.size === 0 ? undefined : this.#slow.get(work.name);
     if (slow !== undefined && nowMs > slow.untilMs) {
       this.#slow.delete(work.name);
     }
-    return Math.max(RUNS * (slow?.ms ?? 0), work.upgrade === undefined ? 0 : MIGRATION_MS);
+    const migrates = work.upgrade?.enables.some((each) => isMigration(each)) === true;
+    return Math.max(RUNS * (slow?.ms ?? 0), migrates ? MIGRATION_MS : 0);
   }
 }

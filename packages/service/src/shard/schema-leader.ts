@@ -6,8 +6,11 @@ const AVOID_MS = 10_000;
 /** Writes wait during a transfer, so a leader that serves skips a voter that lags by more entries. */
 const MAX_LAG = 10_000;
 
-/** How well a voter would lead. The last two have pending migrations, which a majority has or lacks. */
-const Rank = { older: 0, exact: 3, canMigrate: 2, canary: 1 } as const;
+/**
+ * How well a voter would lead. A canary has pending migrations that a majority lacks. It ranks below older code, which must
+ * tolerate the schema.
+ */
+const Rank = { canary: 0, older: 1, canMigrate: 2, exact: 3 } as const;
 
 /** Makes leadership follow the schema of a database: the voter whose code has exactly the applied migrations should lead. */
 export class SchemaLeader {

@@ -62,6 +62,11 @@ export class Shard {
     this.#inputs.check();
   }
 
+  /** See `Upgrader.migrationProblem`. */
+  migrationProblem(): string | null {
+    return this.#upgrader.migrationProblem();
+  }
+
   /** Handles a call whose input is body[start, end). `mode` is a `ReadMode` or `WRITE`. Throws or rejects with a `Rejection`. */
   handle(
     route: Route,

@@ -31,6 +31,10 @@ export class Upgrader {
   #attempt: Promise<void> | null = null;
   #cancelPoll: (() => void) | null = null;
   #retryMs = -Infinity;
+  /** Why the migrations failed when this node last ran them; null if they did not. */
+  #failure: string | null = null;
+  /** When to try the pending migrations on this replica again. */
+  #rehearseMs = -Infinity;
   /** The last term in which an attempt has ended with this node as the leader. */
   #settledTerm = 0;
 
@@ -60,6 +64,39 @@ export class Upgrader {
       .outsideCalls(() => this.#upgrade())
       .finally(() => (this.#attempt = null));
     return this.#attempt;
+  }
+
+  /**
+   * Why this version's migrations keep a node with a database from being ready, or null. A follower runs them on its replica and undoes
+   * them, so that a rolling deploy stops at its first node, while the old version still serves.
+   */
+  migrationProblem(): string | null {
+    const context = this.#context;
+    const { group, replica, logger } = context;
+    const { progress, effects } = replica;
+    const [upgrade] =
+      progress.hasEffects && progress.fit === Fit.newer ? this.#split(progress.pending()) : [];
+    if (upgrade === undefined || effects === null) {
+      return null;
+    }
+    if (group.isLeader) {
+      return this.#failure ?? "its migrations have not run";
+    }
+    if (context.nowMs() < this.#rehearseMs) {
+      return this.#failure;
+    }
+    const hasRun = effects.prepare(group.clock.wallMs(), upgrade.foreignKeys, (run) => {
+      const failure = failureOf(
+        Buffer.from(run({ name: "a migration", upgrade }, context.drawSeed()).outcome.result),
+      );
+      this.#failure = failure && `a migration failed with ${failure.join(": ")}`;
+      this.#rehearseMs = failure === null ? Infinity : context.nowMs() + RETRY_MS;
+      if (failure !== null) {
+        const facts = { groupId: group.groupId, code: failure[0], reason: failure[1] };
+        logger.error(facts, "a migration fails on this replica's data, so the node is not ready");
+      }
+    });
+    return hasRun ? this.#failure : "its migrations have not been tried";
   }
 
   #poll(): void {
@@ -160,6 +197,7 @@ export class Upgrader {
       }
       if (failure !== null) {
         this.obstacle = `a migration failed with ${failure.join(": ")}`;
+        this.#failure = this.obstacle;
         this.#retryMs = context.nowMs() + RETRY_MS;
         logger.error({ groupId, code: failure[0], reason: failure[1] }, "migration failed");
         return;

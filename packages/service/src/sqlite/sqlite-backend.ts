@@ -181,7 +181,7 @@ export class SqliteBackend implements Backend {
     writer.access = isMigration ? migration : "write";
   }
 
-  migrate(migrations: readonly Migration[]): void {
+  migrate(migrations: Iterable<Migration>): void {
     const writer = this.#writer;
     const { isOldEntry } = writer;
     // A schema that already has such an index could not be read without the permission.

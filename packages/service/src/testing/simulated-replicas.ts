@@ -121,7 +121,7 @@ export class SimulatedReplicas {
           this.fail(`a migration failed with ${code}: ${reason}`);
         }
       } else if (
-        method === "a migration"
+        method?.startsWith("migration ") === true
           ? deploy === this.#versions.length - 1
           : (problem ?? err) !== undefined
       ) {

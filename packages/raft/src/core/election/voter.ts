@@ -10,6 +10,10 @@ import { isLeaderAlive, restartElectionTimer } from "./timing.ts";
  * designated successor gets a vote. A removed member is notified of its removal.
  */
 export function onVoteRequest(s: CoreState, request: VoteRequest): void {
+  if (request.from === s.leaderId) {
+    // The leader has restarted, so it is no longer busy.
+    s.postponedUntilMs = 0;
+  }
   const removedAtIndex = removalOf(s, request);
   if (removedAtIndex > 0) {
     const kind = replyKind(request);

@@ -54,6 +54,8 @@ export interface MemberLink {
 export interface LinkEvents {
   /** The connection to the node has ended. */
   onLost(peer: NodeId): void;
+  /** An attempt to connect to the node was refused. */
+  onRefused?(peer: NodeId): void;
   /** The node rejected a message because it does not currently host the group. */
   onGroupMissing(peer: NodeId, groupId: number): void;
 }
@@ -356,7 +358,10 @@ export class MemberLinks {
       this.#notifyDisconnected();
       this.#loseGuest(link);
     });
-    client.onAttemptFailed(() => {
+    client.onAttemptFailed(({ code }) => {
+      if (code === "DT_RPC_CONNECT") {
+        this.#events.onRefused?.(peer);
+      }
       if (!link.isGuest && this.#links.includes(link)) {
         this.#tryElsewhere(link);
       }

@@ -122,6 +122,7 @@ export class RpcTransport implements RaftTransport {
     this.#logger = logger;
     this.#links = new MemberLinks(config, logger, {
       onLost: (peer) => this.#onLost(peer),
+      onRefused: (peer) => this.#receivers.forEach((receiver) => receiver.onRefused?.(peer)),
       onGroupMissing: (peer, groupId) => this.#receivers.get(groupId)?.onUnreachable(peer),
     });
     server.commands.on(MEMBER_ADDRESS_COMMAND, (request, body, start, end) =>
