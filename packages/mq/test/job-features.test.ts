@@ -152,12 +152,17 @@ describe("the options of a job", () => {
     const { mq, queue } = await startQueue();
     using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     for (let round = 0; round < 2; round++) {
-      await queue.send("", { attempts: 3, color: "red" } as never);
+      await queue.send("", { attempts: 3, maxTrys: 3, parent: { id: "p" } } as never);
+      await queue.send("welcome", { to: "a@b" } as never);
+      await queue.send("", { key: "k", headers: {}, parent: { traceparent: null } });
       await mq.topic("orders").send("", { priority: "high" } as never);
       await queue.send("", { id: "a" });
     }
     expect(warn.mock.calls.map(([text]) => text)).toEqual([
       expect.stringMatching(/attempts.*maxTries/u),
+      expect.stringContaining("unknown option maxTrys"),
+      expect.stringMatching(/parent.*trace/u),
+      expect.stringMatching(/option to .*send\(value, options\)/u),
       expect.stringMatching(/priority.*queue/u),
       expect.stringContaining("unique"),
     ]);
@@ -179,6 +184,83 @@ it("runs a debounced job once more after the current run, with the latest data",
   expect(await take()).toEqual([]);
   await settle(first);
   expect(await take()).toMatchObject([{ offset: 2 }]);
+});
+
+it.each([{}, { kind: "postponed" }] as const)(
+  "replaces a debounced job that would run again, %o, with the edit that arrived during its run",
+  async (outcome) => {
+    const { queue, take, settle, finish, moveLeader } = await startQueue(3);
+    const debounce = { id: "a", unique: "debounce", delayMs: 60_000 } as const;
+    await queue.send("draft", debounce);
+    pass(60_000);
+    const first = await take();
+    await queue.send("edit", debounce);
+    await moveLeader();
+    await settle(first, { pauseMs: LEASE_MS, kind: "renewal" });
+    expect(await queue.get("a")).toMatchObject({ value: "draft", state: "running" });
+    expect(await settle(first, { pauseMs: HOUR_MS, ...outcome })).toEqual([]);
+    expect(await queue.get("a")).toMatchObject({ value: "edit" });
+    pass(60_000);
+    // Without a later version, the retry stays.
+    await settle(await take(), { pauseMs: HOUR_MS, ...outcome });
+    expect(await queue.get("a")).toMatchObject({ value: "edit" });
+    await queue.send("final", debounce);
+    pass(2 * HOUR_MS);
+    expect([await finish(), await finish()]).toEqual([[2], []]);
+  },
+);
+
+it("retries only the latest version of a dead debounced job", async () => {
+  const { mq, queue, work } = await start();
+  const runs: string[] = [];
+  work(
+    ({ value }) => {
+      runs.push(value);
+      return value.startsWith("bad") ? Promise.reject(new Error("no")) : null;
+    },
+    { maxTries: 1, deadLetterTopic: "dead" },
+  );
+  const idle = () => until(async () => (await queue.get("a")) === null);
+  const run = (value: string) => queue.send(value, { id: "a", unique: "debounce" }).then(idle);
+  await run("bad 1");
+  await run("good");
+  const [dead] = (await queue.list("dead")).jobs;
+  expect([await queue.retry("a"), await queue.retry(dead!)]).toEqual([false, false]);
+  expect(await mq.retryDeadLetters("dead")).toBe(0);
+  await run("bad 2");
+  expect(await queue.retry("a")).toBe(true);
+  await idle();
+  expect(runs).toEqual(["bad 1", "good", "bad 2", "bad 2"]);
+  expect(await queue.remove(dead!)).toBe(true);
+});
+
+it("shows a job without options as due since it was sent, also in a queue that does not exist yet", async () => {
+  const { mq, queue, finish } = await startQueue();
+  const job = await queue.send("");
+  const waiting = { state: "waiting", dueMs: Date.now() };
+  expect((await queue.list("waiting")).jobs).toMatchObject([waiting]);
+  await finish();
+  expect([await queue.get(job), await mq.queue("orders", "later").get(job)]).toMatchObject([
+    null,
+    waiting,
+  ]);
+});
+
+it("names the option to use instead of one of another job queue", async () => {
+  const { topic, queue } = await start();
+  await expect(queue.send("", { delay: 1 } as never)).rejects.toThrow("delayMs");
+  await expect(queue.sendBatch([{ name: "a", data: 1 }] as never)).rejects.toThrow(
+    "value is missing",
+  );
+  expect(() =>
+    queue.worker({ concurrency: 1, limiter: {}, lockDuration: 1, attempts: 1 } as never),
+  ).toThrow(/worker\.run.*rate.*leaseMs.*maxTries/su);
+  const options = { name: "a", every: 1, pattern: "", tz: "" } as never;
+  await expect(topic.storeSchedule("", options)).rejects.toThrow(/everyMs.*cron.*timeZone/su);
+  await expect(topic.schedule("", options)).rejects.toThrow(/everyMs.*cron.*timeZone/su);
+  const job = await queue.send("", { keepResult: true });
+  await queue.cancel(job);
+  await expect(queue.result(job)).rejects.toThrow("canceled");
 });
 
 describe("a running job that is canceled", () => {

@@ -29,12 +29,16 @@ const ARGUMENTS = {
   handler: is.func,
 };
 
+/** What to use instead of an unknown option, by its name. */
+export type Remedies = Readonly<Record<string, string>>;
+
 /** Applies the defaults. Throws DT_MQ_OPTIONS with every problem of the options and of the other arguments. */
 export function resolveOptions<T extends object>(
   input: unknown,
   defaults: T,
   rules: Rules,
   others: Partial<Record<keyof typeof ARGUMENTS, unknown>> = {},
+  remedies?: Remedies,
 ): T {
   const problems: string[] = [];
   for (const name in others) {
@@ -47,6 +51,12 @@ export function resolveOptions<T extends object>(
     rules,
     problems,
   );
+  for (const name in remedies) {
+    const at = problems.indexOf(`${name}: unknown option`);
+    if (at >= 0) {
+      problems[at] += `; ${remedies[name]}`;
+    }
+  }
   checker.reject(problems);
   return options;
 }

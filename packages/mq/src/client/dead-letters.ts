@@ -1,5 +1,6 @@
 import { is } from "@dt/codec/internal";
 import type { BatchCodecs } from "../batch/compression.ts";
+import { JobHeader } from "../batch/job-headers.ts";
 import { decodeSummary } from "../command/describe.ts";
 import { decodeFetchReply, encodeFetch, PartOutcome } from "../command/fetch.ts";
 import { MqCommand } from "../command/numbers.ts";
@@ -10,7 +11,7 @@ import type { MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./consumer/received-message.ts";
-import { changeAll, JOB_CALL } from "./queue/queue-calls.ts";
+import { changeAll, JOB_CALL, QueueCalls, unlessLevel } from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { DeadLetterSender, readDeadLetter, type DeadLetter } from "./worker/dead-letter.ts";
 
@@ -88,25 +89,32 @@ export class DeadLetters {
     return null;
   }
 
+  /** Skips a debounced job that has a later version. It stays a dead letter. */
   async retry(topic: string, filter: DeadLetterFilter): Promise<number> {
     const sender = new DeadLetterSender(this.#channel, this.#topics, this.#codecs);
     // An empty request checks the permission and the feature level. An earlier leader would give the job to every queue.
     const check = memoize((groupId: number) => this.#call(MqCommand.markRetried, groupId, []));
     const groupsOf = memoize((name: string) => this.#groupsOf(name));
     const stored: StoredRun[] = [];
-    const sendBack = async (letter: DeadLetter): Promise<void> => {
+    const sendBack = async (letter: DeadLetter): Promise<boolean> => {
       const groupIds = await groupsOf(letter.from.topic);
       // The topic may have been recreated with fewer partitions.
       const partition = letter.from.partition % groupIds.length;
       const groupId = groupIds[partition] as number;
       await check(groupId);
+      if (await this.#isSuperseded(letter, groupId)) {
+        return false;
+      }
       stored.push({ ...(await sender.sendBack(letter, partition, groupId)), count: 1 });
+      return true;
     };
     try {
       for await (const [groupId, letters] of this.#pages(topic, filter)) {
         await check(groupId);
         const results = await Promise.allSettled(letters.map(sendBack));
-        const sent = letters.filter((_, at) => results[at]?.status === "fulfilled");
+        const sent = letters.filter(
+          (_, at) => results[at]?.status === "fulfilled" && results[at].value,
+        );
         await this.#call(MqCommand.markRetried, groupId, sent);
         const failed = results.find((result) => result.status === "rejected");
         if (failed !== undefined) {
@@ -138,6 +146,17 @@ export class DeadLetters {
       );
       return added.length;
     });
+  }
+
+  /** A server of an earlier version has no debounced jobs. */
+  async #isSuperseded({ message, from, queue }: DeadLetter, groupId: number): Promise<boolean> {
+    const { [JobHeader.unique]: unique, [JobHeader.id]: id } = message.headers;
+    if (queue === null || unique?.toString() !== "debounce") {
+      return false;
+    }
+    const calls = new QueueCalls(this.#channel, this.#topics, from.topic, queue);
+    const wanted = { id: id?.toString("base64") ?? "", offset: from.offset };
+    return (await calls.call(groupId, "superseded", wanted).catch(unlessLevel)) === true;
   }
 
   async *#pages(

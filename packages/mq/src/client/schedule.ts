@@ -4,7 +4,7 @@ import { checker, MqError } from "../errors.ts";
 import { Occurrence } from "../schedule/occurrence.ts";
 import { isAhead, rewind, startAt, Timetable, type Progress } from "../schedule/timetable.ts";
 import type { MqChannel } from "./channel.ts";
-import { NAME, resolveOptions } from "./check-options.ts";
+import { NAME, resolveOptions, type Remedies } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
@@ -31,6 +31,15 @@ const MAX_LATE_MS = 12 * 3_600_000;
 /** Timers do not follow the wall clock, so a long wait checks it repeatedly. */
 const CHECK_MS = 1000;
 const MAX_RETRY_MS = 30_000;
+
+export const SCHEDULE_REMEDIES: Remedies = {
+  every: "use everyMs, in a stored schedule",
+  pattern: "use cron",
+  tz: "use timeZone",
+  attempts: "set maxTries on the worker",
+  maxTries: "set it on the worker",
+  timeoutMs: "set it on the worker",
+};
 
 const DEFAULTS = {
   name: "",
@@ -81,7 +90,13 @@ export class Schedule implements AsyncDisposable {
     this.#topics = topics;
     this.#all = all;
     this.#topic = topic;
-    this.#options = resolveOptions(options, DEFAULTS, RULES, { topics: [topic] });
+    this.#options = resolveOptions(
+      options,
+      DEFAULTS,
+      RULES,
+      { topics: [topic] },
+      SCHEDULE_REMEDIES,
+    );
     checker.check({ name: this.#options.name, cron: this.#options.cron }, REQUIRED);
     this.#message = copyMessage(asJob(message, {}));
   }

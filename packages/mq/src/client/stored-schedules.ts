@@ -22,6 +22,7 @@ import type { MqChannel } from "./channel.ts";
 import { NAME, resolveOptions } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
 import { callAtLevel } from "./queue/queue-calls.ts";
+import { SCHEDULE_REMEDIES } from "./schedule.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
 
@@ -85,7 +86,13 @@ export class StoredSchedules {
    * its times change. An application can therefore call this at every start. Rejects with DT_MQ_OPTIONS or DT_MQ_SCHEDULE_LIMIT.
    */
   async set(input: MessageInput, options: StoredScheduleOptions): Promise<void> {
-    const { everyMs, priority, overlap, ...given } = resolveOptions(options, DEFAULTS, RULES);
+    const { everyMs, priority, overlap, ...given } = resolveOptions(
+      options,
+      DEFAULTS,
+      RULES,
+      {},
+      SCHEDULE_REMEDIES,
+    );
     const timing = everyMs === null ? given : { ...given, cron: intervalExpression(everyMs) };
     const problems =
       everyMs !== null && given.cron !== "" ? ["everyMs: cannot be combined with cron"] : [];

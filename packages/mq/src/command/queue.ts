@@ -147,6 +147,8 @@ export interface QueueOperations {
     JobList,
   ];
   findFinished: [JobName, JobList];
+  /** Whether the partition has a unique job with this id, in base64, after the offset. */
+  superseded: [{ readonly id: string; readonly offset: number }, boolean];
   /** Like `remove`, also for a running job. */
   cancel: [JobName, { count: number }];
   /** Like `prepare` with an index. It proves that every later leader knows debounced jobs. */
@@ -213,6 +215,7 @@ export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rul
     },
   ],
   findFinished: [inspectQueue, JOB_NAME],
+  superseded: [inspectQueue, { id: is.string, offset: OFFSET }],
   cancel: [changeJobs, JOB_NAME],
   prepareDebounce: [changeJobs, {}],
   cancelAhead: [changeJobs, { id: is.string }],
@@ -230,6 +233,7 @@ const NEWER_OPS: ReadonlySet<QueueOp> = new Set([
   "canceled",
   "listFinished",
   "findFinished",
+  "superseded",
   "cancel",
   "prepareDebounce",
   "cancelAhead",

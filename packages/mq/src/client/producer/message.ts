@@ -96,7 +96,10 @@ function findProblem(input: unknown): string | null {
   }
   for (const name in input) {
     if (name !== "value" && name !== "key" && name !== "headers" && MISPLACED.has(name)) {
-      return `.${name}: unknown option; a message has value, key, headers, partition, timestampMs and parent`;
+      const remedy = name.startsWith("delay")
+        ? "; to delay a job, pass delayMs to a typed topic's send or to asJob"
+        : "";
+      return `.${name}: unknown option; a message has value, key, headers, partition, timestampMs and parent${remedy}`;
     }
   }
   const { key, value, headers, partition, parent } = input as Record<keyof Message, unknown>;

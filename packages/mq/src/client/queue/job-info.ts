@@ -46,7 +46,8 @@ export function listedInfo(job: ListedJob, message: ReceivedMessage): JobInfo {
     state,
     id: headers[JobHeader.id]?.toString() ?? null,
     tries,
-    dueMs,
+    // The server does not read the timestamp of a message without headers.
+    dueMs: dueMs === 0 ? message.timestampMs : dueMs,
     priority: priorityOf(headers[JobHeader.priority]) ?? "normal",
     lastError,
     progress: parseNote(job.progress) ?? null,

@@ -113,7 +113,8 @@ const RETRY_MS = 500;
 /**
  * Inspects and controls one work queue. A job is named by its position, or by its id. Changes require
  * feature level 3. A change rejects with DT_RAFT_OUTCOME_UNKNOWN if it cannot tell its effect, and with
- * DT_MQ_QUEUE_UNKNOWN if the topic has queues, but not this one.
+ * DT_MQ_QUEUE_UNKNOWN if the topic has queues, but not this one. Reads do not check the name: a queue that does not exist yet
+ * shows the jobs that it would start with, which are all messages of the topic.
  */
 export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   readonly topic: string;
@@ -251,7 +252,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return this.#changeJob("runNow", await this.#refOf(job));
   }
 
-  /** Sends a dead job, or the dead letter of a failed one, back to the queue with a new position. For an unfinished job, it is `runNow`. */
+  /**
+   * Sends a dead job, or the dead letter of a failed one, back to the queue with a new position. For an unfinished job, it is `runNow`.
+   * Resolves with false for a dead debounced job if the topic has a later version of it.
+   */
   async retry(job: JobRef | string): Promise<boolean> {
     const ref = await this.#refOf(job);
     const hasFailed = ref !== null && "state" in ref && ref.state === "failed";

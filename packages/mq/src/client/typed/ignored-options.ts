@@ -22,27 +22,43 @@ const REMEDIES: ReadonlyMap<string, string> = new Map([
     "use topic.storeSchedule": ["repeat"],
     "use the queue setting keepFinishedMs": ["removeOnComplete", "removeOnFail"],
     "use priority": ["lifo"],
+    "it only continues a trace, and a parent job must wait for its steps itself": ["parent"],
     "use key and the queue setting keyConcurrency": ["group"],
     "use the worker option deadLetterTopic": ["deadLetter"],
   }).flatMap(([remedy, names]) => names.map((name) => [name, remedy] as const)),
 ]);
 
+const MESSAGE_FIELDS: ReadonlySet<string> = new Set(["key", "headers", "partition", "timestampMs"]);
+const UNKNOWN = "check its spelling, and that the arguments are send(value, options)";
+/** The names of ignored fields can come from a user's data, so their number is unbounded. */
+const MAX_WARNINGS = 100;
+
 const warned = new Set<string>();
 
 /** Emits a process warning, unless this process has emitted it before. */
 export function warnOnce(message: string): void {
-  if (!warned.has(message)) {
+  if (warned.size < MAX_WARNINGS && !warned.has(message)) {
     warned.add(message);
     process.emitWarning(message, "MqWarning");
   }
 }
 
-/** A send ignores unknown fields, so that a row of a database can be a message. These fields are probably meant as options. */
+/** A send ignores unknown fields. Rejecting them would break programs that send the rows of a database. */
 export function warnOfIgnored(fields: object): void {
   for (const name in fields) {
-    const remedy = REMEDIES.get(name);
-    if (remedy !== undefined && fields[name as keyof object] !== undefined) {
-      warnOnce(`the option ${name} is ignored; ${remedy}`);
+    const value: unknown = fields[name as keyof object];
+    const isUsed = name === "parent" ? isTraceParent(value) : MESSAGE_FIELDS.has(name);
+    if (!isUsed && value !== undefined) {
+      const remedy = REMEDIES.get(name);
+      warnOnce(
+        remedy === undefined
+          ? `the unknown option ${name} is ignored; ${UNKNOWN}`
+          : `the option ${name} is ignored; ${remedy}`,
+      );
     }
   }
+}
+
+function isTraceParent(value: unknown): boolean {
+  return value === null || (typeof value === "object" && "traceparent" in value);
 }

@@ -39,8 +39,9 @@ export interface QueueSendOptions extends Omit<Message, "value">, JobOptions, At
    * does not claim it again when it is retried. The header is `dt-unique`. Default: `id` deduplicates for
    * an hour.
    *
-   * `debounce` is like `replace`, but adds the job if the existing one is running. It starts when that one
-   * has finished. This requires feature level 4.
+   * `debounce` is like `replace`, but adds the job if the existing one is running. It starts when that attempt
+   * has ended, and replaces its retry. A dead version cannot be retried once a later one was sent. This requires
+   * feature level 4.
    */
   readonly unique?: "ignore" | "replace" | "debounce" | undefined;
   /** Stores the job's result or failure for `result`. The header is `dt-keep-result`. Default false. */

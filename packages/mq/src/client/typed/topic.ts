@@ -132,8 +132,9 @@ export class Topic<In, Out = In> {
     id,
     ...fields
   }: SendOptions & { readonly value: In }): Message {
-    warnOfIgnored(fields);
     const message = { ...fields, value: this.#format.encode(value) };
-    return copyMessage(asJob(message, { delayMs, tag, id } as JobOptions));
+    const job = asJob(message, { delayMs, tag, id } as JobOptions);
+    warnOfIgnored(fields);
+    return copyMessage(job);
   }
 }

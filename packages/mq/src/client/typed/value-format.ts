@@ -90,7 +90,8 @@ export class ValueFormat<In, Out> {
       throw this.#invalid([messageOf(cause)], null, { cause });
     }
     if (!isBytesInput(encoded)) {
-      throw this.#invalid(["does not encode to a string or a Uint8Array"], null);
+      const missing = value === undefined ? "value is missing: undefined " : "";
+      throw this.#invalid([`${missing}does not encode to a string or a Uint8Array`], null);
     }
     return encoded;
   }

@@ -111,6 +111,16 @@ const RULES = {
   onUnreadable: is.nullable(is.func),
 };
 
+const REMEDIES = {
+  concurrency: "use worker.run(handler, { concurrency })",
+  limiter: "use queue.configure({ rate })",
+  lockDuration: "use leaseMs",
+  attempts: "use maxTries",
+  backoff: "use retryMs and maxRetryMs",
+  removeOnComplete: "use queue.configure({ keepFinishedMs })",
+  removeOnFail: "use queue.configure({ keepFinishedMs })",
+};
+
 let hasWarnedOfTries = false;
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */
@@ -125,7 +135,13 @@ export function resolveWorkerOptions(
       (topic) => typeof topic === "string" && !topics.includes(topic),
     ),
   );
-  const options = resolveOptions(input, DEFAULTS, { ...RULES, deadLetterTopic }, { queue, topics });
+  const options = resolveOptions(
+    input,
+    DEFAULTS,
+    { ...RULES, deadLetterTopic },
+    { queue, topics },
+    REMEDIES,
+  );
   const { onError } = input;
   if (input.maxTries !== undefined && options.deadLetterTopic === null && !hasWarnedOfTries) {
     hasWarnedOfTries = true;

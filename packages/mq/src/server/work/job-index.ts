@@ -65,6 +65,18 @@ export class JobIndex {
     return messages.findLast(isFinished)?.offset ?? null;
   }
 
+  /** Whether a unique job with the id follows the offset, in any state. */
+  async hasUniqueAfter(id: Uint8Array, after: number): Promise<boolean> {
+    const isLater = ({ offset, headers }: JobMessage): boolean =>
+      offset > after && headers.unique !== undefined;
+    const blocks = (): number[] => {
+      const first = Math.floor(Math.max(after, this.#state.startOffset) / BLOCK_MESSAGES);
+      const length = Math.ceil(this.#state.nextOffset / BLOCK_MESSAGES) - first;
+      return Array.from({ length }, (_, at) => first + at);
+    };
+    return (await this.#search(id, blocks, (found) => found.some(isLater))).some(isLater);
+  }
+
   #search(
     id: Uint8Array,
     blocks: () => number[],

@@ -230,6 +230,13 @@ export class JobLanes {
       : this.#running.get(id)?.offset;
   }
 
+  /** Whether a later version of a started job is unfinished. */
+  hasSuccessor(offset: number, jobs: { isUnfinished(offset: number): boolean }): boolean {
+    const id = this.#started.get(offset)?.id ?? null;
+    const latest = id === null ? undefined : this.#unique.get(id);
+    return latest !== undefined && latest > offset && jobs.isUnfinished(latest);
+  }
+
   /** Call at a job's first delivery. */
   start(offset: number, headers: JobHeaders, key: number): void {
     const id = uniqueIdOf(headers);

@@ -91,6 +91,10 @@ export class QueueOperations {
         return request.reply(encodeJson, await this.#outcomes.awaitCanceled(wanted));
       case "findFinished":
         return request.reply(encodeJobList, await this.#outcomes.findFinished(wanted));
+      case "superseded": {
+        const id = Buffer.from(wanted.id, "base64");
+        return request.reply(encodeJson, await this.#index.hasUniqueAfter(id, wanted.offset));
+      }
       case "listFinished": {
         using _memory = await reserve(LIST_BYTES);
         return request.reply(encodeJobList, await this.#outcomes.listFinished(wanted));

@@ -376,6 +376,11 @@ export class WorkPlan {
       // This is a retry of the request, or a renewal that it has overtaken.
       return kind === "postponed";
     }
+    if (kind !== "renewal" && this.lanes?.hasSuccessor(offset, this) === true) {
+      // A debounced job replaces an earlier version as soon as that one stops running.
+      this.drop(offset);
+      return true;
+    }
     const isPostponed = kind === "postponed" && this.control.isEnabled;
     if (isPostponed) {
       this.control.configure({});
