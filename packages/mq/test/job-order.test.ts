@@ -168,7 +168,10 @@ it.each([
           state === null ? {} : { pauseMs: delayMs, kind: state === "failed" ? undefined : state };
         expect(await settle([running.lease!], outcome)).toEqual([]);
         Object.assign(running, { state, lease: null, dueMs: Date.now() + delayMs });
-        model.end(state === null || running.isCanceled ? running : undefined);
+        const hasSuccessor = model.jobs.some(
+          ({ id, offset }) => id !== undefined && id === running.id && offset > running.offset,
+        );
+        model.end(state === null || running.isCanceled || hasSuccessor ? running : undefined);
       } else if (kind === "cancel" && job !== undefined) {
         expect(await queue.cancel(ref)).toBe(true);
         job.isCanceled = true;
