@@ -194,7 +194,7 @@ test("a node is ready when every shard has caught up, and the first calls wait f
     .toMatch(/DT_SERVICE_UNAVAILABLE.*shard 11 \(group 13\) is not running/u);
   await cluster.stop(2);
   await expect.poll(isReady).toContain("the config group has");
-  const waiting = expect(node.ready()).rejects.toThrow("it is closing");
+  const waiting = node.ready().catch(String);
   await cluster.stop(1);
-  await waiting;
+  expect(await waiting).toContain("it is closing");
 });

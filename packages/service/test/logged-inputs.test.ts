@@ -189,7 +189,7 @@ describe("state in memory", () => {
       methods: ({ write, read }) => ({
         join: write(z.string(), (line, name) => line.push(name)),
         first: read((line) => line[0]),
-        // oxlint-disable-next-line unicorn/no-array-sort -- The mistake: a read that changes the state.
+        // The mistake: a read that changes the state.
         sorted: read((line) => line.sort()),
       }),
     });
