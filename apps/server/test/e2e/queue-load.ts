@@ -40,8 +40,8 @@ class History {
     this.#events.push(event);
   }
 
-  /** Returns the checker's output. Throws if it finds a problem. */
-  check(): string {
+  /** Resolves with the checker's output. Rejects if it finds a problem. */
+  check(): Promise<string> {
     return runChecker("queue-histories", this.#events);
   }
 }

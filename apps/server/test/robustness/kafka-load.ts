@@ -55,7 +55,7 @@ export class KafkaLoad implements Workload {
         break;
       }
     }
-    expect(runChecker("queue-histories", this.#history)).toContain(" 0 problems");
+    expect(await runChecker("queue-histories", this.#history)).toContain(" 0 problems");
   }
 
   async #send(): Promise<void> {

@@ -50,7 +50,7 @@ export class KeyLoad implements Workload {
     for (const key of this.#keys) {
       await until(`the last value of ${key}`, () => this.#call(0, key, null));
     }
-    expect(runChecker("histories", this.#history)).toContain("linearizable");
+    expect(await runChecker("histories", this.#history)).toContain("linearizable");
   }
 
   /** Puts `value`, or gets the key if it is null. Returns whether the call succeeded. */

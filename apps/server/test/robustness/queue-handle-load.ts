@@ -94,7 +94,7 @@ export class QueueHandleLoad implements Workload {
     await expect.poll(status).toMatchObject(empty);
     await Promise.all(this.#results);
     await this.#close();
-    expect(runChecker("queue-histories", this.#history)).toContain(" 0 problems");
+    expect(await runChecker("queue-histories", this.#history)).toContain(" 0 problems");
   }
 
   async #send(
