@@ -262,6 +262,9 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     if (index > before) {
       APPLIED.index = index;
       core.step(APPLIED, nowMs, wallMs);
+    }
+    // A snapshot also moves the applied index, possibly past the entry whose digest is awaited.
+    if (index >= applies.holdIndex) {
       this.#parts.inspector.afterApply();
     }
     reads.queue.serve(applies.readableIndex);

@@ -1,7 +1,7 @@
 // What a state machine whose code changes between versions, such as that of dt/service, needs from its group.
 import { describe, expect, test } from "vitest";
 import { GroupCluster, ListMachine } from "./group-cluster.ts";
-import { items, started, write } from "./snapshot-cluster.test.kit.ts";
+import { compact, items, started, write } from "./snapshot-cluster.test.kit.ts";
 
 describe("a leader that announces long work", () => {
   async function announce(ms: number, workMs = 0) {
@@ -61,6 +61,18 @@ test("a follower that lacks an entry before the first replayable one gets a snap
   await cluster.start(3);
   await cluster.runUntil("the follower", () => items(cluster, 3).length === 6);
   expect(applied.flat()).toEqual(["new0"]);
+});
+
+test("a follower that awaits a digest continues after a snapshot has passed that entry", async () => {
+  const cluster = await started(3, {}, [3]);
+  const { group } = await cluster.leader();
+  await write(cluster, group, 5);
+  await compact(cluster, group);
+  await write(cluster, group, 1, "later");
+  await cluster.start(3);
+  const reply = cluster.node(3).group?.onInspect({ incarnation: 1, digestIndex: 2 });
+  await cluster.runUntil("the follower", () => items(cluster, 3).length === 6);
+  expect((await reply)?.digest).toBeUndefined();
 });
 
 test("a session keeps no declined result, so a retry of the call is applied", async () => {

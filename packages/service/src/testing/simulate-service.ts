@@ -189,7 +189,7 @@ class Run implements SimulationDriver<StateMachine> {
     }
   }
 
-  /** Restarts a node with a version, and waits until it has caught up. */
+  /** Restarts a node with a version, waits until it has caught up, and offers it the leadership. */
   async #restart(
     cluster: SimulatedCluster<StateMachine>,
     nodeId: number,
@@ -202,6 +202,17 @@ class Run implements SimulationDriver<StateMachine> {
       const machine = cluster.machineOf(nodeId);
       return machine !== null && this.replicas.of(machine).replica.progress.index >= index;
     });
+    // Most faults of a deploy show only while the new version leads the old one.
+    for (const id of cluster.nodeIds) {
+      cluster.run(id, (machine) => {
+        // Only the leader can transfer, and a fault may prevent it.
+        this.replicas
+          .of(machine)
+          .running?.group.transferLeadership(nodeId)
+          .catch(() => {});
+      });
+    }
+    await cluster.sleep(cluster.random.between(0.2, 3) * cluster.electionMs);
   }
 
   /** Waits until every node has applied the upgrade of a version, or the upgrade has failed, and then lets the version serve. */
