@@ -427,7 +427,12 @@ export class TopicAdmin {
       await extendQueues(this.#raft, name, [...entry.groups, ...groups], entry.groups.length);
     } catch (error) {
       // A permission on the topic covers the partitions only when its entry lists them. They get the settings then.
-      if (!isDenied(error)) {
+      if (isDenied(error)) {
+        return;
+      }
+      // The caller reports a topic that was deleted meanwhile.
+      const now = await this.#find(name);
+      if (now !== null && isSameTopic(now.entry, entry)) {
         await this.#discard(groups);
         throw error;
       }
