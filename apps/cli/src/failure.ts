@@ -114,6 +114,11 @@ export function adviceOn(error: unknown): string | null {
   ) {
     return "if the node uses TLS, pass the CA certificate with --tls-ca or DT_TLS_CA";
   }
+  if (error instanceof KvError && error.fault.code === "DT_KV_RELEASE_INVALID") {
+    // A violation of the schema starts with its release.
+    const isSchema = error.fault.problems.some((problem) => /^release \d+: /u.test(problem));
+    return `nothing was changed${isSchema ? "; print the schema with dt config schema NAMESPACE" : ""}`;
+  }
   return ADVICE[nameCall(error).code] ?? null;
 }
 
@@ -226,7 +231,6 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_KV_QUOTA: "delete keys, or ask an administrator to raise the quota: dt auth quota",
   DT_SERVER_RIGHTS_DENIED: "ask for the permission, or log in as one of the users in auth.admins",
   DT_KV_RELEASE_CONFLICT: "review the current state, then retry: dt config diff NAMESPACE",
-  DT_KV_RELEASE_INVALID: "nothing was changed; print the schema with dt config schema NAMESPACE",
   DT_KV_RELEASE_UNKNOWN: "list the releases: dt config history NAMESPACE",
   DT_KV_COMPACTED: "list the available revisions: dt kv history -r KEY",
   DT_KV_FUTURE_REVISION: "list the available revisions: dt kv history -r KEY",

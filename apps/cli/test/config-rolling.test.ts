@@ -1,8 +1,9 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { connect, connectSettings, Releases, type Rollout, type SettingsSchema } from "@dt/kv";
+import { RolloutDriver } from "@dt/kv/internal";
 import { startCluster } from "@dt/server";
 import { until } from "@dt/test-kit";
 import { afterAll, expect, it, onTestFinished } from "vitest";
@@ -119,13 +120,15 @@ it(
     });
     await listed("health", 1);
     expect((await publish("health --rolling", 2)).stderr).toMatch(
-      /a rejected the release: .*did not pass within 200ms: exit code 1/u,
+      /a rejected the release: DT_KV_SETTINGS_UNHEALTHY: .*did not pass within 200ms: exit code 1/u,
     );
     await listed("health", 1);
     await publish("health --healthy-for 1h --detach", 3);
     await listed("health", 1);
     await config("export health --out sick --format env");
-    expect((await config("rollout health --wait")).stderr).toContain("failed 3 times in a row");
+    expect((await config("rollout health --wait")).stderr).toContain(
+      "DT_KV_SETTINGS_UNHEALTHY: the health check failed 3 times in a row",
+    );
     await expect.poll(() => instance.stdout).toBe("1\n2\n1\n3\n1\n");
   },
   TEST_MS,
@@ -151,6 +154,43 @@ it(
       "a healthy release",
       async () => (await publish("hanging --wait", Date.now())).code === 0,
     );
+  },
+  TEST_MS,
+);
+
+it(
+  "holds a wave while a health check is pending or has failed",
+  async () => {
+    const server = createServer().listen(0, "127.0.0.1");
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, "listening");
+    const checks: ServerResponse[] = [];
+    server.on("request", (_, response) => checks.push(response));
+    const respond = async (status: number): Promise<void> => {
+      (await until("a check", () => checks.shift() ?? null)).writeHead(status).end();
+    };
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    await publish("held", 1);
+    exec(
+      `held --id a --health-url ${url} --health-interval 50ms --health-timeout 1h`,
+      "exec sleep 600",
+    );
+    await listed("held", 1);
+    await publish("held --healthy-for 1ms --detach", 2);
+    await respond(200);
+    await listed("held", 1);
+    // The clock of this driver runs fast, so only the health check can hold the wave.
+    let nowMs = 0;
+    const driver = new RolloutDriver(kv, "held", () => (nowMs += 15_000));
+    const instances = () => new Releases(kv, "held").instances();
+    expect(await instances()).toMatchObject([{ health: "waiting" }]);
+    await driver.step();
+    expect((await driver.step())?.rollout?.state).toBe("running");
+    await respond(500);
+    await expect.poll(instances).toMatchObject([{ health: "failing" }]);
+    expect((await driver.step())?.rollout?.state).toBe("running");
+    await respond(200);
+    await expect.poll(() => rolloutOf("held")).toMatchObject({ state: "done" });
   },
   TEST_MS,
 );

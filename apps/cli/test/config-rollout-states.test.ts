@@ -1,4 +1,6 @@
 // Each command that changes an assignment, in each state of a rollout.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { connect, Releases } from "@dt/kv";
 import { pollRecordKey, recordPolls, ReleaseKeys, RolloutDriver } from "@dt/kv/internal";
 import { startCluster } from "@dt/server";
@@ -66,31 +68,80 @@ async function assignmentOf(releases: Releases): Promise<string> {
 
 await until("leases", () => prepare("source", "done").catch(() => null));
 
-const COMMANDS: [line: string, running: string, failed: string, done: string][] = [
-  ["publish @ --from -", "4", "4", "4"],
-  ["publish @ --from - --label zone=lab", "2 4", "2 4", "3 4"],
-  ["publish @ --from - --healthy-for 1h --detach", "2 3*", "2 4*", "3 4*"],
-  ["promote source @ --percent 1", "2 4", "2 4", "3"],
-  ["rollback @", "2", "1", "2"],
-  ["rollback @ 1", "1", "1", "1"],
-  ["canary @ 1 --label zone=lab", "2 1", "2 1", "3 1"],
-  ["canary @ 3 --label zone=lab", "2 3 3*", "2 3", "3 3"],
-  ["canary @ 3 --percent 100", "2 3*", "2 3", "3 3"],
-  ["canary @ 3 --all", "3", "3", "3"],
-  ["gray @ 3 --label zone=lab", "2 3", "2 3", "3 3"],
-  ["delete @ --yes", "", "", ""],
-];
+const TO_ALL = "all instances get it now, without further waves or an automatic rollback";
+const SAME_VALUES = "all instances get its changes now with release 4, without further waves";
+const SELECTED = "only the selected instances have it";
+const RETURN = "its instances return to release 2";
+
+/** `warning` is what the command says when it ends the running rollout. The file `3.yaml` has the values of release 3. */
+const COMMANDS: [line: string, running: string, failed: string, done: string, warning?: string][] =
+  [
+    ["publish @ --from -", "4", "4", "4", "release 4 replaces it"],
+    ["publish @ --from 3.yaml", "4", "4", "3", SAME_VALUES],
+    ["publish @", "4", "2", "3", SAME_VALUES],
+    ["publish @ --from - --label zone=lab", "2 4", "2 4", "3 4", RETURN],
+    ["publish @ --from - --healthy-for 1h --detach", "2 3*", "2 4*", "3 4*"],
+    ["import @", "4", "4", "4", "release 4 replaces it"],
+    ["promote source @", "4", "4", "3", SAME_VALUES],
+    ["promote source @ --percent 1", "2 4", "2 4", "3", RETURN],
+    ["promote source @ --healthy-for 1h --detach", "2 3*", "2 4*", "3"],
+    ["rollback @", "2", "1", "2", "release 2 replaces it"],
+    ["rollback @ 1", "1", "1", "1", "release 1 replaces it"],
+    ["rollback @ 3", "3", "3", "3", TO_ALL],
+    ["canary @ 1 --label zone=lab", "2 1", "2 1", "3 1", RETURN],
+    ["canary @ 1 --all", "1", "1", "1", "release 1 replaces it"],
+    ["canary @ 3 --label zone=lab", "2 3 3*", "2 3", "3 3"],
+    ["canary @ 3 --label zone=lab --replace", "2 3", "2 3", "3 3", SELECTED],
+    ["canary @ 3 --percent 100", "2 3*", "2 3", "3 3"],
+    ["canary @ 3 --percent 0.0001", "2 3", "2 3", "3 3", SELECTED],
+    ["canary @ 3 --all", "3", "3", "3", TO_ALL],
+    ["canary @ 3 --all --healthy-for 1h --detach", "2 3*", "2 3*", "3"],
+    ["gray @ 3 --label zone=lab", "2 3", "2 3", "3 3", SELECTED],
+    ["gray @ 3 --percent 100", "2 3*", "2 3", "3 3"],
+    ["gray @ 3 --all", "3", "3", "3", TO_ALL],
+    ["delete @ --yes", "", "", ""],
+  ];
+writeFileSync(join(cwd, "3.yaml"), "n: 3");
 
 describe.each(["running", "failed", "done"] as const)("when a rollout is %s", (state) => {
-  it.each(COMMANDS)("%s", async (line, running, failed, done) => {
-    const namespace = `${state}-${COMMANDS.findIndex(([each]) => each === line)}`;
+  it.each(COMMANDS)("%s", async (...[line, running, failed, done, warning = ""]) => {
+    const namespace = `${state}${COMMANDS.findIndex(([each]) => each === line)}`;
     const releases = await prepare(namespace, state);
+    mkdirSync(join(cwd, namespace));
+    writeFileSync(join(cwd, namespace, `${namespace}.yml`), "n: 9");
     const { stderr } = await config(line.replace("@", namespace));
     const expected = { running, failed, done }[state];
     expect(await assignmentOf(releases)).toBe(expected);
     const isEnded = state === "running" && !expected.endsWith("*") && expected !== "";
-    expect(stderr.includes("this ends the rollout of release 3")).toBe(isEnded);
+    expect(stderr.includes(`this ends the rollout of release 3; ${warning}`)).toBe(isEnded);
   });
+});
+
+it("watches the instances that are added to a wave, and takes the release from them if it is narrowed", async () => {
+  const releases = await prepare("narrow", "running");
+  expect((await config("canary narrow --label zone=lab")).stdout).toBe(
+    "release 3 for wave 1 of 3, 3 for zone=lab, 2 for all others\n",
+  );
+  await config("canary narrow --percent 0.0001");
+  expect((await releases.state()).current?.rules).toEqual([{ release: 3, percent: 0.0001 }]);
+  await prepare("wide", "running");
+  expect((await config("canary wide --percent 100")).stdout).toContain("3 for 100 %");
+  expect((await config("rollout wide")).stdout).toContain("4 instances must run release 3");
+  expect((await config("history wide")).stdout).toMatch(
+    /gray \(canary\) .*\n.* publish 3 +3 for wave 1 of 3, /u,
+  );
+});
+
+it("tells apart the instances of a wave that a canary splits, and says who ended the rollout", async () => {
+  await prepare("split", "running");
+  expect((await config("publish split --from - --label zone=lab --author ann")).stdout).toContain(
+    "instances that move from release 3 to release 2 get:\n- n: 3\n+ n: 2\n" +
+      "instances that move from release 3 to release 4 get:\n- n: 3\n+ n: 9\n",
+  );
+  expect((await config("rollout split")).stdout).toMatch(
+    /ann ended the rollout of release 3 in wave 1 of 3 at .*, and assigned release 4 for zone=lab/u,
+  );
+  expect((await config("rollout split -o json")).stdout).toBe("null\n");
 });
 
 it("advises no rollback after an automatic one", async () => {

@@ -159,3 +159,37 @@ it("rereads the CA and the token while it runs", async () => {
   file("own.token", TOKEN);
   await expect.poll(() => watcher.stderr).toContain("has release 2");
 });
+
+it("names the permission that an instance of a profile lacks, and audits its rollback as the node's", async () => {
+  const publish = async (n: number, flags = ""): Promise<string> => {
+    await run("ci", `config draft team/app/qa n=${n}`);
+    return run("ci", `config publish team/app/qa${flags}`);
+  };
+  await publish(1);
+  await run("root", "auth grant editor read config/team/app");
+  await run("root", "auth grant editor write config/team/app/instances");
+  const env = {
+    DT_ENDPOINTS: cluster.endpoints,
+    DT_TLS_CA: "ca.crt",
+    DT_USER: "ann",
+    DT_PASSWORD_FILE: file("instance.password", "ann"),
+  };
+  const words = "config exec team/app/qa --no-cache --timeout 60000 -- sh -c".split(" ");
+  const script = 'echo "$N"; [ "$N" = 4 ] && exit 9; exec sleep 600';
+  const instance = new DtProcess([...words, script], { cwd: directory, env });
+  const permission = "write permission on config/team/app/qa/instances";
+  await expect.poll(() => instance.stderr).toContain(permission);
+  const rejected = await publish(2, " --rolling");
+  expect(rejected).toContain(permission);
+  expect(rejected).not.toContain("schema");
+  await publish(2);
+  await expect.poll(() => instance.stdout).toContain("2");
+  await run("root", "auth grant editor write config/team/app/qa/instances");
+  await publish(3);
+  await expect.poll(() => run("ci", "config who team/app/qa -o json")).toContain('"current"');
+  expect(instance.stderr.split(permission)).toHaveLength(2);
+  expect(await publish(4, " --rolling")).toContain("the previous release was restored");
+  await expect
+    .poll(() => run("root", "audit --action rollback --target team/app/qa"))
+    .toMatch(/^TIME.*\n\S+ +scram:node +rollback .* ok .*automatic.*\n$/u);
+});

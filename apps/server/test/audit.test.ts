@@ -152,11 +152,18 @@ test("a rollback by a failed wave is recorded as automatic", async () => {
     ),
   );
   await releases.replace(await releases.state(), new Map(), { author: "ci", rolling: {} });
-  await expect
-    .poll(() => linesOf(raft, { action: "rollback" }))
-    .toEqual([
-      "anonymous: rollback web ok release 1; automatic, because release 2 failed in wave 3",
-    ]);
+  const expected = [
+    "anonymous: rollback web ok release 1; automatic, because release 2 failed in wave 3",
+  ];
+  await expect.poll(() => linesOf(raft, { action: "rollback" })).toEqual(expected);
+  // A second driver attempts the same step.
+  const key = "config/web/current";
+  const value = JSON.stringify((await releases.state()).current);
+  await treeOf(raft).txn({
+    compare: [{ key, modRevision: 1 }],
+    success: [{ op: "put", key, value }],
+  });
+  expect(await linesOf(raft, { action: "rollback" })).toEqual(expected);
 });
 
 test("a change of the members is recorded, and the records survive the leader", async () => {

@@ -68,7 +68,7 @@ export type KvFault =
         | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
     }
-  /** The local settings file is unusable, the settings fail their schema, the cluster is unavailable, or a namespace does not exist. */
+  /** The local settings file is unusable, the settings fail their schema or a health check, the cluster is unavailable, or a namespace does not exist. */
   | {
       readonly code:
         /**
@@ -90,7 +90,12 @@ export type KvFault =
          * A namespace was deleted or never existed.
          * Remedy: Check its name and the `releases` option, or publish it.
          */
-        | "DT_KV_SETTINGS_MISSING";
+        | "DT_KV_SETTINGS_MISSING"
+        /**
+         * The command of `dt config exec` failed its health check with a new release.
+         * Remedy: Check the command's log, then fix the release or the `--health-*` options.
+         */
+        | "DT_KV_SETTINGS_UNHEALTHY";
       readonly problems: readonly string[];
     };
 

@@ -26,6 +26,7 @@ export {
   type Loading,
   type SettingsContent,
   type SettingsLoader,
+  type Wave,
 } from "./settings/settings-loader.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
 export { changedValuesIn, valueAt } from "./store/query/values-in.ts";

@@ -182,7 +182,39 @@ it("tolerates maxFailures instances, but needs a healthy one", async () => {
   await fleet.report([first], 2, "no");
   expect(await fleet.step()).toMatchObject({ state: "running" });
   await fleet.report([second], 2, "no");
-  expect(await fleet.step()).toMatchObject({ state: "failed" });
+  expect((await fleet.step())?.problems.at(-1)).toBe(
+    "0 of 2 instances of the wave remain; a wave needs one healthy instance, however many failures are allowed",
+  );
+});
+
+it.each(["waiting", "failing"])(
+  "lets no other instance stand in for one whose health is %s",
+  async (health) => {
+    const fleet = new Fleet(health, 1);
+    const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS });
+    await fleet.report([id, "joined"], 2);
+    const record = { format: 1, ...instanceOf(id), release: 2, problem: null, timeMs: 0, health };
+    await kv.put(fleet.keyOf(id), JSON.stringify(record), {
+      lease: await kv.leases.grant(HOUR_MS),
+    });
+    await fleet.step();
+    expect(await fleet.step(HOUR_MS + 60_000)).toMatchObject({ state: "running" });
+    expect((await fleet.step(HOUR_MS))?.problems).toEqual([
+      `${id} did not pass its health check in time`,
+    ]);
+  },
+);
+
+it("counts an instance that has joined the wave, and leaves the rollback to the leader at first", async () => {
+  const fleet = new Fleet("standby", 1);
+  await fleet.report(await fleet.roll({}), 2, "no");
+  await fleet.report(["joined"], 2);
+  const standby = new RolloutDriver(kv, "standby", () => fleet.nowMs, true);
+  expect((await standby.step())?.rollout?.state).toBe("running");
+  fleet.nowMs += 5000;
+  expect((await standby.step())?.rollout?.problems.at(-1)).toBe(
+    "1 of 2 instances of the wave remain",
+  );
 });
 
 it("fails a wave as soon as an instance has restarted twice", async () => {
@@ -239,7 +271,7 @@ it("rejects a rollout that it cannot check, and ends one at any other change", a
 
 it("lets an application reject its release, also across a restart", async () => {
   const directory = mkdtempSync(join(tmpdir(), "dt-rollout-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  onTestFinished(() => rmSync(directory, { recursive: true, maxRetries: 5 }));
   const fleet = new Fleet("library", 0);
   await fleet.publish(1);
   const options = {

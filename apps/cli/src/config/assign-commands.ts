@@ -112,18 +112,26 @@ export async function assignCanary(
       : error;
   }
   if (options.replace === undefined) {
-    warnOfReplaced(context.terminal, canaryAssignment(current, { release, only }), next);
+    warnOfReplaced(context.terminal, current, canaryAssignment(current, { release, only }), next);
   }
   await assign(context, namespace, seen, next, options, only);
 }
 
-function warnOfReplaced({ stderr }: Terminal, widened: Assignment, replaced: Assignment): void {
+function warnOfReplaced(
+  { stderr }: Terminal,
+  { rollout, rules }: ReleaseChange,
+  widened: Assignment,
+  replaced: Assignment,
+): void {
   const lost = widened.rules.filter(
     (rule) => !replaced.rules.some((each) => isDeepStrictEqual(each, rule)),
   );
   const [first] = lost;
   if (first !== undefined) {
-    const whom = lost.map(describeTarget).join("; ");
+    const wave = rollout?.state === "running" ? rules[0] : undefined;
+    const whom = lost
+      .map((rule) => (rule === wave ? "the current wave" : describeTarget(rule)))
+      .join("; ");
     warn(
       stderr,
       `dt: warning: gray takes release ${first.release} from ${whom}; to add instances, pass --no-replace or use dt config canary\n`,
@@ -143,27 +151,28 @@ async function assign(
   const preview = await readReleases(context, namespace, options, (releases) =>
     releases.preview(seen, next, options),
   );
+  // A second rollout is rejected, and ends nothing.
+  const isRollout = options.rolling === true && next.release !== seen.current?.release;
   await printPreview(
     terminal,
     terminal.stderr,
-    options.rolling === true ? { ...preview, endedRollout: undefined } : preview,
+    isRollout ? { ...preview, rolloutWarning: undefined } : preview,
   );
+  // A percentage that the user has given is shown as such, even if it widens a wave.
+  const isPercent = only?.percent !== undefined && Object.keys(only).length === 1;
+  const planned = { ...preview.assignment, rollout: isPercent ? undefined : preview.rollout };
   const details = { audiences: audiencesJson(preview) };
   if (options.dryRun) {
     await printAssignment(
       terminal,
       "nothing was changed; it would be release ",
-      preview.assignment,
+      planned,
       options.output,
       details,
     );
     return;
   }
-  await confirm(
-    terminal,
-    `release ${describeAssignment(preview.assignment)} in ${namespace}`,
-    options.yes,
-  );
+  await confirm(terminal, `release ${describeAssignment(planned)} in ${namespace}`, options.yes);
   const rolling = rollingOf(options);
   if (rolling !== undefined) {
     await warnOfOldLeader(context, options, ROLLOUT_WARNING);
@@ -172,7 +181,7 @@ async function assign(
   const made = await changeReleases(context, namespace, options, (releases) =>
     releases.assign(seen, next, note),
   );
-  await printAssignment(terminal, "release ", made, options.output, details);
+  await printAssignment(terminal, "release ", isPercent ? planned : made, options.output, details);
   if (rolling === undefined) {
     await awaitRollout(
       context,
@@ -187,7 +196,7 @@ async function assign(
 function printAssignment(
   { stdout }: Terminal,
   label: string,
-  assignment: Assignment,
+  assignment: Assignment & Pick<ReleaseChange, "rollout">,
   output: OutputFormat,
   details: object = {},
 ): Promise<void> {

@@ -224,6 +224,13 @@ export function registerConfigCommands(program: Command, context: CliContext): v
 
   withRolling(withTarget(withNote(withConnectOptions(config.command("canary")))))
     .description("give a canary release to more instances, or promote it to all")
+    .addHelpText(
+      "after",
+      notes(
+        "`--rolling` and its options need `--all`. During a rollout, `--all` alone skips the remaining waves: all instances get " +
+          "the release at once, without an automatic rollback.",
+      ),
+    )
     .addArgument(NAMESPACE)
     .argument("[release]", "release number; default: the current canary release", positiveInteger)
     .option("--replace", "take the release from instances that these selectors do not match", false)
@@ -395,7 +402,11 @@ function withRolling(command: Command): Command {
       ),
     )
     .addOption(
-      implying("--max-failures <n>", "instances that may fail in a wave (default: 0)", count),
+      implying(
+        "--max-failures <n>",
+        "instances that may fail in a wave, if one stays healthy (default: 0)",
+        count,
+      ),
     )
     .option("--detach", "start the rolling release, and exit without following it");
 }

@@ -4,7 +4,7 @@
 //   Otherwise dt exits when the command exits, with the same code.
 // - During a rolling release, a later crash also rejects the release.
 // - With a health check, a new release must also pass it within `--health-start`. During a rolling release, three failed checks
-//   in a row reject it later too. At other times dt runs no checks.
+//   in a row reject it later too. A wave waits for a passing check after its healthy time. At other times dt runs no checks.
 // - dt does not run a rejected release again, even after its own restart, until the assignment or the command changes.
 // - If a new release fails at dt's own start, dt exits and keeps its local copy. With an explicit `--min-uptime`, it runs
 //   that copy instead.
@@ -15,7 +15,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { within } from "@dt/cluster/internal";
 import { ignore } from "@dt/codec/internal";
-import { LastingRejection, type Loading } from "@dt/kv/internal";
+import { LastingRejection, type Loading, type Wave } from "@dt/kv/internal";
 import { releaseVariables } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
@@ -46,6 +46,7 @@ interface ExecOptions extends FollowOptions, FileOptions, HealthOptions {
 }
 
 type Restore = (() => Promise<void>) | null;
+type Reject = (why: LastingRejection) => void;
 
 /** Runs a command with the settings in its environment, and exits with the command's exit code. */
 export async function execWithRelease(
@@ -100,7 +101,7 @@ class Supervisor {
   #running: RunningCommand | null = null;
   #variables: NodeJS.ProcessEnv = {};
   /** Rejects the running release. Set while that release is rolling out, if the command has run an earlier one. */
-  #reject: ((reason: string) => void) | null = null;
+  #reject: Reject | null = null;
   #hasChanged = false;
   /** The exit code of a crash that has rejected its release, until the command runs again. */
   #crashCode: number | null = null;
@@ -130,15 +131,15 @@ class Supervisor {
   }
 
   /** Rejects if the command cannot run with the release. It then runs with the previous one. */
-  async apply(
-    loaded: LoadedRelease,
-    loading: Loading,
-    reject: (reason: string) => void,
-  ): Promise<void> {
+  async apply(loaded: LoadedRelease, loading: Loading, reject: Reject): Promise<void> {
     if (this.#options.once === true && this.#running !== null) {
       return;
     }
+    const { wave } = loading;
     this.#monitoring.abort();
+    if (this.#health !== null) {
+      wave?.reportHealth("waiting");
+    }
     try {
       await this.#load(loaded, loading);
     } catch (error) {
@@ -149,13 +150,13 @@ class Supervisor {
     } finally {
       this.#isReverting = false;
     }
-    const revert = (reason: string): void => {
+    const revert = (why: LastingRejection): void => {
       this.#isReverting = true;
-      reject(reason);
+      reject(why);
     };
-    this.#reject = loading.isRolling && this.#hasChanged ? revert : null;
-    if (loading.isRolling && !this.#isStopping) {
-      void this.#monitor(revert);
+    this.#reject = wave !== undefined && this.#hasChanged ? revert : null;
+    if (wave !== undefined && !this.#isStopping) {
+      void this.#monitor(wave, revert);
     }
   }
 
@@ -165,23 +166,24 @@ class Supervisor {
     process.off("SIGHUP", ignore);
   }
 
-  async #monitor(reject: (reason: string) => void): Promise<void> {
+  async #monitor(wave: Wave, reject: Reject): Promise<void> {
     this.#monitoring = new AbortController();
     const problem =
-      (await this.#health?.untilUnhealthy(this.#variables, this.#monitoring.signal)) ?? null;
+      (await this.#health?.untilUnhealthy(this.#variables, wave, this.#monitoring.signal)) ?? null;
     if (problem !== null && !this.#isStopping) {
-      reject(problem);
+      reject(new LastingRejection(problem, "DT_KV_SETTINGS_UNHEALTHY"));
     }
   }
 
-  async #load(loaded: LoadedRelease, { isTrial, isRolling }: Loading): Promise<void> {
+  async #load(loaded: LoadedRelease, { isTrial, wave }: Loading): Promise<void> {
     const { prefix, signal } = this.#options;
     const variables = await variablesOf(loaded, prefix);
     this.#checkNotStopping();
     const restore = (await this.#file?.write(loaded)) ?? null;
     const running = this.#running;
     if (running === null) {
-      const isChecked = this.#health !== null && (isTrial || isRolling) && !this.#isReverting;
+      const isChecked =
+        this.#health !== null && (isTrial || wave !== undefined) && !this.#isReverting;
       await this.#launch(variables, restore, isChecked || (isTrial && this.#options.once !== true));
     } else if (restore !== null || !isDeepStrictEqual(variables, this.#variables)) {
       const action = signal === undefined ? "restarting" : `sending ${signal} to`;
@@ -273,7 +275,7 @@ class Supervisor {
       this.#health.untilHealthy(variables, checking.signal),
     ]).finally(() => checking.abort());
     if (typeof result === "string") {
-      throw new LastingRejection(result);
+      throw new LastingRejection(result, "DT_KV_SETTINGS_UNHEALTHY");
     }
     return result;
   }
@@ -306,7 +308,9 @@ class Supervisor {
       } else {
         this.#running = null;
         this.#crashCode = code;
-        this.#reject(`the command exited with code ${code} during the rollout`);
+        this.#reject(
+          new LastingRejection(`the command exited with code ${code} during the rollout`),
+        );
         this.#reject = null;
       }
     }, this.#exit.reject);

@@ -5,6 +5,7 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { ignore } from "@dt/codec/internal";
 import { KvClient, KvError, Settings, type Instance, type StoredValues } from "@dt/kv";
 import {
+  LastingRejection,
   mergeValues,
   type Loading,
   type SettingsContent,
@@ -33,7 +34,11 @@ export interface FollowOptions extends ConnectOptions, InstanceOptions {
 /** A program that runs releases. */
 export interface Follower extends Omit<SettingsLoader<void>, "load"> {
   /** Rejects the release if it fails. `reject` does so afterwards, and `apply` then gets the previous release. */
-  apply(release: LoadedRelease, loading: Loading, reject: (reason: string) => void): Promise<void>;
+  apply(
+    release: LoadedRelease,
+    loading: Loading,
+    reject: (why: LastingRejection) => void,
+  ): Promise<void>;
   /** Resolves when the program has ended. */
   readonly done: Promise<unknown>;
 }
@@ -81,7 +86,7 @@ export async function followRelease(
       if (isDone) {
         throw new Error("the instance is stopping");
       }
-      return follower.apply(loaded, loading, (reason) => settings.reject(reason));
+      return follower.apply(loaded, loading, (why) => settings.rejectWith(why));
     });
     applying = applied.catch(ignore);
     await applied.catch((error: unknown) => Promise.reject(rejection(error)));
@@ -93,6 +98,11 @@ export async function followRelease(
       warn(terminal.stderr, `dt: warning: ${printable(message)}\n`);
     }
   };
+  const onUnlisted = (key: string): void =>
+    warn(
+      terminal.stderr,
+      `dt: warning: this login lacks write permission on ${printable(key)}, so dt config who, --wait and --rolling do not see this instance\n`,
+    );
   const settingsOptions = {
     schema: ANY,
     namespace: [...options.base, namespace],
@@ -104,7 +114,7 @@ export async function followRelease(
   };
   await withClient(context, options, async (client) => {
     const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
-    settings = new Settings(tree, settingsOptions, { ...follower, load });
+    settings = new Settings(tree, settingsOptions, { ...follower, load, onUnlisted });
     // During an outage, no socket keeps the process alive.
     const timer = setInterval(ignore, KEEP_ALIVE_MS);
     const starting = settings.start();
@@ -141,9 +151,10 @@ export function instanceOf({ id, label, address }: InstanceOptions): Partial<Ins
 }
 
 function rejection(cause: unknown): KvError {
+  const code = (cause instanceof LastingRejection && cause.code) || "DT_KV_SETTINGS_INVALID";
   return cause instanceof KvError
     ? cause
-    : new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: [messageOf(cause)] }, { cause });
+    : new KvError({ code, problems: [messageOf(cause)] }, { cause });
 }
 
 /** The default name depends on the cluster and the instance, so that production never starts from a copy of staging. */

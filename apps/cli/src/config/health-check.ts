@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { errorCodeOf } from "@dt/codec/internal";
+import type { Wave } from "@dt/kv/internal";
 import { formatTime } from "../amount.ts";
 import { send } from "../running-command.ts";
 import type { Terminal } from "../terminal.ts";
@@ -21,6 +22,8 @@ export interface HealthOptions {
 export class HealthCheck {
   readonly #options: HealthOptions;
   readonly #terminal: Terminal;
+  /** The current wave, and the end of its healthy time for this instance. */
+  #wave = { id: "", endMs: 0 };
 
   constructor(options: HealthOptions, terminal: Terminal) {
     this.#options = options;
@@ -43,19 +46,36 @@ export class HealthCheck {
     return null;
   }
 
-  async untilUnhealthy(variables: NodeJS.ProcessEnv, signal: AbortSignal): Promise<string | null> {
-    for (let failures = 0; await this.#isDue(signal);) {
+  /** Reports the results to the wave. One check starts when the healthy time ends, even if the interval is longer. */
+  async untilUnhealthy(
+    variables: NodeJS.ProcessEnv,
+    wave: Wave,
+    signal: AbortSignal,
+  ): Promise<string | null> {
+    if (wave.id !== this.#wave.id) {
+      this.#wave = { id: wave.id, endMs: performance.now() + wave.healthyMs };
+    }
+    const { endMs } = this.#wave;
+    for (let failures = 0, isOver = false; await this.#isDue(signal, isOver ? Infinity : endMs);) {
+      isOver = performance.now() >= endMs;
       const problem = await this.#check(variables, signal);
+      if (signal.aborted) {
+        break;
+      }
+      wave.reportHealth(problem === null ? (isOver ? undefined : "waiting") : "failing");
       failures = problem === null ? 0 : failures + 1;
-      if (failures === FAILURES && !signal.aborted) {
+      if (failures === FAILURES) {
         return `the health check failed ${FAILURES} times in a row: ${problem}`;
       }
     }
     return null;
   }
 
-  #isDue(signal: AbortSignal): Promise<boolean> {
-    return pause(this.#options.healthInterval, true, { signal }).catch(() => false);
+  #isDue(signal: AbortSignal, latestMs: number = Infinity): Promise<boolean> {
+    const leftMs = Math.max(0, Math.ceil(latestMs - performance.now()));
+    return pause(Math.min(this.#options.healthInterval, leftMs), true, { signal }).catch(
+      () => false,
+    );
   }
 
   /** Every reader of the namespace sees the result, so it quotes neither the URL nor any output. */

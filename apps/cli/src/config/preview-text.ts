@@ -11,10 +11,14 @@ const SHOWN_NAMES = 20;
 export async function printPreview(
   { stderr }: Terminal,
   stream: Terminal["stdout"],
-  { assignment, audiences, canaryKeys, unmatched, violations, endedRollout }: Preview,
+  { audiences, canaryKeys, unmatched, violations, rolloutWarning }: Preview,
 ): Promise<void> {
-  for (const { from, changes } of audiences) {
-    const heading = `instances with ${releaseName(from)} get${changes.length === 0 ? " no changes" : ":"}\n`;
+  const isSplit = new Set(audiences.map(({ from }) => from)).size < audiences.length;
+  for (const { from, to, changes } of audiences) {
+    const who = isSplit
+      ? `that move from ${releaseName(from)} to ${releaseName(to)}`
+      : `with ${releaseName(from)}`;
+    const heading = `instances ${who} get${changes.length === 0 ? " no changes" : ":"}\n`;
     await print(stream, `${audiences.length > 1 ? heading : ""}${describeValues(changes)}`);
   }
   if (violations.length > 0) {
@@ -25,14 +29,8 @@ export async function printPreview(
   if (canaryKeys.length > 0) {
     warnings.push(`this spreads the changes of the canary release: ${listNames(canaryKeys)}`);
   }
-  if (endedRollout !== undefined) {
-    const isKept = [assignment, ...assignment.rules].some(
-      ({ release }) => release === endedRollout,
-    );
-    const effect = isKept
-      ? "it stays assigned, and is no longer rolled back automatically"
-      : "its instances lose it";
-    warnings.push(`this ends the rollout of release ${endedRollout}; ${effect}`);
+  if (rolloutWarning !== undefined) {
+    warnings.push(rolloutWarning);
   }
   const lines = [
     ...(moves.length === 0 ? ["no running instance moves"] : moves),

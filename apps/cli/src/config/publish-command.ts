@@ -161,7 +161,7 @@ function plan(
       namespace,
       seen,
       // A second rollout is rejected, and ends nothing.
-      preview: isRolling ? { ...preview, endedRollout: undefined } : preview,
+      preview: isRolling ? { ...preview, rolloutWarning: undefined } : preview,
       changes: changed?.changes ?? [],
       lost: changed === undefined ? [] : await findLostFormats(releases, preview, values),
       rollingRelease: isResumed ? rollout.release : null,

@@ -15,6 +15,7 @@ import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
 import { warnOfOldLeader } from "../client/old-leader.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, printable, warn } from "../terminal.ts";
+import { describeAssignment } from "./release-text.ts";
 import { checkExists, readReleases } from "./with-releases.ts";
 
 const STEP_MS = 1000;
@@ -55,7 +56,9 @@ export async function showRollout(
     rollout = await followRollout(context, namespace, rollout.release, options);
   }
   const text =
-    rollout === undefined ? "the last change was not a rolling release" : describe(rollout);
+    rollout === undefined
+      ? await readReleases(context, namespace, options, describeEarlier)
+      : describe(rollout);
   const problems = rollout?.problems.map((problem) => `  ${printable(problem)}\n`).join("") ?? "";
   await print(
     context.terminal.stdout,
@@ -63,9 +66,28 @@ export async function showRollout(
   );
 }
 
+/** Says how the most recent rollout in the history ended. */
+async function describeEarlier(releases: Releases): Promise<string> {
+  const none = "the last change was not a rolling release";
+  const changes = (await releases.history()).flatMap((each) =>
+    each instanceof KvError ? [] : each,
+  );
+  const at = changes.findIndex((change) => change.rollout !== undefined);
+  const [rollout, next] = [changes[at]?.rollout, changes[at - 1]];
+  if (rollout === undefined || next === undefined) {
+    return none;
+  }
+  const { release, state, wave, waves } = rollout;
+  const ending =
+    state === "running"
+      ? `${printable(next.author)} ended the rollout of release ${release} in wave ${wave} of ${waves.length} at ${new Date(next.timeMs).toISOString()}, and assigned release ${describeAssignment(next)}`
+      : `before it, ${describe(rollout)}`;
+  return `${none}\n${ending}`;
+}
+
 /**
  * Reports each wave until all instances have the release. Throws DT_CLI_ROLLOUT if that fails. This also advances the
- * waves, which a leader of an earlier version or without `auth.self` does not.
+ * waves if the leader does not, because it has an earlier version or lacks `auth.self`.
  */
 export function followRollout(
   context: CliContext,
@@ -81,7 +103,7 @@ export function followRollout(
     }
   };
   const follow = async (tree: KvClient): Promise<Rollout | undefined> => {
-    const driver = new RolloutDriver(tree, namespace);
+    const driver = new RolloutDriver(tree, namespace, undefined, true);
     for (; ; await pause(STEP_MS)) {
       const change = await driver.step().catch((error: unknown) => {
         // A reader may follow a rollout, and another driver can repeat a step whose outcome is unknown.

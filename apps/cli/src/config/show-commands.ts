@@ -47,7 +47,7 @@ function changeRow(change: ReleaseChange | KvError): string[] {
   return [
     new Date(timeMs).toISOString(),
     printable(onBehalfOf === undefined ? author : `${author} (for ${onBehalfOf})`),
-    kind === "publish" ? `publish ${newest}` : kind,
+    kind === "publish" ? `publish ${newest}` : kind.replace("gray", "gray (canary)"),
     describeAssignment(change),
     printable(comment),
   ];

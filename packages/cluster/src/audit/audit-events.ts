@@ -108,6 +108,11 @@ function assignmentEvent(target: string, change: Readonly<Record<string, unknown
   return { action, target, detail: parts.join("; ") };
 }
 
+/** Whether the event ends a rollout. Several drivers may attempt that step, and all but one are rejected. */
+export function isAutomatic({ action, detail }: AuditEvent): boolean {
+  return (action === "rollback" || action === "promote") && detail.includes("; automatic, ");
+}
+
 /** The events of one request to the cluster metadata. The groups of a topic count as part of it. */
 export function metadataEvents(writes: readonly ObservedWrite[]): AuditEvent[] {
   const events: AuditEvent[] = [];

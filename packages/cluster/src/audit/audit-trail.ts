@@ -1,6 +1,7 @@
 // What the audit trail records:
 // - The user is the login that the server has verified, on every port. `--author` has no effect on it.
 // - A record is replicated before its change. Its outcome is `ok`, `rejected`, or `unknown` if the leader failed meanwhile.
+// - The record of an automatic rollback or promotion is removed if another driver has taken that step first.
 // - Records contain no values of keys. They are part of a backup, and remain when their namespace is deleted.
 // - The cluster keeps the newest 100,000 records for `audit.retentionDays`. The leader also logs each one, with the
 //   component `audit`.
@@ -24,7 +25,7 @@ import { type Logger, type Proposal, RaftError, type RaftGroup } from "@dt/raft"
 import type { AuthIdentity, IncomingRequest, PeerInfo } from "@dt/rpc";
 import { nameOf } from "../acl/acl-guard.ts";
 import { onBehalfOf } from "../node/node-client.ts";
-import { metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
+import { isAutomatic, metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
 import { AUDIT, type AuditEvent, auditKey, type AuditRecord } from "./audit-record.ts";
 
 const MAX_RECORDS = 100_000;
@@ -109,6 +110,13 @@ export class AuditTrail {
       return rejection;
     }
     return (isApplied) => {
+      if (isApplied === false && events.every(isAutomatic)) {
+        this.#propose(
+          Array.from(records.keys(), (key) => ({ op: "delete", key })),
+          this.#logFailure,
+        );
+        return;
+      }
       const outcome = isApplied === null ? "unknown" : isApplied ? "ok" : "rejected";
       records.forEach((record) => logger.info({ ...record, outcome }, "audit record"));
       if (isApplied !== null) {

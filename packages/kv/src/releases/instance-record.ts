@@ -23,13 +23,15 @@ export interface Running {
 /** What an instance always reports. */
 export type InstanceTraits = Instance & Pick<InstanceReport, "formats">;
 
-/** Maintains the record that reports this instance's release. Without write permission, no record is written. */
+/** Maintains the record that reports this instance's release. Without write permission, it calls `onDenied` once and writes nothing. */
 export class InstanceRecord {
   readonly #kv: KvClient;
   readonly #keys: ReleaseKeys;
   readonly #instance: InstanceTraits;
   readonly #signal: AbortSignal;
+  #onDenied: ((key: string) => void) | undefined;
   #running: Running | null = null;
+  #health: InstanceReport["health"];
   #sinceMs = 0;
   #isCurrent = true;
   #isWriting = false;
@@ -38,11 +40,18 @@ export class InstanceRecord {
   #lease: HeldLease | null = null;
 
   /** The record is deleted when the signal is aborted. */
-  constructor(kv: KvClient, namespace: string, instance: InstanceTraits, signal: AbortSignal) {
+  constructor(
+    kv: KvClient,
+    namespace: string,
+    instance: InstanceTraits,
+    signal: AbortSignal,
+    onDenied?: (key: string) => void,
+  ) {
     this.#kv = kv;
     this.#keys = new ReleaseKeys(namespace);
     this.#instance = instance;
     this.#signal = signal;
+    this.#onDenied = onDenied;
     signal.addEventListener("abort", () => this.#remove(), { once: true });
   }
 
@@ -51,6 +60,16 @@ export class InstanceRecord {
       this.#running = running;
       this.#sinceMs = Date.now();
       this.#renew();
+    }
+  }
+
+  /** Keeps the record's `timeMs`, so the healthy time of a wave does not start again. */
+  reportHealth(health: InstanceReport["health"]): void {
+    if (health !== this.#health) {
+      this.#health = health;
+      if (this.#running !== null) {
+        this.#renew();
+      }
     }
   }
 
@@ -74,11 +93,18 @@ export class InstanceRecord {
       try {
         const { id } = await this.#hold();
         const key = `${this.#keys.instances}/${id.toString(16).padStart(16, "0")}`;
-        const record = { ...this.#instance, ...this.#running, timeMs: this.#sinceMs };
+        const record = {
+          ...this.#instance,
+          ...this.#running,
+          health: this.#health,
+          timeMs: this.#sinceMs,
+        };
         await this.#kv.put(key, toRecord(record), { lease: id });
       } catch (error) {
         if (error instanceof KvError && error.code === "DT_KV_DENIED") {
           this.#remove();
+          this.#onDenied?.(this.#keys.instances);
+          this.#onDenied = undefined;
           break;
         }
         this.#isCurrent = false;

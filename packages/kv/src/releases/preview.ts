@@ -8,7 +8,7 @@ import {
   type Instance,
 } from "./canary-rule.ts";
 import type { ReleaseState } from "./release-state.ts";
-import type { RollingAssignment } from "./rollout.ts";
+import type { RollingAssignment, Rollout } from "./rollout.ts";
 import { maskChanges } from "./secrets.ts";
 import { diffValues, type StoredValues, type ValueChange } from "./stored-values.ts";
 
@@ -42,8 +42,12 @@ export interface Preview {
   readonly canaryKeys: readonly string[];
   /** The new or changed rules that match no running instance. */
   readonly unmatched: readonly CanaryRule[];
+  /** The running rollout, if it continues after the change. */
+  readonly rollout?: Rollout | undefined;
   /** The release whose running rollout the change ends. */
   readonly endedRollout?: number | undefined;
+  /** What becomes of that release, as a sentence for the user. */
+  readonly rolloutWarning?: string | undefined;
   /** The violations of the namespace's schema. If there are any, the change will be rejected. */
   readonly violations: readonly string[];
 }
@@ -89,8 +93,37 @@ export async function makePreview(input: PreviewInput): Promise<Omit<Preview, "v
     audiences,
     canaryKeys,
     unmatched,
-    ...(isEnding && { endedRollout: last.release }),
+    ...(rollout !== undefined && { rollout }),
+    ...(isEnding && {
+      endedRollout: last.release,
+      rolloutWarning: `this ends the rollout of release ${last.release}; ${await effectOn(last.release, before.release, input)}`,
+    }),
   };
+}
+
+/** Says who has the changes of the release `rolling` after its rollout has been ended. */
+async function effectOn(
+  rolling: number,
+  stable: number,
+  { assignment: { release, rules }, valuesOf }: PreviewInput,
+): Promise<string> {
+  const unwatched = "without further waves or an automatic rollback";
+  if (release === rolling) {
+    return `all instances get it now, ${unwatched}`;
+  }
+  if (rules.some((rule) => rule.release === rolling)) {
+    return `only the selected instances have it, as a canary release ${unwatched}`;
+  }
+  if (rules.length > 0) {
+    return `its instances return to release ${release}, unless a canary release selects them`;
+  }
+  const values = await valuesOf(rolling);
+  const replaced = new Set(diffValues(values, await valuesOf(release)).map(({ key }) => key));
+  const changed = diffValues(await valuesOf(stable), values);
+  const kept = changed.filter(({ key }) => !replaced.has(key)).length;
+  return kept === 0
+    ? `release ${release} replaces it`
+    : `all instances get ${kept < changed.length ? "some of " : ""}its changes now with release ${release}, ${unwatched}`;
 }
 
 /** Returns the changed keys that the draft does not edit. Only a canary release can be their origin. */

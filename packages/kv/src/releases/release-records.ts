@@ -88,6 +88,11 @@ export interface InstanceReport extends Instance {
   readonly rejected?: number | undefined;
   /** Set for an HTTP client that sent no ETag, and so may never ask again. A rolling release does not wait for it. */
   readonly isUnconfirmed?: boolean | undefined;
+  /**
+   * Set during a rollout by an instance with a health check, and keeps the wave from passing. It is `failing` if the latest
+   * check failed, and otherwise `waiting` until a check passes that started after the wave's healthy time.
+   */
+  readonly health?: "waiting" | "failing" | undefined;
   /** The formats, of `env` and `properties`, in which the instance reads the release. Earlier versions omit it. */
   readonly formats?: readonly string[] | undefined;
   /** When this status began, in milliseconds since the epoch. */
@@ -153,6 +158,7 @@ const INSTANCE: Shape<InstanceReport> = {
   release: isCount,
   problem: (value) => value === null || isText(value),
   rejected: optional(isCount),
+  health: optional(isText),
   formats: optional(isTexts),
   isUnconfirmed: optional((value) => typeof value === "boolean"),
   timeMs: isTime,

@@ -48,6 +48,7 @@ import {
   besideRollout,
   nextWave,
   planRollout,
+  withMembers,
   type RollingAssignment,
   type RollingOptions,
 } from "./rollout.ts";
@@ -302,7 +303,10 @@ export class Releases {
     rolling: RollingOptions | undefined,
   ): Promise<RollingAssignment> {
     if (rolling === undefined) {
-      return besideRollout(current, goal);
+      const { rollout: kept, ...next } = besideRollout(current, goal);
+      return kept === undefined
+        ? next
+        : withMembers(this.namespace, next, kept, followersOf(await this.instances()));
     }
     if (goal.rules.length > 0) {
       throw malformed("a rolling release goes to all instances, and cannot have selectors");
@@ -320,6 +324,7 @@ export class Releases {
     if (running.length === 0) {
       rejectViolations([
         `a rolling release needs instances that report their health, and ${this.namespace} has none`,
+        `an instance reports only if it has write permission on ${this.#keys.instances}`,
       ]);
     }
     return nextWave(this.namespace, current, rollout, running);

@@ -20,13 +20,18 @@ const MAX_PROBLEMS = 5;
 const MAX_PROBLEM_CHARACTERS = 500;
 /** An instance that starts again this often in one wave is in a crash loop. */
 const LOOP_RESTARTS = 2;
+/** How long a standby leaves a due step to the leader. The leader may need one more lease renewal to see a wave as healthy. */
+const STANDBY_MS = RECORD_TTL_MS / 2;
+const STANDBY_ROLLBACK_MS = 5000;
 
 /** What a driver has observed of one wave under one leader. Times are by its own clock. */
 interface Observed {
   readonly revision: number;
   readonly term: number | null;
   readonly startMs: number;
-  /** When each record was first seen with the release, by the record's lease and mod revision. */
+  /** Since when a step has been due, or null. */
+  dueMs: number | null;
+  /** When each record was first seen with the release, by the record's lease and `timeMs`. */
   readonly sinceMs: Map<string, number>;
   /** The leases of each instance's records, and how many it had when it was first seen. Each process has its own lease. */
   readonly starts: Map<
@@ -58,9 +63,17 @@ export class RolloutDriver {
   readonly #kv: KvClient;
   readonly #keys: ReleaseKeys;
   readonly #nowMs: () => number;
+  readonly #isStandby: boolean;
   #observed: Observed | null = null;
 
-  constructor(kv: KvClient, namespace: string, nowMs: () => number = () => performance.now()) {
+  /** A standby takes only the steps that the leader does not take, because the audit trail names the login that writes a step. */
+  constructor(
+    kv: KvClient,
+    namespace: string,
+    nowMs: () => number = () => performance.now(),
+    isStandby: boolean = false,
+  ) {
+    this.#isStandby = isStandby;
     this.#kv = kv;
     this.#keys = new ReleaseKeys(namespace);
     this.#nowMs = nowMs;
@@ -89,7 +102,14 @@ export class RolloutDriver {
     const revision = node.modRevision;
     if (this.#observed?.revision !== revision || this.#observed.term !== term) {
       const startMs = this.#nowMs();
-      this.#observed = { revision, term, startMs, sinceMs: new Map(), starts: new Map() };
+      this.#observed = {
+        revision,
+        term,
+        startMs,
+        dueMs: null,
+        sinceMs: new Map(),
+        starts: new Map(),
+      };
     }
     const observed = this.#observed;
     const listed = await listInstances(this.#kv, keys, node);
@@ -107,32 +127,43 @@ export class RolloutDriver {
         hasOthers && lacksEvidence(rollout, census)
           ? nextWave(keys.namespace, current, rollout, running, stopped)
           : failRollout(current, rollout, problems);
-      return this.#commit(current, revision, next);
+      return this.#commit(current, observed, next);
     }
-    const steady = members.filter(({ instance }) => !census.looping.has(instance.id));
-    if (!(await this.#isHealthy(rollout, steady, observed))) {
+    if (!(await this.#isHealthy(rollout, members, census, observed))) {
+      observed.dueMs = null;
       return current;
     }
-    return this.#commit(current, revision, nextWave(keys.namespace, current, rollout, running));
+    return this.#commit(current, observed, nextWave(keys.namespace, current, rollout, running));
   }
 
   /** The record of a crashed instance remains until it expires, so only a later renewal of its lease proves its health. */
   async #isHealthy(
     rollout: Rollout,
     members: readonly Member[],
+    { rejected, looping }: Census,
     { sinceMs, term }: Observed,
   ): Promise<boolean> {
     const nowMs = this.#nowMs();
     const candidates = new Map<bigint, { readonly id: string; readonly ageMs: number }>();
+    // An instance that has joined the wave later must not stand in for one of these.
+    const suspects = new Set([...rejected, ...looping]);
     for (const { node, instance } of members) {
-      if (node.lease !== undefined && isLoaded(instance)) {
-        const name = `${node.lease} ${node.modRevision}`;
+      const { id, health } = instance;
+      if (node.lease !== undefined && isLoaded(instance) && !looping.has(id)) {
+        const name = `${node.lease} ${instance.timeMs}`;
         sinceMs.set(name, sinceMs.get(name) ?? nowMs);
         const ageMs = nowMs - (sinceMs.get(name) ?? nowMs) - rollout.healthyMs;
-        if (ageMs > 0) {
-          candidates.set(node.lease, { id: instance.id, ageMs });
+        if (health === undefined && ageMs > 0) {
+          candidates.set(node.lease, { id, ageMs });
+        } else if (health === "failing" || ageMs > 0) {
+          suspects.add(id);
         }
+      } else if (health !== undefined) {
+        suspects.add(id);
       }
+    }
+    if (suspects.size > toleratedBy(rollout)) {
+      return false;
     }
     const leases = candidates.size < neededBy(rollout) ? [] : [...candidates.keys()];
     const healthy = new Set<string>();
@@ -152,10 +183,15 @@ export class RolloutDriver {
 
   async #commit(
     current: ReleaseChange,
-    modRevision: number,
+    observed: Observed,
     next: RollingAssignment,
   ): Promise<ReleaseChange> {
     const { release, state, wave, waves, problems } = next.rollout as Rollout;
+    observed.dueMs ??= this.#nowMs();
+    const standbyMs = state === "failed" ? STANDBY_ROLLBACK_MS : STANDBY_MS;
+    if (this.#isStandby && this.#nowMs() - observed.dueMs < standbyMs) {
+      return current;
+    }
     const [kind, comment] = (
       {
         running: ["gray", `wave ${wave} of ${waves.length}`],
@@ -167,7 +203,7 @@ export class RolloutDriver {
     const change = { ...current, ...next, change: number, kind, comment, timeMs: Date.now() };
     const value = toRecord(change);
     const { isSuccess } = await this.#kv.txn({
-      compare: [{ key: this.#keys.current, modRevision }],
+      compare: [{ key: this.#keys.current, modRevision: observed.revision }],
       success: [this.#keys.current, this.#keys.change(number)].map((key) => ({
         op: "put",
         key,
@@ -219,21 +255,30 @@ function problemsOf(
 ): string[] {
   const needed = neededBy(rollout);
   let problems: string[] = [];
-  if (new Set([...rejected, ...looping]).size > toleratedBy(rollout) || alive.size < needed) {
+  const failed = new Set([...rejected, ...looping]).size;
+  if (failed > toleratedBy(rollout) || alive.size < needed) {
+    const total = Math.max(rollout.instances, alive.size + failed);
+    const rule =
+      total <= toleratedBy(rollout)
+        ? "; a wave needs one healthy instance, however many failures are allowed"
+        : "";
     problems = [
       ...members
         .filter(({ instance }) => instance.status === "rejected")
         .map(({ instance }) => `${instance.id} rejected the release: ${instance.problem}`),
       ...[...looping].map((id) => `${id} keeps restarting`),
       ...gone.map((id) => `${id} stopped or restarted`),
-      `${alive.size} of ${rollout.instances} instances of the wave remain`,
-    ];
+    ].slice(0, MAX_PROBLEMS - 1);
+    problems.push(`${alive.size} of ${total} instances of the wave remain${rule}`);
   } else if (loaded.size < needed && elapsedMs > rollout.timeoutMs) {
     problems = [...alive]
       .filter((id) => !loaded.has(id))
       .map((id) => `${id} did not load the release in time`);
   } else if (elapsedMs > rollout.timeoutMs + rollout.healthyMs + 2 * RECORD_TTL_MS) {
-    problems = ["the instances of the wave keep restarting"];
+    problems = members
+      .filter(({ instance }) => instance.health !== undefined)
+      .map(({ instance }) => `${instance.id} did not pass its health check in time`);
+    problems = problems.length > 0 ? problems : ["the instances of the wave keep restarting"];
   }
   return problems
     .slice(0, MAX_PROBLEMS)

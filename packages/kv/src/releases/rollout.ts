@@ -102,17 +102,27 @@ export function nextWave(
   const percent =
     included === undefined || excluded === undefined ? 100 : shortestAbove(included, excluded);
   const next = { release, rules: [{ release: rollout.release, percent }, ...others] };
+  const wave = percent === 100 ? rollout.waves.length : at + 1;
+  return withMembers(namespace, next, { ...rollout, wave, stopped }, running);
+}
+
+/** Returns the assignment with a rollout that counts all instances to which it gives the release. */
+export function withMembers(
+  namespace: string,
+  next: Assignment,
+  rollout: Rollout,
+  running: readonly Instance[],
+): RollingAssignment {
   const members = running.filter(
     (each) => resolveRelease(namespace, next, each) === rollout.release,
   );
-  const wave = percent === 100 ? rollout.waves.length : at + 1;
-  const instances = new Set(members.map(({ id }) => id)).size;
-  return { ...next, rollout: { ...rollout, wave, instances, stopped } };
+  return { ...next, rollout: { ...rollout, instances: new Set(members.map(({ id }) => id)).size } };
 }
 
 /**
  * Returns what a manual change assigns while a rollout may be running. The rollout continues if the change only gives
- * its release to more instances. A canary of another release withdraws the waves, which nothing would watch any more.
+ * its release to more instances. Otherwise nothing watches that release any more, so only the instances that the change
+ * itself selects keep it.
  */
 export function besideRollout(
   current: RollingAssignment | null,
@@ -126,8 +136,9 @@ export function besideRollout(
   const others = rules.filter((rule) => rule.release !== rollout.release);
   const isKnown = (rule: CanaryRule): boolean =>
     current.rules.some((each) => isDeepStrictEqual(each, rule));
+  const selected = rules.filter((rule) => others.includes(rule) || !isKnown(rule));
   if (release !== current.release || !others.every(isKnown)) {
-    return { release, rules: rules.filter((rule) => others.includes(rule) || !isKnown(rule)) };
+    return { release, rules: selected };
   }
   const reached = current.rules[0]?.percent ?? 100;
   const wave = rules.find(
@@ -138,7 +149,7 @@ export function besideRollout(
       (rule.percent ?? 0) >= reached,
   );
   return wave === undefined
-    ? { release, rules }
+    ? { release, rules: rules.every(isKnown) ? rules : selected }
     : { release, rules: [wave, ...rules.filter((rule) => rule !== wave)], rollout };
 }
 

@@ -7,6 +7,7 @@ import { resolveRelease, type Instance } from "../releases/canary-rule.ts";
 import { ReleaseKeys } from "../releases/release-keys.ts";
 import { readChange, type Release } from "../releases/release-records.ts";
 import { Releases } from "../releases/releases.ts";
+import type { Wave } from "./settings-loader.ts";
 
 const RETRY_MS = 1000;
 
@@ -22,8 +23,8 @@ export interface LayerState {
   readonly schema: object | null;
   /** The namespace does not exist. An empty directory exists, and so does a namespace with a release for other instances. */
   readonly isMissing: boolean;
-  /** The release is in a rollout that has not finished. */
-  readonly isRolling?: boolean;
+  /** Set if the release is in a rollout that has not finished. */
+  readonly wave?: Pick<Wave, "id" | "healthyMs"> | undefined;
 }
 
 export type FollowLayer = () => AsyncIterable<LayerState>;
@@ -114,7 +115,10 @@ export async function* followPublished(
     const node = events.at(-1)?.node ?? null;
     const change = node === null ? null : readChange(current, node);
     const number = change === null ? 0 : resolveRelease(releases.namespace, change, instance);
-    const isRolling = change?.rollout?.state === "running" && change.rollout.release === number;
+    const wave =
+      change?.rollout?.state === "running" && change.rollout.release === number
+        ? { id: `${namespace} ${change.change}`, healthyMs: change.rollout.healthyMs }
+        : undefined;
     // Releases are immutable, so any replica that has reached the revision can serve the read.
     const anywhere = { stale: true, minRevision: revision };
     // A namespace that was deleted and created again reuses its release numbers.
@@ -137,7 +141,7 @@ export async function* followPublished(
       secrets,
       schema,
       isMissing: node === null,
-      isRolling,
+      wave,
     };
   }
 }

@@ -1,14 +1,22 @@
 import { createHash } from "node:crypto";
+import type { InstanceReport } from "../releases/release-records.ts";
 import { toEntries } from "../releases/stored-values.ts";
-import type { KeptSettings } from "./settings-file.ts";
+import type { KeptSettings, Rejection } from "./settings-file.ts";
 
 /** The values of each namespace, and the releases that they come from. */
 export type SettingsContent = Pick<KeptSettings, "layers" | "releases" | "secrets" | "schemas">;
 
+/** The wave of a rollout that includes this instance. */
+export interface Wave {
+  readonly id: string;
+  readonly healthyMs: number;
+  reportHealth(health: InstanceReport["health"]): void;
+}
+
 /** The circumstances in which content is loaded. */
 export interface Loading {
-  /** One of the releases is still rolling out. */
-  readonly isRolling: boolean;
+  /** Set if one of the releases is still rolling out. Of several waves, it is the shortest. */
+  readonly wave?: Wave | undefined;
   /** This is the start, and the local file has other content or a rejection. Success or failure changes the file. */
   readonly isTrial: boolean;
 }
@@ -24,11 +32,19 @@ export interface SettingsLoader<T> {
   readonly formats?: readonly string[];
   /** The process is not listed as an instance. */
   readonly isHidden?: boolean;
+  /** Called once for each namespace in which the instance is not listed, because it may not write `key`. */
+  readonly onUnlisted?: (key: string) => void;
 }
 
 /** The cause of a loader's error if the content must not be loaded again, as after `Settings.reject`. */
 export class LastingRejection extends Error {
   override readonly name = "LastingRejection" as const;
+  readonly code: Rejection["code"];
+
+  constructor(reason: string, code?: Rejection["code"]) {
+    super(reason);
+    this.code = code;
+  }
 }
 
 /** Identifies content in a rejection. */

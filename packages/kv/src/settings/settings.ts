@@ -14,6 +14,7 @@ import {
   LastingRejection,
   type SettingsContent,
   type SettingsLoader,
+  type Wave,
 } from "./settings-loader.ts";
 import type { SettingsOptions } from "./settings-options.ts";
 import type { SettingsSchema } from "./settings-schema.ts";
@@ -122,7 +123,7 @@ export class Settings<T> {
     const traits = formats.length === 0 ? instance : { ...instance, formats };
     this.#records =
       releases && loader?.isHidden !== true
-        ? namespaces.map((name) => new InstanceRecord(kv, name, traits, signal))
+        ? namespaces.map((name) => new InstanceRecord(kv, name, traits, signal, loader?.onUnlisted))
         : [];
   }
 
@@ -170,7 +171,15 @@ export class Settings<T> {
    */
   reject(reason: string): void {
     checker.check({ reason }, { reason: is.string });
-    this.#rejection = { hash: this.#hash(this.#content), reason };
+    this.rejectWith(new LastingRejection(reason));
+  }
+
+  /**
+   * Like `reject`, with an error code. It is for `dt config`, and can change in any release.
+   * @internal
+   */
+  rejectWith({ message: reason, code }: LastingRejection): void {
+    this.#rejection = { hash: this.#hash(this.#content), reason, code };
     void this.#load();
   }
 
@@ -289,15 +298,16 @@ export class Settings<T> {
     };
     this.#endOutage();
     clearTimeout(this.#retry);
-    const isRolling = states.some((state) => state.isRolling === true);
+    const wave = this.#waveOf(states);
     const rejection = this.#rejection;
     let value: T;
     try {
       if (rejection !== null && rejection.hash === this.#hash(content)) {
-        throw new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: [rejection.reason] });
+        const { code = "DT_KV_SETTINGS_INVALID", reason } = rejection;
+        throw new KvError({ code, problems: [reason] });
       }
       const isTrial = this.#current === null && this.#kept !== null && !isSame(this.#kept, content);
-      value = await this.#loader.load(content, { isRolling, isTrial });
+      value = await this.#loader.load(content, { wave, isTrial });
     } catch (error) {
       await this.#onFailure(asProblem(error), content);
       return;
@@ -312,15 +322,32 @@ export class Settings<T> {
     // A mistyped name must not replace the copy of the correct namespaces.
     const isMistyped = isAllMissing || (missing.length > 0 && this.#file?.isForeign === true);
     // A release replaces the copy only after it has passed all its waves.
-    if (!isMistyped && !(isRolling && (this.#kept !== null || this.#hasSaved))) {
+    if (!isMistyped && !(wave !== undefined && (this.#kept !== null || this.#hasSaved))) {
       await this.#save(this.#content);
     }
+  }
+
+  /** Also withdraws the health report in each namespace whose rollout has ended. */
+  #waveOf(states: readonly LayerState[]): Wave | undefined {
+    const rolling = this.#records.filter((_, i) => states[i]?.wave !== undefined);
+    for (const record of this.#records.filter((each) => !rolling.includes(each))) {
+      record.reportHealth(undefined);
+    }
+    const [shortest] = states
+      .flatMap(({ wave }) => wave ?? [])
+      .toSorted((a, b) => a.healthyMs - b.healthyMs);
+    return (
+      shortest && {
+        ...shortest,
+        reportHealth: (health) => rolling.forEach((record) => record.reportHealth(health)),
+      }
+    );
   }
 
   async #onFailure(problem: KvError, content: SettingsContent): Promise<void> {
     const hash = this.#hash(content);
     if (problem.cause instanceof LastingRejection) {
-      this.#rejection = { hash, reason: problem.cause.message };
+      this.#rejection = { hash, reason: problem.cause.message, code: problem.cause.code };
     }
     let mustRetry = this.#rejection?.hash !== hash;
     if (!mustRetry && this.#current !== null) {
@@ -344,7 +371,7 @@ export class Settings<T> {
   async #revert(content: SettingsContent): Promise<boolean> {
     try {
       if (content !== this.#content) {
-        const value = await this.#loader.load(content, { isRolling: false, isTrial: false });
+        const value = await this.#loader.load(content, { isTrial: false });
         this.#take(value, this.#source, content);
         this.#previous = null;
       }
@@ -412,14 +439,16 @@ export class Settings<T> {
       return;
     }
     const cause = this.problem ?? outage;
-    if (kept === null && cause?.code === "DT_KV_SETTINGS_INVALID") {
+    const isRejected =
+      cause?.code === "DT_KV_SETTINGS_INVALID" || cause?.code === "DT_KV_SETTINGS_UNHEALTHY";
+    if (kept === null && isRejected) {
       throw cause;
     }
     const from =
       kept === null
         ? "the defaults"
         : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
-    const loading = { isRolling: false, isTrial: this.#rejection !== null };
+    const loading = { isTrial: this.#rejection !== null };
     const value = await this.#loader
       .load(kept ?? NO_CONTENT, loading)
       .catch(async (error: unknown) => {
@@ -439,7 +468,7 @@ export class Settings<T> {
     }
     this.#take(value, kept === null ? "defaults" : "file", kept ?? NO_CONTENT);
     const problem = fallbackError(`using ${from}`, cause);
-    if (cause?.code === "DT_KV_SETTINGS_INVALID") {
+    if (isRejected) {
       this.#findRejected();
       this.#reportStatus(cause.message);
     }

@@ -135,7 +135,7 @@ export class ConfigRoutes {
       proposal.release === undefined ? { only: proposal.only } : assignmentOf(seen, proposal),
       { reveal },
     );
-    const { audiences, canaryKeys, unmatched, violations, endedRollout } = preview;
+    const { audiences, canaryKeys, unmatched, violations, rolloutWarning } = preview;
     const lost =
       proposal.release === undefined ? await findLostFormats(releases, preview, seen.values) : [];
     const rejected = lost.filter((each) => isRejected(each, "used"));
@@ -150,7 +150,7 @@ export class ConfigRoutes {
       violations: [...violations, ...rejected.map(({ message }) => message)],
       warnings: [
         ...lost.filter((each) => !rejected.includes(each)).map(({ message }) => message),
-        ...(endedRollout === undefined ? [] : [`this ends the rollout of release ${endedRollout}`]),
+        ...(rolloutWarning === undefined ? [] : [rolloutWarning]),
       ],
     };
   }
