@@ -293,6 +293,18 @@ test("secrets are masked in settings, previews, history and the key browser unti
   expect(await page.getByLabel("Value").inputValue()).toContain("hunter3");
 });
 
+test("a secret of the shared settings is masked in every view of an application, in any spelling", async () => {
+  await publish("shop/application", { a: "1" }, { secrets: ["api/secret-key"] });
+  await publish("shop/pay", { "api.secretKey": "hunter1" });
+  await draft("shop/pay", { API_SECRETKEY: "hunter2" });
+  const files = ['{"edit":"yaml"}', '{"download":"json"}'].map((file) => ({ file }));
+  for (const view of [{}, { other: '"shop/application"' }, ...files]) {
+    const path = `config/shop/pay?${new URLSearchParams(view).toString()}`;
+    expect((await call(path)).body).not.toContain("hunter");
+    expect((await call(`${path}&reveal`)).body).toContain("hunter1");
+  }
+});
+
 test("editing keeps the line endings of keys and settings", async () => {
   const [before, typed, after] = [
     "a\r\nb\nc\rd\r\n",

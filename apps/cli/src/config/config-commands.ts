@@ -186,7 +186,8 @@ export function registerConfigCommands(program: Command, context: CliContext): v
       "after",
       notes(
         "A file NAME-PROFILE belongs to the application NAME if NAME has a file of its own, or if another file or document has that " +
-          "profile. Otherwise the whole name is an application. Unchanged files create no release.",
+          "profile. Otherwise the whole name is an application. Unchanged files create no release. The command prints the changed values, " +
+          "so mark secrets with dt config secret before the first import or dry run.",
       ),
     )
     .argument("<directory>", "the directory with the .yml, .yaml and .properties files")

@@ -1,5 +1,5 @@
 import { diffValues, type StoredValues, type ValueChange } from "@dt/kv";
-import { maskChanges } from "@dt/kv/internal";
+import { maskChanges, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import type { ConnectOptions } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
@@ -32,7 +32,7 @@ export async function diffReleases(
         ? (await releases.release(version)).values
         : ((version === "draft" ? seen.values : seen.base?.values) ?? new Map());
     const differences = diffValues(await read(from), await read(to));
-    return maskChanges(differences, options.reveal ? [] : seen.policy.secrets);
+    return maskChanges(differences, options.reveal ? [] : secretsOf(seen));
   });
   await printChanges(context.terminal, changes, options.output);
 }

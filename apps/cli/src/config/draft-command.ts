@@ -1,5 +1,5 @@
 import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
-import { maskChanges } from "@dt/kv/internal";
+import { maskChanges, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withTree, withTreeToRead } from "../client/connect.ts";
 import { readInput } from "../input.ts";
@@ -38,13 +38,11 @@ export async function changeDraft(
   };
   const isRead = edits.length === 0 && !options.discard;
   const connect = isRead ? withTreeToRead : withTree;
-  const { base, values, policy } = await connect(context, options, (tree) =>
-    change(new Releases(tree, namespace)),
-  );
-  const differences = diffValues(base?.values ?? new Map(), values);
+  const seen = await connect(context, options, (tree) => change(new Releases(tree, namespace)));
+  const differences = diffValues(seen.base?.values ?? new Map(), seen.values);
   await printChanges(
     terminal,
-    maskChanges(differences, options.reveal ? [] : policy.secrets),
+    maskChanges(differences, options.reveal ? [] : secretsOf(seen)),
     options.output,
   );
   if (options.output === "table") {

@@ -1,5 +1,5 @@
-import { resolveRelease } from "@dt/kv";
-import { isSecret, thisInstance } from "@dt/kv/internal";
+import { resolveRelease, type ReleaseState } from "@dt/kv";
+import { thisInstance } from "@dt/kv/internal";
 import { formatTime } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
@@ -15,6 +15,7 @@ import {
   type FollowOptions,
   type LoadedRelease,
 } from "./follow-release.ts";
+import { hiddenKeys } from "./hidden-keys.ts";
 import { readRelease } from "./namespace-commands.ts";
 import { contentOf, ReleaseFile, type FileOptions } from "./release-file.ts";
 import { checkExists, readReleases } from "./with-releases.ts";
@@ -63,11 +64,11 @@ export async function exportRelease(
     main.schema,
   );
   const printed = options.key === undefined ? [...loaded.values.keys()] : [trimKey(options.key)];
-  const secrets = options.reveal ? [] : all.flatMap((each) => each.secrets);
+  const states = all.map(({ seen }) => seen);
   if (file !== null) {
     await file.write(loaded);
     noteWritten(terminal, loaded, options);
-  } else if (printed.some((key) => isSecret(key, secrets))) {
+  } else if (!options.reveal && hiddenKeys(terminal, printed, states, true).size > 0) {
     throw usageError("the release has secret values: pass --out FILE, or --reveal to print them");
   } else {
     await print(terminal.stdout, await contentOf(loaded, options));
@@ -79,7 +80,7 @@ function readOnce(
   namespace: string,
   options: ExportOptions,
   release: number | undefined,
-): Promise<Omit<LoadedRelease, "layers"> & { readonly secrets: readonly string[] }> {
+): Promise<Omit<LoadedRelease, "layers"> & { readonly seen: ReleaseState }> {
   const instance = instanceOf(options);
   return readReleases(context, namespace, options, async (releases, seen) => {
     checkExists(namespace, seen);
@@ -88,7 +89,8 @@ function readOnce(
         ? 0
         : resolveRelease(releases.namespace, seen.current, thisInstance(instance));
     return {
-      ...seen.policy,
+      seen,
+      schema: seen.policy.schema,
       ...(await readRelease(context.terminal, releases, seen, due || release)),
     };
   });

@@ -1,5 +1,5 @@
 import { KvError, listNamespaces, Releases, type ReleaseState, type StoredValues } from "@dt/kv";
-import { isSecret, maskValues } from "@dt/kv/internal";
+import { maskValues } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
@@ -10,6 +10,7 @@ import { canAsk } from "../prompt.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
 import { listNames } from "./preview-text.ts";
 import { confirm } from "./publish-command.ts";
+import { hiddenKeys } from "./hidden-keys.ts";
 import { describeAssignment, describeValue, isWithin } from "./release-text.ts";
 import { changeReleases, checkExists, readReleases } from "./with-releases.ts";
 
@@ -82,35 +83,38 @@ export async function showValues(
 ): Promise<void> {
   const { terminal } = context;
   const key = trimKey(given);
-  const { release, values, secrets } = await readReleases(
+  const { release, values, seen } = await readReleases(
     context,
     namespace,
     options,
-    async (releases, seen) => {
-      checkExists(namespace, seen);
+    async (releases, state) => {
+      checkExists(namespace, state);
       const found =
         options.release === "draft"
-          ? { release: null, values: seen.values }
-          : await readRelease(terminal, releases, seen, options.release);
-      return { ...found, secrets: options.reveal ? [] : seen.policy.secrets };
+          ? { release: null, values: state.values }
+          : await readRelease(terminal, releases, state, options.release);
+      return { ...found, seen: state };
     },
   );
-  const shown = [...maskValues(values, secrets)].filter(
-    ([name]) => key === "" || isWithin(name, key),
-  );
+  const selected = new Map([...values].filter(([name]) => key === "" || isWithin(name, key)));
+  const single = values.get(key);
+  const isForProgram = options.output === "json" || single instanceof Buffer;
+  const hidden = options.reveal
+    ? new Set<string>()
+    : hiddenKeys(terminal, [...selected.keys()], [seen], isForProgram);
+  const shown = [...maskValues(selected, hidden)];
   if (key !== "" && shown.length === 0) {
     throw new CliError({ code: "DT_CLI_NOT_FOUND", key: `${key} in namespace ${namespace}` });
   }
-  const single = values.get(key);
   if (options.output === "json") {
     const entries = shown.map(([name, value]) => ({
       key: name,
       ...valueJson(value),
-      ...(isSecret(name, secrets) && { isMasked: true }),
+      ...(hidden.has(name) && { isMasked: true }),
     }));
     await print(terminal.stdout, formatJson({ release, values: entries }));
   } else if (single instanceof Buffer) {
-    if (isSecret(key, secrets)) {
+    if (hidden.has(key)) {
       // A script would take the mask for the value.
       throw usageError(`${printable(key)} is secret: pass --reveal to print it`);
     }

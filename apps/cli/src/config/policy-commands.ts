@@ -1,4 +1,5 @@
 import { isRecord } from "@dt/codec/internal";
+import { isSecret } from "@dt/kv/internal";
 import { readTree, startReading, formatOfFile, writeTree } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { fileError, usageError } from "../cli-error.ts";
@@ -8,7 +9,6 @@ import { trimKey } from "../kv/trim-key.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, printable, warn, type Terminal } from "../terminal.ts";
 import { listNames } from "./preview-text.ts";
-import { isWithin } from "./release-text.ts";
 import { changeReleases, readReleases } from "./with-releases.ts";
 
 interface PolicyOptions extends ConnectOptions {
@@ -49,7 +49,7 @@ export async function changeSecrets(
     );
   }
   const names = [...seen.values.keys()];
-  const unused = keys.filter((key) => !names.some((name) => isWithin(name, key)));
+  const unused = keys.filter((key) => !names.some((name) => isSecret(name, [key])));
   if (!options.remove && unused.length > 0) {
     warn(stderr, `dt: these keys have no value yet: ${listNames(unused)}\n`);
   }

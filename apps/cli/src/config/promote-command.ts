@@ -1,3 +1,4 @@
+import { secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { trimKey } from "../kv/trim-key.ts";
@@ -21,12 +22,12 @@ export async function promoteRelease(
   const source = await readReleases(context, from, options, async (releases, seen) => {
     checkExists(from, seen);
     const found = await readRelease(context.terminal, releases, seen, options.release);
-    return { ...found, secrets: seen.policy.secrets };
+    return { ...found, seen };
   });
   const kept = options.keep.map(trimKey);
   const comment = options.comment || `promoted from ${from}, release ${source.release}`;
-  await publishValues(context, to, { ...options, comment }, async (releases, { current }) => {
-    const stable = current?.release ?? 0;
+  await publishValues(context, to, { ...options, comment }, async (releases, target) => {
+    const stable = target.current?.release ?? 0;
     const own =
       stable === 0 || kept.length === 0 ? [] : [...(await releases.release(stable)).values];
     // A mistyped key would silently overwrite the value that it should protect.
@@ -42,6 +43,9 @@ export async function promoteRelease(
       ),
       ...own.filter(([name]) => kept.some((key) => isWithin(name, key))),
     ]);
-    return { values, secrets: source.secrets };
+    const { policy, relatedSecrets = [] } = source.seen;
+    const masked = secretsOf(target);
+    const unmasked = relatedSecrets.filter((key) => !masked.includes(key));
+    return { values, secrets: [...policy.secrets, ...unmasked] };
   });
 }

@@ -1,7 +1,7 @@
 // Spring ranks documents, while `/v1/spring` ranks namespaces. Where the two orders can differ, a value is marked with the namespaces
 // that override it.
 import type { StoredValues } from "@dt/kv";
-import { indexOf, nameOf, overridersOf, withOverriders } from "@dt/kv/internal";
+import { indexOf, nameOf, overridersOf, SHARED, withOverriders } from "@dt/kv/internal";
 import { flattenTree } from "./flatten-tree.ts";
 import type { Tree } from "./tree.ts";
 
@@ -14,9 +14,6 @@ export interface SpringDocument {
   readonly fileProfile: string;
   readonly tree: Tree;
 }
-
-/** Spring's name for the settings that all applications share. */
-export const SHARED = "application";
 
 /** The condition of a document. Each source with an expression keeps its own. */
 export const ON_PROFILE = "spring.config.activate.on-profile";

@@ -1,6 +1,7 @@
+import { SHARED } from "@dt/kv/internal";
 import { basename } from "node:path";
 import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
-import { ON_PROFILE, SHARED, type SpringDocument } from "./spring-order.ts";
+import { ON_PROFILE, type SpringDocument } from "./spring-order.ts";
 import type { Reading } from "./reading.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 

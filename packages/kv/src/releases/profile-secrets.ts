@@ -7,18 +7,39 @@ import { ReleaseKeys } from "./release-keys.ts";
 import { readPolicy, toRecord } from "./release-records.ts";
 
 const OWN_DIRECTORY = /\/(?:history|instances|releases)$/u;
+const UNUSABLE = new Set(["DT_KV_DENIED", "DT_KV_RELEASE_DAMAGED", "DT_KV_KEY_TOO_LONG"]);
 
-/** Returns the secret keys of the parent namespace, or none if they cannot be read. */
-export async function parentSecrets(
+/** Spring's name for the settings that all applications share. */
+export const SHARED = "application";
+
+/** Returns the secret keys of the parent namespace, and those of the related namespaces. One that cannot be read has none. */
+export async function otherSecrets(
   kv: KvClient,
-  { parent }: ReleaseKeys,
-): Promise<readonly string[]> {
-  if (parent === null) {
-    return [];
-  }
-  const read = async (): Promise<readonly string[]> =>
-    readPolicy(parent.policy, await kv.get(parent.policy)).secrets;
-  return (await read().catch(unlessUnusable)) ?? [];
+  { namespace, parent }: ReleaseKeys,
+): Promise<{ readonly ofParent: readonly string[]; readonly related: readonly string[] }> {
+  const read = async (name: string): Promise<readonly string[]> => {
+    const { policy } = new ReleaseKeys(name);
+    return readPolicy(policy, await kv.get(policy)).secrets;
+  };
+  const names = relatedTo(namespace).filter((name) => name !== parent?.namespace);
+  const [ofParent, ...related] = await Promise.all([
+    parent === null ? null : read(parent.namespace).catch(unlessUnusable),
+    ...names.map((name) => read(name).catch(unlessUnusable)),
+  ]);
+  return { ofParent: ofParent ?? [], related: related.flatMap((secrets) => secrets ?? []) };
+}
+
+/** A namespace is `[LABEL/]APPLICATION[/PROFILE]`. Its name does not tell whether it has a profile, so both readings count. */
+function relatedTo(namespace: string): string[] {
+  const path = namespace.split("/");
+  const names = [path.length - 1, Math.max(0, path.length - 2)].flatMap((at) =>
+    [path.slice(0, at), []].flatMap((label) =>
+      [path[at], SHARED].flatMap((application) =>
+        [[], path.slice(at + 1)].map((profile) => [...label, application, ...profile].join("/")),
+      ),
+    ),
+  );
+  return [...new Set(names)].filter((name) => name !== namespace);
 }
 
 /** Marks keys secret in each published profile that the client may change. */
@@ -51,9 +72,9 @@ async function mark(kv: KvClient, keys: ReleaseKeys, added: readonly string[]): 
   }
 }
 
-/** Another namespace that is forbidden or corrupt must not block this one. */
+/** Another namespace that is forbidden, corrupt or has too long a name must not block this one. */
 function unlessUnusable(error: unknown): null {
-  if (error instanceof KvError && ["DT_KV_DENIED", "DT_KV_RELEASE_DAMAGED"].includes(error.code)) {
+  if (error instanceof KvError && UNUSABLE.has(error.code)) {
     return null;
   }
   throw error;

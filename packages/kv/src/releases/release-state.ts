@@ -48,6 +48,11 @@ export interface ReleaseState {
   readonly policy: Policy;
   /** The secret keys that only the parent namespace marks. The next release or policy stores them here too. */
   readonly inheritedSecrets?: readonly string[] | undefined;
+  /**
+   * The secret keys of the namespaces that Spring combines with this one: the shared `application`, and the same application without
+   * a label. They are masked here too, and are never stored here. A namespace that the client may not read adds none.
+   */
+  readonly relatedSecrets?: readonly string[] | undefined;
   /** Mod revisions of the `current`, `draft` and `policy` keys, or 0 if absent. */
   readonly currentRevision: number;
   readonly draftRevision: number;

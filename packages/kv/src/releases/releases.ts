@@ -22,7 +22,7 @@ import { movesBetween, UNASSIGNED, withRule } from "./assignment.ts";
 import { checkTarget, type Assignment, type CanaryTarget } from "./canary-rule.ts";
 import { followersOf, listInstances } from "./listed-instances.ts";
 import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
-import { markInProfiles, parentSecrets } from "./profile-secrets.ts";
+import { markInProfiles, otherSecrets } from "./profile-secrets.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import {
   fromReleaseRecord,
@@ -52,6 +52,7 @@ import {
   type RollingAssignment,
   type RollingOptions,
 } from "./rollout.ts";
+import { secretsOf } from "./secrets.ts";
 import type { StoredValues } from "./stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
@@ -113,9 +114,8 @@ export class Releases {
     const release = base === 0 ? null : await this.release(base);
     const entries = draft === null ? [] : this.#readDraft(draft);
     const own = readPolicy(this.#keys.policy, policy);
-    const inherited = (await parentSecrets(this.#kv, this.#keys)).filter(
-      (key) => !own.secrets.includes(key),
-    );
+    const { ofParent, related } = await otherSecrets(this.#kv, this.#keys);
+    const inherited = ofParent.filter((key) => !own.secrets.includes(key));
     return {
       current: change,
       base: release,
@@ -123,6 +123,7 @@ export class Releases {
       values: applyDraft(release?.values ?? new Map(), entries),
       policy: { ...own, secrets: [...own.secrets, ...inherited] },
       ...(inherited.length > 0 && { inheritedSecrets: inherited }),
+      ...(related.length > 0 && { relatedSecrets: related }),
       currentRevision: current?.modRevision ?? 0,
       draftRevision: draft?.modRevision ?? 0,
       policyRevision: policy?.modRevision ?? 0,
@@ -207,7 +208,8 @@ export class Releases {
     );
     assignment.rules.forEach(checkTarget);
     const valuesOf = this.#reader(seen, isNew ? (proposal.values ?? seen.values) : undefined);
-    const { schema, secrets } = seen.policy;
+    const { schema } = seen.policy;
+    const secrets = secretsOf(seen);
     const preview = await makePreview({
       namespace: this.namespace,
       seen,

@@ -1,23 +1,43 @@
-import { isWithin } from "./draft.ts";
+import { nameOf } from "../document/key-segment.ts";
+import type { ReleaseState } from "./release-state.ts";
 import type { StoredValues, ValueChange } from "./stored-values.ts";
 
 /** Replaces a secret value of any length. */
 export const MASK = "******";
 
-/** Whether a key is one of `secrets` or below one of them. `db.password` and `db/password` are the same property. */
+/** Returns the keys whose values commands and pages must mask. */
+export function secretsOf({ policy, relatedSecrets = [] }: ReleaseState): readonly string[] {
+  return [...policy.secrets, ...relatedSecrets];
+}
+
+const foldedSecrets = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+/**
+ * Whether a key is one of `secrets` or below one of them, in any spelling that Spring binds to the same property:
+ * `api/secret-key` matches `api.secretKey` and `API_SECRETKEY`.
+ */
 export function isSecret(key: string, secrets: readonly string[]): boolean {
-  return secrets.some((secret) => isWithin(key, secret) || dotted(key) === dotted(secret));
+  if (secrets.length === 0) {
+    return false;
+  }
+  const folded = foldedSecrets.get(secrets) ?? new Set(secrets.map((each) => fold(each).join("")));
+  foldedSecrets.set(secrets, folded);
+  let path = "";
+  return fold(key).some((name) => folded.has((path += name)));
 }
 
-function dotted(key: string): string {
-  return key.replaceAll("/", ".");
+/** Returns the names in a key's path, without case and punctuation. In a variable's name, `_` separates them. */
+function fold(key: string): string[] {
+  return key
+    .split("/")
+    .map(nameOf)
+    .flatMap((name) => name.split(/\p{Ll}/u.test(name) ? /[.[]/u : /[.[_]/u))
+    .map((name) => name.toLowerCase().replace(/[-_\]@]/gu, ""));
 }
 
-/** Returns the values with `******` in place of each secret one. */
-export function maskValues(values: StoredValues, secrets: readonly string[]): StoredValues {
-  return new Map(
-    [...values].map(([key, value]) => [key, isSecret(key, secrets) ? mask(value) : value]),
-  );
+/** Returns the values with `******` in place of those of `keys`. */
+export function maskValues(values: StoredValues, keys: ReadonlySet<string>): StoredValues {
+  return new Map([...values].map(([key, value]) => [key, keys.has(key) ? mask(value) : value]));
 }
 
 /** Returns the changes with `******` in place of each secret value, and with `isMasked` set on those changes. */

@@ -1,10 +1,10 @@
-import { ReleaseKeys } from "@dt/kv/internal";
+import { ReleaseKeys, SHARED } from "@dt/kv/internal";
 import { Parameters } from "../parameters.ts";
 import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import { matchesProfiles, PROFILE_OPERATOR } from "../../documents/profile-expression.ts";
-import { SHARED, unitOf } from "../../documents/spring-order.ts";
+import { unitOf } from "../../documents/spring-order.ts";
 import {
   noQuorum,
   noRelease,

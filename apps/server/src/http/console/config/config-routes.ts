@@ -15,7 +15,7 @@ import {
   type ReleaseState,
   type StoredValues,
 } from "@dt/kv";
-import { canaryAssignment } from "@dt/kv/internal";
+import { canaryAssignment, secretsOf } from "@dt/kv/internal";
 import { z } from "zod";
 import { findLostFormats, isRejected } from "../../config/lost-formats.ts";
 import { HttpError } from "../../http-error.ts";
@@ -139,7 +139,7 @@ export class ConfigRoutes {
     const lost =
       proposal.release === undefined ? await findLostFormats(releases, preview, seen.values) : [];
     const rejected = lost.filter((each) => isRejected(each, "used"));
-    const secrets = reveal ? [] : seen.policy.secrets;
+    const secrets = reveal ? [] : secretsOf(seen);
     return {
       audiences: await readEach(audiences, async (audience) => ({
         ...audience,
@@ -259,7 +259,7 @@ async function compare(
   reveal: boolean,
 ): Promise<Difference[]> {
   const [before, after] = await Promise.all([valuesOf(releases, from), valuesOf(releases, to)]);
-  const secrets = reveal ? [] : (await releases.state()).policy.secrets;
+  const secrets = reveal ? [] : secretsOf(await releases.state());
   return withLines(showChanges(diffValues(before, after), secrets));
 }
 
@@ -271,11 +271,12 @@ async function compareLive(
 ): Promise<Difference[]> {
   const secrets: string[] = [];
   const read = async (releases: Releases): Promise<StoredValues> => {
-    const { current, policy } = await releases.state();
+    const state = await releases.state();
+    const { current } = state;
     if (current === null) {
       throw new HttpError("DT_HTTP_NO_RELEASE", `${releases.namespace} has no release`);
     }
-    policy.secrets.forEach((key) => reveal || secrets.push(key));
+    secretsOf(state).forEach((key) => reveal || secrets.push(key));
     return valuesOf(releases, current.release);
   };
   const changes = diffValues(await read(first), await read(second)).filter(

@@ -1,5 +1,5 @@
 import { diffValues, KvError, type DraftEdit, type ReleaseState, type StoredValues } from "@dt/kv";
-import { isSecret, MASK, packValues, unpackValues } from "@dt/kv/internal";
+import { isSecret, MASK, packValues, secretsOf, unpackValues } from "@dt/kv/internal";
 import { keepTypes } from "../../../documents/release-values.ts";
 import { writeRelease, type ReleaseFormat } from "../../config/release-formats.ts";
 import { HttpError } from "../../http-error.ts";
@@ -11,23 +11,15 @@ export class NamespaceFiles {
   readonly #thread = new FileThread();
 
   /** Writes the draft for the editor. Saving this text changes nothing. */
-  async show(
-    { values, policy }: ReleaseState,
-    format: "yaml" | "json",
-    reveal: boolean,
-  ): Promise<string> {
-    const packed = await packValues(masked(values, reveal ? [] : policy.secrets));
+  async show(state: ReleaseState, format: "yaml" | "json", reveal: boolean): Promise<string> {
+    const packed = await packValues(masked(state, reveal));
     return (await this.#thread.run({ values: packed, format })).text;
   }
 
   /** Writes the draft as `dt config export` writes a release. */
-  async download(
-    { values, policy }: ReleaseState,
-    format: ReleaseFormat,
-    reveal: boolean,
-  ): Promise<string> {
+  async download(state: ReleaseState, format: ReleaseFormat, reveal: boolean): Promise<string> {
     try {
-      return await writeRelease(masked(values, reveal ? [] : policy.secrets), policy.schema, {
+      return await writeRelease(masked(state, reveal), state.policy.schema, {
         format,
         prefix: "",
       });
@@ -40,9 +32,10 @@ export class NamespaceFiles {
 
   /** Returns the edits that give the draft exactly the settings of a file, and the warnings about the file. */
   async editsFor(
-    { values, policy }: ReleaseState,
+    state: ReleaseState,
     file: FileAction,
   ): Promise<{ readonly edits: DraftEdit[]; readonly notes: readonly string[] }> {
+    const { values } = state;
     const { name, base64, keySeparator = null, isImport } = file;
     const read = await this.#thread.run({
       name,
@@ -51,7 +44,7 @@ export class NamespaceFiles {
     });
     const changes = diffValues(
       values,
-      unmasked(keepTypes(unpackValues(read.values), values), values, policy.secrets),
+      unmasked(keepTypes(unpackValues(read.values), values), values, secretsOf(state)),
     ).filter(
       // The editor does not show types, so they are not what the user has changed.
       ({ before, after }) =>
@@ -70,11 +63,12 @@ export class NamespaceFiles {
 }
 
 /** The mask of a value in a list names its key, because the key changes when an earlier item is removed. */
-function masked(values: StoredValues, secrets: readonly string[]): StoredValues {
+function masked(state: ReleaseState, reveal: boolean): StoredValues {
+  const secrets = reveal ? [] : secretsOf(state);
   const maskOf = (key: string): Buffer =>
     Buffer.from(/(?:^|\/)@\d/u.test(key) ? `${MASK}${key}` : MASK);
   return new Map(
-    Array.from(values, ([key, value]) => [
+    Array.from(state.values, ([key, value]) => [
       key,
       value !== null && isSecret(key, secrets) ? maskOf(key) : value,
     ]),

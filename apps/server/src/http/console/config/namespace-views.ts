@@ -8,7 +8,7 @@ import {
   type ReleaseState,
   type StoredValues,
 } from "@dt/kv";
-import { ReleaseKeys } from "@dt/kv/internal";
+import { ReleaseKeys, secretsOf } from "@dt/kv/internal";
 import type { Admitted } from "../admission.ts";
 import { showChanges, showValues } from "./shown-values.ts";
 import { readEach } from "./tree-reader.ts";
@@ -80,8 +80,8 @@ export async function viewNamespace(
   reveal: boolean,
 ): Promise<Omit<Namespace, "isStale">> {
   const { namespace } = releases;
-  const { base, current, draft, values, policy } = state;
-  const secrets = reveal ? [] : policy.secrets;
+  const { base, current, draft, values } = state;
+  const secrets = reveal ? [] : secretsOf(state);
   const damaged: string[] = [];
   const read = async (release: number): Promise<StoredValues> => {
     try {
@@ -116,7 +116,7 @@ export async function viewNamespace(
     canaries,
     changes: showChanges(diffValues(base?.values ?? new Map(), values), secrets),
     editors: [...new Set(draft.map(({ author }) => author))],
-    hasSecrets: policy.secrets.length > 0,
+    hasSecrets: secretsOf(state).length > 0,
     mayEdit: user.may("write", `${ROOT}/${namespace}/draft`),
     mayPublish: mayUse(user, "write", namespace),
     history: history.filter(isRead),

@@ -44,9 +44,10 @@ export class ShownStates {
 }
 
 /** `values` shares its keys and values with the base and the draft. */
-function sizeOf({ base, draft, current, policy }: ReleaseState): number {
+function sizeOf({ base, draft, current, policy, relatedSecrets }: ReleaseState): number {
   // Parsed JSON takes several times the size of its text.
-  let bytes = STATE_BYTES + 4 * JSON.stringify([current, policy, base?.comment]).length;
+  let bytes =
+    STATE_BYTES + 4 * JSON.stringify([current, policy, relatedSecrets, base?.comment]).length;
   for (const [key, value] of base?.values ?? []) {
     bytes += KEY_BYTES + key.length + (value?.length ?? 0);
   }

@@ -1,0 +1,78 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { startCluster } from "@dt/server";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { dt, type Finished } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
+
+const cwd = sharedDirectory();
+const cluster = await startCluster({ directory: join(cwd, "data"), nodeCount: 1, http: true });
+afterAll(() => cluster.close());
+const origin = `http://127.0.0.1:${cluster.nodes[0]?.httpPort}`;
+
+function config(line: string, isTerminal = false): Promise<Finished> {
+  const env = { DT_ENDPOINTS: cluster.endpoints };
+  return dt(["config", ...line.split(" ")], { cwd, env, isTerminal });
+}
+
+const FILES = {
+  "application.yml": "db: {password: hunter1}",
+  "pay.yml": "api: {secret-key: hunter2}\ndb.password: hunter3\nport: 80",
+  "pay-prod.properties": "api.secretKey=hunter4\ndb.password=hunter5",
+  "pay-dev.yml": "API_SECRETKEY: hunter6",
+};
+
+beforeAll(async () => {
+  mkdirSync(join(cwd, "repo"));
+  Object.entries(FILES).forEach(([name, text]) => writeFileSync(join(cwd, "repo", name), text));
+  await config("secret application db/password");
+  await config("secret pay api/secret-key");
+  expect((await config("import repo --yes")).stdout).not.toContain("hunter");
+  await config("import repo --prefix staging --yes");
+  await config("draft pay/prod DB_PASSWORD=hunter7");
+});
+
+it.for([
+  "get pay",
+  "get pay/prod",
+  "get pay/dev",
+  "get staging/pay/prod",
+  "draft pay/prod",
+  "diff pay/prod",
+  "publish pay/prod --dry-run",
+  "import repo --prefix next --dry-run",
+  "promote pay/prod far/away/copy --dry-run",
+])("dt config %s masks other spellings, and the keys of related namespaces", async (line) => {
+  const { stdout, stderr } = await config(line);
+  expect(stdout).toContain("******");
+  expect(stdout + stderr).not.toContain("hunter");
+  expect((await config(`${line} --reveal`)).stdout).toContain("hunter");
+});
+
+it("stores only the marks of the namespace and its parent", async () => {
+  expect((await config("secret pay/prod")).stdout).toBe("api/secret-key\n");
+  expect((await config("secret staging/pay")).stdout).toBe("");
+});
+
+it.for(["get pay/prod api.secretKey", "get pay/prod -o json", "export pay/prod"])(
+  "dt config %s gives a script its values, and hides them on a terminal",
+  async (line) => {
+    const piped = await config(line);
+    expect(piped.stdout).toContain("hunter4");
+    expect(piped.stderr).toContain("secrets are not masked for a program: api.secretKey");
+    const { stdout, stderr } = await config(line, true);
+    expect(stdout + stderr).toMatch(/--reveal|isMasked/u);
+    expect(stdout + stderr).not.toContain("hunter");
+  },
+);
+
+it("serves applications the real values", async () => {
+  const response = await fetch(`${origin}/v1/spring/pay/prod`);
+  expect(await response.text()).toContain('"api.secretKey":"hunter4","db.password":"hunter5"');
+});
+
+it("reads a namespace although the related ones are not namespaces", async () => {
+  const env = { DT_ENDPOINTS: cluster.endpoints };
+  await dt(["kv", "put", "config/odd/application", "text"], { cwd, env });
+  expect((await config("draft odd/web port=1")).stdout).toBe("+ port: 1\n");
+});
