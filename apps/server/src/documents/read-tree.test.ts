@@ -34,6 +34,45 @@ function problemsOf(...args: Parameters<typeof read>): string {
     .join("\n");
 }
 
+describe("copied text", () => {
+  it.each([
+    ["yaml", "a:\n  b:\u00a01"],
+    ["yaml", "a:\n\u00a0\u00a0b: 1"],
+    ["yaml", "a:\n  -\u00a0b"],
+    ["yaml", "a: 1\nb\u00a0: 2"],
+    ["yaml", "a: 1\nb: 2\u200b"],
+    ["properties", "a=1\nb\u00a0=2"],
+    ["properties", "a=1\nb = \u30002"],
+  ] as const)("is read with a warning that names the odd space in %s: %j", (format, text) => {
+    const { problems, notes } = read(text, format).reading;
+    expect([problems, notes]).toEqual([[], [expect.stringContaining("line 2: a no-break")]]);
+  });
+
+  it.each([
+    ["a: 1\nb:\u00a02\nc: 3", "line 2: a no-break"],
+    ["a:\u00a01\nb:\u00a02", "line 1: a no-break"],
+    ["```yaml\na: 1\n```", "Markdown code fence"],
+  ])("is rejected with its cause: %j", (text, cause) => {
+    expect(problemsOf(text, "yaml")).toContain(cause);
+  });
+
+  it.each([
+    ["yaml", "a: 5\u00a0km", "5\u00a0km"],
+    ["yaml", 'a: "b:\u00a0"', "b:\u00a0"],
+    ["yaml", "a: |-\n  b:\u00a0c", "b:\u00a0c"],
+    ["properties", "#\u00a0b\na=5\u00a0km", "5\u00a0km"],
+  ] as const)("keeps a no-break space in a value of %s, silently: %j", (format, text, a) => {
+    expect(read(text, format)).toMatchObject({ stored: { a }, reading: { notes: [] } });
+  });
+
+  it("keeps the quotes of a property, as Java does, with a warning", () => {
+    expect(read('a="b" or "c"\nd = "e"', "properties", { keepsTypes: true })).toMatchObject({
+      stored: { d: '"e"' },
+      reading: { notes: ["line 2: in a properties file, quotes are part of the value"] },
+    });
+  });
+});
+
 describe("scalars", () => {
   const NORMALIZED = { normalizeNumbers: true };
 

@@ -1,5 +1,6 @@
 import { keyOfText, leafOf, typedValue, type Scalar } from "@dt/kv/internal";
 import { decodeText } from "./decode-text.ts";
+import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
 import { overlay } from "./overlay.ts";
 import type { Reading } from "./reading.ts";
 import { readYaml } from "./read-yaml.ts";
@@ -19,11 +20,25 @@ const SEPARATOR = /^([#!])---\s*$/u;
 const COMMENT = /^\s*[#!]/u;
 /** Java rejects this, as in `C:\users`, while the library drops the backslash. */
 const BAD_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![\da-fA-F]{4})/u;
+const KEY = String.raw`^[ \t]*(?![#! \t])[^=: \t]*`;
+/** Matches such a space in a key or before its value. */
+const MISPLACED_SPACE = new RegExp(String.raw`${KEY}[ \t]*(?:[=:][ \t]*)?${ODD_SPACE}`, "u");
+const QUOTED = new RegExp(String.raw`${KEY}[ \t]*[=:][ \t]*(?:"[^"]*"|'[^']*')[ \t]*$`, "u");
 
 /** Reads `.properties` as Java does. For a duplicate key, the last value wins. */
 function readProperties(text: string, reading: Reading, isSplit: boolean): TreeMap[] {
   const lines = text.replace(LINE_BREAK, "\n");
-  for (const [index, line] of lines.split("\n").entries()) {
+  const each = lines.split("\n");
+  const spaced = each.findIndex((line) => MISPLACED_SPACE.test(line));
+  if (spaced >= 0) {
+    reading.notes.push(describeOddSpace(spaced + 1));
+  }
+  // Without types, quotes are how a string is stored.
+  const quoted = reading.keepsTypes ? each.findIndex((line) => QUOTED.test(line)) : -1;
+  if (quoted >= 0) {
+    reading.notes.push(`line ${quoted + 1}: in a properties file, quotes are part of the value`);
+  }
+  for (const [index, line] of each.entries()) {
     if (!COMMENT.test(line) && BAD_ESCAPE.test(line)) {
       const message = String.raw`line ${index + 1}: \u needs four hex digits; write a backslash as \\`;
       reading.problems.push({ path: "", message });

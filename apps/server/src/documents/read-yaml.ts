@@ -14,6 +14,7 @@ import {
   type Node,
   type Scalar as YamlScalar,
 } from "yaml";
+import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
 import type { Reading } from "./reading.ts";
 import { readInexact, readNumber } from "./read-number.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
@@ -25,6 +26,9 @@ const TRUTH = /^(?:true|false)$/iu;
 const LEADING_ZERO = /^[-+]?0\d+$/u;
 const MERGE_KEY = "<<";
 const LINE_BREAK = /\r\n?/gu;
+const ANY_ODD_SPACE = new RegExp(ODD_SPACE, "u");
+/** Matches in an unquoted string where indentation or a separator was probably meant. */
+const MISPLACED_SPACE = new RegExp(`(?:^ *-?|:)${ODD_SPACE}|${ODD_SPACE}(?:$|#)`, "mu");
 
 /**
  * Reads the non-empty documents of a YAML 1.2 file. Aliases and merge keys are expanded. Comments, anchors and key order are not kept.
@@ -48,11 +52,39 @@ export function readYaml(text: string, reading: Reading): Tree[] {
       "the text is not a YAML map or list; to store it as one value, use dt kv put --file";
     reading.problems.push({ path: "", message });
   }
+  if (reading.problems.length > 0 && /^\s*```/u.test(source)) {
+    const message = "the text is in a Markdown code fence; remove the lines with ```";
+    reading.problems.unshift({ path: "", message });
+  }
+  const at = findMisplacedSpace(documents, source);
+  if (at !== null) {
+    const message = describeOddSpace(lines.linePos(at).line);
+    if (reading.problems.length > 0) {
+      reading.problems.unshift({ path: "", message });
+    } else {
+      reading.notes.push(message);
+    }
+  }
   return reading.problems.length > 0
     ? []
     : documents
         .filter(({ contents }) => !isNothing(contents))
         .map((document) => new YamlReader(document, lines, reading).read(document.contents));
+}
+
+/** Returns the offset of the first match. Quoted and block strings may contain any space. */
+function findMisplacedSpace(documents: readonly Document[], source: string): number | null {
+  let found: number | null = null;
+  for (const document of ANY_ODD_SPACE.test(source) ? documents : []) {
+    visit(document, {
+      Scalar: (_key, { type, range }) => {
+        const [start = 0, end = 0] = range ?? [];
+        const at = type === "PLAIN" ? source.slice(start, end).search(MISPLACED_SPACE) : -1;
+        found ??= at < 0 ? null : start + at;
+      },
+    });
+  }
+  return found;
 }
 
 /** YAML reads most text in other formats as one unquoted string, and joins its lines. */
