@@ -35,6 +35,9 @@ export function stageServer(directory, stagedPackage) {
   for (const file of ["LICENSE", "deploy/dt.service", "deploy/dt@.service"]) {
     cpSync(join(root, file), join(directory, file));
   }
+  for (const name of ["README.md", "docs"]) {
+    symlinkSync(join("lib", name), join(directory, name));
+  }
   const dependencies = copyDependencies(lib);
   const bundled = globSync("apps/*/dist/*/LICENSES.txt", { cwd: lib }).toSorted();
   const notices = [

@@ -124,6 +124,13 @@ describe("the server archive", () => {
     },
   );
 
+  test("has the README and the manual in its top directory", () => {
+    const home = emptyDirectory();
+    sh(home, `tar -xzf "$RELEASE"/${SERVER}.tar.gz --strip-components=1`);
+    expect(sh(home, "cat README.md")).toContain("(docs/install.md)");
+    expect(sh(home, "cat docs/install.md")).toContain("# Install");
+  });
+
   test("has the licenses of Node, of installed packages and of bundled ones", () => {
     const notices = sh(release, `tar -xzOf ${SERVER}.tar.gz ${SERVER}/THIRD-PARTY-LICENSES.txt`);
     expect(notices).toContain("Copyright Node.js contributors");
