@@ -13,8 +13,14 @@ spec:
       backoffLimit: 2
       template:
         metadata:
-          # The Services must not select this pod.
-          labels: {{ merge (dict "app.kubernetes.io/name" "dt-backup") .Values.commonLabels | toJson }}
+          # The selector of the nodes must not match this pod, whichever labels it uses.
+          {{- $name := printf "%s-backup" (.Values.nameOverride | default "dt" | trunc 56) }}
+          {{- $labels := merge (dict "app.kubernetes.io/name" $name "app.kubernetes.io/instance" .Release.Name) .Values.commonLabels }}
+          {{- $selector := include "dt.selector" . | fromJson }}
+          {{- if eq (toJson (merge (deepCopy $selector) $labels)) (toJson $labels) }}
+          {{- range $key, $_ := $selector }}{{ $labels = omit $labels $key }}{{ end }}
+          {{- end }}
+          labels: {{ toJson $labels }}
         spec:
           {{- include "dt.pod" . | nindent 10 }}
           restartPolicy: Never

@@ -6,7 +6,7 @@ import { isDeepStrictEqual, promisify } from "node:util";
 import { makeScramSecret } from "@dt/rpc";
 import { needsPrograms, TIMEOUT_MS } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { selfSignedCertificate } from "../certificate.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startKubeApi } from "./kube-apiserver.ts";
@@ -87,6 +87,31 @@ test(
     const selected = all.filter(({ metadata }) => isDeepStrictEqual(metadata.labels, wanted));
     expect(selected.map(({ metadata }) => metadata.name)).toEqual(["kv-all"]);
     expect(stdout).toContain("kv-0.kv.shop.svc");
+  },
+);
+
+const NAME = "app.kubernetes.io/name";
+const INSTANCE = "app.kubernetes.io/instance";
+
+test.for([
+  ["nameOverride=cfg", { [NAME]: "cfg-backup", [INSTANCE]: "dt", team: "a" }],
+  ["selectorLabels.team=a", { [NAME]: "dt-backup", [INSTANCE]: "dt" }],
+  [String.raw`selectorLabels.app\.kubernetes\.io/instance=dt`, { [NAME]: "dt-backup", team: "a" }],
+] as const)(
+  "with %s, the backup's pod has the chart's labels, but not all of the selector's",
+  needsPrograms("helm"),
+  async ([values, labels]) => {
+    const only = "--show-only=templates/backup.yaml";
+    const { stdout } = await helm(
+      "template",
+      "dt",
+      CHART,
+      SECURE,
+      OPTIONAL,
+      only,
+      `--set=${values}`,
+    );
+    expect(parse(stdout)).toHaveProperty("spec.jobTemplate.spec.template.metadata.labels", labels);
   },
 );
 
