@@ -14,7 +14,8 @@ selectorLabels: {}
 commonLabels: {}
 podLabels: {}
 
-# The number of nodes. Before you lower it, run `dt cluster remove` for the last nodes. Then delete their volume claims.
+# The number of nodes. Before you lower it, run `dt cluster remove` for the last nodes.
+# To raise it again with their old volumes, set config.node.rejoin to true.
 replicas: 3
 # The number of nodes that create the cluster. Never change it after the install.
 initialMembers: 3

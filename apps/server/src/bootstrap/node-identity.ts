@@ -4,6 +4,7 @@ import type { ServerConfig } from "../config/server-config.ts";
 import { Security } from "../security/security.ts";
 import { isBootstrapping } from "./discovery.ts";
 import { allocateNodeId } from "./join-cluster.ts";
+import { setAsideIfRemoved } from "./removed-node.ts";
 
 /**
  * Resolves `node.id: auto`. A node with data keeps the id in its data. A node without data is either the
@@ -18,10 +19,16 @@ export async function resolveNodeIdentity(
 ): Promise<ServerConfig> {
   const { members, advertise, dataDir } = config;
   const identity = await readIdentity(fileSystem, dataDir);
-  if (identity !== null) {
+  if (identity !== null && config.rejoins !== true) {
     return asNode(config, identity.nodeId);
   }
   const security = new Security(config.security);
+  if (identity !== null) {
+    const { nodeId } = identity;
+    if (!(await setAsideIfRemoved({ ...config, nodeId }, security, logger, signal, fileSystem))) {
+      return asNode(config, nodeId);
+    }
+  }
   const initialMember = members.find(
     ({ host, port }) => host === advertise.host && port === advertise.port,
   );

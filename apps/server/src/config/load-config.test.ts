@@ -194,6 +194,7 @@ describe("a node whose id is auto", () => {
   it("is rejected without an advertised address, without initial members, or with cluster.join", () => {
     expect(pathsOf(AUTO.replace(/advertise.*\n/u, ""))).toEqual(["advertise"]);
     expect(pathsOf(AUTO.replace("id: demo", "id: demo\n  join: true"))).toEqual(["cluster.join"]);
+    expect(pathsOf(AUTO.replace("id: auto", "id: 1, rejoin: true"))).toEqual(["node.rejoin"]);
     const withoutMembers = AUTO.replace(/  members:(?:\n {4}.*)*/u, "  members: []");
     expect(pathsOf(withoutMembers)).toEqual(["cluster.members"]);
   });

@@ -80,6 +80,9 @@ function complete(
   const known = advertise ?? placed ?? listen;
   assert(address !== undefined && known !== undefined, "the membership has been checked");
   const { host, port } = address;
+  if (node.rejoin && node.id !== AUTO) {
+    problems.push({ path: "node.rejoin", message: "needs node.id auto" });
+  }
   checkHttp(raw, problems);
   checkEndpoints(raw, problems);
   if (http.listen?.port === port && http.listen.host === host) {
@@ -88,6 +91,7 @@ function complete(
   return Object.freeze({
     clusterId: cluster.id,
     nodeId: node.id === AUTO ? 0 : node.id,
+    ...(node.rejoin && { rejoins: true }),
     ...labelsOf(node),
     members: Object.freeze(members),
     dataDir: resolve(baseDir, dataDir),

@@ -200,6 +200,12 @@ export const SECTIONS = {
       .describe(
         "This node's id. With `auto`, the node reads the id from its data, or gets a new one from the cluster.",
       ),
+    rejoin: boolean()
+      .default(false)
+      .describe(
+        "With `id: auto`: if the cluster has removed this node, rename its data directory to `DIR.removed-ID` at the next start, " +
+          "and join as a new node. The directory's parent must be writable. Without a quorum, a start takes 10 seconds longer.",
+      ),
     zone: label.describe(
       "The node's availability zone or data center: 1 to 253 letters, digits, dots, dashes and underscores.",
     ),

@@ -32,6 +32,8 @@ export interface ServerConfig extends NodeLabels {
   readonly clusterId: string;
   /** 0 if the id must be determined at startup: see bootstrap/node-identity.ts. */
   readonly nodeId: number;
+  /** Whether a removed node sets its data aside and joins with a new id. */
+  readonly rejoins?: boolean;
   /** The initial voters of a new cluster, including this node. Empty for a joining node. */
   readonly members: readonly Member[];
   /** An absolute path. */

@@ -30,13 +30,13 @@ class Pods {
     return join(this.#directory, `pod-${pod}`, "data");
   }
 
-  start(pod: number): ServerProcess {
+  start(pod: number, node: object = {}): ServerProcess {
     const directory = join(this.#directory, `pod-${pod}`);
     const file = join(directory, "server.yaml");
     const advertise = { host: "127.0.0.1", port: this.#ports[pod] };
     const config = {
       cluster: { id: "pods", members: this.members },
-      node: { id: "auto" },
+      node: { id: "auto", ...node },
       advertise,
       listen: { ...advertise, host: "0.0.0.0" },
       dataDir: "data",
@@ -110,6 +110,43 @@ test("pods get ids, keep them, and rejoin as new nodes after a disk loss", async
   await expect.poll(idsOf, { timeout: TIMEOUT_MS, interval: 200 }).toEqual(grown);
   expect(await tree.get("a")).toMatchObject({ value: Buffer.from("1") });
   expect(await second.get("b")).toMatchObject({ value: Buffer.from("2") });
+});
+
+test("with node.rejoin, a removed pod sets its data aside and joins again, and a member keeps its data", async () => {
+  const pods = new Pods(await freePorts(3));
+  const start = (pod: number): ServerProcess => pods.start(pod, { rejoin: true });
+  const stop = (pod: ServerProcess): Promise<unknown> => {
+    pod.kill("SIGTERM");
+    return pod.exit;
+  };
+  const first = [start(0), start(1)];
+  let last = start(2);
+  const raft = pods.client();
+  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
+  await tree.put("a", "1");
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  const voters = async (): Promise<number[]> =>
+    (await admin.look()).nodes.filter(({ role }) => role === "voter").map(({ nodeId }) => nodeId);
+  for (const removed of [3, 4]) {
+    await admin.replaceNode(removed, null);
+    await stop(last);
+    const unchanged = pods.start(2);
+    await unchanged.untilLogged("serving");
+    await stop(unchanged);
+    expect(await pods.idOf(2)).toBe(removed);
+
+    last = start(2);
+    await expect.poll(voters, { timeout: TIMEOUT_MS }).toEqual([1, 2, removed + 1]);
+    const old = await readIdentity(nodeFileSystem, `${pods.dataOf(2)}.removed-${removed}`);
+    expect(old?.nodeId).toBe(removed);
+  }
+
+  // The first two find no leader, and the last one finds that it is a member.
+  await Promise.all([...first, last].map(stop));
+  await Promise.all([start(0), start(1)].map((pod) => pod.untilLogged("serving")));
+  await start(2).untilLogged("serving");
+  expect(await Promise.all([0, 1, 2].map((pod) => pods.idOf(pod)))).toEqual([1, 2, 5]);
+  expect(await tree.get("a")).toMatchObject({ value: Buffer.from("1") });
 });
 
 test("two pods with lost disks do not bootstrap a second cluster while the third is down", async () => {
