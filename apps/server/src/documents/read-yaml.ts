@@ -34,6 +34,11 @@ const MISPLACED_SPACE = new RegExp(`(?:^ *-?|:)${ODD_SPACE}|${ODD_SPACE}(?:$|#)`
  * Reads the non-empty documents of a YAML 1.2 file. Aliases and merge keys are expanded. Comments, anchors and key order are not kept.
  */
 export function readYaml(text: string, reading: Reading): Tree[] {
+  if (/^[ \r\n]*```/u.test(text)) {
+    const message = "the text is in a Markdown code fence; remove the lines with ```";
+    reading.problems.push({ path: "", message });
+    return [];
+  }
   const lines = new LineCounter();
   const source = text.replace(LINE_BREAK, "\n");
   // The parser's duplicate key check is quadratic, so the reader checks its own map instead.
@@ -51,10 +56,6 @@ export function readYaml(text: string, reading: Reading): Tree[] {
     const message =
       "the text is not a YAML map or list; to store it as one value, use dt kv put --file";
     reading.problems.push({ path: "", message });
-  }
-  if (reading.problems.length > 0 && /^\s*```/u.test(source)) {
-    const message = "the text is in a Markdown code fence; remove the lines with ```";
-    reading.problems.unshift({ path: "", message });
   }
   const at = findMisplacedSpace(documents, source);
   if (at !== null) {
