@@ -207,7 +207,8 @@ export function makeGroupParts<R>(
     stateMachine,
     isOutOfSpace: () => tasks?.isFull === true && disk.isRejecting,
   });
-  const shared = { core, applies, availability, signal, onInput };
+  const inspector = new ReplicaInspector({ config, deps, core, applies, tasks });
+  const shared = { core, applies, signal, inspector, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
   const executor = new OutputExecutor({
     groupId,
@@ -240,7 +241,6 @@ export function makeGroupParts<R>(
     witnesses: () => core.configuration.witnesses ?? [],
   });
   const admin = new GroupAdmin({ core, nowMs, adminRequests, options });
-  const inspector = new ReplicaInspector({ config, deps, core, applies, tasks });
   const hasHooks = config.onLeading !== undefined || config.onApplied !== undefined;
   return {
     core,
@@ -271,11 +271,11 @@ function makeSnapshotStage<R>(
   { groupId, incarnation, log, options, stateMachine }: BaseGroupConfig<R>,
   { clock, logger, transport, snapshotSlots = new SnapshotSlots() }: GroupDeps,
   { catalog, target, sessions, durable }: OpenedState,
-  parts: Pick<GroupParts<R>, "core" | "applies" | "signal" | "onInput">,
+  parts: Pick<GroupParts<R>, "core" | "applies" | "signal" | "inspector" | "onInput">,
   tasks: MachineTasks | null,
   events: GroupPartsEvents,
 ): SnapshotStage | null {
-  const { core, applies, signal, onInput } = parts;
+  const { core, applies, signal, inspector, onInput } = parts;
   if (catalog === null || target === null) {
     return null;
   }
@@ -300,6 +300,8 @@ function makeSnapshotStage<R>(
     target: tasks?.guard(target) ?? target,
     firstRetainedIndex: stateMachine.firstRetainedIndex?.bind(stateMachine) ?? (() => Infinity),
     firstReplayableIndex: stateMachine.firstReplayableIndex?.bind(stateMachine),
+    pauseMs: () => stateMachine.snapshotPauseMs?.() ?? 0,
+    postponeElections: (ms) => inspector.postponeElections(ms),
     encodeSessions: () => sessions.encode(),
     catalog,
     slots: snapshotSlots,

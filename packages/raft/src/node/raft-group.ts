@@ -310,10 +310,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * replaces the period. Resolves when the members have responded or timed out. Never rejects.
    * @internal
    */
-  async postponeElections(ms: number): Promise<void> {
-    if (this.isLeader) {
-      await this.#parts.inspector.askAll({ busyMs: Math.ceil(ms), busyTerm: this.term });
-    }
+  postponeElections(ms: number): Promise<void> {
+    return this.#parts.inspector.postponeElections(ms);
   }
 
   /** Asks the state machine whether this member should lead instead. Never rejects. @internal */

@@ -62,6 +62,14 @@ export class ReplicaInspector {
     return new Map(await Promise.all(members.map(({ nodeId }) => ask(nodeId))));
   }
 
+  /** See `RaftGroup.postponeElections`. */
+  async postponeElections(ms: number): Promise<void> {
+    const { role, term } = this.#parts.core;
+    if (role === Role.leader) {
+      await this.askAll({ busyMs: Math.ceil(ms), busyTerm: term });
+    }
+  }
+
   /** Never rejects. */
   async respond(question: Question): Promise<InspectReply> {
     const { config, core, deps } = this.#parts;

@@ -84,6 +84,9 @@ export interface StateMachine<R = unknown> {
    */
   firstReplayableIndex?(): number;
 
+  /** How long `takeSnapshot` may block the event loop now. A leader first postpones elections for that time. Default 0. @internal */
+  snapshotPauseMs?(): number;
+
   /** Takes a snapshot when the server closes, so that the next version replays no entry. Default false. @internal */
   readonly snapshotsAtClose?: boolean;
 

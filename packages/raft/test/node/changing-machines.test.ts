@@ -39,6 +39,31 @@ describe("a leader that announces long work", () => {
   });
 });
 
+test.each([
+  [0, 2],
+  [30_000, 1],
+])(
+  "a leader whose snapshot may pause it for %i ms is silent after it, which leaves %i terms",
+  async (pauseMs, terms) => {
+    const cluster = new GroupCluster(3).keepSnapshots();
+    class Large extends ListMachine {
+      snapshotPauseMs = () => pauseMs;
+      override takeSnapshot(): ReturnType<ListMachine["takeSnapshot"]> {
+        cluster.isolate(leader.id);
+        return super.takeSnapshot();
+      }
+    }
+    cluster.makeMachine = () => new Large();
+    await cluster.start(1, 2, 3);
+    const leader = await cluster.leader();
+    await write(cluster, leader.group, 5);
+    void leader.group.takeSnapshot();
+    await cluster.runUntil("the snapshot", () => leader.machine.snapshotsTaken === 1);
+    await cluster.run(10_000);
+    expect(new Set(cluster.nodes.map(({ group }) => group?.term)).size).toBe(terms);
+  },
+);
+
 test("a follower that lacks an entry before the first replayable one gets a snapshot, although the log has it", async () => {
   const cluster = new GroupCluster(3).keepSnapshots();
   const applied: string[][] = [];

@@ -14,6 +14,9 @@ const CHECK_SHARE = 200;
 const CHECK_BURST_MS = 20;
 /** A snapshot checks this many values at once. It checks the rest of a larger state between its chunks, while writes continue. */
 const SNAPSHOT_CHECK_BUDGET = 200_000;
+/** A state with more values may take so long to serialize that the members must wait for their leader, at most for `PAUSE_MS`. */
+const QUICK_VALUES = 50_000;
+const PAUSE_MS = 30_000;
 
 /** Keeps the state in memory, and reports a method or a state that breaks the rules for it. */
 export class MemoryBackend implements Backend {
@@ -40,6 +43,10 @@ export class MemoryBackend implements Backend {
   attach(progress: Progress): Storage {
     return {
       takeSnapshot: () => this.#takeSnapshot(progress),
+      snapshotPauseMs: () => {
+        const check = new StateCheck(this.state);
+        return check.step(QUICK_VALUES) !== null || check.isDone ? 0 : PAUSE_MS;
+      },
       restoreSnapshot: async (chunks) => {
         const [saved, state] = this.#decode(await buffer(chunks));
         progress.load(saved);

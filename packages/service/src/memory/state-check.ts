@@ -18,6 +18,10 @@ export class StateCheck {
     this.#path = [[state].values()];
   }
 
+  get isDone(): boolean {
+    return this.#path.length === 0;
+  }
+
   /** Checks up to `budget` more values, and returns `problem`. */
   step(budget: number): string | null {
     const path = this.#path;

@@ -9,6 +9,7 @@ export type Storage = Partial<
     | "isolatedBizType"
     | "store"
     | "takeSnapshot"
+    | "snapshotPauseMs"
     | "streamSnapshot"
     | "restoreSnapshot"
   >

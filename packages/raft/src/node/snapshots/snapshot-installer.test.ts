@@ -75,6 +75,8 @@ async function started() {
       checkSessions: () => {},
     },
     firstRetainedIndex: () => Infinity,
+    pauseMs: () => 0,
+    postponeElections: () => Promise.resolve(),
     encodeSessions: () => Buffer.alloc(0),
     catalog,
     slots: new SnapshotSlots(),

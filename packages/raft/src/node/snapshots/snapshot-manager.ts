@@ -1,3 +1,4 @@
+import { Role } from "../../core/output.ts";
 import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { Backoff } from "../backoff.ts";
@@ -39,6 +40,8 @@ export class SnapshotManager {
   /** The store is durable up to this index. */
   #syncedIndex = 0;
   #isWanted = false;
+  /** The members expect the pause of the next build. */
+  #isAnnounced = false;
   /** The schedule's last snapshot has not succeeded yet. */
   #isOverdue = false;
   readonly #backoff = new Backoff();
@@ -170,6 +173,9 @@ export class SnapshotManager {
       };
       return;
     }
+    if (this.#announce()) {
+      return;
+    }
     this.#isBuilding = true;
     this.#isWanted = false;
     const meta = this.#describe();
@@ -212,6 +218,26 @@ export class SnapshotManager {
         waiters.forEach((waiter) => waiter.reject(new RaftError(fault, { cause: error })));
       },
     );
+    if (this.#isAnnounced) {
+      this.#isAnnounced = false;
+      // The followers may be taking a snapshot at the same index.
+      void this.#parts.postponeElections(clock.nowMs() - nowMs);
+    }
+  }
+
+  /** Postpones elections if this node leads and the build may block it. Returns true if the build must wait for that. */
+  #announce(): boolean {
+    const { core, pauseMs, postponeElections } = this.#parts;
+    const ms = this.#isAnnounced || core.role !== Role.leader ? 0 : pauseMs();
+    if (ms > 0) {
+      this.#isBuilding = true;
+      void postponeElections(ms).then(() => {
+        this.#isBuilding = false;
+        this.#isAnnounced = true;
+        this.#isWanted = true;
+      });
+    }
+    return ms > 0;
   }
 
   /**

@@ -41,6 +41,10 @@ export interface SnapshotParts {
   readonly firstRetainedIndex: () => number;
   /** See `StateMachine.firstReplayableIndex`. */
   readonly firstReplayableIndex?: (() => number) | undefined;
+  /** See `StateMachine.snapshotPauseMs`. */
+  readonly pauseMs: () => number;
+  /** See `RaftGroup.postponeElections`. */
+  readonly postponeElections: (ms: number) => Promise<void>;
   /** Encodes the session table for a snapshot. */
   readonly encodeSessions: () => Buffer;
   readonly catalog: SnapshotCatalog;
