@@ -90,8 +90,9 @@ export class Worker {
   readonly #abandoned = Promise.withResolvers<void>();
   /** The deadline of `close` has passed. */
   #isOverdue = false;
-  /** Takes, handlers and settlements in progress. */
-  readonly #tasks = new Set<Promise<void>>();
+  /** The number of takes, handlers and settlements in progress. */
+  #tasks = 0;
+  #onIdle: () => void = () => {};
   readonly #closing = new AbortController();
   /** Aborted when the last job has ended. */
   readonly #ended = new AbortController();
@@ -224,8 +225,8 @@ export class Worker {
   }
 
   async #drain(): Promise<void> {
-    while (this.#tasks.size > 0) {
-      await Promise.all(this.#tasks);
+    while (this.#tasks > 0) {
+      await new Promise<void>((resolve) => (this.#onIdle = resolve));
     }
   }
 
@@ -274,17 +275,24 @@ export class Worker {
   };
 
   #start(task: Promise<void>): void {
-    const ended = task
-      .catch((error: Error) => this.#fail(error))
-      .then(() => {
-        this.#tasks.delete(ended);
-        this.#checkOthers();
-      });
-    this.#tasks.add(ended);
+    this.#tasks++;
+    task.then(this.#onTaskEnded, this.#onTaskFailed);
   }
 
+  readonly #onTaskEnded = (): void => {
+    if (--this.#tasks === 0) {
+      this.#onIdle();
+    }
+    this.#checkOthers();
+  };
+
+  readonly #onTaskFailed = (error: Error): void => {
+    this.#fail(error);
+    this.#onTaskEnded();
+  };
+
   #checkOthers(): void {
-    if (this.#tasks.size <= this.#closers.size && this.#closing.signal.aborted) {
+    if (this.#tasks <= this.#closers.size && this.#closing.signal.aborted) {
       this.#othersEnded.resolve();
     }
   }
