@@ -11,6 +11,7 @@ import { loadCommand } from "./loads/load-commands.ts";
 import { zonesCommand } from "./loads/zones-bench.ts";
 import { logCommands } from "./log/log-commands.ts";
 import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq/mq-command.ts";
+import { memoryCommand } from "./memory/memory-bench.ts";
 import { metricsCommand } from "./kv/metrics-bench.ts";
 import { overloadCommand } from "./overload/overload-bench.ts";
 import { powerLossCommand } from "./log/power-loss-command.ts";
@@ -47,6 +48,7 @@ export function registerBenchCommands(program: Command): void {
     watchCommand(),
     pollsCommand(),
     keysCommand(),
+    memoryCommand(),
     groupsCommand(),
     storeCommand(),
     serviceCommand(),

@@ -11,6 +11,7 @@ import { runKvBench } from "../src/kv/kv-bench.ts";
 import { runPollsBench } from "../src/kv/polls-bench.ts";
 import { runLogBench } from "../src/log/log-bench.ts";
 import { runRestartBench } from "../src/log/restart-bench.ts";
+import { runMemoryBench } from "../src/memory/memory-bench.ts";
 import { runRaftBench } from "../src/raft/raft-bench.ts";
 import { runRpcBench } from "../src/rpc/rpc-bench.ts";
 import { openFilesProblem } from "../src/rpc/idle/open-files.ts";
@@ -36,6 +37,23 @@ describe("workloads", () => {
   test("a release reaches every long poll", async () => {
     const options = { instances: 50, keys: 10, rounds: 1, nodes: 1, memoryMib: 1024 };
     assertPlausible(await runPollsBench({ ...options, directory, nodeFlags: [] }));
+  });
+
+  test.runIf(process.platform === "linux")("the owners of a node's memory", async () => {
+    const options = {
+      nodes: 1,
+      keys: 100,
+      valueSize: 65_536,
+      inFlight: 100,
+      seconds: 0.3,
+      rest: 0,
+    };
+    const report = await runMemoryBench({ ...options, directory, nodeFlags: [] });
+    const { idle = {}, loaded = {} } = report;
+    assert.deepEqual(Object.keys(report), ["idle", "oneCaller", "loaded", "rested"]);
+    assert.ok(Object.values(loaded).every(Number.isInteger), JSON.stringify(loaded));
+    assert.deepEqual([idle["trees"], loaded["trees"]], [0, 6]);
+    assert.ok(Number(loaded["program"]) > 0 && Number(loaded["buffers"]) >= 6);
   });
 
   test("rpc echo with groups and TLS, compared with raw sockets", async () => {
