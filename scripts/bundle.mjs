@@ -27,11 +27,15 @@ async function bundle(workspace) {
   const build = await rolldown({
     input: { [program]: input },
     platform: "node",
-    plugins: [keepModuleUrl(directory), checkResolvable(directory)],
+    plugins: [keepModuleUrl(directory), checkResolvable(directory), lazyHttp(), asciiOnly()],
     // Suppress warnings about third-party code.
     logLevel: "silent",
   });
-  const { output } = await build.write({ dir: directory, format: "esm" });
+  const { output } = await build.write({
+    dir: directory,
+    format: "esm",
+    comments: { legal: true, annotation: false, jsdoc: false },
+  });
   await build.close();
   const modules = output.flatMap((chunk) => chunk.moduleIds ?? []);
   const packages = modules.flatMap((id) => PACKAGE_DIRECTORY.exec(id) ?? []);
@@ -67,6 +71,30 @@ function checkResolvable(directory) {
             `${id} resolves ${name}, which is not resolvable from ${directory}; add it to that package's dependencies`,
           );
         }
+      }
+    },
+  };
+}
+
+/** Importing `node:http` reads all its exports. That loads Node's HTTP client for `WebSocket`, which takes 7 MiB. */
+function lazyHttp() {
+  const id = "\0lazy-http.cjs";
+  return {
+    name: "lazy-http",
+    resolveId: (source) => (source === "node:http" ? id : null),
+    load: (each) =>
+      each === id ? 'module.exports = process.getBuiltinModule("node:http");' : null,
+  };
+}
+
+/** V8 keeps a program's source in memory. One character beyond Latin-1 would double its size. */
+function asciiOnly() {
+  const escape = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return {
+    name: "ascii-only",
+    generateBundle(_, files) {
+      for (const chunk of Object.values(files).filter(({ type }) => type === "chunk")) {
+        chunk.code = chunk.code.replaceAll(/[\u0080-\uffff]/g, escape);
       }
     },
   };

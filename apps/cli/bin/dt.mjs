@@ -25,7 +25,14 @@ if (process.argv[2] === "bench") {
   continueWith([LARGE_NEW_SPACE, ...(process.argv[3] === "log" ? serverNodeFlags() : [])]);
 }
 const { programFile } = await import("./../../server/dist/src/program-file.js");
-const { main } = await import(programFile(new URL("../dist/src/main.js", import.meta.url)));
+const load = (module) => import(programFile(new URL(module, import.meta.url)));
 
-// A failed benchmark has already set `process.exitCode`.
-process.exitCode = (await main(process.argv.slice(2))) || process.exitCode;
+if (process.argv[2] === "server" && process.argv[3] === "--config") {
+  // A node would keep the code of all the other commands in memory.
+  const { runServer } = await load("../../server/dist/src/run-server.js");
+  process.exitCode = await runServer(process.argv.slice(3));
+} else {
+  const { main } = await load("../dist/src/main.js");
+  // A failed benchmark has already set `process.exitCode`.
+  process.exitCode = (await main(process.argv.slice(2))) || process.exitCode;
+}

@@ -30,10 +30,12 @@ export function missingNodeFlags(): string[] {
 
 /**
  * Returns the environment variables for a server process with this much memory. By default, glibc keeps freed buffers of
- * up to 32 MiB for reuse, about 200 MiB after a burst of large requests. A small node needs that memory back.
+ * up to 32 MiB for reuse, about 200 MiB after a burst of large requests. A small node needs that memory back. glibc also
+ * gives each thread its own arena, which keeps what the thread has freed.
  */
 export function serverEnvironment(memoryBytes: number = availableBytes()): Record<string, string> {
-  return memoryBytes < SMALL_NODE_BYTES ? { MALLOC_MMAP_THRESHOLD_: String(MIB / 2) } : {};
+  const threshold = memoryBytes < SMALL_NODE_BYTES && { MALLOC_MMAP_THRESHOLD_: String(MIB / 2) };
+  return { MALLOC_ARENA_MAX: "2", ...threshold };
 }
 
 function initialHeapMiB(): number {

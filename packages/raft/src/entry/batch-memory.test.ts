@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { BatchMemory } from "./batch-memory.ts";
 
@@ -31,6 +32,17 @@ test("buffers beyond the pool limit are reused until they are garbage-collected"
   await setImmediate();
   const again = new Set(taken.map(() => BatchMemory.take(8 << 20).buf));
   expect(taken.filter(({ buf }) => again.has(buf)).length).toBe(taken.length);
+});
+
+test("the collector frees a pooled buffer that nobody takes", () => {
+  const script = `
+    import { setTimeout } from "node:timers/promises";
+    import { BatchMemory } from "${new URL("batch-memory.js", import.meta.url).href}";
+    const ref = ((memory) => (memory.release(), new WeakRef(memory.buf)))(BatchMemory.take(${BYTES}));
+    const isKept = async (ms) => (await setTimeout(ms), gc(), ref.deref() !== undefined);
+    console.log(await isKept(10), await isKept(2100) && await isKept(2100));`;
+  const flags = ["--expose-gc", "--input-type=module", "-e", script];
+  expect(execFileSync(process.execPath, flags, { encoding: "utf8" })).toBe("true false\n");
 });
 
 test.each([1, 4096, 4097, 65_536, 65_537, 262_184, 1_000_000, 8 << 20, 9 << 20])(

@@ -12,6 +12,9 @@ const MAX_EXCESS = 2;
 /** The limit of the pool across all sizes. Buffers beyond it are left to the garbage collector. */
 const MAX_FREE_BYTES = 64 << 20;
 let maxFreeBytes = MAX_FREE_BYTES;
+/** Free buffers become surplus this often, so that the collector frees those that a burst has left. */
+const KEEP_MS = 2000;
+let isExpiryDue = false;
 
 /** Free buffers by `sizeClass`. */
 const FREE: Buffer[][] = Array.from({ length: 4 * 32 }, () => []);
@@ -128,6 +131,19 @@ function endTurn(): void {
     }
   }
   cooling = [];
+  if (!isExpiryDue) {
+    isExpiryDue = true;
+    setTimeout(expire, KEEP_MS).unref();
+  }
+}
+
+function expire(): void {
+  isExpiryDue = false;
+  freeBytes = 0;
+  for (const [at, free] of FREE.entries()) {
+    const uncollected = SURPLUS[at]?.filter((each) => each.deref() !== undefined) ?? [];
+    SURPLUS[at] = [...uncollected, ...free.splice(0).map((buf) => new WeakRef(buf))];
+  }
 }
 
 /** Rounds up to a power of two or a quarter step between two powers. */
