@@ -186,7 +186,7 @@ writeFileSync(join(bin, "dt"), `#!/bin/sh\nexec '${process.execPath}' '${DT}' "$
 writeFileSync(hosts, "");
 execFileSync("mount", ["--bind", hosts, "/etc/hosts"]);
 // Simulates `readOnlyRootFilesystem`.
-execFileSync("mount", ["--bind", tmpdir(), tmpdir()]);
+execFileSync("mount", ["--rbind", tmpdir(), tmpdir()]);
 execFileSync("mount", ["-o", "remount,bind,ro", "/"]);
 execFileSync("ip", ["link", "set", "lo", "up"]);
 const ips = ["10.77.0.1", "10.77.0.2", "10.77.0.3", "10.77.0.13"] as const;
