@@ -39,13 +39,19 @@ async function fixture(): Promise<Fixture> {
  * Waits until both replicas of a group have the newest entries, so that either may fail. After
  * faults, a leader stays degraded for a minute before it releases the witness.
  */
-function untilPair({ admin }: Fixture, groupId: number): Promise<GroupRow> {
+function untilPair({ admin, cluster, raft }: Fixture, groupId: number): Promise<GroupRow> {
   let last = "";
   const isPair = async (): Promise<GroupRow | null> => {
     const { groups } = await admin.look().catch(() => ({ groups: [] }));
     const group = groups.find((each) => each.groupId === groupId);
     last = JSON.stringify(group?.outlook ?? "no status");
-    return group?.outlook.spare === 1 ? group : null;
+    if (group?.outlook.spare !== 1) {
+      return null;
+    }
+    // A stalled follower delays the view of the cluster, and the leader may have acquired the witness in that time.
+    const status = await raft.status(cluster.node(group.leaderId)).catch(() => null);
+    const own = status?.groups.find((each) => each.groupId === groupId);
+    return own?.leaderId === group.leaderId && own.aloneMs === 0 ? group : null;
   };
   return until(() => `both replicas of group ${groupId}: ${last}`, isPair, 4 * TIMEOUT_MS);
 }

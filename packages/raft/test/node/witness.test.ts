@@ -502,3 +502,16 @@ describe("two replicas and a witness", () => {
     }
   });
 });
+
+test("a leader reports its group as degraded while the response to its swap is outstanding", async () => {
+  const pair = await Pair.start();
+  await pair.write();
+  await pair.runUntil("a pair", () => pair.isPair());
+  const leader = await pair.leading();
+  const { swaps } = pair.store;
+  pair.store.responding = new Promise(() => {});
+  pair.isolate(3 - leader);
+  await pair.runUntil("a swap", () => pair.store.swaps > swaps);
+  assert.equal((await pair.store.read(WITNESS_KEY))?.record.index, Infinity);
+  assert.ok(Number(pair.node(leader).group?.status().degradedMs) > 0);
+});

@@ -20,6 +20,7 @@ export class Witness {
   aim: WitnessAim = WitnessAim.nothing;
   /** The last swap to this leader was confirmed, and no release has started since. */
   isFollowing = false;
+  /** Since when the witness follows. Until a swap is confirmed, since when it may follow. */
   followingSinceMs = 0;
   /** The number of the newest call. Responses to earlier calls are ignored. */
   callNumber = 0;
@@ -87,9 +88,9 @@ export class Witness {
     return this.isFollowing || this.aim === WitnessAim.follow;
   }
 
-  /** Leader: whether the witness denies, or may still deny, its vote to every other replica. */
+  /** Leader: whether the witness denies, or may deny, its vote to every other replica. */
   get keepsOthersOut(): boolean {
-    return this.isFollowing || this.aim === WitnessAim.release;
+    return this.isTaken || this.aim === WitnessAim.release;
   }
 
   follow(nowMs: number): void {
@@ -101,10 +102,6 @@ export class Witness {
 
   /** The leader stops counting the witness and starts to release it. */
   released(nowMs: number, lastIndex: number): void {
-    if (!this.isFollowing) {
-      // The request to follow may have succeeded.
-      this.followingSinceMs = nowMs;
-    }
     this.isFollowing = false;
     this.aim = WitnessAim.release;
     this.releaseIndex = lastIndex;
@@ -118,6 +115,7 @@ export class Witness {
     const isSoon = nowMs - this.releasedMs < 2 * pauseMs;
     this.pauseMs = isSoon ? Math.min(2 * pauseMs, MAX_PAUSE_MS) : firstPauseMs;
     this.aim = WitnessAim.follow;
+    this.followingSinceMs = nowMs;
   }
 
   clone(): Witness {

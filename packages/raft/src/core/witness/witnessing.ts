@@ -115,6 +115,7 @@ export function beginWitnessing(s: CoreState): void {
       } else if (aim === WitnessAim.follow) {
         // Another vote arrived first. The swap may still have succeeded, so the next tick releases the witness.
         peer.witness.aim = aim;
+        peer.witness.followingSinceMs = s.nowMs;
       }
       peer.witness.progressMs = s.nowMs;
     }
