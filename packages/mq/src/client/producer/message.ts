@@ -55,11 +55,12 @@ export function isBytesInput(input: unknown): input is BytesInput {
 /** The copy shares nothing mutable with the caller. */
 export function copyMessage(message: Message): Message {
   const { key, value, headers, timestampMs, partition, parent } = message;
-  const copies = Object.entries(headers ?? {}).map(([name, bytes]) => [name, copyBytes(bytes)]);
+  const copies =
+    headers && Object.entries(headers).map(([name, bytes]) => [name, copyBytes(bytes)] as const);
   return {
     key: copyBytes(key),
     value: copyBytes(value),
-    headers: headers === undefined ? undefined : Object.fromEntries(copies),
+    headers: copies && Object.fromEntries(copies),
     timestampMs,
     partition,
     parent: parent && { traceparent: parent.traceparent },

@@ -6,7 +6,7 @@ import type { ConsumerOptions } from "../consumer/consumer-options.ts";
 import type { GroupConsumer } from "../consumer/group-consumer.ts";
 import type { GroupConsumerOptions } from "../consumer/group-options.ts";
 import type { MqClient } from "../mq-client.ts";
-import { copyMessage, type Message } from "../producer/message.ts";
+import { checkMessage, copyMessage, type Message } from "../producer/message.ts";
 import type { QueueOptions } from "../queue/job-queue.ts";
 import type { Schedule, ScheduleOptions } from "../schedule.ts";
 import type { StoredScheduleOptions } from "../stored-schedules.ts";
@@ -133,7 +133,12 @@ export class Topic<In, Out = In> {
     ...fields
   }: SendOptions & { readonly value: In }): Message {
     const message = { ...fields, value: this.#format.encode(value) };
-    const job = asJob(message, { delayMs, tag, id } as JobOptions);
+    const error = checkMessage(message);
+    if (error !== null) {
+      throw error;
+    }
+    const isPlain = delayMs === undefined && tag === undefined && id === undefined;
+    const job = isPlain ? message : asJob(message, { delayMs, tag, id } as JobOptions);
     warnOfIgnored(fields);
     return copyMessage(job);
   }

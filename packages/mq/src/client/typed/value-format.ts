@@ -116,7 +116,10 @@ export class ValueFormat<In, Out> {
     let result: Validated<Out>;
     try {
       const value = bytes === null ? null : this.#codec.decode(bytes);
-      result = (await this.#schema?.["~standard"].validate(value)) ?? { value: value as Out };
+      if (this.#schema === null) {
+        return value as Out;
+      }
+      result = (await this.#schema["~standard"].validate(value)) ?? { value: value as Out };
     } catch (cause) {
       throw this.#invalid([messageOf(cause)], message, { cause });
     }
