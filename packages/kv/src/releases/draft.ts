@@ -145,7 +145,7 @@ export function fromEntryJson({ value, mark, ...entry }: DraftEntryJson): DraftE
 }
 
 /** Whether `key` is `directory` or below it. */
-export function isWithin(key: string, directory: string): boolean {
+function isWithin(key: string, directory: string): boolean {
   return (
     key.startsWith(directory) && (key.length === directory.length || key[directory.length] === "/")
   );
