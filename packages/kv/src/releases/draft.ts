@@ -143,10 +143,3 @@ export function fromEntryJson({ value, mark, ...entry }: DraftEntryJson): DraftE
     value: value === undefined ? undefined : withMark(fromValueJson(value), mark),
   };
 }
-
-/** Whether `key` is `directory` or below it. */
-function isWithin(key: string, directory: string): boolean {
-  return (
-    key.startsWith(directory) && (key.length === directory.length || key[directory.length] === "/")
-  );
-}
