@@ -200,8 +200,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
       );
     }
     const message = this.#topic.toMessage(fields);
-    // The message is a copy with headers of its own.
-    const headers = message.headers as Record<string, string>;
+    const headers = { ...message.headers };
     if (priority !== undefined) {
       headers[JobHeader.priority] = priority;
     }
@@ -217,7 +216,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     if ((maxTries ?? retryMs ?? maxRetryMs ?? timeoutMs) !== undefined) {
       headers[JobHeader.attempts] = JSON.stringify({ maxTries, retryMs, maxRetryMs, timeoutMs });
     }
-    return message;
+    return { ...message, headers };
   }
 }
 
