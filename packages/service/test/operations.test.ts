@@ -1,5 +1,6 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { type ClusterSecurity, GroupAdmin, mayUse, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
@@ -158,4 +159,27 @@ test("state in memory reports a random value that no result shows, and a change 
   );
   const problem = "half changed the state and then threw; the change remains";
   expect(cluster.logs.get(1)).toContainEqual(expect.objectContaining({ problem }));
+});
+
+test("a leader that is found to differ while its group is quiescent transfers leadership", async () => {
+  const Line = defineService({
+    name: "line",
+    state: () => [] as string[],
+    methods: ({ write, read }) => ({
+      join: write(z.string(), (line, name) => void line.push(name)),
+      first: read((line) => line[0] ?? ""),
+      spoil: read((line) => void (line[0] = "wrong")),
+    }),
+  });
+  const cluster = await Cluster.start(Line, 3);
+  const client = await cluster.connect(Line);
+  await client.join("ann");
+  // The next comparison then follows ten seconds after the first one.
+  await pause(2000);
+  await client.spoil();
+  await client.join("bob");
+  await until(() =>
+    [1, 2, 3].some((nodeId) => (cluster.group(nodeId)?.status().divergedIndex ?? 0) > 0),
+  );
+  expect(await client.first()).toBe("ann");
 });

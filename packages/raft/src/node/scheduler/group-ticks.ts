@@ -124,6 +124,10 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     const { clock } = this.#deps;
     snapshots?.onTick();
     disk.onTick(snapshots?.isFailing === true, clock.nowMs(), clock.wallMs());
+    if (this.quiescence.isQuiescent && this.core.applyMs > 0) {
+      // A replica that is slow or known to be wrong needs turns to transfer leadership, and heartbeats to report it.
+      this.#parts.onInput(TICK);
+    }
     inspector.onTick();
     this.#keepCommit();
     this.#shareMemory();
