@@ -1,4 +1,3 @@
-import { statSync } from "node:fs";
 import { join } from "node:path";
 import { formatAddress, type Cluster } from "@dt/server";
 import { expect, it, vi } from "vitest";
@@ -62,8 +61,6 @@ it("restores messages into a new cluster, where offsets and consumer groups cont
   expect(unknown.stderr).toContain("DT_MQ_TOPIC_UNKNOWN");
   const saved = await dt(old, "backup", "save", "orders.backup", "--messages", "orders");
   expect(saved).toMatchObject({ code: CliExit.ok });
-  const { size } = statSync(join(directory, "orders.backup"));
-  expect(saved.stdout).toContain(`, ${size} bytes, from node `);
   expect(saved.stderr).toBe(
     "not in the backup: messages; to include them, pass --messages bills\n",
   );

@@ -119,26 +119,29 @@ describe.each(["running", "failed", "done"] as const)("when a rollout is %s", (s
 
 it("watches the instances that are added to a wave, and takes the release from them if it is narrowed", async () => {
   const releases = await prepare("narrow", "running");
-  expect((await config("canary narrow --label zone=lab")).stdout).toBe(
-    "release 3 for wave 1 of 3, 3 for zone=lab, 2 for all others\n",
+  expect((await config("canary narrow --label zone=lab")).stdout).toMatch(
+    /^release 3 for [\d.]+ %, 3 for zone=lab, 2 for all others\n$/u,
   );
   await config("canary narrow --percent 0.0001");
   expect((await releases.state()).current?.rules).toEqual([{ release: 3, percent: 0.0001 }]);
   await prepare("wide", "running");
   expect((await config("canary wide --percent 100")).stdout).toContain("3 for 100 %");
   expect((await config("rollout wide")).stdout).toContain("4 instances must run release 3");
-  expect((await config("history wide")).stdout).toMatch(
-    /gray \(canary\) .*\n.* publish 3 +3 for wave 1 of 3, /u,
-  );
+  expect((await config("history wide")).stdout).toMatch(/gray .*\n.* publish 3 +3 for [\d.]+ %, /u);
 });
 
 it("tells apart the instances of a wave that a canary splits, and says who ended the rollout", async () => {
   await prepare("split", "running");
-  expect((await config("publish split --from - --label zone=lab --author ann")).stdout).toContain(
-    "instances that move from release 3 to release 2 get:\n- n: 3\n+ n: 2\n" +
-      "instances that move from release 3 to release 4 get:\n- n: 3\n+ n: 9\n",
+  const published = await config("publish split --from - --label zone=lab --author ann");
+  expect(published.stdout).toContain(
+    "instances with release 3 get:\n- n: 3\n+ n: 2\ninstances with release 3 get:\n- n: 3\n+ n: 9\n",
   );
-  expect((await config("rollout split")).stdout).toMatch(
+  expect(published.stderr).toContain(
+    "moving from release 3 to release 2\nmoving from release 3 to release 4\n",
+  );
+  const shown = await config("rollout split");
+  expect(shown.stdout).toBe("the last change was not a rolling release\n");
+  expect(shown.stderr).toMatch(
     /ann ended the rollout of release 3 in wave 1 of 3 at .*, and assigned release 4 for zone=lab/u,
   );
   expect((await config("rollout split -o json")).stdout).toBe("null\n");

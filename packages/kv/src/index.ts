@@ -25,22 +25,32 @@ export type { KvLeader } from "./client/locks/kv-election.ts";
 export { acquireLock, KvLock, tryLock } from "./client/locks/kv-lock.ts";
 export type { LockOptions } from "./client/locks/kv-lock.ts";
 export type { Audience, Preview, PublishProposal } from "./releases/preview.ts";
-export { resolveRelease } from "./releases/canary-rule.ts";
-export type { Assignment, CanaryRule, CanaryTarget, Instance } from "./releases/canary-rule.ts";
+export { resolveRelease } from "./releases/records/canary-rule.ts";
+export type {
+  Assignment,
+  CanaryRule,
+  CanaryTarget,
+  Instance,
+} from "./releases/records/canary-rule.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { Releases } from "./releases/releases.ts";
-export type { RollingOptions, Rollout } from "./releases/rollout.ts";
+export type { RollingOptions, Rollout } from "./releases/rollouts/rollout.ts";
 export type {
   AssignNote,
   PublishNote,
   ReleaseNote,
   ReleaseState,
   RunningInstance,
-} from "./releases/release-state.ts";
-export type { InstanceReport, Policy, Release, ReleaseChange } from "./releases/release-records.ts";
-export type { DraftEdit, DraftEntry } from "./releases/draft.ts";
-export { diffValues } from "./releases/stored-values.ts";
-export type { StoredValues, ValueChange } from "./releases/stored-values.ts";
+} from "./releases/records/release-state.ts";
+export type {
+  InstanceReport,
+  Policy,
+  Release,
+  ReleaseChange,
+} from "./releases/records/release-records.ts";
+export type { DraftEdit, DraftEntry } from "./releases/records/draft.ts";
+export { diffValues } from "./releases/values/stored-values.ts";
+export type { StoredValues, ValueChange } from "./releases/values/stored-values.ts";
 export { connectSettings } from "./settings/connect-settings.ts";
 export type { ConnectedSettings, ConnectSettingsOptions } from "./settings/connect-settings.ts";
 export { openSettings, Settings } from "./settings/settings.ts";

@@ -7,7 +7,10 @@ export { encodeCas } from "./command/write/cas.ts";
 export { encodeDelete } from "./command/write/delete.ts";
 export { decodeRevision, encodePut } from "./command/write/put.ts";
 export type { RejectionCode as RefusalCode } from "./rejection.ts";
-export type { CanaryRule as GrayRule, CanaryTarget as GrayTarget } from "./releases/canary-rule.ts";
+export type {
+  CanaryRule as GrayRule,
+  CanaryTarget as GrayTarget,
+} from "./releases/records/canary-rule.ts";
 export type { KvPermission as KvRight } from "./server/guard.ts";
 export { moveRevisions, surveyTree, type TreeSurvey } from "./snapshot/revisions.ts";
 export { valuesIn, type LocalValue } from "./store/query/values-in.ts";

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { SchemaThread } from "../src/releases/schema-thread.ts";
+import { SchemaThread } from "../src/releases/schemas/schema-thread.ts";
 
 const LIMITS = { maxChecks: 2, timeoutMs: 60_000, heapMiB: 32, idleMs: 1 };
 const VALID = { violations: [], others: [] };
@@ -41,7 +41,7 @@ it("rejects a check while the queue is full, and restarts after an idle period",
 });
 
 it("keeps a process alive only during a check", async () => {
-  const module = new URL("../src/releases/schema-thread.js", import.meta.url);
+  const module = new URL("../src/releases/schemas/schema-thread.js", import.meta.url);
   const program = `
     import { SchemaThread } from ${JSON.stringify(module)};
     const thread = new SchemaThread(${JSON.stringify({ ...LIMITS, idleMs: 1e9 })});

@@ -75,12 +75,12 @@ function writeGroups(
   );
 }
 
-function describe({ cluster, index, fileBytes, node, groups }: SavedBackup): string {
+function describe({ cluster, index, bytes: size, node, groups }: SavedBackup): string {
   const others = groups.map(({ groupId, topic, hasMessages, bytes }) => {
     const messages = hasMessages ? `, messages of topic ${topic}` : "";
     return `with group ${groupId}, ${bytes} bytes${messages}\n`;
   });
-  return `saved cluster ${cluster} as of index ${index}, ${fileBytes} bytes, from node ${node}\n${others.join("")}`;
+  return `saved cluster ${cluster} as of index ${index}, ${size} bytes, from node ${node}\n${others.join("")}`;
 }
 
 function describeMissing(saved: SavedBackup): string {

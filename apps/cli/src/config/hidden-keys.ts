@@ -1,7 +1,7 @@
 import type { ReleaseState } from "@dt/kv";
 import { isSecret, secretsOf } from "@dt/kv/internal";
 import { warn, type Terminal } from "../terminal.ts";
-import { listNames } from "./preview-text.ts";
+import { listNames } from "./publish/preview-text.ts";
 import { isWithin } from "./release-text.ts";
 
 /**

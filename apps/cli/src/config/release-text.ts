@@ -89,16 +89,12 @@ export function describeTarget({ addresses = [], labels = {}, percent }: CanaryT
   return printable(texts.join(" and "));
 }
 
-/** Formats an assignment, such as `3 for zone=eu, 2 for all others`. The percentage in a wave's rule is a hash threshold, so it is not shown. */
+/** Formats an assignment, such as `3 for zone=eu, 2 for all others`. */
 export function describeAssignment({
   release,
   rules,
-  rollout,
-}: Pick<ReleaseChange, "release" | "rules" | "rollout">): string {
-  const wave = rollout?.state === "running" && `wave ${rollout.wave} of ${rollout.waves.length}`;
-  const tried = rules.map(
-    (rule: CanaryRule, i) => `${rule.release} for ${(i === 0 && wave) || describeTarget(rule)}`,
-  );
+}: Pick<ReleaseChange, "release" | "rules">): string {
+  const tried = rules.map((rule: CanaryRule) => `${rule.release} for ${describeTarget(rule)}`);
   const others = release === 0 ? "none" : String(release);
   return [...tried, `${others} for all${tried.length === 0 ? "" : " others"}`].join(", ");
 }

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { open, rename, rm, stat, type FileHandle } from "node:fs/promises";
+import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem } from "@dt/raft-log-file";
@@ -40,10 +40,7 @@ export interface SavedBackup extends Omissions {
   readonly history: string;
   readonly node: number;
   readonly index: number;
-  /** The size of the config group's state. */
   readonly bytes: number;
-  /** The size of the file. */
-  readonly fileBytes: number;
   readonly groups: readonly SavedGroupSummary[];
 }
 
@@ -101,23 +98,11 @@ export async function writeBackup(
     const writer = new BackupWriter(handle, options.progress ?? NO_PROGRESS);
     const { head, groups, leftOut, warnings } = await save(writer);
     await writer.end();
-    const { size: fileBytes } = await stat(unfinished);
     await rename(unfinished, path);
     await nodeFileSystem.syncDirectory(dirname(path));
     const { clusterId: cluster, historyId: history, index, byteLength: bytes, nodeId: node } = head;
     const leftOutMessages = await findLeftOutMessages(path, groups, options);
-    return {
-      cluster,
-      history,
-      node,
-      index,
-      bytes,
-      fileBytes,
-      groups,
-      leftOut,
-      warnings,
-      leftOutMessages,
-    };
+    return { cluster, history, node, index, bytes, groups, leftOut, warnings, leftOutMessages };
   } catch (error) {
     await rm(unfinished, { force: true });
     throw error;

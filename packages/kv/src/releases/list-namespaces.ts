@@ -1,6 +1,6 @@
 import type { KvClient } from "../client/kv-client.ts";
 import type { KvKey } from "../command/read/list.ts";
-import { ReleaseKeys, RELEASES_ROOT } from "./release-keys.ts";
+import { ReleaseKeys, RELEASES_ROOT } from "./records/release-keys.ts";
 
 /**
  * Lists all namespaces that have a draft, a release or a policy, in tree order. With `prefix`, lists only that

@@ -1,7 +1,7 @@
 import { keyText, toByteKey } from "../store/byte-key.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
 import type { Tree } from "../store/tree.ts";
-import { RELEASES_ROOT } from "./release-keys.ts";
+import { RELEASES_ROOT } from "./records/release-keys.ts";
 
 const RECORDS = /\/(?:history|instances|releases)$/u;
 const RUNNING = '"state":"running"';

@@ -1,4 +1,4 @@
-import { movesBetween, UNASSIGNED } from "./assignment.ts";
+import { movesBetween, UNASSIGNED } from "./records/assignment.ts";
 import {
   matches,
   resolveRelease,
@@ -6,11 +6,11 @@ import {
   type CanaryRule,
   type CanaryTarget,
   type Instance,
-} from "./canary-rule.ts";
-import type { ReleaseState } from "./release-state.ts";
-import type { RollingAssignment, Rollout } from "./rollout.ts";
-import { maskChanges } from "./secrets.ts";
-import { diffValues, type StoredValues, type ValueChange } from "./stored-values.ts";
+} from "./records/canary-rule.ts";
+import type { ReleaseState } from "./records/release-state.ts";
+import type { RollingAssignment, Rollout } from "./rollouts/rollout.ts";
+import { maskChanges } from "./values/secrets.ts";
+import { diffValues, type StoredValues, type ValueChange } from "./values/stored-values.ts";
 
 /** A new release, as `Releases.publish` or `Releases.replace` would create it. */
 export interface PublishProposal {

@@ -15,15 +15,15 @@ import {
   withEntry,
   type DraftEdit,
   type DraftEntry,
-} from "./draft.ts";
-import { conflictBetween } from "./conflict.ts";
-import { violationsOf } from "./json-schema.ts";
-import { movesBetween, UNASSIGNED, withRule } from "./assignment.ts";
-import { checkTarget, type Assignment, type CanaryTarget } from "./canary-rule.ts";
-import { followersOf, listInstances } from "./listed-instances.ts";
+} from "./records/draft.ts";
+import { conflictBetween } from "./records/conflict.ts";
+import { violationsOf } from "./schemas/json-schema.ts";
+import { movesBetween, UNASSIGNED, withRule } from "./records/assignment.ts";
+import { checkTarget, type Assignment, type CanaryTarget } from "./records/canary-rule.ts";
+import { followersOf, listInstances } from "./instances/listed-instances.ts";
 import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
-import { markInProfiles, otherSecrets } from "./profile-secrets.ts";
-import { ReleaseKeys } from "./release-keys.ts";
+import { markInProfiles, otherSecrets } from "./values/profile-secrets.ts";
+import { ReleaseKeys } from "./records/release-keys.ts";
 import {
   fromReleaseRecord,
   makeRelease,
@@ -36,14 +36,14 @@ import {
   type Policy,
   type Release,
   type ReleaseChange,
-} from "./release-records.ts";
+} from "./records/release-records.ts";
 import type {
   AssignNote,
   PublishNote,
   ReleaseNote,
   ReleaseState,
   RunningInstance,
-} from "./release-state.ts";
+} from "./records/release-state.ts";
 import {
   besideRollout,
   nextWave,
@@ -51,9 +51,9 @@ import {
   withMembers,
   type RollingAssignment,
   type RollingOptions,
-} from "./rollout.ts";
-import { secretsOf } from "./secrets.ts";
-import type { StoredValues } from "./stored-values.ts";
+} from "./rollouts/rollout.ts";
+import { secretsOf } from "./values/secrets.ts";
+import type { StoredValues } from "./values/stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
 const KEPT_RELEASES = 100;

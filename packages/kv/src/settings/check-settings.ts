@@ -1,8 +1,8 @@
 import { isError } from "@dt/codec/internal";
 import { KvError } from "../errors.ts";
-import { isSecret, MASK } from "../releases/secrets.ts";
-import { hasSpelledNumbers } from "../releases/spelled-number.ts";
-import type { StoredValues } from "../releases/stored-values.ts";
+import { isSecret, MASK } from "../releases/values/secrets.ts";
+import { hasSpelledNumbers } from "../releases/values/spelled-number.ts";
+import type { StoredValues } from "../releases/values/stored-values.ts";
 import { describeLeaf, SettingsDocument } from "./settings-document.ts";
 import {
   describeIssue,

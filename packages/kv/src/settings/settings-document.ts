@@ -4,9 +4,9 @@ import { addNode, itemsOf, type Branch } from "../document/branch.ts";
 import { indexOf, nameOf, unescapeSegment } from "../document/key-segment.ts";
 import { decodeLeaf, unquote } from "../document/leaf-text.ts";
 import { parsePlain } from "../document/scalar-text.ts";
-import { canonicalOf } from "../releases/spelled-number.ts";
-import type { StoredValues } from "../releases/stored-values.ts";
-import { typeOf } from "../releases/value-type.ts";
+import { canonicalOf } from "../releases/values/spelled-number.ts";
+import type { StoredValues } from "../releases/values/stored-values.ts";
+import { typeOf } from "../releases/values/value-type.ts";
 
 /** A value with two possible interpretations. The schema decides between them. */
 interface Leaf {

@@ -1,7 +1,12 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { KvError } from "../errors.ts";
-import { markOf, withMark, type MarkJson, type StoredValues } from "../releases/stored-values.ts";
+import {
+  markOf,
+  withMark,
+  type MarkJson,
+  type StoredValues,
+} from "../releases/values/stored-values.ts";
 import { replaceFile } from "./replace-file.ts";
 
 /** Content that the application has rejected, and that it does not load again. */

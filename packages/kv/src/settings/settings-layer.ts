@@ -2,10 +2,10 @@ import { setTimeout as pause } from "node:timers/promises";
 import { asError } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { KvError } from "../errors.ts";
-import type { StoredValues } from "../releases/stored-values.ts";
-import { resolveRelease, type Instance } from "../releases/canary-rule.ts";
-import { ReleaseKeys } from "../releases/release-keys.ts";
-import { readChange, type Release } from "../releases/release-records.ts";
+import type { StoredValues } from "../releases/values/stored-values.ts";
+import { resolveRelease, type Instance } from "../releases/records/canary-rule.ts";
+import { ReleaseKeys } from "../releases/records/release-keys.ts";
+import { readChange, type Release } from "../releases/records/release-records.ts";
 import { Releases } from "../releases/releases.ts";
 import type { Wave } from "./settings-loader.ts";
 

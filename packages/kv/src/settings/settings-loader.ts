@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { InstanceReport } from "../releases/release-records.ts";
-import { toEntries } from "../releases/stored-values.ts";
+import type { InstanceReport } from "../releases/records/release-records.ts";
+import { toEntries } from "../releases/values/stored-values.ts";
 import type { KeptSettings, Rejection } from "./settings-file.ts";
 
 /** The values of each namespace, and the releases that they come from. */

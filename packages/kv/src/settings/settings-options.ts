@@ -1,5 +1,5 @@
 import type { KvError } from "../errors.ts";
-import type { Instance } from "../releases/canary-rule.ts";
+import type { Instance } from "../releases/records/canary-rule.ts";
 import type { SettingsSchema } from "./settings-schema.ts";
 
 /** Options of `openSettings`. */

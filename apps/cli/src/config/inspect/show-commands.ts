@@ -1,0 +1,100 @@
+import { KvError, Releases, type ReleaseChange, type RunningInstance } from "@dt/kv";
+import type { CliContext } from "../../cli-context.ts";
+import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
+import { print, printable } from "../../terminal.ts";
+import { describeAssignment } from "../release-text.ts";
+import { warnOfNoRelease } from "../with-releases.ts";
+
+interface ShowOptions extends ConnectOptions {
+  readonly output: OutputFormat;
+}
+
+interface HistoryOptions extends ShowOptions {
+  readonly limit: number;
+}
+
+export async function showReleases(
+  context: CliContext,
+  namespace: string,
+  options: HistoryOptions,
+): Promise<void> {
+  const changes = await withTreeToRead(context, options, (tree) =>
+    new Releases(tree, namespace).history(options.limit),
+  );
+  if (changes.length === 0) {
+    warnOfNoRelease(context.terminal, namespace);
+  }
+  const head = ["time", "author", "what", "assignment", "comment"];
+  await print(
+    context.terminal.stdout,
+    options.output === "json"
+      ? formatJson(changes.map(toJson))
+      : formatTable(head, changes.map(changeRow)),
+  );
+}
+
+/** An invalid record is reported in place, so that it does not hide the others. */
+function toJson<T>(record: T | KvError): T | { readonly problem: string } {
+  return record instanceof KvError ? { problem: record.message } : record;
+}
+
+function changeRow(change: ReleaseChange | KvError): string[] {
+  if (change instanceof KvError) {
+    return ["-", "-", "-", "-", printable(change.message)];
+  }
+  const { author, onBehalfOf, comment, kind, newest, timeMs } = change;
+  return [
+    new Date(timeMs).toISOString(),
+    printable(onBehalfOf === undefined ? author : `${author} (for ${onBehalfOf})`),
+    kind === "publish" ? `publish ${newest}` : kind,
+    describeAssignment(change),
+    printable(comment),
+  ];
+}
+
+export async function showWho(
+  context: CliContext,
+  namespace: string,
+  options: ShowOptions,
+): Promise<void> {
+  const instances = await withTreeToRead(
+    context,
+    options,
+    async (tree) => {
+      const releases = new Releases(tree, namespace);
+      if ((await releases.history(1)).length === 0) {
+        warnOfNoRelease(context.terminal, namespace);
+      }
+      return releases.instances();
+    },
+    { isLong: true },
+  );
+  const head = ["instance", "address", "labels", "release", "since", "problem"];
+  await print(
+    context.terminal.stdout,
+    options.output === "json"
+      ? formatJson(instances.map(toJson))
+      : formatTable(head, instances.map(instanceRow)),
+  );
+}
+
+function instanceRow(instance: RunningInstance | KvError): string[] {
+  if (instance instanceof KvError) {
+    return ["-", "-", "-", "-", "-", printable(instance.message)];
+  }
+  const { addresses, due, id, labels, problem, release, timeMs } = instance;
+  const isLate = release !== due;
+  return [
+    printable(id),
+    printable(addresses[0] ?? ""),
+    printable(
+      Object.entries(labels)
+        .map((pair) => pair.join("="))
+        .join(" "),
+    ),
+    `${release === 0 ? "none" : release}${isLate ? `, not ${due === 0 ? "none" : due}` : ""}`,
+    new Date(timeMs).toISOString(),
+    printable(problem ?? ""),
+  ];
+}

@@ -1,0 +1,76 @@
+import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
+import { maskChanges, secretsOf } from "@dt/kv/internal";
+import type { CliContext } from "../../cli-context.ts";
+import { withTree, withTreeToRead } from "../../client/connect.ts";
+import { readInput } from "../../input.ts";
+import type { OutputFormat } from "../../output.ts";
+import { print } from "../../terminal.ts";
+import { printChanges } from "../inspect/diff-command.ts";
+import { authorOf, type AuthorOptions } from "./author.ts";
+import { usageError } from "../../cli-error.ts";
+
+interface DraftOptions extends AuthorOptions {
+  readonly reveal: boolean;
+  readonly file: Readonly<Record<string, string>>;
+  readonly delete: readonly string[];
+  readonly discard: boolean;
+  readonly output: OutputFormat;
+}
+
+/** Edits the draft, and prints how it differs from its base release. */
+export async function changeDraft(
+  context: CliContext,
+  namespace: string,
+  changes: readonly string[],
+  options: DraftOptions,
+): Promise<void> {
+  const { terminal } = context;
+  const edits = await editsOf(context, changes, options);
+  const { author } = edits.length === 0 ? { author: "" } : await authorOf(context, options);
+  const change = async (releases: Releases): Promise<ReleaseState> => {
+    if (options.discard) {
+      await releases.discard(await releases.state());
+    }
+    if (edits.length > 0) {
+      await releases.edit(edits, author);
+    }
+    return releases.state();
+  };
+  const isRead = edits.length === 0 && !options.discard;
+  const connect = isRead ? withTreeToRead : withTree;
+  const seen = await connect(context, options, (tree) => change(new Releases(tree, namespace)));
+  const differences = diffValues(seen.base?.values ?? new Map(), seen.values);
+  await printChanges(
+    terminal,
+    maskChanges(differences, options.reveal ? [] : secretsOf(seen)),
+    options.output,
+  );
+  if (options.output === "table") {
+    const next =
+      differences.length === 0
+        ? "the draft has no changes"
+        : `the changes take effect after dt config publish ${namespace}`;
+    await print(terminal.stderr, `dt: ${next}\n`);
+  }
+}
+
+async function editsOf(
+  { terminal }: CliContext,
+  changes: readonly string[],
+  options: DraftOptions,
+): Promise<DraftEdit[]> {
+  const edits: DraftEdit[] = options.delete.map((key) => ({ op: "delete", key }));
+  for (const [i, text] of changes.entries()) {
+    const at = text.indexOf("=");
+    if (at < 1) {
+      // The text may be a secret that a stray space has separated from its key.
+      const message = `expected KEY=VALUE, but change ${i + 1} has no key`;
+      throw usageError(message);
+    }
+    edits.push({ op: "put", key: text.slice(0, at), value: text.slice(at + 1) });
+  }
+  for (const [key, file] of Object.entries(options.file)) {
+    edits.push({ op: "put", key, value: await readInput(terminal, file) });
+  }
+  return edits;
+}

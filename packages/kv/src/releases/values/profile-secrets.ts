@@ -1,0 +1,81 @@
+// The secret keys of `web` are secret in its profiles, such as `web/prod`. A reader of a profile asks the parent. The keys are also
+// copied to the profile, for readers that have no permission on the parent.
+import type { KvClient } from "../../client/kv-client.ts";
+import { KvError } from "../../errors.ts";
+import { childrenOf } from "../list-namespaces.ts";
+import { ReleaseKeys } from "../records/release-keys.ts";
+import { readPolicy, toRecord } from "../records/release-records.ts";
+
+const OWN_DIRECTORY = /\/(?:history|instances|releases)$/u;
+const UNUSABLE = new Set(["DT_KV_DENIED", "DT_KV_RELEASE_DAMAGED", "DT_KV_KEY_TOO_LONG"]);
+
+/** Spring's name for the settings that all applications share. */
+export const SHARED = "application";
+
+/** Returns the secret keys of the parent namespace, and those of the related namespaces. One that cannot be read has none. */
+export async function otherSecrets(
+  kv: KvClient,
+  { namespace, parent }: ReleaseKeys,
+): Promise<{ readonly ofParent: readonly string[]; readonly related: readonly string[] }> {
+  const read = async (name: string): Promise<readonly string[]> => {
+    const { policy } = new ReleaseKeys(name);
+    return readPolicy(policy, await kv.get(policy)).secrets;
+  };
+  const names = relatedTo(namespace).filter((name) => name !== parent?.namespace);
+  const [ofParent, ...related] = await Promise.all([
+    parent === null ? null : read(parent.namespace).catch(unlessUnusable),
+    ...names.map((name) => read(name).catch(unlessUnusable)),
+  ]);
+  return { ofParent: ofParent ?? [], related: related.flatMap((secrets) => secrets ?? []) };
+}
+
+/** A namespace is `[LABEL/]APPLICATION[/PROFILE]`. Its name does not tell whether it has a profile, so both readings count. */
+function relatedTo(namespace: string): string[] {
+  const path = namespace.split("/");
+  const names = [path.length - 1, Math.max(0, path.length - 2)].flatMap((at) =>
+    [path.slice(0, at), []].flatMap((label) =>
+      [path[at], SHARED].flatMap((application) =>
+        [[], path.slice(at + 1)].map((profile) => [...label, application, ...profile].join("/")),
+      ),
+    ),
+  );
+  return [...new Set(names)].filter((name) => name !== namespace);
+}
+
+/** Marks keys secret in each published profile that the client may change. */
+export async function markInProfiles(
+  kv: KvClient,
+  keys: ReleaseKeys,
+  secrets: readonly string[],
+): Promise<void> {
+  const children = (await childrenOf(kv, keys.root).catch(unlessUnusable)) ?? [];
+  for (const { key, kind } of children) {
+    if (kind === "directory" && !OWN_DIRECTORY.test(key)) {
+      const profile = new ReleaseKeys(keys.namespace + key.slice(keys.root.length));
+      await mark(kv, profile, secrets).catch(unlessUnusable);
+    }
+  }
+}
+
+async function mark(kv: KvClient, keys: ReleaseKeys, added: readonly string[]): Promise<void> {
+  while ((await kv.get(keys.current)) !== null) {
+    const node = await kv.get(keys.policy);
+    const policy = readPolicy(keys.policy, node);
+    const secrets = [...new Set([...policy.secrets, ...added])].toSorted();
+    const expected = { revision: node?.modRevision ?? 0 };
+    if (
+      secrets.length === policy.secrets.length ||
+      (await kv.cas(keys.policy, expected, toRecord({ ...policy, secrets }))).isSwapped
+    ) {
+      return;
+    }
+  }
+}
+
+/** Another namespace that is forbidden, corrupt or has too long a name must not block this one. */
+function unlessUnusable(error: unknown): null {
+  if (error instanceof KvError && UNUSABLE.has(error.code)) {
+    return null;
+  }
+  throw error;
+}

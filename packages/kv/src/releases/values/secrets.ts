@@ -1,0 +1,57 @@
+import { nameOf } from "../../document/key-segment.ts";
+import type { ReleaseState } from "../records/release-state.ts";
+import type { StoredValues, ValueChange } from "./stored-values.ts";
+
+/** Replaces a secret value of any length. */
+export const MASK = "******";
+
+/** Returns the keys whose values commands and pages must mask. */
+export function secretsOf({ policy, relatedSecrets = [] }: ReleaseState): readonly string[] {
+  return [...policy.secrets, ...relatedSecrets];
+}
+
+const foldedSecrets = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+/**
+ * Whether a key is one of `secrets` or below one of them, in any spelling that Spring binds to the same property:
+ * `api/secret-key` matches `api.secretKey` and `API_SECRETKEY`.
+ */
+export function isSecret(key: string, secrets: readonly string[]): boolean {
+  if (secrets.length === 0) {
+    return false;
+  }
+  const folded = foldedSecrets.get(secrets) ?? new Set(secrets.map((each) => fold(each).join("")));
+  foldedSecrets.set(secrets, folded);
+  let path = "";
+  return fold(key).some((name) => folded.has((path += name)));
+}
+
+/** Returns the names in a key's path, without case and punctuation. In a variable's name, `_` separates them. */
+function fold(key: string): string[] {
+  return key
+    .split("/")
+    .map(nameOf)
+    .flatMap((name) => name.split(/\p{Ll}/u.test(name) ? /[.[]/u : /[.[_]/u))
+    .map((name) => name.toLowerCase().replace(/[-_\]@]/gu, ""));
+}
+
+/** Returns the values with `******` in place of those of `keys`. */
+export function maskValues(values: StoredValues, keys: ReadonlySet<string>): StoredValues {
+  return new Map([...values].map(([key, value]) => [key, keys.has(key) ? mask(value) : value]));
+}
+
+/** Returns the changes with `******` in place of each secret value, and with `isMasked` set on those changes. */
+export function maskChanges(
+  changes: readonly ValueChange[],
+  secrets: readonly string[],
+): ValueChange[] {
+  return changes.map((change) =>
+    isSecret(change.key, secrets)
+      ? { key: change.key, before: mask(change.before), after: mask(change.after), isMasked: true }
+      : change,
+  );
+}
+
+function mask<T extends Buffer | null | undefined>(value: T): Buffer | T {
+  return value instanceof Buffer ? Buffer.from(MASK) : value;
+}
