@@ -9,7 +9,7 @@ export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
 export { problemsOf } from "./admin/cluster-status.ts";
 export { sparesOf, sparesWith as toleranceOf } from "./admin/fault-tolerance.ts";
-export { askNodes, type NodeResponse } from "./admin/node-reports.ts";
+export { askNodes, connectWithin, type NodeResponse } from "./admin/node-reports.ts";
 export { BACKUP_COMMANDS } from "./backup/backup-service.ts";
 export type { BackupWriter, SavedCluster } from "./backup/backup-writer.ts";
 export { formatMembers } from "./backup/history.ts";

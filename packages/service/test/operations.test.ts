@@ -1,7 +1,14 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { type ClusterSecurity, GroupAdmin, mayUse, restoreBackup, saveBackup } from "@dt/cluster";
+import {
+  ClusterAdmin,
+  type ClusterSecurity,
+  GroupAdmin,
+  mayUse,
+  restoreBackup,
+  saveBackup,
+} from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import {
@@ -15,6 +22,7 @@ import { QUICK, until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, serviceKind } from "../src/index.ts";
+import { serviceStatus } from "../src/internal.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
 import { Cluster, NEEDS_SQLITE, scratch, TIMEOUT } from "./cluster.kit.ts";
 import { seatsInMemory, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
@@ -133,6 +141,18 @@ test("a replica whose database was edited reports it once", NEEDS_SQLITE, async 
     (nodeId) => cluster.logs.get(nodeId)?.filter(({ message }) => message === DIFFERS).length,
   );
   expect(reports).toEqual([0, 1, 0]);
+
+  await cluster.stop(3);
+  await using raft = new RaftClient({ endpoints: cluster.endpoints });
+  const status = await new ClusterAdmin(raft, TIMEOUT).status();
+  const replicas = [
+    { nodeId: 1, problem: "", report: { appliedMigrations: 1, pending: [], divergedIndex: 0 } },
+    { nodeId: 2, problem: expect.stringContaining("differs from the majority") as unknown },
+    { nodeId: 3, problem: "the node does not respond", report: null },
+  ];
+  expect(await serviceStatus(raft, status, TIMEOUT.timeoutMs)).toMatchObject([
+    { name: "seats", shards: [{ shard: 0, groupId: 2, replicas }] },
+  ]);
 });
 
 test("state in memory reports a random value that no result shows, and a change before a throw", async () => {

@@ -8,6 +8,7 @@ import { ShardContext } from "../shard/shard-context.ts";
 import { Shard } from "../shard/shard.ts";
 import { compareSqliteVersions } from "../shard/sqlite-versions.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
+import { addInspectCommands } from "./inspect-commands.ts";
 import { addReplicaCommands } from "./replica-commands.ts";
 
 /** The shard that each running group serves. */
@@ -48,6 +49,7 @@ export function serviceKind(
         };
         SHARDS.set(group as RaftGroup<never>, running.shard);
         addReplicaCommands(table, service, running.shard);
+        addInspectCommands(table, context, running.shard, node);
         if (isSqlite) {
           compareSqliteVersions(context, otherVersions);
         }

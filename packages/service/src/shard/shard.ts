@@ -6,7 +6,8 @@ import { commandOf, ReadMode, shardOf } from "../definition/description.ts";
 import type { ReadContext } from "../definition/service.ts";
 import { decodeValue, encodeValue, readInput } from "../definition/values.ts";
 import { Rejection, SHARD, UNSUPPORTED } from "../errors.ts";
-import { Fit, type Version, versionsOf } from "../replica/capabilities.ts";
+import type { ReplicaReport } from "../inspection/protocol.ts";
+import { Fit, isMethod, isMigration, type Version, versionsOf } from "../replica/capabilities.ts";
 import type { Write } from "../replica/input-log.ts";
 import { EffectWriter } from "./effect-writer.ts";
 import { InputWriter } from "./input-writer.ts";
@@ -65,6 +66,23 @@ export class Shard {
   /** See `Upgrader.migrationProblem`. */
   migrationProblem(): string | null {
     return this.#upgrader.migrationProblem();
+  }
+
+  report(): ReplicaReport {
+    const { replica, group } = this.#context;
+    const { service, progress } = replica;
+    const { appliedIndex, divergedIndex = 0 } = group.status();
+    const pending = progress.pending().filter((each) => isMigration(each) || isMethod(each));
+    return {
+      shard: this.#number,
+      state: service.state === "sqlite" ? "sqlite" : "memory",
+      appliedIndex,
+      appliedMigrations: [...progress.enabled].filter((each) => isMigration(each)).length,
+      migrations: service.migrations.length,
+      pending,
+      obstacle: group.isLeader && pending.length > 0 ? this.#upgrader.obstacle : "",
+      divergedIndex: replica.outvotedIndex || divergedIndex,
+    };
   }
 
   /** Handles a call whose input is body[start, end). `mode` is a `ReadMode` or `WRITE`. Throws or rejects with a `Rejection`. */

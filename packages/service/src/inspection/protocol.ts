@@ -1,0 +1,19 @@
+/** The commands that a shard serves for administrators. Their responses are JSON. */
+export const InspectCommand = { status: 128, sql: 129 } as const;
+
+/** What one replica says about itself. */
+export interface ReplicaReport {
+  readonly shard: number;
+  readonly state: "memory" | "sqlite";
+  readonly appliedIndex: number;
+  /** The number of migrations that the replica has applied. */
+  readonly appliedMigrations: number;
+  /** The number of migrations in the node's code. */
+  readonly migrations: number;
+  /** The migrations and methods in the node's code that are not enabled yet, such as `write book`. */
+  readonly pending: readonly string[];
+  /** On the leader, why something is pending. Otherwise empty. */
+  readonly obstacle: string;
+  /** The entry at which the replica was found to differ from the others, or 0. */
+  readonly divergedIndex: number;
+}

@@ -1,0 +1,35 @@
+import type { ReplicaContext } from "@dt/cluster";
+import { BACKUP_COMMANDS } from "@dt/cluster/internal";
+import { type CommandTable, type IncomingRequest, ServiceError, Status } from "@dt/rpc";
+import { InspectCommand } from "../inspection/protocol.ts";
+import { encodeJson } from "../replica/entries.ts";
+import type { ShardContext } from "../shard/shard-context.ts";
+import type { Shard } from "../shard/shard.ts";
+import { callerOf } from "./caller.ts";
+
+/** Adds the commands of `dt service status` and `dt service sql`. */
+export function addInspectCommands(
+  table: CommandTable,
+  context: ShardContext,
+  shard: Shard,
+  { guard }: ReplicaContext,
+): void {
+  const { name } = context.replica.service;
+  /** A query shows as much as a backup does, so it needs that permission too. */
+  const checkAdmin = async (request: IncomingRequest): Promise<void> => {
+    const { connection, groupId } = request;
+    const isExempt = guard?.hasAll(connection.peer.identity) ?? true;
+    if (!(await connection.allowsLater(BACKUP_COMMANDS.save, groupId)) || !isExempt) {
+      const message = `${callerOf(request)} is not permitted to inspect ${name}, which requires a cluster administrator`;
+      throw new ServiceError(Status.denied, "DT_RPC_DENIED", message);
+    }
+  };
+  table.on(
+    InspectCommand.status,
+    async (request) => {
+      await checkAdmin(request);
+      request.replyBytes(encodeJson(shard.report()));
+    },
+    `${name}/dt.status`,
+  );
+}
