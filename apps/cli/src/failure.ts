@@ -5,6 +5,7 @@ import { MqError } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import { LogError, SnapshotError } from "@dt/raft-log-file";
 import { RpcError } from "@dt/rpc";
+import { MethodError } from "@dt/service";
 import { InvalidArgumentError } from "commander";
 import { CliError, usageError, type CliFault } from "./cli-error.ts";
 import { CallFailure } from "./client/call-failure.ts";
@@ -35,7 +36,12 @@ export function describeFailure(error: unknown, advice: string | null = null): F
     );
   }
   if (isCallError(error)) {
-    return describeCall(error);
+    return describeCall(error, undefined, false, advice);
+  }
+  if (error instanceof MethodError) {
+    const data = error.data === undefined ? undefined : `data: ${JSON.stringify(error.data)}`;
+    const exitCode = error.mayHaveExecuted ? CliExit.outcomeUnknown : CliExit.failed;
+    return { exitCode, text: join(error.message, data) };
   }
   if (error instanceof CliError) {
     return { exitCode: exitOfCli(error.fault), text: join(error.message, ADVICE[error.code]) };
@@ -222,6 +228,8 @@ const ADVICE: Readonly<Record<string, string>> = {
     "check the trusted CA (--tls-ca) and the expected name (--tls-server-name); both sides need a valid certificate",
   DT_RPC_CERTIFICATE:
     "the node requires a client certificate that it trusts: pass --tls-cert and --tls-key",
+  DT_SERVICE_LIMIT: "narrow the query, or retry it when the node's other query has ended",
+  DT_SERVICE_SQL: "list the tables with the query SELECT sql FROM sqlite_schema",
   DT_RAFT_NO_SPACE: "free disk space on the leader, then retry",
   DT_RAFT_PROPOSALS_FULL: "the leader is overloaded: retry later",
   DT_RAFT_READS_FULL: "the leader is overloaded: retry later",

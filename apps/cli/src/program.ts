@@ -12,6 +12,7 @@ import { registerKvCommands } from "./kv/kv-commands.ts";
 import { registerMqCommands } from "./mq/mq-commands.ts";
 import { registerLogCommands } from "./log/log-commands.ts";
 import { registerRpcCommands } from "./rpc/rpc-commands.ts";
+import { registerServiceCommands } from "./service/service-commands.ts";
 import { registerSnapshotCommands } from "./snapshot/snapshot-commands.ts";
 import { runServer } from "@dt/server";
 import { notes } from "./help-notes.ts";
@@ -44,6 +45,7 @@ export async function createProgram(
   registerKvCommands(program, context);
   registerConfigCommands(program, context);
   registerMqCommands(program, context);
+  registerServiceCommands(program, context);
   registerClusterCommands(program, context);
   registerLogCommands(program, context);
   registerBackupCommands(program, context);

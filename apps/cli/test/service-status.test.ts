@@ -40,4 +40,9 @@ test("cluster status and cluster groups name a replica of a service that differs
     .toMatch(named);
   const { code, stdout, stderr } = await dt(["cluster", "groups", "--endpoints", members]);
   expect([code, stdout + stderr]).toEqual([CliExit.failed, expect.stringMatching(named)]);
+  const status = await dt(["service", "status", "--endpoints", members]);
+  expect(status.stdout).toMatch(
+    /list +0 +2 +2 +follower +\d+ +0 of 0 +the replica differs from the majority/u,
+  );
+  expect(status.code).toBe(CliExit.failed);
 });

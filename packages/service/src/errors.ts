@@ -1,5 +1,6 @@
-import { is, OptionChecker } from "@dt/codec/internal";
+import { OptionChecker } from "@dt/codec/internal";
 import { RpcError, ServiceError, Status } from "@dt/rpc";
+import { BYTES } from "./definition/rpc-definition.ts";
 
 /** A statement violated a constraint. */
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";
@@ -9,13 +10,19 @@ export const DIVERGED = "DT_SERVICE_DIVERGED";
 export const FAILED = "DT_SERVICE_FAILED";
 /** The input is not JSON, or does not match the schema. */
 export const INPUT = "DT_SERVICE_INPUT";
+/** A live read or a query of `dt service sql` exceeds a limit, which the message names. */
+export const LIMIT = "DT_SERVICE_LIMIT";
+/** An HTTP request has no caller, names no exposed method, or has the wrong verb, content type or size. */
+export const REQUEST = "DT_SERVICE_REQUEST";
+/** A query of `dt service sql` is invalid or not read-only, or the service has no database. */
+export const SQL = "DT_SERVICE_SQL";
 /** The input has no key, or belongs to another shard. */
 export const SHARD = "DT_SERVICE_SHARD";
 /** The statements and values of one write or migration exceed 64 MiB. Nothing has changed. */
 export const TOO_LARGE = "DT_SERVICE_TOO_LARGE";
 /** The replica cannot use its database now, or the node is not ready. */
 export const UNAVAILABLE = "DT_SERVICE_UNAVAILABLE";
-/** The server lacks the method, or has not enabled it yet. The message names the nodes to upgrade. */
+/** The server lacks the method or the feature, or has not enabled it yet. The message says what to upgrade. */
 export const UNSUPPORTED = "DT_SERVICE_UNSUPPORTED";
 /** The result is not JSON. State in memory may have changed. */
 export const VALUE = "DT_SERVICE_VALUE";
@@ -23,10 +30,6 @@ export const VALUE = "DT_SERVICE_VALUE";
 export const VERSION = "DT_SERVICE_VERSION";
 
 export const MAX_MESSAGE_LENGTH = 1000;
-const CODE = is.matching(
-  "up to 64 letters, digits and underscores that do not start with DT_",
-  (code) => typeof code === "string" && /^(?!DT_)\w{1,64}$/u.test(code),
-);
 
 /** The error of a call that reached a service: a code that a method passed to `reject`, or one that starts with DT_SERVICE_. */
 export class MethodError extends Error {
@@ -34,32 +37,39 @@ export class MethodError extends Error {
   readonly code: string;
   /** False only if the call has certainly changed nothing. */
   readonly mayHaveExecuted: boolean;
+  /** The `data` that the method passed to `reject`, if any. */
+  declare readonly data?: unknown;
 
   constructor(
     code: string,
     message: string,
-    options: ErrorOptions & { readonly mayHaveExecuted?: boolean } = {},
+    options: ErrorOptions & { readonly mayHaveExecuted?: boolean; readonly data?: unknown } = {},
   ) {
     super(`${code}: ${message}`, options);
     this.code = code;
     this.mayHaveExecuted = options.mayHaveExecuted ?? false;
+    if (options.data !== undefined) {
+      this.data = options.data;
+    }
   }
 }
 
 /** A failure that is sent to the caller as it is. */
 export class Rejection extends ServiceError {
-  constructor(code: string, message: string, options?: ErrorOptions) {
-    super(Status.invalid, code, message, options);
-  }
-}
+  /** JSON, which the caller receives as the error's detail. */
+  readonly data: string | undefined;
 
-/**
- * Creates the error with which a method rejects its call: `throw reject("SEAT_TAKEN")`. The caller gets a `MethodError` with
- * this `code`. A code has up to 64 letters, digits and underscores, and must not start with DT_. The message is cut at 1,000 characters.
- */
-export function reject(code: string, message: string = "the call was rejected"): Error {
-  checker.check({ code, message }, { code: CODE, message: is.string });
-  return new Rejection(code, message.slice(0, MAX_MESSAGE_LENGTH));
+  constructor(
+    code: string,
+    message: string,
+    options?: ErrorOptions & { readonly data?: string | undefined },
+  ) {
+    super(Status.invalid, code, message, options);
+    this.data = options?.data;
+    if (this.data !== undefined) {
+      this.with(BYTES, Buffer.from(this.data));
+    }
+  }
 }
 
 /** Converts what a method threw. The caller never sees the message of an unexpected error, which may contain secrets. */

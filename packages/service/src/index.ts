@@ -1,6 +1,6 @@
 export { connect } from "./client/connect.ts";
-export type { ServiceClient } from "./client/connect.ts";
-export type { CallOptions, ConnectOptions } from "./client/options.ts";
+export type { LiveRead, ServiceClient } from "./client/connect.ts";
+export type { CallOptions, ConnectOptions, WatchOptions } from "./client/options.ts";
 export { defineService } from "./definition/define-service.ts";
 export type {
   CallBuilders,
@@ -18,11 +18,16 @@ export type {
   WriteContext,
   WriteOptions,
 } from "./definition/service.ts";
-export { MethodError, reject } from "./errors.ts";
+export { reject } from "./definition/reject.ts";
+export { MethodError } from "./errors.ts";
+export { fetchHandler, type FetchOptions } from "./http/fetch-handler.ts";
+export type { GatewayOptions } from "./server/caller.ts";
 export type { ReadyOptions } from "./server/readiness.ts";
+export { type SecurityOptions, serviceSecurity } from "./server/security.ts";
 export { serve } from "./server/serve.ts";
 export type { ReplicaOptions, RunningReplica } from "./server/serve-replica.ts";
 export type { RpcServeOptions, RunningService } from "./server/serve-rpc.ts";
 export { serviceKind } from "./server/service-kind.ts";
 export type { Database, Query, SqlValue } from "./sqlite/database.ts";
+export { importDatabase } from "./sqlite/import-database.ts";
 export { isDtError } from "@dt/rpc";

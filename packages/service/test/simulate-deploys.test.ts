@@ -4,6 +4,7 @@ import * as z from "zod";
 import { defineService, type Method, type StateBuilders } from "../src/index.ts";
 import { simulateService } from "../src/testing/index.ts";
 import { NEEDS_SQLITE } from "./cluster.kit.ts";
+import { holdsInDatabase, holdsInMemory } from "./holds.kit.ts";
 import {
   addSame,
   addUnique,
@@ -107,4 +108,16 @@ describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
     });
     await expect(simulateService(service, load)).rejects.toThrow("a read changed the state");
   });
+});
+
+test.each([
+  ["in memory, after a deploy that adds them", holdsInMemory(false), [holdsInMemory()]],
+  ["in a database", holdsInDatabase(), []],
+] as const)("timers run %s", NEEDS_SQLITE, async (_, service, deploys) => {
+  const report = await simulateService(service as ReturnType<typeof holdsInMemory>, {
+    seed: 1,
+    deploys,
+    write: (random) => ["hold", random.int(0, 2000)],
+  });
+  expect(report.timerRuns).toBeGreaterThan(10);
 });

@@ -16,6 +16,17 @@ for (const { state, seats, requirement } of VARIANTS) {
 }
 
 describe("the simulation rejects", () => {
+  test("a timer that stays due", async () => {
+    const service = defineService({
+      name: "broken",
+      state: () => ({}),
+      methods: ({ write }) => ({ run: write(() => {}), tick: write(() => {}, { dueAt: () => 0 }) }),
+    });
+    await expect(
+      simulateService(service, { seed: 1, write: () => ["run", undefined] }),
+    ).rejects.toThrow("tick: a timer stays due");
+  });
+
   type State = { items: unknown[] };
   let outside = 0;
 

@@ -1,8 +1,14 @@
 // Hot path: per call. Bench: apps/bench service.
 import { is } from "@dt/codec/internal";
 import { RpcError } from "@dt/rpc";
-import { type Description, type MethodDescription, shardOf } from "../definition/description.ts";
-import { encodeValue } from "../definition/values.ts";
+import {
+  CALLER_MARK,
+  type Description,
+  MAX_CALLER_LENGTH,
+  type MethodDescription,
+  shardOf,
+} from "../definition/description.ts";
+import { decodeValue, encodeValue } from "../definition/values.ts";
 import {
   checker,
   INPUT,
@@ -12,7 +18,8 @@ import {
   SHARD,
   UNSUPPORTED,
 } from "../errors.ts";
-import type { CallOptions } from "./options.ts";
+import { latestResults } from "./latest-results.ts";
+import type { CallOptions, WatchOptions } from "./options.ts";
 import { isUnknownMethod, type Transport } from "./transports.ts";
 
 const NO_OPTIONS: CallOptions = {
@@ -21,6 +28,13 @@ const NO_OPTIONS: CallOptions = {
   replica: undefined,
   stale: undefined,
   shard: undefined,
+  caller: undefined,
+};
+const NO_WATCH_OPTIONS: WatchOptions = {
+  timeoutMs: undefined,
+  signal: undefined,
+  shard: undefined,
+  caller: undefined,
 };
 const RULES = {
   timeoutMs: is.integer(1),
@@ -28,6 +42,11 @@ const RULES = {
   replica: is.boolean,
   stale: is.boolean,
   shard: is.integer(0),
+  caller: is.matching(
+    `1 to ${MAX_CALLER_LENGTH} characters`,
+    (caller: unknown) =>
+      typeof caller === "string" && caller !== "" && caller.length <= MAX_CALLER_LENGTH,
+  ),
 };
 
 /** Turns the calls of a client into requests, and their failures into errors. */
@@ -48,11 +67,39 @@ export class Caller {
     const options = given === undefined ? NO_OPTIONS : checker.resolve(given, NO_OPTIONS, RULES);
     const method = this.#methods.get(name) ?? (await this.#find(name, options));
     try {
-      const text = encodeValue(input, "the input", INPUT);
+      const text = encodeInput(input, options);
       return await this.#transport.call(method, this.#shardOf(input, options), text, options);
     } catch (error) {
       throw this.#convert(error, method);
     }
+  }
+
+  async *watch(
+    name: string,
+    input: unknown,
+    given: WatchOptions | undefined,
+  ): AsyncGenerator<unknown, void> {
+    const options = checker.resolve(given, NO_WATCH_OPTIONS, RULES);
+    const method = await this.describe(name, options);
+    if (method.kind !== "read" || this.#transport.watch === undefined) {
+      throw new MethodError(
+        UNSUPPORTED,
+        `${name} is a ${method.kind}, and only a read can be watched`,
+      );
+    }
+    try {
+      const text = encodeInput(input, options);
+      yield* latestResults(
+        await this.#transport.watch(method.command, this.#shardOf(input, options), text, options),
+      );
+    } catch (error) {
+      throw this.#convert(error, method);
+    }
+  }
+
+  /** Rejects with DT_SERVICE_UNSUPPORTED if the server lacks the method. */
+  async describe(name: string, options: CallOptions): Promise<MethodDescription> {
+    return this.#methods.get(name) ?? this.#find(name, options);
   }
 
   async #find(name: string, options: CallOptions): Promise<MethodDescription> {
@@ -98,8 +145,21 @@ export class Caller {
     if (code === null || (code.startsWith("DT_") && !code.startsWith("DT_SERVICE_"))) {
       return cause;
     }
+    // 0.3.0 parses the caller as part of the input.
+    if (
+      code === INPUT &&
+      remoteMessage.startsWith(`Unexpected token '${CALLER_MARK}', "${CALLER_MARK}"`)
+    ) {
+      return new MethodError(
+        UNSUPPORTED,
+        "the server does not accept the option caller; upgrade dt on all nodes",
+        { cause },
+      );
+    }
+    const data =
+      cause.detail === null ? undefined : decodeValue(cause.detail, 0, cause.detail.length);
     const mayHaveExecuted = isUnexpected(code) && kind !== "read" && !this.#description.rollsBack;
-    return new MethodError(code, remoteMessage, { cause, mayHaveExecuted });
+    return new MethodError(code, remoteMessage, { cause, mayHaveExecuted, data });
   }
 
   #unknown(name: string, options?: ErrorOptions): MethodError {
@@ -109,6 +169,11 @@ export class Caller {
       options,
     );
   }
+}
+
+function encodeInput(input: unknown, { caller }: CallOptions): string {
+  const text = encodeValue(input, "the input", INPUT);
+  return caller === undefined ? text : `${CALLER_MARK}${JSON.stringify(caller)}\n${text}`;
 }
 
 function byName({ methods }: Description): Map<string, MethodDescription> {

@@ -4,15 +4,30 @@ import { FIRST_GROUP } from "../definition/description.ts";
 import type { Method, Service } from "../definition/service.ts";
 import { checker } from "../errors.ts";
 import { Caller } from "./caller.ts";
-import type { CallOptions, ConnectOptions } from "./options.ts";
+import type { CallOptions, ConnectOptions, WatchOptions } from "./options.ts";
 import { openTransport } from "./transports.ts";
 
 type Call<M> =
   M extends Method<infer Input, infer Result>
-    ? undefined extends Input
-      ? (input?: Input, options?: CallOptions) => Promise<Awaited<Result>>
-      : (input: Input, options?: CallOptions) => Promise<Awaited<Result>>
+    ? (undefined extends Input
+        ? (input?: Input, options?: CallOptions) => Promise<Awaited<Result>>
+        : (input: Input, options?: CallOptions) => Promise<Awaited<Result>>) &
+        (M extends { readonly kind: "read" } ? LiveRead<Input, Result> : unknown)
     : never;
+
+/** What a read of a client has besides its call. */
+export interface LiveRead<Input, Result> {
+  /**
+   * Yields the read's result now, and again whenever a write changes it. It may skip results, but never goes backwards, and continues
+   * after a failover. It throws what the read throws, and DT_RAFT_NO_LEADER after `timeoutMs` without a leader. Leaving the loop ends it.
+   */
+  readonly watch: undefined extends Input
+    ? (input?: Input, options?: WatchOptions) => AsyncGenerator<Result, void>
+    : (input: Input, options?: WatchOptions) => AsyncGenerator<Result, void>;
+}
+
+/** The `Caller` behind each client. */
+export const CALLERS: WeakMap<object, Caller> = new WeakMap();
 
 /** A client with one function for each method. `close` fails the calls in flight, and is idempotent. */
 export type ServiceClient<S extends Service> = {
@@ -24,6 +39,7 @@ export type ServiceClient<S extends Service> = {
 const RULES = {
   service: is.matching("a service or its name", (name) => typeof name === "string"),
   timeoutMs: is.optional(is.integer(1)),
+  waitForServer: is.boolean,
   groupId: is.integer(FIRST_GROUP, 2 ** 32 - 1),
 };
 
@@ -46,7 +62,7 @@ export async function connect<S extends Service>(
   };
   const resolved = checker.resolve<ConnectOptions>(
     options,
-    { ...CONNECT_DEFAULTS, timeoutMs: 10_000, groupId },
+    { ...CONNECT_DEFAULTS, timeoutMs: 10_000, groupId, waitForServer: false },
     RULES,
   );
   checker.check({ service: name, endpoints }, { service: RULES.service, endpoints: is.string });
@@ -67,11 +83,14 @@ export async function connect<S extends Service>(
     then: undefined,
     toJSON: undefined,
   };
-  return new Proxy(members, {
+  const methodOf = (key: string): unknown =>
+    Object.assign((input: unknown, given?: CallOptions) => caller.call(key, input, given), {
+      watch: (input: unknown, given?: WatchOptions) => caller.watch(key, input, given),
+    });
+  const client = new Proxy(members, {
     get: (_, key) =>
-      key in members || typeof key === "symbol"
-        ? members[key]
-        : (members[key] = (input: unknown, callOptions?: CallOptions) =>
-            caller.call(key, input, callOptions)),
-  }) as ServiceClient<S>;
+      key in members || typeof key === "symbol" ? members[key] : (members[key] = methodOf(key)),
+  });
+  CALLERS.set(client, caller);
+  return client as ServiceClient<S>;
 }

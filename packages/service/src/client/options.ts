@@ -4,6 +4,8 @@ import type { LoginOptions } from "@dt/rpc";
 export interface ConnectOptions extends LoginOptions {
   /** The timeout of `connect` and of each call in milliseconds, including retries. Default 10,000. */
   readonly timeoutMs?: number | undefined;
+  /** Retries until `timeoutMs` while no server accepts a connection. A rejected login or certificate still fails immediately. Default false. */
+  readonly waitForServer?: boolean | undefined;
   /** The client's zone. A replica in it serves the reads with `replica` or `stale`. Default: none. */
   readonly zone?: string | undefined;
   /** The `groupId` of the service. Default: that of the definition, or 2 if only the name is passed. */
@@ -22,4 +24,14 @@ export interface CallOptions {
   readonly stale?: boolean | undefined;
   /** The shard, counted from 0, for an input that has no key. */
   readonly shard?: number | undefined;
+  /** The `caller` that the method sees instead of the client's login, with up to 256 characters. The client must be one of the server's `gateways`. */
+  readonly caller?: string | undefined;
+}
+
+/** The options of a live read. */
+export interface WatchOptions extends Pick<CallOptions, "shard" | "caller"> {
+  /** How long the live read may be without a leader, at its start or later, before it throws. Default: the client's timeout. */
+  readonly timeoutMs?: number | undefined;
+  /** Ends the live read, which then throws DT_RAFT_CANCELLED. */
+  readonly signal?: AbortSignal | undefined;
 }

@@ -1,7 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { definedFields, encodeNothing, errorCodeOf } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
-import { type ByteWriter, createClient, RpcError, RpcPool } from "@dt/rpc";
+import {
+  type ByteWriter,
+  createClient,
+  type PoolOptions,
+  type Responses,
+  RpcError,
+  RpcPool,
+} from "@dt/rpc";
 import { linkOptionsOf } from "@dt/rpc/internal";
 import {
   describeCommand,
@@ -13,9 +20,18 @@ import {
 import { rpcDefinition } from "../definition/rpc-definition.ts";
 import { decodeValue } from "../definition/values.ts";
 import { checker, INPUT, MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
-import type { CallOptions, ConnectOptions } from "./options.ts";
+import type { CallOptions, ConnectOptions, WatchOptions } from "./options.ts";
 
 const RETRY_MS = 50;
+const CONNECT_RETRY_MS = 200;
+/** A proxy in front of a server that is starting accepts the connection, and then closes or ignores it. */
+const NOT_STARTED: ReadonlySet<string> = new Set([
+  "DT_RPC_CONNECT",
+  "DT_RPC_CONNECT_TIMEOUT",
+  "DT_RPC_CONNECTION_LOST",
+  "DT_RPC_HANDSHAKE_TIMEOUT",
+  "DT_RPC_SOCKET",
+]);
 
 /** Sends the requests of a client: to the groups of a replicated service, or to a pool of servers without state. */
 export interface Transport {
@@ -28,6 +44,13 @@ export interface Transport {
     input: string,
     options: CallOptions,
   ): Promise<unknown>;
+  /** Opens a live read, whose messages are JSON. Absent for a service without state. */
+  watch?(
+    command: number,
+    shard: number,
+    input: string,
+    options: WatchOptions,
+  ): Promise<Responses<string>>;
   close(): Promise<void>;
 }
 
@@ -39,18 +62,30 @@ export async function openTransport(
 ): Promise<Transport> {
   const { timeoutMs = 0, zone, groupId = FIRST_GROUP } = options;
   const rpc = linkOptionsOf(options, checker);
-  const pool = new RpcPool({ ...rpc, addresses: endpoints });
-  try {
-    await pool.connect();
-  } catch (error) {
-    await pool.close();
-    throw error;
-  }
+  const pool = await openPool(
+    { ...rpc, addresses: endpoints },
+    options.waitForServer === true ? timeoutMs : 0,
+  );
   if (pool.connection?.peer.clusterId === "") {
     return poolTransport(service, pool, timeoutMs);
   }
   await pool.close();
   return raftTransport(service, new RaftClient({ endpoints, timeoutMs, zone, rpc }), groupId);
+}
+
+async function openPool(options: PoolOptions, waitMs: number): Promise<RpcPool> {
+  for (const endMs = performance.now() + waitMs; ; await sleep(CONNECT_RETRY_MS)) {
+    const pool = new RpcPool(options);
+    try {
+      await pool.connect();
+      return pool;
+    } catch (error) {
+      await pool.close();
+      if (!NOT_STARTED.has(errorCodeOf(error) ?? "") || performance.now() >= endMs) {
+        throw error;
+      }
+    }
+  }
 }
 
 /** Whether the server has no handler for the method. */
@@ -146,11 +181,35 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
         return result;
       });
     },
+    async watch(command, shard, input, { timeoutMs = raft.timeoutMs, signal }) {
+      if (shard > 0 && !created.has(shard)) {
+        await whenCreated(timeoutMs, (leftMs) => {
+          const options = { idempotent: true, timeoutMs: leftMs, signal };
+          return raft.call(
+            describeCommand(service),
+            groupId + shard,
+            encodeNothing,
+            null,
+            decodeValue,
+            options,
+          );
+        });
+        created.add(shard);
+      }
+      const request = String.fromCodePoint(ReadMode.leader) + input;
+      const options = { timeoutMs, reopenMs: timeoutMs, signal };
+      return raft.stream(
+        { command, encode: writeText, decode: readText },
+        groupId + shard,
+        () => request,
+        options,
+      );
+    },
     close: () => raft.close(),
   };
 }
 
-async function described(service: string, response: Promise<unknown>): Promise<Description> {
+export async function described(service: string, response: Promise<unknown>): Promise<Description> {
   try {
     return (await response) as Description;
   } catch (cause) {
@@ -165,6 +224,10 @@ function isEarlyRejection(error: RpcError): boolean {
   return isUnknownMethod(error) || [INPUT, SHARD, UNSUPPORTED].includes(error.remoteCode ?? "");
 }
 
-function writeText(writer: ByteWriter, text: string): void {
+function readText(body: Buffer, start: number, end: number): string {
+  return body.toString("utf8", start, end);
+}
+
+export function writeText(writer: ByteWriter, text: string): void {
   writer.utf8(text);
 }

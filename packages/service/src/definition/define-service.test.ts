@@ -1,6 +1,6 @@
 import { methodCommand } from "@dt/rpc";
 import { expect, test } from "vitest";
-import { reject } from "../errors.ts";
+import { reject } from "./reject.ts";
 import { defineService } from "./define-service.ts";
 import type { StateBuilders } from "./service.ts";
 

@@ -59,10 +59,11 @@ const RULES = {
   groupId: is.integer(FIRST_GROUP, 2 ** 32 - MAX_SHARDS),
 };
 
-const WRITE_DEFAULTS = { id: undefined, version: undefined, previous: undefined };
+const WRITE_DEFAULTS = { id: undefined, version: undefined, previous: undefined, dueAt: undefined };
 const METHOD_RULES = {
   id: is.string,
   version: is.integer(1),
+  dueAt: is.func,
   previous: is.matching("created with write", (each) => isRecord(each) && each["kind"] === "write"),
 };
 
@@ -151,7 +152,7 @@ function builder(kind: Method["kind"]): (...args: unknown[]) => Method {
       { schema: is.matching("a Standard Schema", isSchema), run: is.func },
     );
     const defaults = kind === "write" ? WRITE_DEFAULTS : { id: undefined };
-    const { id, version, previous } = checker.resolve<WriteOptions>(
+    const { id, version, previous, dueAt } = checker.resolve<WriteOptions>(
       options,
       defaults,
       METHOD_RULES,
@@ -159,7 +160,16 @@ function builder(kind: Method["kind"]): (...args: unknown[]) => Method {
     if (previous !== undefined && (previous.version ?? 1) >= (version ?? 1)) {
       checker.reject([`version: must be above ${previous.version ?? 1}, the version of previous`]);
     }
-    const method = { kind, schema: schema as Schema, run: run as Method["run"], id };
+    if (dueAt !== undefined && (hasSchema || isDeferred(dueAt))) {
+      checker.reject(["dueAt: must be synchronous, and its write must have no input"]);
+    }
+    const method = {
+      kind,
+      schema: schema as Schema,
+      run: run as Method["run"],
+      id,
+      ...(dueAt && { dueAt }),
+    };
     return version === undefined ? method : { ...method, version, previous };
   };
 }

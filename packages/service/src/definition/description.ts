@@ -24,6 +24,10 @@ export interface MethodDescription {
 /** The first byte of a read's request. The input follows it as JSON. A write's request has only the input. */
 export const ReadMode = { leader: 0, replica: 1, stale: 2 } as const;
 
+/** A gateway starts an input with this character, the caller as JSON, and a newline. 0.3.0 rejects that as invalid JSON. */
+export const CALLER_MARK = "@";
+export const MAX_CALLER_LENGTH = 256;
+
 /** The command of a method, which is also the `bizType` of a write's entries. */
 export function commandOf(service: string, name: string, { id = name }: Method): number {
   return methodCommand(service, id);

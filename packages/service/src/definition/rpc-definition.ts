@@ -1,7 +1,7 @@
 import type { MessageCodec, ServiceDefinition } from "@dt/rpc";
 
 /** Bodies pass through as bytes, because the methods encode their own values. */
-const BYTES: MessageCodec<Uint8Array> = {
+export const BYTES: MessageCodec<Uint8Array> = {
   encode: (bytes) => ({ finish: () => bytes }),
   decode: (bytes) => bytes,
 };

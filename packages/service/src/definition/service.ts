@@ -20,7 +20,7 @@ interface Issue {
 
 /** The last argument of a read. */
 export interface ReadContext {
-  /** The caller's login as `kind:name`, such as `scram:alice` or `mtls:shop`. Without a login it is `anonymous:`. */
+  /** The caller's login as `kind:name`, such as `scram:alice` or `mtls:shop`. Without a login it is `anonymous:`. A gateway supplies its own value, and a timer has `timer:`. */
   readonly caller: string;
 }
 
@@ -45,8 +45,14 @@ export interface MethodOptions {
   readonly id?: string | undefined;
 }
 
-/** The options of a write. With `database`, only the newest version runs, so a write needs none. */
-export interface WriteOptions extends MethodOptions {
+/** The options of a write. With `database`, only the newest version runs, so a write needs no `version`. */
+export interface WriteOptions<State = never> extends MethodOptions {
+  /**
+   * Makes a write without input a timer. Returns when it is next due in milliseconds since the epoch, or null if nothing is due. The
+   * leader calls it like a read after each change, and runs the write at that time. The write must move the time forward. It
+   * must compare with its `now`, because it may also run when nothing is due.
+   */
+  readonly dueAt?: ((state: State) => number | null | undefined) | undefined;
   /**
    * Raise it whenever you change what the write does to state in memory. The leader enables the new version when every member has
    * it. After that, a node without it stops. Default 1.
@@ -56,9 +62,15 @@ export interface WriteOptions extends MethodOptions {
   readonly previous?: Method | undefined;
 }
 
+type MethodKind = "write" | "read" | "call";
+
 /** A method of a service. Create it with `write`, `read` or `call`. */
-export interface Method<Input = unknown, Result = unknown> extends WriteOptions {
-  readonly kind: "write" | "read" | "call";
+export interface Method<
+  Input = unknown,
+  Result = unknown,
+  Kind extends MethodKind = MethodKind,
+> extends WriteOptions {
+  readonly kind: Kind;
   readonly schema: Schema<Input, unknown>;
   readonly run: (...args: never[]) => Result;
 }
@@ -67,39 +79,40 @@ export interface Method<Input = unknown, Result = unknown> extends WriteOptions 
 export type Methods = Readonly<Record<string, Method>>;
 
 /** Creates a method from a function whose arguments are `Before`, the validated input and `Context`. */
-interface Builder<Before extends unknown[], Context, Options = MethodOptions> {
+interface Builder<
+  Kind extends MethodKind,
+  Before extends unknown[],
+  Context,
+  Options = MethodOptions,
+> {
   <Input, Output, Result, _Mistaken>(
     schema: Schema<Input, Output>,
     run: (...args: [...Before, Output, Context]) => Result & IfNotJson<Sent<Before, Result>>,
     options?: Options,
-  ): NotJson<Input, Result>;
+  ): NotJson<Input, Result, Kind>;
   <Result, _Mistaken>(
     run: (...args: [...Before, undefined, Context]) => Result & IfNotJson<Sent<Before, Result>>,
     options?: Options,
-  ): NotJson<undefined, Result>;
-  <Input, Output, Result>(
-    schema: Schema<Input, Output>,
-    run: (...args: [...Before, Output, Context]) => Result,
-    options?: Options,
-  ): Method<Input, Result>;
+  ): NotJson<undefined, Result, Kind>;
+  // It precedes the form with a schema, which would take the options for `run` and leave the parameter of `dueAt` without a type.
   <Result>(
     run: (...args: [...Before, undefined, Context]) => Result,
     options?: Options,
-  ): Method<undefined, Result>;
+  ): Method<undefined, Result, Kind>;
   // Of so many overloads, the compiler explains only why the last one does not match.
   <Input, Output, Result>(
     schema: Schema<Input, Output>,
     run: (...args: [...Before, Output, Context]) => Result,
     options?: Options,
-  ): Method<Input, Result>;
+  ): Method<Input, Result, Kind>;
 }
 
 /** Only a method without state is awaited. */
 type Sent<Before, Result> = Before extends [] ? Awaited<Result> : Result;
 
 /** A function that always throws matches every overload. */
-type NotJson<Input, Result> = [Result] extends [never]
-  ? Method<Input, never>
+type NotJson<Input, Result, Kind extends MethodKind> = [Result] extends [never]
+  ? Method<Input, never, Kind>
   : Mistake<"a result must be JSON, and a write or a read must not be async">;
 
 /** The argument of `methods` in a service with state. A method without input needs no schema. */
@@ -109,15 +122,15 @@ export interface StateBuilders<State> {
    * With `state`, it runs once on every replica, so it must be deterministic. State in memory has no rollback, so the method must
    * throw before it changes anything.
    */
-  readonly write: Builder<[State], WriteContext, WriteOptions>;
-  /** A synchronous method that runs on one replica and must not change the state. */
-  readonly read: Builder<[State], ReadContext>;
+  readonly write: Builder<"write", [State], WriteContext, WriteOptions<State>>;
+  /** A synchronous method that runs on one replica and must not change the state. A client can also watch its result. */
+  readonly read: Builder<"read", [State], ReadContext>;
 }
 
 /** The argument of `methods` in a service without state. A method without input needs no schema. */
 export interface CallBuilders {
   /** A method that runs on one server. It may be async. */
-  readonly call: Builder<[], CallContext>;
+  readonly call: Builder<"call", [], CallContext>;
 }
 
 /** The options of `defineService` for a service with state. */

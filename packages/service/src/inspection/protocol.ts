@@ -1,6 +1,14 @@
 /** The commands that a shard serves for administrators. Their responses are JSON. */
 export const InspectCommand = { status: 128, sql: 129 } as const;
 
+/** The result of a query. A blob is a string such as `x'00ff'`, and so is a number that JSON cannot represent. */
+export interface QueryResult {
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly (string | number | null)[])[];
+}
+
+export const QUERY_LIMITS = { ms: 5000, resultBytes: 4 << 20, memoryBytes: 512 << 20 } as const;
+
 /** What one replica says about itself. */
 export interface ReplicaReport {
   readonly shard: number;

@@ -15,15 +15,17 @@ export type Entry = Pick<
 export const DECLINED: Buffer = Buffer.from("declined");
 export const NO_RESULT: Buffer = Buffer.alloc(0);
 
-/** A result is JSON, or this character and `[code, message]` as JSON. */
+/** A result is JSON, or this character and `[code, message, data?]` as JSON. `data` is the text of JSON, which 0.3.0 ignores. */
 const FAILURE_MARK = "!";
 
-export function encodeFailure(code: string, message: string): string {
-  return FAILURE_MARK + JSON.stringify([code, message]);
+export function encodeFailure(code: string, message: string, data?: string): string {
+  return (
+    FAILURE_MARK + JSON.stringify(data === undefined ? [code, message] : [code, message, data])
+  );
 }
 
-/** Returns the code and the message of a failed entry, or null for a success. */
-export function failureOf(result: Buffer): [code: string, message: string] | null {
+/** Returns the code, the message and the data of a failed entry, or null for a success. */
+export function failureOf(result: Buffer): [code: string, message: string, data?: string] | null {
   return result[0] === FAILURE_MARK.codePointAt(0)
     ? (decodeValue(result, 1, result.length) as [string, string])
     : null;

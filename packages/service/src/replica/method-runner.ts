@@ -3,7 +3,7 @@ import type { Logger } from "@dt/raft";
 import type { ServiceError } from "@dt/rpc";
 import type { ReplicatedService } from "../definition/service.ts";
 import { encodeValue } from "../definition/values.ts";
-import { asRejection, isUnexpected, type MethodError, UNAVAILABLE } from "../errors.ts";
+import { asRejection, isUnexpected, type MethodError, Rejection, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
 import type { Backend, Migration, WriteStart } from "./backend.ts";
 import { migrationCapability } from "./capabilities.ts";
@@ -116,7 +116,11 @@ export class MethodRunner {
       backend.throwIfFaulty();
       failed = typeof name === "string" ? name : name();
       failure = this.reject(error, failed);
-      result = encodeFailure(failure.code, failure.message);
+      result = encodeFailure(
+        failure.code,
+        failure.message,
+        failure instanceof Rejection ? failure.data : undefined,
+      );
     }
     return {
       result,

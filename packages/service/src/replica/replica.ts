@@ -31,6 +31,8 @@ export class Replica {
   isDiverged = (): boolean => false;
   /** See `StateMachine.outvotedIndex`. */
   outvotedIndex = 0;
+  /** Called while an entry that may change the state is applied. Only a later linearizable read is sure to see the change. */
+  readonly changeListeners: (() => void)[] = [];
   readonly #logger: Logger;
   readonly #outvotedFile: string | null;
 
@@ -64,9 +66,16 @@ export class Replica {
 
   /** Returns the entry's result. Throws for a fault of the machine, an entry of another version, or a divergence. */
   apply(entry: Entry): Buffer {
-    return this.progress.hasEffects && this.effects !== null
-      ? this.effects.apply(entry)
-      : this.inputs.apply(entry);
+    const result =
+      this.progress.hasEffects && this.effects !== null
+        ? this.effects.apply(entry)
+        : this.inputs.apply(entry);
+    if (this.progress.index === entry.index) {
+      for (const listener of this.changeListeners) {
+        listener();
+      }
+    }
+    return result;
   }
 
   /** Covers all results so far, and about `budget` values of the state. */

@@ -1,10 +1,14 @@
 import type { ReplicaContext } from "@dt/cluster";
 import { BACKUP_COMMANDS } from "@dt/cluster/internal";
+import { asServiceError, type RaftError } from "@dt/raft";
 import { type CommandTable, type IncomingRequest, ServiceError, Status } from "@dt/rpc";
+import { Rejection, SQL } from "../errors.ts";
 import { InspectCommand } from "../inspection/protocol.ts";
+import { runQuery } from "../inspection/run-query.ts";
 import { encodeJson } from "../replica/entries.ts";
 import type { ShardContext } from "../shard/shard-context.ts";
 import type { Shard } from "../shard/shard.ts";
+import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import { callerOf } from "./caller.ts";
 
 /** Adds the commands of `dt service status` and `dt service sql`. */
@@ -14,7 +18,8 @@ export function addInspectCommands(
   shard: Shard,
   { guard }: ReplicaContext,
 ): void {
-  const { name } = context.replica.service;
+  const { service, backend } = context.replica;
+  const { name } = service;
   /** A query shows as much as a backup does, so it needs that permission too. */
   const checkAdmin = async (request: IncomingRequest): Promise<void> => {
     const { connection, groupId } = request;
@@ -31,5 +36,22 @@ export function addInspectCommands(
       request.replyBytes(encodeJson(shard.report()));
     },
     `${name}/dt.status`,
+  );
+  table.on(
+    InspectCommand.sql,
+    async (request, body, start, end) => {
+      const sql = body.toString("utf8", start, end);
+      await checkAdmin(request);
+      if (!(backend instanceof SqliteBackend)) {
+        throw new Rejection(SQL, `${name} keeps its state in memory`);
+      }
+      await context.confirm().catch((error: RaftError) => Promise.reject(asServiceError(error)));
+      context.logger.info(
+        { groupId: request.groupId, caller: callerOf(request), sql },
+        "running a query",
+      );
+      request.replyBytes(await runQuery(backend.path, sql));
+    },
+    `${name}/dt.sql`,
   );
 }

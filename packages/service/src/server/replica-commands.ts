@@ -9,16 +9,24 @@ import {
 } from "@dt/rpc";
 import { describe, describeCommand, ReadMode } from "../definition/description.ts";
 import type { ReplicatedService } from "../definition/service.ts";
+import { Rejection } from "../errors.ts";
 import { failureOf } from "../replica/entries.ts";
+import type { LiveReads } from "../shard/live-reads.ts";
 import type { Call } from "../shard/shard-context.ts";
 import { type Shard, WRITE } from "../shard/shard.ts";
-import { callerOf } from "./caller.ts";
+import type { Gateways } from "./caller.ts";
+import { LiveStream } from "./live-stream.ts";
 
-/** Adds one command for each method, and the one that describes them. The RPC server sends a `Rejection` that one throws to the caller. */
+/**
+ * Adds one command for each method, and the one that describes them. The RPC server sends a `Rejection` that one throws to the caller.
+ * A read whose request opens a stream is live, so it needs the same permission as a call.
+ */
 export function addReplicaCommands(
   table: CommandTable,
   service: ReplicatedService,
   shard: Shard,
+  live: LiveReads,
+  gateways: Gateways,
 ): void {
   const description = JSON.stringify(describe(service));
   table.on(
@@ -31,12 +39,16 @@ export function addReplicaCommands(
     table.on(
       route.command,
       (request, body, start, end) => {
-        const call = new RequestCall(request);
-        if (!isRead) {
-          return shard.handle(route, WRITE, body, start, end, call);
+        const from = isRead ? Math.min(start + 1, end) : start;
+        const inputStart = gateways.inputStart(body, from, end);
+        const caller = gateways.callerOf(request, body, from, inputStart);
+        if (isRead && request.stream !== null) {
+          new LiveStream(request, caller).start(live, route, body.subarray(inputStart, end));
+          return undefined;
         }
-        const mode = start < end ? (body[start] as number) : ReadMode.leader;
-        return shard.handle(route, mode, body, Math.min(start + 1, end), end, call);
+        const readMode = start < end ? (body[start] as number) : ReadMode.leader;
+        const call = new RequestCall(request, caller);
+        return shard.handle(route, isRead ? readMode : WRITE, body, inputStart, end, call);
       },
       `${service.name}/${name}`,
     );
@@ -47,8 +59,8 @@ class RequestCall implements Call {
   readonly caller: string;
   readonly #request: IncomingRequest;
 
-  constructor(request: IncomingRequest) {
-    this.caller = callerOf(request);
+  constructor(request: IncomingRequest, caller: string) {
+    this.caller = caller;
     this.#request = request;
   }
 
@@ -64,8 +76,10 @@ class RequestCall implements Call {
     const failure = failureOf(result);
     if (failure === null) {
       this.#request.replyBytes(result);
+    } else if (failure[2] === undefined) {
+      this.#request.fail(Status.invalid, failure[0], failure[1]);
     } else {
-      this.#request.fail(Status.invalid, ...failure);
+      this.#request.reject(new Rejection(failure[0], failure[1], { data: failure[2] }));
     }
   }
 

@@ -19,8 +19,10 @@ import type { Logger, Member, RaftServerDeps } from "@dt/raft";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
 import { loadSqlite } from "../sqlite/connection.ts";
+import type { GatewayOptions } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 import { type ReadyOptions, whenReady } from "./readiness.ts";
+import { denyKeyValueCommands } from "./security.ts";
 import { addressOf, type RunningService } from "./serve-rpc.ts";
 import { serviceKind } from "./service-kind.ts";
 
@@ -50,13 +52,16 @@ const OWN = [
   "replicas",
   "interceptors",
   "meter",
+  "gateways",
+  "denyKeyValue",
 ];
 
 /** The options of `serve` for a replicated service. The inherited ones are passed to `startNode`. */
 export interface ReplicaOptions
   extends
     Pick<NodeOptions, (typeof PASSED)[number]>,
-    Pick<RaftServerDeps, "interceptors" | "meter"> {
+    Pick<RaftServerDeps, "interceptors" | "meter">,
+    GatewayOptions {
   /**
    * The initial members, equal on all of them. In `"a:7301,b:7301,c:7301"`, they have the ids 1, 2 and 3. A node that joins
    * later passes `[]` and `listen`, and waits for `ClusterAdmin.addNode`.
@@ -72,6 +77,8 @@ export interface ReplicaOptions
   readonly advertise?: string | HostPort | undefined;
   /** The number of replicas with which each shard is created. Default: all members for one shard, and up to three for several. */
   readonly replicas?: number | undefined;
+  /** Every node also has the key-value tree of `dt/kv`, which any client can fill. This rejects its commands with DT_RPC_DENIED. Default false. */
+  readonly denyKeyValue?: boolean | undefined;
 }
 
 /** A node that `serve` has started. Closing it transfers its leadership first. */
@@ -97,6 +104,8 @@ export async function serveReplica(
     interceptors,
     meter,
     replicas,
+    gateways = options.security?.serverOptions.auth ? [] : ["anonymous:"],
+    denyKeyValue = false,
     ...rest
   } = options;
   const members = membersOf(options.members);
@@ -104,8 +113,13 @@ export async function serveReplica(
   const problems: string[] = [];
   checkNames(options, [...PASSED, ...OWN], problems);
   checker.check(
-    { nodeId, replicas, dataDir: options.dataDir },
-    { nodeId: is.integer(1), replicas: is.optional(is.integer(1)), dataDir: is.string },
+    { nodeId, replicas, denyKeyValue, dataDir: options.dataDir },
+    {
+      nodeId: is.integer(1),
+      replicas: is.optional(is.integer(1)),
+      denyKeyValue: is.boolean,
+      dataDir: is.string,
+    },
     problems,
   );
   const [listen, advertise] = (["listen", "advertise"] as const).map((option) =>
@@ -128,7 +142,8 @@ export async function serveReplica(
       advertise,
       logger,
       security: options.security && trustingMembers(options.security),
-      kinds: { ...options.kinds, [name]: serviceKind(service, logger) as never },
+      kinds: { ...options.kinds, [name]: serviceKind(service, logger, { gateways }) as never },
+      setup: denyKeyValue ? denyKeyValueCommands : undefined,
     },
     { raft: { ...(interceptors && { interceptors }), ...(meter && { meter }) } },
   );

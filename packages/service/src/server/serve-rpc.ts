@@ -12,13 +12,13 @@ import type { CallContext, Method, RpcService } from "../definition/service.ts";
 import { encodeValue, readInput } from "../definition/values.ts";
 import { asRejection, checker, isUnexpected } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
-import { callerOf } from "./caller.ts";
+import { type GatewayOptions, Gateways } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 
 const DRAIN_MS = 5000;
 
 /** The options of `serve` for a service without state. Those of an `RpcServer` include `tls`, `auth` and `authorize`. */
-export interface RpcServeOptions extends ServerOptions {
+export interface RpcServeOptions extends ServerOptions, GatewayOptions {
   /** The address as `host:port`. Port 0 selects a free port. */
   readonly listen: string | HostPort;
   /** A logger such as pino. Default: warnings and errors go to standard error. */
@@ -39,15 +39,26 @@ export async function serveRpc(
   service: RpcService,
   options: RpcServeOptions,
 ): Promise<RunningService> {
-  const { listen, logger = DEFAULT_LOGGER, interceptors = [], ...serverOptions } = options;
+  const {
+    listen,
+    logger = DEFAULT_LOGGER,
+    interceptors = [],
+    gateways: logins,
+    ...serverOptions
+  } = options;
+  const gateways = new Gateways(logins ?? (options.auth ? [] : ["anonymous:"]));
   const address = addressOf(listen, "listen");
   const server = new RpcServer(serverOptions, { logger, interceptors });
   const errors = new MethodErrors(service.name, logger);
   const implement =
     (name: string, { schema, run }: Method) =>
     async (body: Buffer, rpc: ServiceContext) => {
-      const input = await readInput(schema, body, 0, body.length);
-      const context: CallContext = { caller: callerOf(rpc.request), rpc };
+      const inputStart = gateways.inputStart(body, 0, body.length);
+      const context: CallContext = {
+        caller: gateways.callerOf(rpc.request, body, 0, inputStart),
+        rpc,
+      };
+      const input = await readInput(schema, body, inputStart, body.length);
       try {
         return Buffer.from(encodeValue(await run(...([input, context] as never[])), "the result"));
       } catch (err) {

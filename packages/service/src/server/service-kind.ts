@@ -4,9 +4,12 @@ import type { Logger, RaftGroup } from "@dt/raft";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
 import { Replica } from "../replica/replica.ts";
+import { LiveReads } from "../shard/live-reads.ts";
 import { ShardContext } from "../shard/shard-context.ts";
 import { Shard } from "../shard/shard.ts";
 import { compareSqliteVersions } from "../shard/sqlite-versions.ts";
+import { Timers } from "../shard/timers.ts";
+import { type GatewayOptions, Gateways } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 import { addInspectCommands } from "./inspect-commands.ts";
 import { addReplicaCommands } from "./replica-commands.ts";
@@ -25,7 +28,9 @@ const INPUTS_NOTICE =
 export function serviceKind(
   service: ReplicatedService,
   logger: Logger = DEFAULT_LOGGER,
+  options: GatewayOptions = {},
 ): GroupKind<Buffer> {
+  const gateways = new Gateways(options.gateways ?? []);
   const isSqlite = service.state === "sqlite";
   const otherVersions = new Set<string>();
   let needsNotice = isSqlite && service.database === undefined;
@@ -38,18 +43,20 @@ export function serviceKind(
       ]);
     }
     const replica = new Replica(service, shard, node.directory, logger);
-    let running: { readonly context: ShardContext; readonly shard: Shard } | null = null;
+    let running: {
+      readonly context: ShardContext;
+      readonly parts: readonly (Shard | LiveReads | Timers)[];
+    } | null = null;
     return {
       stateMachine: replica.stateMachine,
       commands(table, group) {
         const context = new ShardContext(replica, group, logger, () => randomUUID());
-        running = {
-          context,
-          shard: new Shard(shard, context, isSqlite ? node.hasSpace : () => true),
-        };
-        SHARDS.set(group as RaftGroup<never>, running.shard);
-        addReplicaCommands(table, service, running.shard);
-        addInspectCommands(table, context, running.shard, node);
+        const served = new Shard(shard, context, isSqlite ? node.hasSpace : () => true);
+        const live = new LiveReads(context, served);
+        running = { context, parts: [served, live, new Timers(context, served)] };
+        SHARDS.set(group as RaftGroup<never>, served);
+        addReplicaCommands(table, service, served, live, gateways);
+        addInspectCommands(table, context, served, node);
         if (isSqlite) {
           compareSqliteVersions(context, otherVersions);
         }
@@ -58,7 +65,7 @@ export function serviceKind(
           logger.warn({ service: service.name }, INPUTS_NOTICE);
         }
       },
-      onLeading: (term) => running?.shard.onLeading(term),
+      onLeading: (term) => running?.parts.forEach((part) => part.onLeading(term)),
       onStopped() {
         running?.context.close();
         replica.close();

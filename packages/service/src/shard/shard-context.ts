@@ -1,11 +1,14 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { type Logger, RaftError, type RaftGroup } from "@dt/raft";
 import type { ServiceError } from "@dt/rpc";
+import type { ReadContext } from "../definition/service.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /** A call that has reached a replica. Exactly one of `succeed` and `fail` is called, once. */
 export interface Call {
   readonly caller: string;
+  /** Replaces the last argument of a read. */
+  readonly context?: ReadContext | undefined;
   /** The server has already responded, so the call's session would no longer cover an entry. */
   readonly isOver: boolean;
   /** Receives the JSON of a read, or the result of an entry, which may be a failure. */

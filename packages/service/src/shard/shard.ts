@@ -106,6 +106,20 @@ export class Shard {
       : this.#validate(route, version, mode, body, start, end, call);
   }
 
+  /** Like `handle`, for a call that this node makes itself. Resolves with the argument of `Call.succeed`. */
+  invoke(
+    route: Route,
+    mode: number,
+    input: Buffer,
+    caller: string,
+    context?: ReadContext,
+  ): Promise<string | Buffer> {
+    return new Promise((succeed, fail) => {
+      const call = { caller, context, isOver: false, succeed, fail };
+      this.handle(route, mode, input, 0, input.length, call)?.catch(fail);
+    });
+  }
+
   /** Whether this version's methods may run on this replica's state now. */
   #mayRun(mode: number): boolean {
     const { replica, group } = this.#context;
@@ -232,7 +246,7 @@ export class Shard {
     let result: string;
     try {
       result = replica.backend.read((state) =>
-        encodeValue(run(state, input, { caller: call.caller }), "the result"),
+        encodeValue(run(state, input, call.context ?? { caller: call.caller }), "the result"),
       );
     } catch (error) {
       call.fail(replica.runner.reject(error, name));

@@ -31,7 +31,7 @@ export function loadSqlite(): typeof Sqlite {
   return sqlite as NonNullable<typeof sqlite>;
 }
 
-type How = "get" | "all" | "run";
+type How = "get" | "all" | "values" | "run";
 type Bound = Exclude<SqlValue, boolean | undefined>;
 
 interface Prepared {
@@ -39,6 +39,7 @@ interface Prepared {
   readonly text: string;
   readonly kind: StatementKind;
   readsBigInts: boolean;
+  returnsArrays: boolean;
 }
 
 /** A connection on which a service's methods run their statements. It limits what they may do, and sorts their errors. */
@@ -48,6 +49,7 @@ export class Connection {
   readonly database: Database = Object.freeze({
     get: (...query: Query) => this.#execute(query, "get") as never,
     all: (...query: Query) => this.#execute(query, "all") as never,
+    values: (...query: Query) => this.#execute(query, "values") as never,
     run: (...query: Query) => this.#execute(query, "run") as never,
   });
   /** What the running method may do. Null between methods. */
@@ -196,6 +198,7 @@ export class Connection {
       text,
       kind: kindOf(text),
       readsBigInts: false,
+      returnsArrays: false,
     };
     // A migration may do more than a write, so its statements must be checked again there.
     if (this.access === "read" || this.access === "write") {
@@ -243,7 +246,11 @@ function run(prepared: Prepared, how: How, bound: Bound[], readsBigInts: boolean
     prepared.readsBigInts = readsBigInts;
     prepared.statement.setReadBigInts(readsBigInts);
   }
-  return prepared.statement[how](...bound);
+  if (prepared.returnsArrays !== (how === "values")) {
+    prepared.returnsArrays = how === "values";
+    prepared.statement.setReturnArrays(prepared.returnsArrays);
+  }
+  return prepared.statement[how === "values" ? "all" : how](...bound);
 }
 
 /** Converts the bigints of a result to numbers. A rowid that is too large fails only a method that reads it. */
@@ -255,7 +262,7 @@ function narrow(result: unknown, how: How): unknown {
       ? counted
       : Object.defineProperty(counted, "lastInsertRowid", { get: () => toNumber(rowid) });
   }
-  for (const row of (how === "all" ? result : [result]) as Record<string, unknown>[]) {
+  for (const row of (how === "get" ? [result] : result) as Record<string, unknown>[]) {
     for (const key in row) {
       const value = row[key];
       row[key] = typeof value === "bigint" ? toNumber(value) : value;

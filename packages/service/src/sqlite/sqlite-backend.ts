@@ -47,7 +47,7 @@ export class SqliteBackend implements Backend {
   readonly canSave = true;
   readonly remedy: string;
   readonly parts: EffectParts;
-  readonly #path: string;
+  readonly path: string;
   readonly #writer: Connection;
   /** Sees only committed batches, and cannot write. */
   readonly #reader: Connection;
@@ -59,9 +59,9 @@ export class SqliteBackend implements Backend {
   #hasForeignKeys = true;
 
   constructor(directory: string) {
-    this.#path = join(directory, "state.db");
-    removeCopies(this.#path);
-    this.#writer = new Connection(this.#path, false);
+    this.path = join(directory, "state.db");
+    removeCopies(this.path);
+    this.#writer = new Connection(this.path, false);
     const { db } = this.#writer;
     try {
       this.#functions = new ReplicatedFunctions(db);
@@ -75,7 +75,7 @@ export class SqliteBackend implements Backend {
       );
       prepared.forEach(([, statement]) => statement.setReadBigInts(true));
       this.#sql = Object.fromEntries(prepared) as never;
-      this.#reader = new Connection(this.#path, true);
+      this.#reader = new Connection(this.path, true);
     } catch (error) {
       db.close();
       throw error;
@@ -105,11 +105,11 @@ export class SqliteBackend implements Backend {
       // It may have to start its transaction again, without foreign keys.
       isolatedBizType: EntryKind.migration,
       store,
-      streamSnapshot: () => streamDatabase(this.#path),
+      streamSnapshot: () => streamDatabase(this.path),
       restoreSnapshot: async (chunks) => {
         this.#isRestoring = true;
         dropRowidGuards(db);
-        await restoreDatabase(this.#path, chunks, (received) => {
+        await restoreDatabase(this.path, chunks, (received) => {
           received.exec("BEGIN; DELETE FROM _dt_raft");
           const put = received.prepare(STATEMENTS.put);
           recordsOf(db).forEach((record) => put.run(...record));

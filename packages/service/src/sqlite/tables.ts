@@ -76,6 +76,6 @@ export function dropRowidGuards(db: DatabaseSync): void {
   }
 }
 
-function quote(name: string): string {
+export function quote(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

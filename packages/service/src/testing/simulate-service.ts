@@ -46,7 +46,8 @@ export interface ServiceWorkload<
 /**
  * Runs one shard of a service on three nodes in this process, in virtual time, with crashes, power failures, partitions, snapshots
  * and deploys. Rejects if the replicas differ or stop, if a write is lost or applied twice, or if a read is stale. Also rejects if a
- * method throws an unexpected error, or breaks a rule for state in memory. Run it with many seeds.
+ * method throws an unexpected error, or breaks a rule for state in memory. Timers run during the faults, which last at least 20
+ * seconds of virtual time, and must neither fail nor stay due. `timerRuns` counts their writes. Run it with many seeds.
  */
 export async function simulateService<
   S extends ReplicatedService,
@@ -54,7 +55,7 @@ export async function simulateService<
 >(
   service: S,
   { seed, write, read, deploys }: ServiceWorkload<S, Later>,
-): Promise<SimulationReport> {
+): Promise<SimulationReport & { readonly timerRuns: number }> {
   const versions = [service, ...(deploys ?? [])];
   const run = new Run(
     versions,
@@ -82,7 +83,7 @@ export async function simulateService<
     if (applied < history.answered || applied > history.answered + history.unknown) {
       replicas.fail(`${history.answered} writes were acknowledged, but ${applied} were applied`);
     }
-    return { ...report, writes: history.answered };
+    return { ...report, writes: history.answered, timerRuns: replicas.timerRuns.size };
   } finally {
     run.throwFirstError();
   }
@@ -113,6 +114,7 @@ class Run implements SimulationDriver<StateMachine> {
   readonly #installed = new Map<number, number>();
   #clients: SimulatedClient[] = [];
   #starting = 0;
+  #cluster: SimulatedCluster<StateMachine> | null = null;
 
   constructor(versions: readonly ReplicatedService[], write: NextCall, read: NextCall | undefined) {
     this.replicas = new SimulatedReplicas(versions);
@@ -134,11 +136,21 @@ class Run implements SimulationDriver<StateMachine> {
   }
 
   onLeading(machine: StateMachine, term: number | null): void {
-    this.replicas.of(machine).running?.shard.onLeading(term);
+    const { running } = this.replicas.of(machine);
+    running?.shard.onLeading(term);
+    running?.timers.onLeading(this.#cluster?.isCalm() === true ? null : term);
   }
 
+  /** It is called after the faults. The timers stop then, because the final comparison needs a state that does not change. */
   isIdle(): boolean {
-    return !this.#clients.some(({ isBusy }) => isBusy);
+    const timers = (this.#cluster?.nodeIds ?? []).flatMap((nodeId) => {
+      const machine = this.#cluster?.machineOf(nodeId);
+      return (machine && this.replicas.of(machine).running?.timers) ?? [];
+    });
+    timers.forEach((each) => each.onLeading(null));
+    return (
+      !this.#clients.some(({ isBusy }) => isBusy) && !timers.some(({ isWriting }) => isWriting)
+    );
   }
 
   /** A majority may apply a corrected migration before the last node has its text. That node is the next to be restarted. */
@@ -151,6 +163,7 @@ class Run implements SimulationDriver<StateMachine> {
 
   async play(cluster: SimulatedCluster<StateMachine>): Promise<void> {
     const { replicas, history } = this;
+    this.#cluster = cluster;
     const parts = { cluster, replicas, history, write: this.#write, read: this.#read };
     this.#clients = Array.from({ length: CLIENTS }, () => new SimulatedClient(parts));
     for (const client of this.#clients) {

@@ -1,12 +1,19 @@
-import type { Logger, RaftGroup, StateMachine } from "@dt/raft";
+import {
+  type EntryCursor,
+  type Logger,
+  RaftError,
+  type RaftGroup,
+  type StateMachine,
+} from "@dt/raft";
 import { decodeValue } from "../definition/values.ts";
 import type { ReplicatedService } from "../definition/service.ts";
 import { FAILED, MethodError } from "../errors.ts";
 import { MemoryBackend } from "../memory/memory-backend.ts";
-import { DECLINED, type Entry, EntryKind } from "../replica/entries.ts";
+import { DECLINED, EntryKind } from "../replica/entries.ts";
 import { Replica } from "../replica/replica.ts";
 import { ShardContext } from "../shard/shard-context.ts";
 import { Shard } from "../shard/shard.ts";
+import { STAYS_DUE, Timers } from "../shard/timers.ts";
 
 /** One process of a simulated member. */
 export interface Process {
@@ -15,15 +22,20 @@ export interface Process {
   readonly replica: Replica;
   readonly logger: Logger;
   /** Null until the group has opened. */
-  running: { readonly shard: Shard; readonly group: RaftGroup<Buffer> } | null;
+  running: {
+    readonly shard: Shard;
+    readonly timers: Timers;
+    readonly group: RaftGroup<Buffer>;
+  } | null;
 }
 
 /** Opens the replicas of a simulation, and compares what each entry does on all of them, also after restarts and deploys. */
 export class SimulatedReplicas {
   /** The first problem that was found. */
   error: Error | null = null;
-  /** The indexes of the entries that have applied a write. */
+  /** The indexes of the entries that have applied a client's write, and a timer's. */
   readonly writes = new Set<number>();
+  readonly timerRuns = new Set<number>();
   /** The deploys whose migration has failed. */
   readonly failedDeploys = new Set<number>();
   readonly #versions: readonly ReplicatedService[];
@@ -84,16 +96,18 @@ export class SimulatedReplicas {
       process.logger,
       () => `seed-${++this.#seeds}`,
     );
-    process.running = { group, shard: new Shard(0, context, () => true) };
+    const shard = new Shard(0, context, () => true);
+    process.running = { group, shard, timers: new Timers(context, shard) };
   }
 
-  #apply(replica: Replica, entry: Entry): Buffer {
+  #apply(replica: Replica, entry: EntryCursor): Buffer {
     const { index, bizType, buf, start, end } = entry;
     const { progress, backend } = replica;
     const { head } = progress;
     const result = replica.apply(entry);
     if (result !== DECLINED && (bizType === EntryKind.effects || bizType > EntryKind.part)) {
-      this.writes.add(index);
+      // Only clients have sessions.
+      (entry.isHeld ? this.writes : this.timerRuns).add(index);
     }
     const isWhole = bizType === EntryKind.effects && buf[start] === "[".codePointAt(0);
     if (isWhole && result !== DECLINED && (decodeValue(buf, start, end) as unknown[])[0] !== head) {
@@ -115,6 +129,9 @@ export class SimulatedReplicas {
   #loggerOf(deploy: number): Logger {
     const error = (facts: object, message: string): void => {
       const { method, problem, reason, code, err } = facts as Record<string, string | undefined>;
+      if (message === "timer failed" && (err as unknown) instanceof RaftError) {
+        return;
+      }
       if (message === "migration failed") {
         this.failedDeploys.add(deploy);
         if (deploy === this.#versions.length - 1) {
@@ -128,6 +145,11 @@ export class SimulatedReplicas {
         this.fail(problem ?? `${method}: ${message}`, err);
       }
     };
-    return { debug() {}, info() {}, warn() {}, error };
+    const warn = (facts: object, message: string): void => {
+      if (message === STAYS_DUE) {
+        this.fail(`${(facts as { readonly method: string }).method}: ${message}`);
+      }
+    };
+    return { debug() {}, info() {}, warn, error };
   }
 }

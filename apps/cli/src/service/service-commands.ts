@@ -1,0 +1,192 @@
+import { ClusterAdmin } from "@dt/cluster";
+import { formatAddress } from "@dt/cluster/internal";
+import { messageOf } from "@dt/codec/internal";
+import { connect, type Method, type Service } from "@dt/service";
+import { FIRST_GROUP, queryService, serviceStatus, type ServiceStatus } from "@dt/service/internal";
+import type { Command } from "commander";
+import { positiveInteger, wholeNumber } from "../arguments.ts";
+import type { CliContext } from "../cli-context.ts";
+import { usageError } from "../cli-error.ts";
+import { type ConnectOptions, withCluster, withConnectOptions } from "../client/connect.ts";
+import { resolveEndpoints } from "../client/endpoints.ts";
+import { resolveSecurity } from "../client/security-options.ts";
+import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
+import { CliExit } from "../exit-code.ts";
+import { isCallError } from "../failure.ts";
+import { formatJson, formatTable } from "../output.ts";
+import { StopSignal } from "../stop-signal.ts";
+import { print, printableLines, warn } from "../terminal.ts";
+
+const UNKNOWN_ADVICE = "a write may have been applied: read the state before you retry";
+
+interface ShardOptions {
+  readonly group: number;
+  readonly shard?: number;
+}
+
+interface CallFlags extends ConnectOptions, ShardOptions {
+  readonly watch: boolean;
+}
+
+export function registerServiceCommands(program: Command, context: CliContext): void {
+  const service = program
+    .command("service")
+    .description("inspect and call the services of dt/service");
+  adminCommand(service, "status")
+    .description(
+      "show the shards, leaders, migrations and divergence of each service; exits with 1 if a replica needs attention",
+    )
+    .argument("[service]", "default: all services")
+    .action((name: string | undefined, options: AdminCommandOptions) =>
+      status(context, name, options),
+    );
+  withShardOptions(withConnectOptions(service.command("call")))
+    .description("call a method, and print its result as JSON")
+    .argument("<service>")
+    .argument("<method>")
+    .argument("[input]", "the input as JSON")
+    .option("--watch", "print a read's result on one line, and again whenever it changes", false)
+    .action((name: string, method: string, input: string | undefined, options: CallFlags) =>
+      call(context, name, method, parseInput(input), options),
+    );
+  withShardOptions(adminCommand(service, "sql"))
+    .description(
+      "run a read-only query on a shard's database, as an administrator; it may take 5 seconds and return 4 MiB",
+    )
+    .argument("<service>")
+    .argument("<query>")
+    .action((name: string, query: string, options: AdminCommandOptions & ShardOptions) =>
+      sql(context, name, query, options),
+    );
+}
+
+function withShardOptions(command: Command): Command {
+  return command
+    .option("--group <id>", "the groupId of the service", positiveInteger, FIRST_GROUP)
+    .option("--shard <number>", "the shard, counted from 0, if no input selects it", wholeNumber);
+}
+
+async function status(
+  context: CliContext,
+  name: string | undefined,
+  options: AdminCommandOptions,
+): Promise<void> {
+  const all = await withCluster(context, options, true, async (raft) => {
+    const cluster = await new ClusterAdmin(raft, { timeoutMs: options.timeout }).lookAnyway();
+    return serviceStatus(raft, cluster, options.timeout);
+  });
+  const services = all.filter((each) => name === undefined || each.name === name);
+  const shards = services.flatMap((each) => each.shards);
+  await print(
+    context.terminal.stdout,
+    options.output === "json" ? formatJson(services) : format(services),
+  );
+  if (services.length === 0) {
+    warn(context.terminal.stderr, `found no service${name === undefined ? "" : ` named ${name}`}`);
+    context.exitCode = CliExit.notFound;
+  } else if (shards.some(({ leaderId }) => leaderId === 0)) {
+    context.exitCode = CliExit.unavailable;
+  } else if (shards.some(({ replicas }) => replicas.some(({ problem }) => problem !== ""))) {
+    context.exitCode = CliExit.failed;
+  }
+}
+
+const HEAD = ["service", "shard", "group", "node", "role", "applied", "migrations", "status"];
+
+function format(services: readonly ServiceStatus[]): string {
+  const rows = services.flatMap(({ name, shards }) =>
+    shards.flatMap(({ shard, groupId, leaderId, replicas }) =>
+      replicas.map(({ nodeId, report, problem }) => {
+        const pending = report?.pending.join(", ") ?? "";
+        const notes = [
+          problem,
+          pending && `pending: ${pending}`,
+          leaderId === 0 ? "no leader" : "",
+        ];
+        const role = report === null ? "-" : "follower";
+        return [
+          name,
+          shard,
+          groupId,
+          nodeId,
+          nodeId === leaderId ? "leader" : role,
+          report?.appliedIndex ?? "-",
+          report === null ? "-" : `${report.appliedMigrations} of ${report.migrations}`,
+          notes.filter((note) => note !== "").join("; ") || "ok",
+        ];
+      }),
+    ),
+  );
+  return formatTable(HEAD, rows);
+}
+
+function parseInput(json: string | undefined): unknown {
+  try {
+    return json === undefined ? undefined : JSON.parse(json);
+  } catch (error) {
+    throw usageError(
+      `the input must be JSON, so a string needs quotes such as '"ann"': ${messageOf(error)}`,
+    );
+  }
+}
+
+async function call(
+  context: CliContext,
+  name: string,
+  methodName: string,
+  input: unknown,
+  options: CallFlags,
+): Promise<void> {
+  const { terminal } = context;
+  const { shard, group: groupId, timeout: timeoutMs } = options;
+  const endpoints = resolveEndpoints(options.endpoints, terminal)
+    .addresses.map(formatAddress)
+    .join();
+  type Unknown = Service<Record<string, Method<unknown, unknown, "read">>>;
+  await using client = await connect<Unknown>(name, endpoints, {
+    ...resolveSecurity(options, terminal),
+    groupId,
+    timeoutMs,
+  });
+  const method = client[methodName];
+  if (method?.watch === undefined) {
+    throw usageError(`${methodName} is not the name of a method`);
+  }
+  if (!options.watch) {
+    const result = await method(input, { shard }).catch((error: unknown) => {
+      context.advice = isCallError(error) && error.mayHaveExecuted ? UNKNOWN_ADVICE : null;
+      throw error;
+    });
+    await print(terminal.stdout, formatJson(result ?? null));
+    return;
+  }
+  const stop = new StopSignal();
+  try {
+    for await (const result of method.watch(input, { shard, signal: stop.signal })) {
+      await print(terminal.stdout, printableLines(`${JSON.stringify(result ?? null)}\n`));
+    }
+  } catch (error) {
+    if (!stop.signal.aborted) {
+      throw error;
+    }
+  } finally {
+    stop.release();
+  }
+}
+
+async function sql(
+  context: CliContext,
+  name: string,
+  query: string,
+  options: AdminCommandOptions & ShardOptions,
+): Promise<void> {
+  const target = { name, groupId: options.group, shard: options.shard };
+  const result = await withCluster(context, options, true, (raft) =>
+    queryService(raft, target, query),
+  );
+  const rows = result.rows.map((row) => row.map((value) => value ?? "NULL"));
+  await print(
+    context.terminal.stdout,
+    options.output === "json" ? formatJson(result) : formatTable(result.columns, rows),
+  );
+}

@@ -1,0 +1,133 @@
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { freePorts } from "@dt/raft/testing";
+import { makeScramSecret } from "@dt/rpc";
+import { defineService, reject, serve, serviceSecurity } from "@dt/service";
+import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { CliExit } from "../src/exit-code.ts";
+import { Authority } from "./certificates.kit.ts";
+import { dt, DtProcess } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
+
+const Seats = defineService({
+  name: "seats",
+  database: "sqlite",
+  shards: 2,
+  migrations: ["CREATE TABLE seats (seat INTEGER PRIMARY KEY, owner TEXT)"],
+  methods: ({ write, read }) => ({
+    book: write(z.int(), (db, seat, { caller }) => {
+      if (db.run`INSERT OR IGNORE INTO seats VALUES (${seat}, ${caller})`.changes === 0) {
+        throw reject("TAKEN", "choose another seat", { data: { seat } });
+      }
+      return caller;
+    }),
+    count: read((db) => db.all`SELECT 1 FROM seats`.length),
+  }),
+});
+
+test("with TLS and logins, users call a service, and only administrators inspect it within limits", async () => {
+  const cwd = scratchDirectory();
+  const authority = await Authority.create();
+  const secret = await makeScramSecret("secret", { iterations: 4096 });
+  writeFileSync(join(cwd, "ca"), authority.cert);
+  writeFileSync(join(cwd, "password"), "secret");
+  const security = serviceSecurity({
+    tls: { ca: authority.cert, ...(await authority.issue("node-1")) },
+    nodes: ["mtls:node-1"],
+    admins: ["scram:admin"],
+    users: `# A comment\nadmin ${secret}\nann ${secret}\n`,
+  });
+  const members = `127.0.0.1:${(await freePorts(1)).join()}`;
+  await using node = await serve(Seats, {
+    members,
+    dataDir: join(cwd, "data"),
+    security,
+    denyKeyValue: true,
+    group: STEADY,
+  });
+  await node.ready({ timeoutMs: TIMEOUT_MS });
+  const flags = [
+    "--endpoints",
+    members,
+    "--tls-ca",
+    "ca",
+    "--password-file",
+    "password",
+    "--timeout",
+    String(TIMEOUT_MS),
+  ];
+  const run = (user: string, ...argv: string[]) => dt([...argv, ...flags, "--user", user], { cwd });
+  const failure = async (user: string, ...argv: string[]): Promise<string> => {
+    const { code, stderr } = await run(user, ...argv);
+    return `${code} ${stderr}`;
+  };
+  const sql = (query: string): string[] => ["service", "sql", "seats", "--shard", "1", query];
+
+  const watch = new DtProcess(
+    ["service", "call", "seats", "count", "--shard", "1", "--watch", ...flags, "--user", "ann"],
+    { cwd },
+  );
+  await until(
+    () => `the first result: ${watch.stderr}`,
+    () => watch.stdout === "0\n",
+  );
+  expect((await run("ann", "service", "call", "seats", "book", "1")).stdout).toBe('"scram:ann"\n');
+  await until(() => watch.stdout === "0\n1\n");
+  watch.kill("SIGINT");
+  expect(await watch.exit).toBe(0);
+  expect(await failure("ann", "service", "call", "seats", "book", "1")).toBe(
+    '1 dt: TAKEN: choose another seat\n  data: {"seat":1}\n',
+  );
+  expect(await failure("ann", "service", "call", "seats", "book", "ann")).toMatch(
+    /^2 .*must be JSON/u,
+  );
+  expect(await failure("ann", "service", "call", "seats", "close")).toMatch(
+    /^2 .*not the name of a method/u,
+  );
+  for (const argv of [
+    ["kv", "put", "a", "b"],
+    ["kv", "get", "a"],
+    ["service", "status"],
+    sql("SELECT 1"),
+  ]) {
+    expect(await failure("ann", ...argv)).toContain("DT_RPC_DENIED");
+  }
+
+  const status = await run("admin", "service", "status");
+  expect([status.code, status.stdout]).toEqual([
+    0,
+    expect.stringMatching(/seats +1 +3 +1 +leader +\d+ +1 of 1 +ok\n/u),
+  ]);
+  expect((await run("admin", "service", "status", "other")).code).toBe(CliExit.notFound);
+  const query = sql("SELECT *, 9223372036854775807 AS seat, x'00ff' AS b, NULL AS n FROM seats");
+  expect(JSON.parse((await run("admin", ...query, "-o", "json")).stdout)).toEqual({
+    columns: ["seat", "owner", "seat", "b", "n"],
+    rows: [[1, "scram:ann", "9223372036854775807", "x'00ff'", null]],
+  });
+  expect(await failure("admin", "service", "sql", "seats", "SELECT 1")).toContain(
+    "DT_SERVICE_SHARD",
+  );
+  const copy = join(cwd, "copy.db");
+  for (const text of [
+    "DELETE FROM seats RETURNING seat",
+    `VACUUM INTO '${copy}'`,
+    `ATTACH '${copy}' AS other`,
+    "PRAGMA query_only = OFF",
+    "SELECT * FROM _dt_raft",
+    "SELECT 1; SELECT 2",
+  ]) {
+    expect(await failure("admin", ...sql(text))).toContain("DT_SERVICE_SQL");
+  }
+  expect(existsSync(copy)).toBe(false);
+  const endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)";
+  expect(await failure("admin", ...sql(`${endless} SELECT zeroblob(100000) FROM n`))).toContain(
+    "DT_SERVICE_LIMIT: the result exceeds 4 MiB",
+  );
+  const slow = failure("admin", ...sql(`${endless} SELECT count(*) FROM n`));
+  expect((await run("ann", "service", "call", "seats", "count", "--shard", "1")).stdout).toBe(
+    "1\n",
+  );
+  expect(await slow).toContain("DT_SERVICE_LIMIT: the query exceeds 5 seconds");
+});

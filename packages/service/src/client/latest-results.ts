@@ -1,0 +1,37 @@
+import type { Responses } from "@dt/rpc";
+import { MethodError, UNSUPPORTED } from "../errors.ts";
+
+/**
+ * Yields the newest result of a live read's stream whenever it differs from the last one. The stream is read meanwhile, so a slow
+ * reader gets no backlog. A failure takes precedence over a result that the reader has not taken.
+ */
+export async function* latestResults(stream: Responses<string>): AsyncGenerator<unknown, void> {
+  const inbox: { json?: string; failure?: { readonly error: unknown }; wake?: () => void } = {};
+  const receive = async (): Promise<never> => {
+    for await (const json of stream) {
+      inbox.json = json;
+      inbox.wake?.();
+    }
+    // 0.3.0 responds as to an ordinary read, which ends the stream.
+    throw new MethodError(UNSUPPORTED, "the leader has no live reads; upgrade dt on all nodes");
+  };
+  receive().catch((error: unknown) => {
+    inbox.failure = { error };
+    inbox.wake?.();
+  });
+  try {
+    for (let last: string | undefined; ;) {
+      if (inbox.failure !== undefined) {
+        throw inbox.failure.error;
+      }
+      if (inbox.json === last) {
+        await new Promise<void>((resolve) => (inbox.wake = resolve));
+      } else {
+        last = inbox.json;
+        yield last ? JSON.parse(last) : undefined;
+      }
+    }
+  } finally {
+    await stream.return?.();
+  }
+}

@@ -1,0 +1,64 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { defineService, importDatabase } from "../src/index.ts";
+import { loadSqlite } from "../src/sqlite/connection.ts";
+import { Cluster, NEEDS_SQLITE, scratch } from "./cluster.kit.ts";
+
+const SOURCE = `
+  CREATE TABLE orders (id INTEGER PRIMARY KEY AUTOINCREMENT, user REFERENCES users, twice AS (2 * id));
+  CREATE TABLE users (name TEXT PRIMARY KEY) WITHOUT ROWID;
+  CREATE TABLE "odd ""values""" (value);
+  CREATE VIRTUAL TABLE texts USING fts5 (body);
+  CREATE TABLE log (id);
+  CREATE TRIGGER logged AFTER INSERT ON orders BEGIN INSERT INTO log VALUES (new.id); END;
+  CREATE INDEX by_user ON orders (user);
+  CREATE VIEW names AS SELECT name FROM users;
+  INSERT INTO users VALUES ('ann');
+  WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500) INSERT INTO orders (user) SELECT 'ann' FROM n;
+  DELETE FROM orders WHERE id > 1400;
+  INSERT INTO "odd ""values""" (rowid, value) VALUES (3, 1), (5, 1.0), (7, 9223372036854775807), (8, x'00ff'), (9, NULL), (10, 9e999);
+  INSERT INTO texts (rowid, body) VALUES (42, 'hello world')`;
+const QUERIES = [
+  "SELECT sql FROM sqlite_schema WHERE name NOT GLOB '_dt_*' ORDER BY name",
+  "SELECT * FROM orders",
+  "SELECT * FROM sqlite_sequence",
+  'SELECT rowid, quote(value) FROM "odd ""values"""',
+  "SELECT rowid FROM texts WHERE texts MATCH 'hello'",
+  "SELECT count(*) FROM log",
+  "SELECT a.id, b.id FROM orders AS a JOIN orders AS b ON b.id = a.id + 1 LIMIT 2",
+];
+
+test(
+  "an existing file becomes the state of every replica, and is not needed afterwards",
+  NEEDS_SQLITE,
+  async () => {
+    const file = join(scratch(), "old.db");
+    const source = new (loadSqlite().DatabaseSync)(file, { returnArrays: true });
+    source.exec(SOURCE);
+    const expected = QUERIES.map((sql) => source.prepare(sql).all());
+    source.close();
+    const Shop = defineService({
+      name: "shop",
+      database: "sqlite",
+      migrations: [importDatabase(file)],
+      methods: ({ write, read }) => ({
+        query: read(z.string(), (db, sql) => db.values(sql)),
+        order: write((db) => {
+          const sql = "INSERT INTO orders (user) VALUES ('ann') RETURNING id, twice";
+          return [db.values(sql), db.all(sql)];
+        }),
+      }),
+    });
+    const cluster = await Cluster.start(Shop, 3);
+    const client = await cluster.connect(Shop);
+    await client.query("SELECT 1");
+    await cluster.settled();
+    rmSync(file);
+    await cluster.deploy(Shop, [3]);
+    await cluster.lead(3);
+    expect(await Promise.all(QUERIES.map((sql) => client.query(sql)))).toEqual(expected);
+    expect(await client.order()).toEqual([[[1501, 3002]], [{ id: 1502, twice: 3004 }]]);
+  },
+);
