@@ -22,6 +22,7 @@ import { backlogCommand } from "./mq/backlog-bench.ts";
 import { delayedCommand } from "./mq/delayed-bench.ts";
 import { compareRedisCommand } from "./peers/compare-redis.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
+import { liveReadsCommand } from "./service/live-bench.ts";
 import { serviceCommand } from "./service/service-bench.ts";
 import { turnsCommand } from "./suites/turns-bench.ts";
 import { upgradeCommand } from "./suites/upgrade-bench.ts";
@@ -52,6 +53,7 @@ export function registerBenchCommands(program: Command): void {
     groupsCommand(),
     storeCommand(),
     serviceCommand(),
+    liveReadsCommand(),
     loadCommand(),
     zonesCommand(),
     metricsCommand(),

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { connect, type Method, type Service } from "@dt/service";
+import { queryService } from "@dt/service/internal";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import type { BankOptions, Transfer } from "./bank-server.kit.ts";
@@ -16,7 +17,7 @@ import { buildReleased } from "./released-build.kit.ts";
 
 type Bank = Service<{
   transfer: Method<Transfer, number>;
-  last: Method<undefined, { position: number; extra: string | null }>;
+  last: Method<undefined, { position: number; extra: string | null }, "read">;
 }>;
 
 const PROGRAM = fileURLToPath(new URL("bank-server.kit.js", import.meta.url));
@@ -75,6 +76,14 @@ test(
 
     await using bank = await connect<Bank>("bank", members, WAIT);
     await using raft = new RaftClient({ endpoints: members, ...WAIT });
+    const UNSUPPORTED = { code: "DT_SERVICE_UNSUPPORTED", mayHaveExecuted: false };
+    await expect(bank.last.watch().next()).rejects.toMatchObject(UNSUPPORTED);
+    await expect(bank.last(undefined, { caller: "user:ann" })).rejects.toMatchObject(UNSUPPORTED);
+    const unsent = { id: 0, payer: 0, payee: 1, amount: 1 };
+    await expect(bank.transfer(unsent, { caller: "user:ann" })).rejects.toMatchObject(UNSUPPORTED);
+    await expect(
+      queryService(raft, { name: "bank", groupId: 2 }, "SELECT 1"),
+    ).rejects.toMatchObject(UNSUPPORTED);
     /** The acknowledged transfers by their position in the table. */
     const history = new Map<number, Transfer>();
     let newest = 0;

@@ -1,5 +1,6 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
+import { runLiveBench } from "../src/service/live-bench.ts";
 import { runServiceBench } from "../src/service/service-bench.ts";
 
 test("the service benchmark measures each load on both sides", async () => {
@@ -17,4 +18,11 @@ test("the service benchmark measures each load on both sides", async () => {
     "sqliteWritesPerSecond",
   ]);
   expect(Object.values(report).map((row) => Object.keys(row).length)).toEqual([3, 3, 3, 3, 3]);
+});
+
+test("the benchmark of live reads waits for every subscriber", async () => {
+  const options = { subscribers: 20, inputs: 4, connections: 2, rounds: 1, seconds: 0.05 };
+  const report = await runLiveBench({ ...options, directory: tmpdir() });
+  expect(Object.keys(report)).toEqual(["changeMs", "idleCores", "idleCoresWithout"]);
+  expect(report["changeMs"]).not.toMatchObject({ median: 0 });
 });

@@ -1,4 +1,4 @@
-import { connect, type ServiceClient } from "@dt/service";
+import { connect, isDtError, MethodError, type ServiceClient } from "@dt/service";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished } from "vitest";
 import type { ClusterAdmin } from "../../src/index.ts";
@@ -29,14 +29,17 @@ export async function connectLedger(secured: SecuredCluster): Promise<Ledger> {
   return ledger.client;
 }
 
-/** Appends to a SQLite service. Each write must be stored at most once, at the position that it returned, on every replica. */
+/** Appends to a SQLite service. Each write must be stored at most once, at the position that it returned, on every replica. A live read follows them. */
 export class LedgerLoad implements Workload {
   readonly #ledger: Ledger;
   readonly #loops = new Loops();
   /** The outcome of each id: its position if it was acknowledged. */
   readonly #outcomes = new Map<number, number | "failed" | "unknown">();
   readonly #staleReads: string[] = [];
+  readonly #watching = new AbortController();
   #highest = 0;
+  /** The last result of the live read. */
+  #watched = 0;
 
   static async start(secured: SecuredCluster, admin: ClusterAdmin): Promise<LedgerLoad> {
     await admin.groups.add({ groupId: LEDGER_GROUP, kind: "ledger", members: [1, 2, 3] });
@@ -63,6 +66,27 @@ export class LedgerLoad implements Workload {
         }
       });
     }
+    onTestFinished(() => this.#watching.abort());
+    this.#loops.add(PAUSE_MS, () => this.#watch());
+  }
+
+  /** Follows the count until an outage outlasts the timeout. The next live read must not start at an earlier result either. */
+  async #watch(): Promise<void> {
+    const { signal } = this.#watching;
+    let least = Math.max(this.#watched, this.#highest);
+    try {
+      for await (const count of this.#ledger.count.watch(undefined, { ...CALL, signal })) {
+        if (count < least) {
+          this.#staleReads.push(`a live read gave ${count} entries instead of at least ${least}`);
+        }
+        this.#watched = count;
+        least = count + 1;
+      }
+    } catch (error) {
+      if (!isDtError(error) || error instanceof MethodError) {
+        this.#staleReads.push(`a live read failed with ${String(error)}`);
+      }
+    }
   }
 
   get acknowledged(): number {
@@ -70,6 +94,9 @@ export class LedgerLoad implements Workload {
   }
 
   async check(): Promise<void> {
+    const goal = this.#highest;
+    await until("the live read to catch up", () => this.#watched >= goal);
+    this.#watching.abort();
     await this.#loops.stop();
     expect(this.#staleReads).toEqual([]);
     const entries = await this.#ledger.entries();
