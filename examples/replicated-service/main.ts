@@ -1,20 +1,44 @@
-import { connect, serve } from "dt/service";
-import { Stock } from "./stock.ts";
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { serve } from "@hono/node-server";
+import { connect, fetchHandler } from "dt/service";
+import { Hono } from "hono";
+import { parse } from "hono/utils/cookie";
+import type { Seats } from "./seats.ts";
 
-const { MEMBERS: members = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403" } = process.env;
+const { MEMBERS: members = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403", PORT = "3000" } =
+  process.env;
 
-// In production, each node runs on its own machine.
-const start = (nodeId: number) => serve(Stock, { members, nodeId, dataDir: `data/${nodeId}` });
-const [first, ...others] = await Promise.all([start(1), start(2), start(3)]);
+// In production, each node runs on its own machine, and a supervisor restarts it.
+for (const id of ["1", "2", "3"]) {
+  const node = spawn(process.execPath, ["node.ts", members, id], { stdio: "inherit" });
+  console.log(`node ${id} is process ${node.pid}`);
+  process.once("exit", () => node.kill());
+}
+process.once("SIGINT", () => process.exit()).once("SIGTERM", () => process.exit());
 
-const stock = await connect(Stock, members);
-await stock.add({ item: "apple", count: 5 });
-console.log(`with three nodes: ${await stock.count("apple")} apples`);
+const seats = await connect<typeof Seats>("seats", members, {
+  waitForServer: true,
+  timeoutMs: 30_000,
+});
 
-await first.close();
-await stock.take({ item: "apple", count: 2 });
-// The state is durable, so each run ends with three more apples.
-console.log(`with two nodes: ${await stock.count("apple")} apples`);
+// A random cookie stands in for a login.
+const visitorOf = ({ headers }: Request) => parse(headers.get("cookie") ?? "")["visitor"];
+const api = fetchHandler(seats, {
+  methods: ["seats", "reserve", "book"],
+  caller: (request) => visitorOf(request)?.replace(/^/u, "visitor:"),
+});
 
-await stock.close();
-await Promise.all(others.map((node) => node.close()));
+const page = readFileSync("index.html", "utf8");
+const app = new Hono()
+  .all("/api/*", (context) => api(context.req.raw))
+  .get("/", (context) => {
+    const visitor = encodeURIComponent(visitorOf(context.req.raw) ?? randomUUID());
+    return context.html(page, 200, {
+      "set-cookie": `visitor=${visitor}; HttpOnly; SameSite=Strict`,
+    });
+  });
+serve({ fetch: app.fetch, hostname: "127.0.0.1", port: Number(PORT) }, () =>
+  console.log(`open http://127.0.0.1:${PORT} in two browsers, and kill any one node`),
+);

@@ -18,6 +18,9 @@ const INSTALLED = new Map([
   ...["@types", "@bufbuild", "typescript", "ts-proto", "zod", "pino", "protobufjs"].map(
     (name) => [name, `node_modules/${name}`] as const,
   ),
+  ...["hono", "@hono", "drizzle-orm", "kysely"].map(
+    (name) => [name, `tools/node_modules/${name}`] as const,
+  ),
   ...["kafkajs", "etcd3"].map((name) => [name, `apps/server/node_modules/${name}`] as const),
 ]);
 const SHIMS = {

@@ -180,7 +180,7 @@ describe("the prebuilt package", () => {
 
   test.each([
     ["rpc", /apple costs 0.40\npear costs 0.55\n.*no price for plum/u],
-    ["replicated-service", /three nodes: 5 apples\nwith two nodes: 3 apples/u],
+    ["replicated-service", /node 3 is process \d+\nopen http:/u],
     ["config-center", /pool 10\npool 10 -> 20\npool 20 -> 10/u],
     ["queue", /the courier is busy[^]*shipped one pear on attempt 2/u],
   ])("type-checks and runs the example %s", async (name, output) => {
@@ -190,9 +190,13 @@ describe("the prebuilt package", () => {
       example,
       `npm install --prefer-offline
       "$ROOT"/node_modules/.bin/tsc --ignoreConfig --noEmit --strict --module nodenext --target esnext \
-        --allowImportingTsExtensions --typeRoots "$ROOT"/node_modules/@types --types node main.ts >&2`,
+        --allowImportingTsExtensions --typeRoots "$ROOT"/node_modules/@types --types node *.ts >&2`,
     );
-    expect(sh(example, `MEMBERS=${members} npm start`)).toMatch(output);
+    // This example runs until it is stopped.
+    const untilServing = `: > output; PORT=0 node main.ts >> output 2>&1 &
+      until grep -q http: output; do kill -0 $! || break; sleep 0.2; done; kill $!; cat output`;
+    const start = name === "replicated-service" ? untilServing : "npm start";
+    expect(sh(example, `export MEMBERS=${members}; ${start}`)).toMatch(output);
   });
 });
 
