@@ -4,3 +4,4 @@ export { describeQueues, sumQueues } from "./partition/queue-description.ts";
 export { reservedBytes } from "./broker/reserved-bytes.ts";
 export { MqConnection } from "./client/mq-connection.ts";
 export { formatJobRef, parseJobRef } from "./client/queue/job-ref-text.ts";
+export { DeadJobIndex } from "./client/queue/dead-job-index.ts";

@@ -6,6 +6,7 @@ import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { startBroker } from "../src/broker/index.ts";
 import { reasonOf } from "../src/client/worker/failure-reason.ts";
+import { DeadJobIndex } from "../src/client/queue/dead-job-index.ts";
 import { connect, UnrecoverableError, type JobState, type WorkerOptions } from "../src/index.ts";
 import { GROUP, HOUR_MS, LEASE_MS, pass, startQueue } from "./queue-kit.ts";
 
@@ -69,7 +70,14 @@ describe("a queue that keeps finished jobs", () => {
       ["a", "b", "c", "x"].map((id) => again.queue.get(id)),
     );
     expect([a, b, c, none]).toMatchObject([
-      { state: "completed", value: "good", result: "a", tries: 1, lastError: null },
+      {
+        state: "completed",
+        value: "good",
+        result: "a",
+        tries: 1,
+        lastError: null,
+        durationMs: expect.any(Number),
+      },
       { state: "failed", lastError: "no paper" },
       { state: "canceled", tries: 0 },
       null,
@@ -390,4 +398,45 @@ it("gives added partitions the pause and the limits of a queue", async () => {
   expect(await queue.status()).toMatchObject({ running: 3, waiting: 9 });
   await mq.createTopic("table", { cleanup: "compact" });
   await mq.alterTopic("table", { partitions: 2 });
+});
+
+describe("the counts for the console", () => {
+  it("agree with the lists while no worker reads, also after jobs have become due", async () => {
+    const { mq, queue, work } = await start();
+    const handle = mq.queue("jobs", "main");
+    const expectCounts = async (waiting: number, delayed: number): Promise<void> => {
+      expect(await handle.detailedStatus()).toMatchObject({ waiting, delayed, isExact: true });
+      expect((await handle.list("waiting")).jobs).toHaveLength(waiting);
+      expect((await handle.list("delayed")).jobs).toHaveLength(delayed);
+    };
+    await queue.sendBatch([1, 1, 3].map((hours) => ({ value: "read", delayMs: hours * HOUR_MS })));
+    const worker = work(() => {});
+    await expect.poll(() => queue.status(), SLOW).toMatchObject({ delayed: 3 });
+    await worker.close();
+    await queue.send("now");
+    await queue.send("unread", { delayMs: HOUR_MS });
+    await queue.send("removed", { id: "x", delayMs: HOUR_MS });
+    await expectCounts(1, 5);
+    await queue.remove("x");
+    await expectCounts(1, 4);
+    pass(2 * HOUR_MS);
+    await expectCounts(4, 1);
+  });
+
+  it("read each dead letter once, and notice those that were removed", async () => {
+    const { mq, queue, work } = await start();
+    const parts = mq.queueParts("jobs", "main");
+    const index = new DeadJobIndex("dead", "");
+    work(() => Promise.reject(new UnrecoverableError("no")), { deadLetterTopic: "dead" });
+    for (const [at, id] of ["a", "b", "c"].entries()) {
+      await queue.send(id, { id });
+      await expect.poll(() => index.update(parts), SLOW).toBe(at + 1);
+    }
+    const [, second] = await index.page(parts, 0, 3);
+    await queue.remove(second!);
+    const list = vi.spyOn(parts.deadLetters, "list");
+    expect(await index.update(parts)).toBe(2);
+    expect(await index.page(parts, 0, 3)).toMatchObject([{ id: "c" }, { id: "a" }]);
+    expect(list).not.toHaveBeenCalled();
+  });
 });

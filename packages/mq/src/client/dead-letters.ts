@@ -11,7 +11,13 @@ import type { MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./consumer/received-message.ts";
-import { changeAll, JOB_CALL, QueueCalls, unlessLevel } from "./queue/queue-calls.ts";
+import {
+  changeAll,
+  JOB_CALL,
+  outcomeUnknown,
+  QueueCalls,
+  unlessLevel,
+} from "./queue/queue-calls.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { DeadLetterSender, readDeadLetter, type DeadLetter } from "./worker/dead-letter.ts";
 
@@ -148,6 +154,42 @@ export class DeadLetters {
     });
   }
 
+  /** Like `remove` for all that match. Resolves with their number. After a failure, call it again to continue. */
+  async removeAll(topic: string, filter: DeadLetterFilter): Promise<number> {
+    let count = 0;
+    try {
+      for await (const [groupId, letters] of this.#pages(topic, filter)) {
+        await this.#call(MqCommand.markRetried, groupId, letters);
+        count += letters.length;
+      }
+    } catch (error) {
+      throw count > 0 ? outcomeUnknown(MqCommand.markRetried, error) : error;
+    }
+    return count;
+  }
+
+  /** Returns each partition's offsets and its number of retried or removed messages, which is null for a leader of an earlier version. */
+  async describe(topic: string): Promise<(Span & { readonly marked: number | null })[]> {
+    const calls = new QueueCalls(this.#channel, this.#topics, topic, "any");
+    const spans = await this.#spans(topic, DEFAULTS);
+    return Promise.all(
+      spans.map(async (span) => {
+        const marked = await calls.call(span.groupId, "countRetried", {}).catch(unlessLevel);
+        return { ...span, marked };
+      }),
+    );
+  }
+
+  /** Returns the offsets that were neither retried nor removed. */
+  async notRetried(groupId: number, offsets: readonly number[]): Promise<Set<number>> {
+    const left = new Set<number>();
+    for (let at = 0; at < offsets.length; at += MAX_LETTERS) {
+      const page = offsets.slice(at, at + MAX_LETTERS).map((offset) => ({ message: { offset } }));
+      (await this.#call(MqCommand.notRetried, groupId, page)).forEach((offset) => left.add(offset));
+    }
+    return left;
+  }
+
   /** A server of an earlier version has no debounced jobs. */
   async #isSuperseded({ message, from, queue }: DeadLetter, groupId: number): Promise<boolean> {
     const { [JobHeader.unique]: unique, [JobHeader.id]: id } = message.headers;
@@ -242,7 +284,7 @@ export class DeadLetters {
   #call(
     command: number,
     groupId: number,
-    letters: readonly DeadLetter[],
+    letters: readonly { readonly message: { readonly offset: number } }[],
   ): Promise<readonly number[]> {
     const offsets = letters.map(({ message }) => message.offset);
     return this.#channel.call(command, groupId, encodeLost, offsets, decodeLost, JOB_CALL);

@@ -87,6 +87,12 @@ export type UnfinishedState = JobStatus["state"];
 export const FINISHED_STATES = ["completed", "failed", "canceled"] as const;
 export type FinishedState = (typeof FINISHED_STATES)[number];
 
+/** The numbers of finished jobs. */
+export interface CountDetails extends Record<FinishedState, number> {
+  /** Whether every job counts in the state in which it is listed. */
+  isExact: boolean;
+}
+
 export interface ResultReply {
   readonly isFinished: boolean;
   readonly result: string | null;
@@ -100,6 +106,7 @@ export interface ListedJob extends Omit<JobStatus, "state"> {
   readonly state: UnfinishedState | FinishedState;
   /** The result of a finished job, as in `SettledJob`. */
   readonly result?: string | undefined;
+  readonly durationMs?: number | undefined;
   readonly offset: number;
   readonly lastError: string | null;
   /** JSON. */
@@ -125,7 +132,11 @@ export interface JobList {
 export interface QueueOperations {
   /** Every command accepts it. */
   probe: [object, { readonly exists: boolean; readonly hasOthers: boolean }];
-  status: [object, { settings: StoredSettings; counts: Record<UnfinishedState, number> }];
+  /** `isDetailed` reads due times from the log, and adds `details`. Earlier versions ignore it. */
+  status: [
+    { readonly isDetailed?: boolean },
+    { settings: StoredSettings; counts: Record<UnfinishedState, number>; details?: CountDetails },
+  ];
   list: [JobSpan & { readonly limit: number }, JobList];
   /** Responds when the job has finished or its progress is not `progress`, and after some seconds. */
   result: [{ readonly offset: number; readonly progress: string | null }, ResultReply];
@@ -149,6 +160,8 @@ export interface QueueOperations {
   findFinished: [JobName, JobList];
   /** Whether the partition has a unique job with this id, in base64, after the offset. */
   superseded: [{ readonly id: string; readonly offset: number }, boolean];
+  /** The number of dead letters in the partition that were retried or removed. `queue` is ignored. */
+  countRetried: [object, number];
   /** Like `remove`, also for a running job. */
   cancel: [JobName, { count: number }];
   /** Like `prepare` with an index. It proves that every later leader knows debounced jobs. */
@@ -200,7 +213,7 @@ const { inspectQueue, changeJobs, manageQueue } = MqCommand;
 
 export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rules: Rules]>> = {
   probe: [inspectQueue, {}],
-  status: [inspectQueue, {}],
+  status: [inspectQueue, { isDetailed: is.optional(is.boolean) }],
   list: [inspectQueue, { ...SPAN, limit: is.integer(1, MAX_PAGE) }],
   result: [inspectQueue, { offset: OFFSET, progress: is.nullable(is.string) }],
   results: [inspectQueue, { jobs: upTo(MAX_RESULTS, upTo(2, OFFSET)) }],
@@ -216,6 +229,7 @@ export const OPERATIONS: Readonly<Record<QueueOp, readonly [command: number, rul
   ],
   findFinished: [inspectQueue, JOB_NAME],
   superseded: [inspectQueue, { id: is.string, offset: OFFSET }],
+  countRetried: [inspectQueue, {}],
   cancel: [changeJobs, JOB_NAME],
   prepareDebounce: [changeJobs, {}],
   cancelAhead: [changeJobs, { id: is.string }],
@@ -234,6 +248,7 @@ const NEWER_OPS: ReadonlySet<QueueOp> = new Set([
   "listFinished",
   "findFinished",
   "superseded",
+  "countRetried",
   "cancel",
   "prepareDebounce",
   "cancelAhead",

@@ -33,6 +33,11 @@ export interface JobInfo extends JobRef {
   readonly progress: unknown;
   /** What the handler of a completed job has returned, if the job was sent with `keepResult`. */
   readonly result?: unknown;
+  /**
+   * How long the last attempt of a completed or failed job took, from its delivery to a worker until its outcome.
+   * It is missing if the partition's leader changed in between.
+   */
+  readonly durationMs?: number;
   /** For a dead job, its message in the dead-letter topic. */
   readonly message: ReceivedMessage;
 }
@@ -54,6 +59,7 @@ export function listedInfo(job: ListedJob, message: ReceivedMessage): JobInfo {
     ...(job.result !== undefined && {
       result: (parseNote(job.result) as { value?: unknown } | null)?.value,
     }),
+    ...(job.durationMs !== undefined && { durationMs: job.durationMs }),
     message,
   };
 }

@@ -7,6 +7,7 @@ import {
   FINISHED_STATES,
   MAX_PAGE,
   SETTINGS_RULES,
+  type CountDetails,
   type JobSpan,
   type FinishedState,
   type ListedJob,
@@ -150,8 +151,29 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** Returns the queue's settings and its numbers of jobs. */
   async status(): Promise<QueueStatus> {
+    return this.#sum(await this.#askStatus({}));
+  }
+
+  /**
+   * Like `status`, but the leaders read the due times of new messages. It is for the console, and can change in any release.
+   * @internal
+   */
+  async detailedStatus(): Promise<QueueStatus & CountDetails> {
+    const all = await this.#askStatus({ isDetailed: true });
+    const sum = { completed: 0, failed: 0, canceled: 0, isExact: true };
+    for (const { details } of all) {
+      FINISHED_STATES.forEach((state) => (sum[state] += details?.[state] ?? 0));
+      sum.isExact &&= details?.isExact === true;
+    }
+    return { ...this.#sum(all), ...sum };
+  }
+
+  async #askStatus(wanted: { readonly isDetailed?: boolean }): Promise<QueueReply<"status">[]> {
     const groupIds = await this.#calls.groupIds();
-    const all = await Promise.all(groupIds.map((id) => this.#calls.call(id, "status", {})));
+    return Promise.all(groupIds.map((id) => this.#calls.call(id, "status", wanted)));
+  }
+
+  #sum(all: readonly QueueReply<"status">[]): QueueStatus {
     const counts = { waiting: 0, delayed: 0, running: 0, retrying: 0 };
     let deadLetterTopic = this.#deadLetterTopic;
     for (const each of all) {

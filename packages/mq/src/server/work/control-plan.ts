@@ -19,6 +19,11 @@ import {
 /** A note counts as one change for each time that it has this many characters. */
 const CHANGE_CHARS = 16;
 
+/** When this node delivered each running job of the queues that keep finished jobs. A failover loses these times. */
+const STARTS = new WeakMap<QueueControl, Map<number, readonly [tries: number, startMs: number]>>();
+/** Jobs that have ended under another leader stay in `STARTS`, so it is cleared at this size. */
+const MAX_STARTS = 100_000;
+
 /** The pending changes to a queue's `QueueControl`. */
 export class ControlPlan {
   /** False below `CONTROL_LEVEL`, where nothing may change. */
@@ -104,7 +109,13 @@ export class ControlPlan {
     if (typeof this.#settings.keepFinishedMs === "number") {
       const lastError =
         state === "failed" ? (error ?? this.#stored?.notes.error.all.get(offset)?.text) : undefined;
-      this.note("finished", offset, JSON.stringify([state, tries, lastError ?? null]));
+      const starts = this.#stored && STARTS.get(this.#stored);
+      const start = starts?.get(offset);
+      starts?.delete(offset);
+      // A canceled job may have been waiting for a retry.
+      const duration =
+        start?.[0] === tries && state !== "canceled" ? [Math.max(0, this.#nowMs - start[1])] : [];
+      this.note("finished", offset, JSON.stringify([state, tries, lastError ?? null, ...duration]));
     }
   }
 
@@ -123,9 +134,14 @@ export class ControlPlan {
     return this.#window.count < this.#shareOf(rate.max) ? 0 : this.#msLeft(rate.perMs);
   }
 
-  /** Counts an attempt against the rate limit. The first attempt after a period starts the next one. */
-  started(): void {
-    const { rate } = this.#settings;
+  /** Records the start of an attempt, and counts it against the rate limit. The first attempt after a period starts the next one. */
+  started(offset: number, tries: number): void {
+    const { rate, keepFinishedMs } = this.#settings;
+    if (typeof keepFinishedMs === "number" && this.#stored !== null) {
+      const known = STARTS.get(this.#stored);
+      const starts = known !== undefined && known.size < MAX_STARTS ? known : new Map();
+      STARTS.set(this.#stored, starts.set(offset, [tries, this.#nowMs]));
+    }
     if (rate !== null) {
       const { startMs, count } = this.#window;
       this.#window =

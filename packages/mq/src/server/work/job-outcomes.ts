@@ -1,4 +1,5 @@
 import {
+  FINISHED_STATES,
   MAX_OFFSETS,
   progressHash,
   type FinishedState,
@@ -68,6 +69,20 @@ export class JobOutcomes {
     return this.#await(read, (offsets) => offsets.some((offset) => !seen.has(offset)));
   }
 
+  async countFinished(queue: string): Promise<Record<FinishedState, number>> {
+    const stored = this.#queue(queue);
+    await pace((stored.control?.notes.finished.all.size ?? 0) * NOTE_BYTES);
+    const isKept = this.#keptFilter(stored);
+    const counts = { completed: 0, failed: 0, canceled: 0 };
+    for (const each of stored.control?.notes.finished.all ?? []) {
+      const state = FINISHED_STATES.find((name) => each[1].text.startsWith(name, '["'.length));
+      if (state !== undefined && isKept(each)) {
+        counts[state]++;
+      }
+    }
+    return counts;
+  }
+
   async listFinished({
     queue,
     state,
@@ -133,7 +148,12 @@ export class JobOutcomes {
     const jobs = new Map<number, ListedJob>();
     for (const [offset, { timeMs, text }] of found.toSorted(([a], [b]) => a - b)) {
       const batch = await this.#index.pick(offset);
-      const [state, tries, lastError] = JSON.parse(text) as [FinishedState, number, string | null];
+      const [state, tries, lastError, durationMs] = JSON.parse(text) as [
+        FinishedState,
+        number,
+        string | null,
+        number?,
+      ];
       const result = control?.notes.result.all.get(offset)?.text;
       if (batch !== null) {
         jobs.set(offset, {
@@ -144,6 +164,7 @@ export class JobOutcomes {
           lastError,
           progress: null,
           result,
+          durationMs,
           batch,
         });
       }

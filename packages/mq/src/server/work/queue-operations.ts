@@ -18,12 +18,14 @@ import {
   isTentative,
   MAX_QUEUES,
   newQueue,
+  RETRIED_QUEUE,
   type WorkQueue,
 } from "../../partition/work-queues.ts";
 import { rejectBelowLevel } from "../../rejection.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import { pace, reserve } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
+import { DelayedJobs } from "./delayed-jobs.ts";
 import type { JobIndex } from "./job-index.ts";
 import { NO_KEY } from "./job-lanes.ts";
 import { JobOutcomes, LIST_BYTES } from "./job-outcomes.ts";
@@ -82,7 +84,15 @@ export class QueueOperations {
       case "probe":
         return request.reply(encodeJson, this.#probe(wanted.queue));
       case "status":
-        return request.reply(encodeJson, this.#status(wanted.queue));
+        return request.reply(
+          encodeJson,
+          wanted.isDetailed === true
+            ? await this.#detailedStatus(wanted.queue)
+            : this.#status(wanted.queue),
+        );
+      case "countRetried":
+        // They are stored as delayed jobs.
+        return request.reply(encodeJson, this.#status(RETRIED_QUEUE).counts.delayed);
       case "result":
         return request.reply(encodeJson, await this.#outcomes.awaitResult(wanted));
       case "results":
@@ -241,6 +251,23 @@ export class QueueOperations {
     queue.open.forEach((job) => counts[stateOf(job, nowMs)]++);
     queue.ranges.forEach(({ count }) => (counts.delayed += count));
     return { settings: queue.control?.settings ?? DEFAULT_SETTINGS, counts };
+  }
+
+  async #detailedStatus(name: string): Promise<QueueReply<"status">> {
+    const finished = await this.#outcomes.countFinished(name);
+    const queue = this.#stored(name);
+    const delayed = queue && DelayedJobs.of(queue);
+    const isExact = await delayed?.update(this.#partition.state.nextOffset, (offset, visit) =>
+      this.#scan(name, { states: ["delayed"], offset, endOffset: null }, (job, { dueMs }) => {
+        visit(job.offset, dueMs);
+        return true;
+      }),
+    );
+    const { settings, counts } = this.#status(name);
+    const moved = delayed?.correction(this.#partition.state.startOffset, Date.now()) ?? 0;
+    counts.delayed += moved;
+    counts.waiting -= moved;
+    return { settings, counts, details: { ...finished, isExact: isExact === true } };
   }
 
   #duplicates({ queue, offsets }: QueueRequest<"duplicates">): QueueReply<"duplicates"> {

@@ -346,7 +346,7 @@ export class WorkPlan {
     const expiries = (job?.expiries ?? 0) + Number(job?.isLeased === true);
     const postponed = job?.postponed ?? 0;
     this.#retries += Number(tries > 1 && job?.isPostponed !== true);
-    this.control.started();
+    this.control.started(offset, tries - postponed);
     this.control.note("error", offset, job?.isLeased === true ? EXPIRED : undefined);
     this.set(offset, { tries, dueMs: this.nowMs + leaseMs, isLeased: true, expiries, postponed });
     return { offset, tries, postponed };

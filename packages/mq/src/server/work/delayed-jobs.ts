@@ -1,0 +1,68 @@
+import { offsetsOf } from "../../partition/delayed-range.ts";
+import type { WorkQueue } from "../../partition/work-queues.ts";
+
+/** With more delayed jobs, the count stays an estimate. */
+const MAX_JOBS = 250_000;
+/** One request reads this many pages of the log. The next one continues. */
+const MAX_PAGES = 20;
+/** The due times are released after this long without a request. */
+const KEPT_MS = 600_000;
+
+/** Visits a page of the delayed jobs from an offset on. Resolves with the offset at which to continue, or null at the end. */
+type Scan = (
+  offset: number,
+  visit: (offset: number, dueMs: number) => void,
+) => Promise<number | null>;
+
+/** The due times that only the log has: those of unread messages, and those in ranges. The leader reads each message once. */
+export class DelayedJobs {
+  static readonly #all = new WeakMap<WorkQueue, DelayedJobs>();
+  readonly #queue: WorkQueue;
+  readonly #dueMs = new Map<number, number>();
+  readonly #release: NodeJS.Timeout;
+  #endOffset = 0;
+
+  private constructor(queue: WorkQueue) {
+    this.#queue = queue;
+    this.#release = setTimeout(() => DelayedJobs.#all.delete(queue), KEPT_MS).unref();
+    DelayedJobs.#all.set(queue, this);
+  }
+
+  static of(queue: WorkQueue): DelayedJobs {
+    return DelayedJobs.#all.get(queue) ?? new DelayedJobs(queue);
+  }
+
+  /** Reads the new messages. Resolves with whether all before `endOffset` are known. */
+  async update(endOffset: number, scan: Scan): Promise<boolean> {
+    this.#release.refresh();
+    for (let left = MAX_PAGES; left > 0 && this.#endOffset < endOffset; left--) {
+      if (this.#dueMs.size >= MAX_JOBS) {
+        break;
+      }
+      const next = await scan(this.#endOffset, (offset, dueMs) => this.#dueMs.set(offset, dueMs));
+      this.#endOffset = Math.max(this.#endOffset, next ?? endOffset);
+    }
+    return this.#endOffset >= endOffset;
+  }
+
+  /** The number of unread jobs that are not due, less the number of jobs in ranges that are. */
+  correction(startOffset: number, nowMs: number): number {
+    const { nextOffset, canceled, ranges } = this.#queue;
+    let count = 0;
+    for (const [offset, dueMs] of this.#dueMs) {
+      if (dueMs <= nowMs || offset < startOffset || canceled.has(offset)) {
+        this.#dueMs.delete(offset);
+      } else if (offset >= nextOffset) {
+        count++;
+      }
+    }
+    for (const range of ranges.values()) {
+      if (range.dueMs <= nowMs) {
+        count -= offsetsOf(range).filter(
+          (offset) => offset < this.#endOffset && !this.#dueMs.has(offset),
+        ).length;
+      }
+    }
+    return count;
+  }
+}
