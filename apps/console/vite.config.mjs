@@ -14,7 +14,7 @@ export default defineConfig({
       output: {
         entryFileNames: "console.js",
         assetFileNames: "console[extname]",
-        codeSplitting: false,
+        chunkFileNames: "[name].js",
       },
     },
   },

@@ -1,3 +1,18 @@
+import {
+  Blocks,
+  Boxes,
+  Gauge,
+  KeyRound,
+  Layers,
+  ListChecks,
+  Lock,
+  LogOut,
+  MapPinOff,
+  ScrollText,
+  Server,
+  SlidersHorizontal,
+  type LucideIcon,
+} from "lucide-preact";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, asApiError, findUser, LOGGED_OUT, logOut, type User } from "./api/client.ts";
@@ -12,6 +27,8 @@ import { Notice } from "./ui/notice.tsx";
 import { Overview } from "./overview/overview.tsx";
 import { useRetry } from "./hooks/use-retry.ts";
 import { Queue } from "./queue/queue.tsx";
+import { Empty } from "./ui/empty.tsx";
+import { Services } from "./services/services.tsx";
 
 /** The server writes the name of the cluster into the title. */
 const CLUSTER = document.title;
@@ -30,20 +47,22 @@ function useRoute(): string {
 interface PageEntry {
   readonly title: string;
   readonly start: string;
+  readonly Icon: LucideIcon;
   readonly isForAdmins?: boolean;
   /** `name` is the decoded rest of the path: a key, a namespace or a topic. */
   readonly Page: (props: { readonly name: string }) => JSX.Element;
 }
 
 const PAGES: readonly PageEntry[] = [
-  { title: "Overview", start: "/", Page: Overview },
-  { title: "Nodes", start: "/nodes", Page: Nodes },
-  { title: "Keys", start: "/keys", Page: Keys },
-  { title: "Configuration", start: "/config", Page: Config },
-  { title: "Queue", start: "/queue", Page: Queue },
-  { title: "Locks", start: "/locks", Page: Leases },
-  { title: "Jobs", start: "/jobs", Page: Jobs },
-  { title: "Audit", start: "/audit", Page: Audit, isForAdmins: true },
+  { title: "Overview", start: "/", Icon: Gauge, Page: Overview },
+  { title: "Nodes", start: "/nodes", Icon: Server, Page: Nodes },
+  { title: "Keys", start: "/keys", Icon: KeyRound, Page: Keys },
+  { title: "Configuration", start: "/config", Icon: SlidersHorizontal, Page: Config },
+  { title: "Queue", start: "/queue", Icon: Layers, Page: Queue },
+  { title: "Locks", start: "/locks", Icon: Lock, Page: Leases },
+  { title: "Jobs", start: "/jobs", Icon: ListChecks, Page: Jobs },
+  { title: "Services", start: "/services", Icon: Blocks, Page: Services, isForAdmins: true },
+  { title: "Audit", start: "/audit", Icon: ScrollText, Page: Audit, isForAdmins: true },
 ];
 
 /** Returns null for a malformed or unknown address. */
@@ -99,15 +118,25 @@ export function App() {
     return <LogIn cluster={CLUSTER} onUser={setAdmission} />;
   }
   if (admission instanceof ApiError) {
-    return <Notice error={admission} />;
+    return (
+      <main>
+        <Notice error={admission} />
+      </main>
+    );
   }
   const { user, isRestricted = false } = admission;
   return (
-    <>
+    <div class="frame">
       <header>
-        <strong class="cluster" title="Cluster">
-          {CLUSTER}
-        </strong>
+        <button type="button" class="skip" onClick={() => document.querySelector("main")?.focus()}>
+          Skip to the page
+        </button>
+        <div class="brand">
+          <Boxes />
+          <strong class="cluster" title={CLUSTER}>
+            {CLUSTER}
+          </strong>
+        </div>
         <nav aria-label="Pages">
           {PAGES.filter(({ isForAdmins }) => !(isRestricted && isForAdmins === true)).map(
             (page) => (
@@ -116,6 +145,7 @@ export function App() {
                 href={`#${page.start}`}
                 aria-current={page.start === shown?.start ? "page" : undefined}
               >
+                <page.Icon />
                 {page.title}
               </a>
             ),
@@ -123,29 +153,31 @@ export function App() {
         </nav>
         {user === "" ? null : (
           <p class="user">
-            {user}{" "}
+            <span>{user}</span>
             <button
               type="button"
               onClick={() => void logOut().finally(() => setAdmission("rejected"))}
             >
-              Log out
+              <LogOut /> Log out
             </button>
           </p>
         )}
       </header>
-      <main>
+      <main tabIndex={-1}>
         {shown === null ? (
           <>
             <h1>Invalid address</h1>
-            <p class="notice" role="alert">
-              The console has no page at <code>#{route}</code>. Check the link, or choose a page
-              above.
-            </p>
+            <div role="alert">
+              <Empty icon={MapPinOff} title="Page not found.">
+                The console has no page at <code>#{route}</code>. Check the link, or choose a page
+                in the navigation.
+              </Empty>
+            </div>
           </>
         ) : (
           <shown.Page key={route} name={shown.name} />
         )}
       </main>
-    </>
+    </div>
   );
 }

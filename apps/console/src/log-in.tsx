@@ -1,3 +1,4 @@
+import { Boxes } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { asApiError, logIn, type ApiError, type User } from "./api/client.ts";
 import { Notice } from "./ui/notice.tsx";
@@ -20,6 +21,9 @@ export function LogIn({
   };
   return (
     <main class="log-in">
+      <div class="brand">
+        <Boxes />
+      </div>
       <h1>Log in to {cluster}</h1>
       <form onSubmit={submit}>
         <label>

@@ -1,10 +1,11 @@
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterAcl, CONFIG_GROUP_ID } from "@dt/cluster";
 import { readAudit } from "@dt/cluster/internal";
 import { acquireLock, KvClient, openSettings, Releases, type PublishNote } from "@dt/kv";
 import { ReleaseKeys } from "@dt/kv/internal";
-import { ConsumerGroups, MqClient } from "@dt/mq";
+import { asJob, ConsumerGroups, MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
@@ -15,12 +16,14 @@ import { chromium, type Locator, type Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { z } from "zod";
 import { findStore } from "../src/stores/store.ts";
+import { expectAccessible } from "./e2e/accessibility.ts";
 import { CHROMIUM } from "./e2e/scratch-page.ts";
 import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 // The browser is logged in as bob, who has permissions on the prefix `shop` only. All other names contain "foreign".
 
 const PASSWORD = "correct horse";
+const MARKUP = "<img src=x>";
 const SOON = { timeout: TIMEOUT_MS };
 const ends: (() => void | Promise<void>)[] = [];
 const atEnd: AtEnd = (end) => void ends.unshift(end);
@@ -68,15 +71,21 @@ beforeAll(async () => {
   page = await browser.newPage();
   page.setDefaultTimeout(TIMEOUT_MS);
   page.on("pageerror", (error) => void complaints.push(String(error)));
+  page.on("console", (message) => {
+    if (message.text().includes("Content Security Policy")) {
+      complaints.push(message.text());
+    }
+  });
   await open("/");
   await page.getByLabel("User").fill("bob");
+  await expectAccessible(page);
   await page.getByLabel("Password").fill(PASSWORD);
   await button("Log in").click();
   await button("Log out").waitFor();
 });
 
 beforeEach((context) => context.skip(CHROMIUM === null, "needs Chromium"));
-afterEach(() => expect(complaints).toEqual([]));
+afterEach(() => expect(complaints.splice(0)).toEqual([]));
 afterAll(async () => {
   for (const end of ends) {
     await end();
@@ -183,6 +192,8 @@ test("a user with one prefix can open every page, and learns nothing about other
     await call("queue/shop-foreign?partition=0"),
     await call("queue/shop", "POST", { action: "sendBack", partition: 0, offset: 0, count: 1 }),
     await call(`leases/${shared}`, "DELETE"),
+    await call("services"),
+    await call("config/shop-foreign", "POST", { action: "stop", release: 1 }),
     await call("cluster", "POST", { action: "drain", nodeId: 1, ends: false }),
   ];
   expect(denied.map(({ status }) => status)).toEqual(denied.map(() => 403));
@@ -440,6 +451,9 @@ test("the jobs page checks the permissions on a queue's topic and on its dead-le
     ["POST", "topic=shop.jobs&action=remove&job=0/0@0/0", 403],
     ["POST", "topic=shop.jobs&action=retry&job=0/0@0/0", 403],
     ["POST", "topic=shop.jobs&action=retryAll", 403],
+    ["POST", "topic=shop.jobs&action=removeAll", 403],
+    ["POST", "topic=shared&action=cancel&job=0/0", 403],
+    ["GET", "topic=shop.jobs&state=dead&skip=0", 403],
     ["POST", "topic=shop.jobs&action=pause", 403],
     ["POST", "topic=shop.jobs&action=drain&state=waiting", 403],
   ] as const) {
@@ -451,9 +465,64 @@ test("the jobs page checks the permissions on a queue's topic and on its dead-le
   const pause = async (topic: string) =>
     (await call(`jobs.json?topic=${topic}&schedule=leap-day&action=pause`, "POST")).status;
   expect([await pause("shop.jobs"), await pause("shared")]).toEqual([200, 403]);
+  expect(
+    JSON.parse((await call("jobs.json?topic=shop.jobs&queue=q&state=waiting")).body),
+  ).toMatchObject({ endedCounts: { dead: null } });
   await open("/jobs/shop.jobs/q");
   await button("Resume").waitFor();
   expect(await button("Pause queue").count()).toBe(0);
+});
+
+test("dead jobs are searched and removed, a running job is canceled, and a finished one shows its duration", async () => {
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  await topics.create({ name: "shop.mail" });
+  await topics.create({ name: "shop.dead" });
+  const mq = new MqClient(raft);
+  await mq.queue("shop.mail", "q").configure({ keepFinishedMs: 3_600_000 });
+  await using producer = mq.producer();
+  const dead = Array.from({ length: 27 }, (_, at) => `dead-${at}`);
+  await producer.sendBatch(
+    "shop.mail",
+    [...dead, "good", "slow"].map((id) => asJob(id, { id })),
+  );
+  await using worker = mq.worker("q", "shop.mail", {
+    maxTries: 1,
+    deadLetterTopic: "shop.dead",
+    onError: () => {},
+  });
+  void worker.run(async ({ value }, job) => {
+    if (String(value) === "slow") {
+      await once(job.signal, "abort");
+    } else if (String(value) !== "good") {
+      throw new Error(String(value) === "dead-7" ? `Timeout ${MARKUP}` : "no");
+    }
+  });
+  await open("/jobs/shop.mail/q");
+  await button("running 1").click();
+  await page.getByText("slow", { exact: true }).first().click();
+  await producer.send("shop.mail", asJob("later", { id: "later", delayMs: 3_600_000 }));
+  await button("delayed 1").waitFor();
+  await button("waiting 0").waitFor();
+  await button("Cancel job").click();
+  await button("canceled 1").click();
+  await shows(".jobs .id", ["slow"]);
+  await button("completed 1").click();
+  await page.locator(".duration", { hasText: /^took [\d.]+ m?s$/u }).waitFor();
+
+  await button("dead 27").click();
+  await shows(".jobs .id", dead.slice(2).toReversed());
+  await button("Next").click();
+  await shows(".jobs .id", ["dead-1", "dead-0"]);
+  await page.getByLabel("Search ids").fill("TIMEOUT <");
+  await shows(".jobs .reason", [`Timeout ${MARKUP}`]);
+  await page.getByText("Found 1 job.").waitFor();
+  await page.getByLabel("Search ids").fill("");
+  await button("Remove all dead jobs").click();
+  await page.getByLabel("Queue name").fill("q");
+  await button("Remove all").click();
+  await page.getByText("Removed 27 jobs.").waitFor();
+  await button("dead 0").waitFor();
+  expect(await mq.deadLetters("shop.dead").next()).toMatchObject({ done: true });
 });
 
 test("a large namespace has pages and folders", async () => {
@@ -466,6 +535,7 @@ test("a large namespace has pages and folders", async () => {
   await button("group7/ 100").click();
   await button("part1. 34").click();
   await page.getByText("1 to 25 of 34 settings").waitFor();
+  await button("group8/ 100").waitFor();
   await button("All").click();
   await page.getByLabel("Filter settings").fill("key999");
   await shows(".settings bdi", ["group9/part0.key999"]);
@@ -487,8 +557,23 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
   await open("/config/shop/file");
   await button("File").click();
   const editor = page.getByLabel("Settings file");
-  await expect.poll(() => editor.inputValue(), SOON).toContain("pool: 1");
-  const text = await editor.inputValue();
+  await editor.getByText("pool: 1").waitFor();
+  // With `fill`, Chromium itself tries to add inline styles, which the policy reports.
+  const retype = async (typed: string): Promise<void> => {
+    await editor.press("ControlOrMeta+a");
+    await editor.press("Backspace");
+    await page.keyboard.insertText(typed);
+  };
+  const text = (await editor.locator(".cm-line").allTextContents()).join("\n");
+  await button("Search").click();
+  await page.getByLabel("Find", { exact: true }).pressSequentially("pool");
+  await shows(".cm-searchMatch", ["pool"]);
+  await retype("a: 1\nb: [2\nc: 3: 4\n d: }");
+  await button("Save to draft").click();
+  const [, line] = /line (\d)/u.exec(await page.getByRole("alert").innerText()) ?? [];
+  await editor.locator(`.cm-line:nth-child(${line}) .cm-lintRange-error`).first().waitFor();
+  expect((await page.getByRole("alert").innerText()).match(/line \d/gu)).toHaveLength(1);
+  await expectAccessible(page);
   expect(text).not.toMatch(/hunter|t0/u);
   for (const [edited, problem] of [
     [text.replace("password", "renamed"), "db/renamed: the value is a mask"],
@@ -497,11 +582,11 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
     ["a: 1\n---\nspring.profiles: test\na: 2", "Spring profiles"],
     ["", "no settings"],
   ] as const) {
-    await editor.fill(edited);
+    await retype(edited);
     await button("Save to draft").click();
     await page.getByRole("alert").filter({ hasText: problem }).waitFor();
   }
-  await editor.fill(text.replace("pool: 1", "pool: 2").replace(/.*@0.*\n/u, ""));
+  await retype(text.replace("pool: 1", "pool: 2").replace(/.*@0.*\n/u, ""));
   await button("Save to draft").click();
   await button("Review 3 changes").waitFor();
   expect(await drafted()).toEqual({
@@ -568,12 +653,39 @@ test("a rolling release shows its wave and its failure, and is audited", async (
   await page
     .getByText(/Release 2 failed in wave 3, and release 1 was restored: .*too slow/u)
     .waitFor();
+  await shows(".waves .failed, .time-line .tag", ["100 % Wave 3: failed", "failed", "live"]);
   const records = await readAudit(raft, { target: "shop/waves", limit: 9 });
   expect(records.map(({ user, action, detail }) => `${user} ${action} ${detail}`)).toEqual([
     "scram:root rollback release 1; automatic, because release 2 failed in wave 3",
     'scram:bob publish release 2; release 2 for {"percent":100}; wave 3',
     "scram:root publish release 1",
   ]);
+});
+
+test("a stopped rollout restores the previous release, and its release is not offered as a rollback", async () => {
+  const releases = await publish("shop/stop", { a: "1" });
+  using settings = await follow("shop/stop", "eu");
+  using _odd = await follow("shop/stop", MARKUP);
+  await expect.poll(() => releases.instances(), SOON).toHaveLength(2);
+  const rolling = { waves: [50], healthyMs: 3_600_000 };
+  await publish("shop/stop", { a: "2" }, { rolling });
+  await open("/config/shop/stop");
+  await shows(".waves li", ["50 % Wave 1: running", "100 % Wave 2: pending"]);
+  await shows(".fleet dt", ["1 on release 1", "1 on release 2"]);
+  await page.locator(".fleet").getByText(MARKUP).waitFor();
+  await button("Stop").click();
+  await expectAccessible(page);
+  await button("Stop and restore release 1").click();
+  await shows(".fleet dt", ["2 on release 1"]);
+  expect(settings.current).toEqual({ a: 1 });
+  expect(await releases.history(1)).toMatchObject([
+    { kind: "rollback", release: 1, rules: [], author: "bob" },
+  ]);
+  expect((await call("config/shop/stop", "POST", { action: "stop", release: 2 })).body).toContain(
+    "DT_HTTP_CHANGED",
+  );
+  await publish("shop/stop", { a: "3" });
+  await shows(".time-line :is(.tag, button)", ["live", "stopped", "Try 2 again", "Roll back to 1"]);
 });
 
 test("a reader of one namespace sees no actions", async () => {
@@ -587,6 +699,6 @@ test("a reader of one namespace sees no actions", async () => {
   await page.getByText("From release 1 to release 2").waitFor();
   await shows("main button:visible", ["Settings", "File", "Compare", "Review 1 change"]);
   await button("File").click();
-  await shows("main section button:visible", ["Download"]);
-  expect(await page.getByRole("link", { name: "Audit" }).count()).toBe(0);
+  await shows("main section button:visible", ["Search", "Download"]);
+  expect(await page.getByRole("link", { name: /Audit|Services/u }).count()).toBe(0);
 });

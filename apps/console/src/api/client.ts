@@ -41,7 +41,12 @@ export interface Request {
   readonly signal?: AbortSignal;
 }
 
-/** Sends a request. Throws an `ApiError`. `path` starts with a slash. */
+/** Makes a path of the node relative to the page, because a proxy may serve the node under a prefix. */
+export function addressOf(path: string): string {
+  return path.startsWith("/") ? `..${path}` : path;
+}
+
+/** Sends a request. Throws an `ApiError`. */
 export async function ask<T>(path: string, request: Request = {}): Promise<T> {
   const headers = {
     // Background polling must not keep the session alive.
@@ -49,7 +54,7 @@ export async function ask<T>(path: string, request: Request = {}): Promise<T> {
     "Dt-Token": token,
     ...request.headers,
   };
-  const response = await fetch(path, { ...request, headers }).catch((cause: unknown) => {
+  const response = await fetch(addressOf(path), { ...request, headers }).catch((cause: unknown) => {
     if (request.signal?.aborted === true) {
       throw cause;
     }

@@ -291,12 +291,20 @@ export interface JobSchedule {
   readonly mayChange: boolean;
 }
 
-export type JobState = "waiting" | "delayed" | "running" | "retrying" | "dead";
+type UnfinishedState = "waiting" | "delayed" | "running" | "retrying";
+type FinishedState = "completed" | "failed" | "canceled";
+export type JobState = UnfinishedState | "dead" | FinishedState;
 
 /** A work queue with one page of its jobs. */
 export interface JobsPage {
   readonly isPaused: boolean;
-  readonly counts: Readonly<Record<Exclude<JobState, "dead">, number>>;
+  readonly counts: Readonly<Record<UnfinishedState, number>>;
+  /** `dead` is null if it is unknown. The others are missing unless the queue keeps finished jobs. */
+  readonly endedCounts: Readonly<{ dead: number | null } & Partial<Record<FinishedState, number>>>;
+  /** False while some delayed jobs may count as waiting, or the reverse. */
+  readonly isExact: boolean;
+  /** In the list of the newest dead jobs, the number that match the search. */
+  readonly matches: number | null;
   readonly concurrency: number | null;
   readonly keyConcurrency: number | null;
   readonly rate: { readonly max: number; readonly perMs: number } | null;
@@ -314,8 +322,11 @@ export interface ShownJob extends Pick<Message, "key" | "value" | "headers" | "t
   /** Names the job in an action: `partition/offset`, and for a dead job also the position of its dead letter after `@`. */
   readonly position: string;
   readonly id: string | null;
-  /** A search by id also finds the finished jobs that a queue keeps. */
-  readonly state: JobState | "completed" | "failed" | "canceled";
+  readonly state: JobState;
+  /** How long the last attempt of a finished job took. */
+  readonly durationMs?: number | undefined;
+  /** In JSON. */
+  readonly result?: string | null | undefined;
   readonly priority: string;
   readonly tries: number;
   readonly dueMs: number;
@@ -532,4 +543,32 @@ export interface Audit {
     Record<"user" | "address" | "action" | "target" | "detail" | "outcome", string>
   > & { readonly timeMs: number })[];
   readonly hasMore: boolean;
+}
+
+/** See `ServiceStatus` in @dt/service. */
+export interface Services {
+  readonly services: readonly { readonly name: string; readonly shards: readonly Shard[] }[];
+}
+
+export interface Shard {
+  readonly shard: number;
+  readonly groupId: number;
+  /** 0 if there is no leader. */
+  readonly leaderId: number;
+  readonly replicas: readonly Replica[];
+}
+
+export interface Replica {
+  readonly nodeId: number;
+  /** Empty for a healthy replica. */
+  readonly problem: string;
+  /** Null if the replica does not respond. */
+  readonly report: {
+    readonly state: "memory" | "sqlite";
+    readonly appliedIndex: number;
+    readonly appliedMigrations: number;
+    readonly migrations: number;
+    readonly pending: readonly string[];
+    readonly divergedIndex: number;
+  } | null;
 }

@@ -1,3 +1,4 @@
+import { ScrollText } from "lucide-preact";
 import { useCallback, useState } from "preact/hooks";
 import { ask } from "../api/client.ts";
 import type { Audit as Trail } from "../api/responses.ts";
@@ -6,6 +7,8 @@ import { usePolled } from "../hooks/use-polled.ts";
 import { timeOf } from "../keys/tree.ts";
 import { Filter } from "../ui/filter.tsx";
 import { Notice } from "../ui/notice.tsx";
+import { Empty } from "../ui/empty.tsx";
+import { sentenceOf } from "./sentence.ts";
 
 const POLL_MS = 10_000;
 
@@ -34,29 +37,40 @@ export function Audit() {
         </select>
       </div>
       <Notice error={error} />
-      {value?.records.length === 0 ? <p>No records.</p> : null}
-      <table hidden={(value?.records.length ?? 0) === 0}>
+      {value?.records.length === 0 ? (
+        <Empty icon={ScrollText} title="No records.">
+          The trail records changes to releases, permissions, topics and nodes.
+        </Empty>
+      ) : null}
+      <table class="audit" hidden={(value?.records.length ?? 0) === 0}>
         <thead>
           <tr>
             <th>Time</th>
             <th>User</th>
-            <th>Action</th>
-            <th>Target</th>
-            <th class="extra">Detail</th>
-            <th>Outcome</th>
+            <th>Event</th>
           </tr>
         </thead>
         <tbody>
-          {value?.records.map((record, at) => (
-            <tr key={`${record.timeMs} ${String(at)}`}>
-              <td>{timeOf(record.timeMs)}</td>
-              <td title={record.address}>{record.user}</td>
-              <td>{record.action}</td>
-              <td class="name">{record.target}</td>
-              <td class="extra name">{record.detail}</td>
-              <td>{record.outcome}</td>
-            </tr>
-          ))}
+          {value?.records.map((record, at) => {
+            const [before, after] = sentenceOf(record);
+            return (
+              <tr key={`${record.timeMs} ${String(at)}`}>
+                <td class="quiet">{timeOf(record.timeMs)}</td>
+                <td title={record.address}>{record.user.replace(/:$/u, "")}</td>
+                <td class="name" title={record.action}>
+                  {before}
+                  {record.target === "" ? "" : " "}
+                  <strong>{record.target}</strong>
+                  {after}{" "}
+                  {record.outcome === "ok" ? null : (
+                    <span class="tag bad">
+                      {record.outcome === "unknown" ? "outcome unknown" : record.outcome}
+                    </span>
+                  )}
+                </td>
+              </tr>
+            );
+          })}
         </tbody>
       </table>
       {value?.hasMore === true ? (

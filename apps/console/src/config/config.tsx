@@ -1,3 +1,4 @@
+import { Plus, SlidersHorizontal } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { NamespaceRow, Namespaces as NamespaceList } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
@@ -8,6 +9,7 @@ import { Freshness } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
 import { NamespacePage } from "./namespace-page.tsx";
 import { releaseName, targetText } from "./releases.ts";
+import { Empty } from "../ui/empty.tsx";
 
 const PAGE_SIZE = 50;
 
@@ -40,11 +42,12 @@ function Namespaces() {
       </div>
       <Freshness of={live} />
       {live.value?.rows.length === 0 ? (
-        <p>
-          {find === ""
-            ? "No releases yet. A namespace holds an application's settings, which you edit, compare and publish together."
-            : "No namespace matches."}
-        </p>
+        <Empty
+          icon={SlidersHorizontal}
+          title={find === "" ? "No releases yet." : "No namespace matches."}
+        >
+          A namespace holds an application's settings, which you edit, compare and publish together.
+        </Empty>
       ) : null}
       <table hidden={rows.length === 0}>
         <thead>
@@ -73,14 +76,16 @@ function Namespaces() {
         <label>
           New namespace <input name="name" placeholder="app/web" required />
         </label>{" "}
-        <button type="submit">Open</button>
+        <button type="submit" class="main">
+          <Plus /> Open
+        </button>
       </form>
     </>
   );
 }
 
 function Row({ name, current, draftChanges = 0, instances, failing = 0, problem }: NamespaceRow) {
-  const { release = 0, rules = [] } = current ?? {};
+  const { release = 0, rules = [], rollout } = current ?? {};
   return (
     <tr class={problem === undefined ? "" : "bad"}>
       <td class="name">
@@ -92,9 +97,14 @@ function Row({ name, current, draftChanges = 0, instances, failing = 0, problem 
         )}
         {rules.map((rule, at) => (
           <span key={at} class="tag canary">
-            canary {rule.release}: {targetText(rule)}
+            {at === 0 && rollout?.state === "running"
+              ? `rolling out ${rule.release}: wave ${rollout.wave} of ${rollout.waves.length}`
+              : `canary ${rule.release}: ${targetText(rule)}`}
           </span>
         ))}
+        {rollout?.state === "failed" ? (
+          <span class="tag bad">release {rollout.release} failed</span>
+        ) : null}
         {draftChanges === 0 ? null : (
           <span class="tag drafted">draft: {countText(draftChanges, "change")}</span>
         )}

@@ -12,7 +12,7 @@ export function Draft(props: PartProps) {
     <section class="draft">
       <h2>Draft by {editors.join(", ")}</h2>
       <Rollout {...props} label="Publish">
-        <button type="button" hidden={!mayEdit} onClick={() => setAsked(seen)}>
+        <button type="button" class="danger" hidden={!mayEdit} onClick={() => setAsked(seen)}>
           Discard draft
         </button>
       </Rollout>
@@ -22,7 +22,7 @@ export function Draft(props: PartProps) {
           {editors.join(", ")}?
           <button
             type="button"
-            class="danger"
+            class="danger main"
             onClick={() => void props.run({ action: "discard", seen })}
           >
             Discard for everyone

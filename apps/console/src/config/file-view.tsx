@@ -1,16 +1,18 @@
-import { useState } from "preact/hooks";
+import { Download, Search, Upload } from "lucide-preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ask } from "../api/client.ts";
 import type { NamespaceFile } from "../api/responses.ts";
 import { useResponse } from "../hooks/use-response.ts";
 import { useTask } from "../hooks/use-task.ts";
-import { Notice } from "../ui/notice.tsx";
+import { firstProblem, Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
+import type { Editor } from "./editor.ts";
 import { urlOf, type PartProps } from "./releases.ts";
 
 const DOWNLOADS = ["yaml", "json", "toml", "properties", "env"];
 
 /** Shows the draft as one file, with editing, import and download. */
-export function FileView({ namespace, reveal, run }: PartProps) {
+export function FileView({ namespace, reveal, run, error: rejection }: PartProps) {
   const { namespace: name, seen, mayEdit, hasSecrets } = namespace;
   const [format, setFormat] = useState("yaml");
   /** The user's text, and the state that it started from. Later changes of the namespace do not replace it. */
@@ -21,6 +23,25 @@ export function FileView({ namespace, reveal, run }: PartProps) {
   );
   const task = useTask();
   const shown = edited ?? value;
+  const host = useRef<HTMLDivElement>(null);
+  const [editor, setEditor] = useState<Editor | null>(null);
+  const loading = useTask();
+  const shownSeen = useRef(seen);
+  shownSeen.current = shown?.seen ?? seen;
+  useEffect(() => {
+    loading.run(async () => {
+      const loaded = await import("./editor.ts");
+      const onInput = (text: string): void => setEdited({ text, seen: shownSeen.current });
+      setEditor(host.current && new loaded.Editor(host.current, onInput));
+    });
+  }, []);
+  useEffect(() => () => editor?.close(), [editor]);
+  useLayoutEffect(
+    () => editor?.show({ text: shown?.text ?? "", format, isReadOnly: !mayEdit || shown === null }),
+    [editor, shown, format, mayEdit],
+  );
+  // An import is possible only without edits, so its errors are not marked.
+  useEffect(() => editor?.mark(rejection && edited ? firstProblem(rejection) : ""), [rejection]);
   const send = async (
     file: Blob,
     fileName: string,
@@ -69,25 +90,7 @@ export function FileView({ namespace, reveal, run }: PartProps) {
   };
   return (
     <section>
-      <p class="quiet">
-        The settings with the draft applied. Comments and the order of keys are not stored.
-        {hasSecrets && !reveal
-          ? " Secrets are masked, also in a download. A mask that you leave unchanged keeps its secret."
-          : ""}
-      </p>
-      <Notice error={error ?? task.error} />
-      <textarea
-        class="file"
-        aria-label="Settings file"
-        wrap="off"
-        spellcheck={false}
-        autocapitalize="off"
-        readOnly={!mayEdit || shown === null}
-        value={shown?.text ?? ""}
-        onInput={({ currentTarget }) =>
-          setEdited({ text: currentTarget.value, seen: shown?.seen ?? seen })
-        }
-      />
+      <Notice error={error ?? task.error ?? loading.error} />
       <div class="row">
         <select
           aria-label="Format of the editor"
@@ -110,16 +113,28 @@ export function FileView({ namespace, reveal, run }: PartProps) {
         <button type="button" hidden={edited === null} onClick={() => setEdited(null)}>
           Undo edits
         </button>
-        <form onSubmit={download} class="row end">
-          <select name="format" aria-label="Format of the download">
-            {DOWNLOADS.map((each) => (
-              <option key={each}>{each}</option>
-            ))}
-          </select>
-          <button type="submit">Download</button>
-        </form>
+        <button type="button" class="end" title="Ctrl+F" onClick={() => editor?.search()}>
+          <Search /> Search
+        </button>
       </div>
-      <form onSubmit={importFile} hidden={!mayEdit}>
+      <div class="editor" ref={host} />
+      <p class="quiet">
+        The settings with the draft applied. Comments and the order of keys are not stored.
+        {hasSecrets && !reveal
+          ? " Secrets are masked, also in a download. A mask that you leave unchanged keeps its secret."
+          : ""}
+      </p>
+      <form onSubmit={download} class="row">
+        <select name="format" aria-label="Format of the download">
+          {DOWNLOADS.map((each) => (
+            <option key={each}>{each}</option>
+          ))}
+        </select>
+        <button type="submit">
+          <Download /> Download
+        </button>
+      </form>
+      <form class="import" onSubmit={importFile} hidden={!mayEdit}>
         <h2>Import a file</h2>
         <p class="quiet">
           A YAML, JSON, TOML, properties or env file replaces all settings of the draft.
@@ -130,7 +145,7 @@ export function FileView({ namespace, reveal, run }: PartProps) {
             <input type="checkbox" name="split" value="." /> Split property names at dots
           </label>
           <button type="submit" disabled={edited !== null || task.isBusy}>
-            Import
+            <Upload /> Import
           </button>
         </div>
       </form>

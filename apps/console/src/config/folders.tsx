@@ -1,5 +1,7 @@
-/** A longer list of folders is cut. The filter finds the others. */
-const MAX_FOLDERS = 40;
+import { ChevronDown, ChevronRight } from "lucide-preact";
+
+/** A folder shows this many of its largest subfolders. The filter finds the others. */
+const MAX_FOLDERS = 200;
 
 interface FoldersProps {
   readonly keys: readonly string[];
@@ -8,34 +10,51 @@ interface FoldersProps {
   readonly onChange: (folder: string) => void;
 }
 
-/** Narrows a long list of keys to one branch. A dot separates like a slash, as in the names of properties. */
+/** A tree that narrows a long list of keys to one branch. A dot separates like a slash, as in the names of properties. */
 export function Folders({ keys, folder, onChange }: FoldersProps) {
-  const children = [
-    ...Map.groupBy(keys, (key) => /^[^/.]*[/.]/u.exec(key.slice(folder.length))?.[0] ?? ""),
-  ]
+  return (
+    <nav class="folders" aria-label="Folders">
+      <button type="button" aria-pressed={folder === ""} onClick={() => onChange("")}>
+        All
+      </button>
+      <Branch keys={keys} parent="" folder={folder} onChange={onChange} />
+    </nav>
+  );
+}
+
+function Branch({ keys, parent, folder, onChange }: FoldersProps & { readonly parent: string }) {
+  const children = [...Map.groupBy(keys, (key) => nameBelow(parent, key))]
     .filter(([name, below]) => name !== "" && below.length > 1)
     .toSorted(([, a], [, b]) => b.length - a.length)
     .slice(0, MAX_FOLDERS)
     .toSorted(([a], [b]) => (a < b ? -1 : 1));
-  const parts = folder.match(/[^/.]*[/.]/gu) ?? [];
   return (
-    <nav class="folders" aria-label="Folders">
-      {["", ...parts].map((part, at) => (
-        <button
-          key={at}
-          type="button"
-          class="crumb"
-          aria-pressed={at === parts.length}
-          onClick={() => onChange(parts.slice(0, at).join(""))}
-        >
-          {part || "All"}
-        </button>
-      ))}
-      {children.map(([name, below]) => (
-        <button key={name} type="button" onClick={() => onChange(folder + name)}>
-          {name} <span class="quiet">{below.length}</span>
-        </button>
-      ))}
-    </nav>
+    <ul>
+      {children.map(([name, below]) => {
+        const path = parent + name;
+        const isOpen = folder.startsWith(path);
+        return (
+          <li key={name}>
+            <button
+              type="button"
+              title={path}
+              aria-pressed={folder === path}
+              onClick={() => onChange(folder === path ? parent : path)}
+            >
+              {isOpen ? <ChevronDown /> : <ChevronRight />}
+              <span class="excerpt">{name}</span> <span class="quiet end">{below.length}</span>
+            </button>
+            {isOpen ? (
+              <Branch keys={below} parent={path} folder={folder} onChange={onChange} />
+            ) : null}
+          </li>
+        );
+      })}
+    </ul>
   );
+}
+
+/** Returns the next folder of a key, or an empty string if there is none. */
+function nameBelow(parent: string, key: string): string {
+  return /^[^/.]*[/.]/u.exec(key.slice(parent.length))?.[0] ?? "";
 }

@@ -13,19 +13,11 @@ export function Instances({ instances }: { readonly instances: readonly Instance
     PAGE_SIZE,
     "instances",
   );
-  const byRelease = [...Map.groupBy(instances, ({ release }) => release)].toSorted(
-    ([a], [b]) => b - a,
-  );
   return (
     <section>
       <h2>Instances</h2>
-      <p hidden={instances.length > 0 && pages === null}>
-        {instances.length === 0 ? "No instances are subscribed to these settings." : null}
-        {byRelease.map(([release, { length }]) => (
-          <span key={release} class="tag">
-            {length} on {releaseName(release)}
-          </span>
-        ))}
+      <p class="quiet" hidden={instances.length > 0}>
+        No instances are subscribed to these settings.
       </p>
       <table hidden={instances.length === 0} class="instances">
         <thead>

@@ -1,5 +1,6 @@
+import { FileCode, GitCompareArrows, List } from "lucide-preact";
 import { useState } from "preact/hooks";
-import type { Change, Namespace } from "../api/responses.ts";
+import type { Namespace } from "../api/responses.ts";
 import { asApiError, keyPath, type ApiError } from "../api/client.ts";
 import { useLive } from "../hooks/use-live.ts";
 import { countText } from "../ui/count-text.ts";
@@ -9,11 +10,13 @@ import { CompareView } from "./compare-view.tsx";
 import { Draft } from "./draft.tsx";
 import { FileView } from "./file-view.tsx";
 import { Instances } from "./instances.tsx";
-import { act, releaseName, targetText, urlOf, type Run } from "./releases.ts";
+import { act, urlOf, type Run } from "./releases.ts";
+import { Status } from "./status.tsx";
 import { Timeline } from "./timeline.tsx";
 import { Values } from "./values.tsx";
 
 const VIEWS = { Settings: Values, File: FileView, Compare: CompareView };
+const ICONS = { Settings: <List />, File: <FileCode />, Compare: <GitCompareArrows /> };
 type View = keyof typeof VIEWS;
 
 export function NamespacePage({ name }: { readonly name: string }) {
@@ -57,7 +60,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
       </div>
       {shown === null ? null : (
         <>
-          <RolloutSummary namespace={shown} />
+          <Status namespace={shown} reveal={reveal} run={run} />
           {shown.damaged.map((text) => (
             <p key={text} class="notice">
               {text}
@@ -65,7 +68,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
           ))}
           <div class="namespace">
             <div>
-              <div class="row views">
+              <div class="tabs">
                 {(Object.keys(VIEWS) as View[]).map((each) => (
                   <button
                     key={each}
@@ -76,7 +79,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
                       setOpened([...new Set([...opened, each])]);
                     }}
                   >
-                    {each}
+                    {ICONS[each]} {each}
                   </button>
                 ))}
                 <button
@@ -97,7 +100,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
                 const Part = VIEWS[each];
                 return (
                   <div key={each} hidden={each !== view}>
-                    <Part namespace={shown} reveal={reveal} run={run} />
+                    <Part namespace={shown} reveal={reveal} run={run} error={error} />
                   </div>
                 );
               })}
@@ -106,47 +109,12 @@ export function NamespacePage({ name }: { readonly name: string }) {
               )}
             </div>
             <aside>
-              <Instances instances={shown.instances} />
               <Timeline namespace={shown} reveal={reveal} run={run} />
+              <Instances instances={shown.instances} />
             </aside>
           </div>
         </>
       )}
     </>
   );
-}
-
-/** Shows which instances get which release, and whether any of them fails to apply it. */
-function RolloutSummary({ namespace: { current, instances } }: { readonly namespace: Namespace }) {
-  const count = instances.filter(({ problem }) => problem !== null).length;
-  return (
-    <p
-      class={`banner ${count > 0 ? "bad" : current?.rollout?.state === "failed" ? "warning" : "plain"}`}
-      role="status"
-    >
-      {whoRunsWhat(current)}
-      {count === 0
-        ? null
-        : ` ${count} of ${instances.length} instances cannot apply their release and still run the previous one.`}
-    </p>
-  );
-}
-
-function whoRunsWhat(current: Change | null): string {
-  if (current === null) {
-    return "No releases yet. Add settings to the draft and publish it.";
-  }
-  const rest = releaseName(current.release);
-  const { rollout } = current;
-  if (rollout?.state === "running") {
-    const { release, wave, waves, instances, healthyMs } = rollout;
-    return `Release ${release} is rolling out. In wave ${wave} of ${waves.length}, ${countText(instances, "instance")} must run it for ${healthyMs / 1000} s. A failure restores ${rest}.`;
-  }
-  if (rollout?.state === "failed") {
-    return `Release ${rollout.release} failed in wave ${rollout.wave}, and ${rest} was restored: ${rollout.problems.join("; ")}.`;
-  }
-  const parts = current.rules.map((rule) => `${targetText(rule)}: release ${rule.release}`);
-  return parts.length === 0
-    ? `All instances get ${rest}.`
-    : `${parts.join("; ")}; all others: ${rest}.`;
 }

@@ -1,5 +1,5 @@
 import type { Namespace, Target } from "../api/responses.ts";
-import { ask, keyPath } from "../api/client.ts";
+import { ask, keyPath, type ApiError } from "../api/client.ts";
 
 type Edit =
   | { readonly op: "put"; readonly key: string; readonly value: string }
@@ -20,6 +20,7 @@ type Action =
       readonly isImport: boolean;
     }
   | { readonly action: "discard"; readonly seen: string }
+  | { readonly action: "stop"; readonly release: number }
   | (Proposal & { readonly action: "publish" | "assign"; readonly comment: string });
 
 /** A rollout of a release, or without `release` of the draft. */
@@ -39,6 +40,8 @@ export interface PartProps {
   readonly namespace: Namespace;
   readonly reveal: boolean;
   readonly run: Run;
+  /** The error of the last action. */
+  readonly error?: ApiError | null;
 }
 
 export function urlOf(name: string, parameters: Readonly<Record<string, unknown>> = {}): string {

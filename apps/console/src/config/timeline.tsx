@@ -1,11 +1,14 @@
+import { Undo2 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { Change, Differences } from "../api/responses.ts";
 import { useResponse } from "../hooks/use-response.ts";
 import { Notice } from "../ui/notice.tsx";
 import { usePages } from "../ui/pages.tsx";
+import { TimeText } from "../ui/time-text.tsx";
 import { DifferenceTable } from "./difference-table.tsx";
 import { targetText, urlOf, type PartProps } from "./releases.ts";
 import { Rollout } from "./rollout.tsx";
+import { setbacksOf } from "./setbacks.ts";
 
 const PAGE_SIZE = 8;
 
@@ -24,6 +27,7 @@ export function Timeline(props: PartProps) {
       history[at - 1]?.rollout?.release !== change.rollout.release,
   );
   const [shown, pages] = usePages(steps, PAGE_SIZE, "changes");
+  const setbacks = setbacksOf(history);
   if (history.length === 0) {
     return null;
   }
@@ -31,47 +35,69 @@ export function Timeline(props: PartProps) {
     <section>
       <h2>History</h2>
       <ol class="time-line">
-        {shown.map((change) => (
-          <li key={change.change}>
-            <div class="step">
-              <div>
-                <strong>{describe(change)}</strong>
-                <p>
-                  {new Date(change.timeMs).toLocaleString()}, {change.author}
-                  {change.onBehalfOf === undefined ? "" : ` for ${change.onBehalfOf}`}
-                  {change.comment === "" ? "" : `: ${change.comment}`}
-                </p>
+        {shown.map((change) => {
+          const { kind, newest } = change;
+          const setback = kind === "publish" ? setbacks.get(newest) : undefined;
+          const isLive = kind === "publish" && newest === current?.release;
+          const mayAssign = mayPublish && kind === "publish" && !isEverywhere(current, newest);
+          const isRollback = setback === undefined && isBack(current, newest);
+          return (
+            <li key={change.change} class={setback === undefined ? (isLive ? "live" : "") : "bad"}>
+              <div class="step">
+                <div>
+                  <strong>{describe(change)}</strong>{" "}
+                  {setback === undefined ? null : <span class="tag bad">{setback}</span>}
+                  {isLive ? <span class="tag live">live</span> : null}
+                  <p>
+                    <TimeText ms={change.timeMs} />, {change.author}
+                    {change.onBehalfOf === undefined ? "" : ` for ${change.onBehalfOf}`}
+                    {change.comment === "" ? "" : `: ${change.comment}`}
+                  </p>
+                </div>
+                {mayAssign ? (
+                  <button
+                    type="button"
+                    class={setback === undefined ? "" : "plain"}
+                    onClick={() => setChosen(newest)}
+                  >
+                    {isRollback ? <Undo2 /> : null}
+                    {isRollback
+                      ? `Roll back to ${newest}`
+                      : setback === undefined
+                        ? `Roll out release ${newest}`
+                        : `Try ${newest} again`}
+                  </button>
+                ) : null}
               </div>
-              {!mayPublish ||
-              change.kind !== "publish" ||
-              isEverywhere(current, change.newest) ? null : (
-                <button type="button" onClick={() => setChosen(change.newest)}>
-                  {isBack(current, change.newest)
-                    ? `Roll back to ${change.newest}`
-                    : `Roll out release ${change.newest}`}
-                </button>
+              {kind === "publish" && newest === chosen ? (
+                <>
+                  {setback === undefined ? null : (
+                    <p class="banner warning">
+                      Release {newest} {setback === "failed" ? "has failed" : `was ${setback}`}{" "}
+                      before. Check that the cause is fixed.
+                    </p>
+                  )}
+                  <Rollout
+                    {...props}
+                    release={chosen}
+                    label={isRollback ? "Roll back" : "Release"}
+                    onDone={close}
+                  >
+                    <button type="button" onClick={close}>
+                      Cancel
+                    </button>
+                  </Rollout>
+                </>
+              ) : (
+                <WhatChanged
+                  {...props}
+                  change={change}
+                  before={history[history.indexOf(change) + 1]}
+                />
               )}
-            </div>
-            {change.kind === "publish" && change.newest === chosen ? (
-              <Rollout
-                {...props}
-                release={chosen}
-                label={isBack(current, chosen) ? "Roll back" : "Release"}
-                onDone={close}
-              >
-                <button type="button" onClick={close}>
-                  Cancel
-                </button>
-              </Rollout>
-            ) : (
-              <WhatChanged
-                {...props}
-                change={change}
-                before={history[history.indexOf(change) + 1]}
-              />
-            )}
-          </li>
-        ))}
+            </li>
+          );
+        })}
       </ol>
       {pages}
     </section>

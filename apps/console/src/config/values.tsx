@@ -1,3 +1,4 @@
+import { Pencil, Plus, SlidersHorizontal, Trash2 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { Namespace, Shown } from "../api/responses.ts";
 import { Filter } from "../ui/filter.tsx";
@@ -8,6 +9,7 @@ import { ShownValue } from "../ui/shown-value.tsx";
 import { textField } from "../ui/text-field.ts";
 import { Folders } from "./folders.tsx";
 import type { PartProps, Run } from "./releases.ts";
+import { Empty } from "../ui/empty.tsx";
 
 const PAGE_SIZE = 25;
 
@@ -48,13 +50,13 @@ export function Values({ namespace, run }: PartProps) {
   const matches = (text: unknown): boolean =>
     typeof text === "string" && text.toLowerCase().includes(filter.toLowerCase());
   const next = new Map(namespace.values.map(({ key, value }) => [key, value]));
-  const rows = [...Map.groupBy(variantsOf(namespace), ({ key }) => key)]
+  const found = [...Map.groupBy(variantsOf(namespace), ({ key }) => key)]
     .filter(
       ([key, variants]) =>
         key === edited || matches(key) || variants.some(({ value }) => matches(value)),
     )
-    .filter(([key]) => key.startsWith(folder))
     .toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const rows = found.filter(([key]) => key.startsWith(folder));
   const [shown, pages] = usePages(rows, PAGE_SIZE, "settings", `${folder} ${filter}`);
   const add = (event: SubmitEvent): void => {
     event.preventDefault();
@@ -70,51 +72,66 @@ export function Values({ namespace, run }: PartProps) {
   return (
     <section>
       <Filter label="Filter settings" value={filter} onInput={setFilter} />
-      {pages === null && folder === "" ? null : (
-        <Folders keys={rows.map(([key]) => key)} folder={folder} onChange={setFolder} />
-      )}
-      {rows.length === 0 && filter !== "" ? <p>No setting matches.</p> : null}
-      <ul class="settings">
-        {shown.map(([key, variants]) => (
-          <li key={key}>
-            <KeyName name={key} />
-            <div class="setting">
-              {key === edited ? (
-                <Editor
-                  name={key}
-                  value={next.get(key)}
-                  mayMark={mayPublish}
-                  run={run}
-                  // The user may be editing another setting before the response arrives.
-                  onClose={() => setEdited((now) => (now === key ? null : now))}
-                />
-              ) : (
-                variants.map(({ kind, label, value }) => (
-                  <div key={label} class="variant">
-                    {kind === "live" && variants.length === 1 ? null : (
-                      <span class={`tag ${kind}`}>{label}</span>
-                    )}
-                    {value === undefined ? <i>removed</i> : <ShownValue value={value} />}
-                  </div>
-                ))
-              )}
-            </div>
-            <div class="actions" hidden={!mayEdit || key === edited}>
-              <button type="button" aria-label={`Edit ${key}`} onClick={() => setEdited(key)}>
-                Edit
-              </button>{" "}
-              <button
-                type="button"
-                aria-label={`Remove ${key}`}
-                disabled={!next.has(key)}
-                onClick={() => void run({ action: "edit", edits: [{ op: "delete", key }] })}
-              >
-                Remove
-              </button>
-            </div>
-          </li>
-        ))}
-      </ul>
+      <div class="browser">
+        {namespace.values.length <= PAGE_SIZE && folder === "" ? null : (
+          <Folders keys={found.map(([key]) => key)} folder={folder} onChange={setFolder} />
+        )}
+        {rows.length > 0 ? null : (
+          <Empty
+            icon={SlidersHorizontal}
+            title={filter === "" ? "No settings yet." : "No setting matches."}
+          />
+        )}
+        <ul class="settings" hidden={rows.length === 0}>
+          {shown.map(([key, variants]) => (
+            <li key={key}>
+              <KeyName name={key} />
+              <div class="setting">
+                {key === edited ? (
+                  <Editor
+                    name={key}
+                    value={next.get(key)}
+                    mayMark={mayPublish}
+                    run={run}
+                    // The user may be editing another setting before the response arrives.
+                    onClose={() => setEdited((now) => (now === key ? null : now))}
+                  />
+                ) : (
+                  variants.map(({ kind, label, value }) => (
+                    <div key={label} class="variant">
+                      {kind === "live" && variants.length === 1 ? null : (
+                        <span class={`tag ${kind}`}>{label}</span>
+                      )}
+                      {value === undefined ? <i>removed</i> : <ShownValue value={value} />}
+                    </div>
+                  ))
+                )}
+              </div>
+              <div class="actions" hidden={!mayEdit || key === edited}>
+                <button
+                  type="button"
+                  class="icon"
+                  title="Edit"
+                  aria-label={`Edit ${key}`}
+                  onClick={() => setEdited(key)}
+                >
+                  <Pencil />
+                </button>{" "}
+                <button
+                  type="button"
+                  class="icon danger"
+                  title="Remove"
+                  aria-label={`Remove ${key}`}
+                  disabled={!next.has(key)}
+                  onClick={() => void run({ action: "edit", edits: [{ op: "delete", key }] })}
+                >
+                  <Trash2 />
+                </button>
+              </div>
+            </li>
+          ))}
+        </ul>
+      </div>
       {pages}
       <form onSubmit={add} class="inline" hidden={!mayEdit}>
         <label>
@@ -124,7 +141,9 @@ export function Values({ namespace, run }: PartProps) {
           Value <input name="value" autocomplete="off" autocapitalize="off" />
         </label>
         {mayPublish ? <SecretField /> : null}
-        <button type="submit">Add to draft</button>
+        <button type="submit">
+          <Plus /> Add to draft
+        </button>
       </form>
     </section>
   );

@@ -1,5 +1,5 @@
 import { useCallback, useEffect } from "preact/hooks";
-import { ask } from "../api/client.ts";
+import { addressOf, ask } from "../api/client.ts";
 import { usePolled, type Polled } from "./use-polled.ts";
 import { useRetry } from "./use-retry.ts";
 
@@ -38,7 +38,7 @@ function watch(url: string, onChange: () => void): () => void {
   };
   const follow = (): void => {
     rest();
-    const opened = new EventSource(url);
+    const opened = new EventSource(addressOf(url));
     source = opened;
     opened.addEventListener("open", () => {
       retryMs = RETRY_MS;

@@ -1,13 +1,14 @@
+import { Ban, Play, RotateCcw, Trash2 } from "lucide-preact";
 import type { ShownJob } from "../api/responses.ts";
-import { countText } from "../ui/count-text.ts";
+import { countText, durationText } from "../ui/count-text.ts";
 import { readable } from "../ui/readable.ts";
-import { TimeText } from "./time-text.tsx";
+import { TimeText } from "../ui/time-text.tsx";
 
 interface JobRowProps {
   readonly job: ShownJob;
   readonly isBusy: boolean;
   /** Null if the user may not change the job. */
-  readonly onAction: ((action: "run" | "retry" | "remove") => void) | null;
+  readonly onAction: ((action: "run" | "retry" | "remove" | "cancel") => void) | null;
 }
 
 /** Shows a job as an expandable row. */
@@ -25,8 +26,11 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
     lastError,
     stack,
     progress,
+    durationMs,
+    result = null,
   } = job;
   const isDead = state === "dead";
+  const isFinished = ["completed", "failed", "canceled"].includes(state);
   const facts = [
     ["state", state],
     ["position", position],
@@ -45,24 +49,45 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
           </span>
           {progress === null ? null : <Progress json={progress} />}
           <span class="extra">{tries === 0 ? "" : countText(tries, "attempt")}</span>
+          {durationMs === undefined ? null : (
+            <span class="duration">
+              took{" "}
+              {durationMs < 1000
+                ? `${durationMs} ms`
+                : durationMs < 10_000
+                  ? `${(durationMs / 1000).toFixed(1)} s`
+                  : durationText(durationMs)}
+            </span>
+          )}
           <span class="when">
             {state === "delayed" || state === "retrying" ? (
               <>
                 due <TimeText ms={dueMs} />
               </>
             ) : (
-              <TimeText ms={timestampMs} />
+              <TimeText ms={isFinished ? dueMs : timestampMs} />
             )}
           </span>
         </summary>
-        {onAction === null ||
-        ["running", "completed", "failed", "canceled"].includes(state) ? null : (
+        {onAction === null || isFinished ? null : state === "running" ? (
+          <p class="row">
+            <button
+              type="button"
+              class="danger"
+              disabled={isBusy}
+              onClick={() => onAction("cancel")}
+            >
+              <Ban /> Cancel job
+            </button>
+          </p>
+        ) : (
           <p class="row">
             <button
               type="button"
               disabled={isBusy}
               onClick={() => onAction(isDead ? "retry" : "run")}
             >
+              {isDead ? <RotateCcw /> : <Play />}
               {isDead ? "Retry" : "Run now"}
             </button>
             <button
@@ -71,22 +96,28 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
               disabled={isBusy}
               onClick={() => onAction("remove")}
             >
-              Remove job
+              <Trash2 /> Remove job
             </button>
           </p>
         )}
-        <h3>Data</h3>
-        <pre>{value === null ? <i>no value</i> : readable(value)}</pre>
+        <h2>Data</h2>
+        <pre tabIndex={0}>{value === null ? <i>no value</i> : readable(value)}</pre>
         {lastError === null ? null : (
           <>
-            <h3>Last error</h3>
-            <pre>{stack ?? lastError}</pre>
+            <h2>Last error</h2>
+            <pre tabIndex={0}>{stack ?? lastError}</pre>
+          </>
+        )}
+        {result === null ? null : (
+          <>
+            <h2>Result</h2>
+            <pre tabIndex={0}>{readable(result)}</pre>
           </>
         )}
         {progress === null ? null : (
           <>
-            <h3>Progress</h3>
-            <pre>{readable(progress)}</pre>
+            <h2>Progress</h2>
+            <pre tabIndex={0}>{readable(progress)}</pre>
           </>
         )}
         <dl>

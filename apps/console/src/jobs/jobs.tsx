@@ -1,3 +1,4 @@
+import { ListChecks } from "lucide-preact";
 import { useCallback, useState } from "preact/hooks";
 import type { JobsOverview } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
@@ -8,7 +9,7 @@ import { Notice } from "../ui/notice.tsx";
 import { QueuePage } from "./queue-page.tsx";
 import { loadJobs } from "./requests.ts";
 import { Schedules } from "./schedules.tsx";
-import "./jobs.css";
+import { Empty } from "../ui/empty.tsx";
 
 const LIST_MS = 5000;
 
@@ -31,7 +32,9 @@ function Queues() {
       </div>
       <Notice error={error} />
       {value?.queues.length === 0 ? (
-        <p>No work queues. The first worker of a queue creates it.</p>
+        <Empty icon={ListChecks} title="No work queues.">
+          The first worker of a queue creates it.
+        </Empty>
       ) : null}
       <WorkQueues queues={value?.queues ?? []} />
       <Schedules schedules={value?.schedules ?? []} onChange={refresh} />

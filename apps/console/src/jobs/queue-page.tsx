@@ -1,3 +1,4 @@
+import { Inbox, Pause, Play, RotateCcw, Trash2 } from "lucide-preact";
 import { useCallback, useState } from "preact/hooks";
 import type { JobsPage, JobState } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
@@ -10,9 +11,19 @@ import { Notice } from "../ui/notice.tsx";
 import { JobRow } from "./job-row.tsx";
 import { act, loadJobs } from "./requests.ts";
 import { Schedules } from "./schedules.tsx";
+import { Empty } from "../ui/empty.tsx";
 
 const POLL_MS = 2000;
-const STATES = ["waiting", "running", "delayed", "retrying", "dead"] as const;
+const STATES = [
+  "waiting",
+  "running",
+  "delayed",
+  "retrying",
+  "dead",
+  "completed",
+  "failed",
+  "canceled",
+] as const;
 /** What each action on jobs has done. */
 const DONE = {
   run: "Promoted",
@@ -20,45 +31,50 @@ const DONE = {
   remove: "Removed",
   drain: "Removed",
   retryAll: "Retried",
+  removeAll: "Removed",
+  cancel: "Canceled",
 };
+
+type ChangeAll = "drain" | "retryAll" | "removeAll";
 
 export function QueuePage({ topic, queue }: { readonly topic: string; readonly queue: string }) {
   const [state, setState] = useState<JobState>("waiting");
   /** The cursors of the pages after the first, up to the shown one. */
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const [filter, setFilter] = useState("");
-  const [isConfirming, setConfirming] = useState(false);
+  const [confirming, setConfirming] = useState<ChangeAll | null>(null);
   const [outcome, setOutcome] = useState("");
-  const id = useDebounced(filter);
+  const text = useDebounced(filter);
+  const isDead = state === "dead";
   const cursor = cursors.at(-1) ?? "";
-  const load = useCallback(
-    async () => ({
+  const load = useCallback(async () => {
+    const selection = isDead ? { find: text, skip: cursor || "0" } : { id: text, cursor };
+    return {
       state,
       cursor,
-      id,
-      page: await loadJobs<JobsPage>({ topic, queue, state, cursor, id }),
-    }),
-    [topic, queue, state, cursor, id],
-  );
+      text,
+      page: await loadJobs<JobsPage>({ topic, queue, state, ...selection }),
+    };
+  }, [topic, queue, state, cursor, text]);
   const { value, error, refresh } = usePolled(load, POLL_MS);
   const task = useTask();
   const page = value?.page ?? null;
-  const isCurrent = value?.state === state && value.cursor === cursor && value.id === id;
+  const isCurrent = value?.state === state && value.cursor === cursor && value.text === text;
   const change = async (action: keyof typeof DONE, job = ""): Promise<void> => {
     const count = await act({ topic, queue, action, job, state: action === "drain" ? state : "" });
     await refresh();
     setOutcome(
       count === 0 && job !== ""
         ? "The job has started or ended meanwhile."
-        : `${DONE[action]} ${countText(count, "job")}.`,
+        : `${DONE[action]} ${countText(count, "job")}.${action === "cancel" ? " It runs until its handler has ended." : ""}`,
     );
-    setConfirming(false);
+    setConfirming(null);
   };
   const show = (next: JobState): void => {
     setState(next);
     setCursors([]);
     setFilter("");
-    setConfirming(false);
+    setConfirming(null);
     setOutcome("");
   };
   const toggle = async (): Promise<void> => {
@@ -66,8 +82,18 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
     await refresh();
   };
   const jobs = isCurrent ? (page?.jobs ?? []) : [];
+  const counts = { ...page?.counts, ...page?.endedCounts };
+  const mayDrain =
+    page?.mayChangeQueue === true && ["waiting", "delayed", "retrying"].includes(state);
   const mayChangeAll =
-    state === "dead" ? page?.mayChangeJobs : state !== "running" && page?.mayChangeQueue;
+    (isDead ? page?.mayChangeJobs === true : mayDrain) &&
+    text === "" &&
+    jobs.length > 0 &&
+    confirming === null;
+  const search = (next: string): void => {
+    setFilter(next);
+    setCursors([]);
+  };
   return (
     <>
       <p class="path">
@@ -80,89 +106,126 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
         </h1>
         {page?.mayChangeQueue === true ? (
           <button type="button" disabled={task.isBusy} onClick={() => task.run(toggle)}>
+            {page.isPaused ? <Play /> : <Pause />}
             {page.isPaused ? "Resume queue" : "Pause queue"}
           </button>
         ) : null}
       </div>
       <p class="quiet">{page === null ? "" : settingsText(page)}</p>
-      <div class="title">
-        <div class="row states">
-          {STATES.map((each) => (
-            <button
-              key={each}
-              type="button"
-              aria-pressed={each === state && id === ""}
-              onClick={() => show(each)}
-            >
-              {each}{" "}
-              {each === "dead" ? null : <strong>{page?.counts[each].toLocaleString("en")}</strong>}
-            </button>
-          ))}
-        </div>
-        <Filter label="Find an unfinished job by its id" value={filter} onInput={setFilter} />
+      <div class="tabs states">
+        {STATES.filter((each) => each in counts || each === state).map((each) => (
+          <button
+            key={each}
+            type="button"
+            aria-pressed={each === state && (isDead || text === "")}
+            onClick={() => show(each)}
+          >
+            {each}{" "}
+            <span class={`tag ${each === "dead" && counts.dead ? "bad" : ""}`}>
+              {page?.isExact === false && (each === "waiting" || each === "delayed") ? "≈ " : ""}
+              {counts[each]?.toLocaleString("en")}
+            </span>
+          </button>
+        ))}
       </div>
       <Notice error={task.error ?? error} />
-      <p class="row">
-        {mayChangeAll === true && id === "" && jobs.length > 0 && !isConfirming ? (
-          <button type="button" onClick={() => setConfirming(true)}>
-            {state === "dead" ? "Retry" : "Remove"} all {state} jobs
-          </button>
-        ) : null}
-        <span role="status">{outcome}</span>
-      </p>
-      {isConfirming ? (
-        <Confirmation
-          name={queue}
-          label="Queue name"
-          action={state === "dead" ? "Retry all" : "Remove all"}
-          onCancel={() => setConfirming(false)}
-          onConfirm={() => change(state === "dead" ? "retryAll" : "drain")}
-        >
-          <p>This applies to every {state} job of the queue, including those on other pages.</p>
-        </Confirmation>
-      ) : null}
-      {isCurrent && jobs.length === 0 ? (
-        <p>{id === "" ? `No ${state} jobs.` : "No unfinished job has this id."}</p>
-      ) : null}
-      <ol class="jobs">
-        {jobs.map((job) => (
-          <JobRow
-            key={job.position}
-            job={job}
-            isBusy={task.isBusy}
-            onAction={
-              page?.mayChangeJobs === true
-                ? (action) => task.run(() => change(action, job.position))
-                : null
+      <section>
+        <div class="row">
+          <Filter
+            label={isDead ? "Search ids, errors and data" : "Find a job by its id"}
+            value={filter}
+            onInput={search}
+          />
+          <span role="status" class="quiet grow">
+            {outcome}{" "}
+            {isCurrent && isDead && text !== ""
+              ? `Found ${countText(page?.matches ?? 0, "job")}.`
+              : ""}
+          </span>
+          {mayChangeAll && isDead ? (
+            <button type="button" onClick={() => setConfirming("retryAll")}>
+              <RotateCcw /> Retry all dead jobs
+            </button>
+          ) : null}
+          {mayChangeAll ? (
+            <button
+              type="button"
+              class="danger"
+              onClick={() => setConfirming(isDead ? "removeAll" : "drain")}
+            >
+              <Trash2 /> Remove all {state} jobs
+            </button>
+          ) : null}
+        </div>
+        {confirming === null ? null : (
+          <Confirmation
+            name={queue}
+            label="Queue name"
+            action={confirming === "retryAll" ? "Retry all" : "Remove all"}
+            onCancel={() => setConfirming(null)}
+            onConfirm={() => change(confirming)}
+          >
+            <p>This applies to every {state} job of the queue, including those on other pages.</p>
+          </Confirmation>
+        )}
+        {isCurrent && jobs.length === 0 ? (
+          <Empty
+            icon={Inbox}
+            title={
+              text === ""
+                ? `No ${state} jobs.`
+                : isDead
+                  ? "No dead job matches."
+                  : "No job has this id."
             }
           />
-        ))}
-      </ol>
-      {id === "" && (cursors.length > 0 || typeof page?.cursor === "string") ? (
-        <p class="row">
-          <button
-            type="button"
-            disabled={cursors.length === 0}
-            onClick={() => setCursors(cursors.slice(0, -1))}
-          >
-            Previous
-          </button>
-          Page {cursors.length + 1}
-          <button
-            type="button"
-            disabled={!isCurrent || page?.cursor === null}
-            onClick={() => setCursors([...cursors, page?.cursor ?? ""])}
-          >
-            Next
-          </button>
-        </p>
-      ) : null}
+        ) : null}
+        <ol class="jobs">
+          {jobs.map((job) => (
+            <JobRow
+              key={job.position}
+              job={job}
+              isBusy={task.isBusy}
+              onAction={
+                page?.mayChangeJobs === true
+                  ? (action) => task.run(() => change(action, job.position))
+                  : null
+              }
+            />
+          ))}
+        </ol>
+        {cursors.length > 0 || typeof page?.cursor === "string" ? (
+          <p class="row pages">
+            <button
+              type="button"
+              disabled={cursors.length === 0}
+              onClick={() => setCursors(cursors.slice(0, -1))}
+            >
+              Previous
+            </button>
+            Page {cursors.length + 1}
+            <button
+              type="button"
+              disabled={!isCurrent || page?.cursor === null}
+              onClick={() => setCursors([...cursors, page?.cursor ?? ""])}
+            >
+              Next
+            </button>
+          </p>
+        ) : null}
+      </section>
       <Schedules schedules={page?.schedules ?? []} onChange={refresh} />
     </>
   );
 }
 
-function settingsText({ concurrency, keyConcurrency, rate, deadLetterTopic }: JobsPage): string {
+function settingsText({
+  concurrency,
+  keyConcurrency,
+  rate,
+  deadLetterTopic,
+  endedCounts,
+}: JobsPage): string {
   const period = (ms: number): string => (ms < 1000 ? `${ms} ms` : durationText(ms));
   return [
     concurrency !== null && `At most ${countText(concurrency, "job")} at a time.`,
@@ -171,6 +234,7 @@ function settingsText({ concurrency, keyConcurrency, rate, deadLetterTopic }: Jo
     deadLetterTopic === null
       ? "The queue has no dead-letter topic."
       : `Dead jobs go to ${deadLetterTopic}.`,
+    endedCounts.completed === undefined && "Set keepFinishedMs to see finished jobs.",
   ]
     .filter(Boolean)
     .join(" ");

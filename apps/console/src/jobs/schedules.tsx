@@ -4,7 +4,7 @@ import { useTask } from "../hooks/use-task.ts";
 import { Confirmation } from "../ui/confirmation.tsx";
 import { Notice } from "../ui/notice.tsx";
 import { act } from "./requests.ts";
-import { TimeText } from "./time-text.tsx";
+import { TimeText } from "../ui/time-text.tsx";
 
 interface SchedulesProps {
   readonly schedules: readonly JobSchedule[];
@@ -20,7 +20,7 @@ export function Schedules({ schedules, onChange }: SchedulesProps) {
     setRemoved(null);
   };
   return schedules.length === 0 ? null : (
-    <section class="wide schedules">
+    <section class="wide schedules" tabIndex={0}>
       <h2>Schedules</h2>
       <table>
         <thead>
@@ -30,7 +30,7 @@ export function Schedules({ schedules, onChange }: SchedulesProps) {
             <th class="extra">Data</th>
             <th class="extra">Last</th>
             <th>Next</th>
-            <th />
+            <td />
           </tr>
         </thead>
         <tbody>
@@ -66,7 +66,7 @@ export function Schedules({ schedules, onChange }: SchedulesProps) {
                     >
                       {each.isPaused ? "Resume" : "Pause"}
                     </button>{" "}
-                    <button type="button" onClick={() => setRemoved(each)}>
+                    <button type="button" class="danger" onClick={() => setRemoved(each)}>
                       Remove
                     </button>
                   </>

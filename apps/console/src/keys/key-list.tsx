@@ -1,7 +1,9 @@
+import { FileText, Folder, FolderOpen } from "lucide-preact";
 import type { Listing } from "../api/responses.ts";
 import { countText } from "../ui/count-text.ts";
 import { ShownValue } from "../ui/shown-value.tsx";
 import { routeOf, timeOf } from "./tree.ts";
+import { Empty } from "../ui/empty.tsx";
 
 interface KeyListProps {
   readonly prefix: string;
@@ -25,7 +27,10 @@ export function KeyList({ prefix, listing, isFlat, isSearch, pages, onPages }: K
           {hasMore ? ". To search the rest, type more or open a subdirectory." : ""}
         </p>
       ) : entries.length === 0 ? (
-        <p>{isFlat ? "No key has this prefix." : "This directory is empty."}</p>
+        <Empty
+          icon={FolderOpen}
+          title={isFlat ? "No key has this prefix." : "This directory is empty."}
+        />
       ) : null}
       <table class="keys" hidden={entries.length === 0}>
         <thead>
@@ -39,6 +44,7 @@ export function KeyList({ prefix, listing, isFlat, isSearch, pages, onPages }: K
           {entries.map(({ key, kind, value, updatedMs, isLeased }) => (
             <tr key={key}>
               <td>
+                {kind === "directory" ? <Folder /> : <FileText />}
                 <a href={routeOf(key)}>
                   <bdi>{key.startsWith(prefix) ? key.slice(prefix.length) : key}</bdi>
                   {kind === "directory" && !isFlat ? "/" : ""}

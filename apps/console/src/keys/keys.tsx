@@ -1,3 +1,4 @@
+import { KeyRound } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { keyPath } from "../api/client.ts";
 import type { KeyView } from "../api/responses.ts";
@@ -13,6 +14,7 @@ import { NewKey } from "./new-key.tsx";
 import { Retention } from "./retention.tsx";
 import { currentStore, joinSegments, routeOf, segmentsOf, urlOf } from "./tree.ts";
 import { Value } from "./value.tsx";
+import { Empty } from "../ui/empty.tsx";
 
 export function Keys({ name: key }: { readonly name: string }) {
   const [filter, setFilter] = useState("");
@@ -45,10 +47,11 @@ export function Keys({ name: key }: { readonly name: string }) {
       <div class="title">
         <h1>{segments.at(-1) ?? "All keys"}</h1>
         {hasList ? <Filter label="Search by name" value={filter} onInput={setFilter} /> : null}
+        <OpenKey isFlat={isFlat} />
         {isSecret ? <Reveal reveal={reveal} onChange={setReveal} /> : null}
       </div>
       <Freshness of={live} />
-      {isAbsent ? <p>This key does not exist.</p> : null}
+      {isAbsent ? <Empty icon={KeyRound} title="This key does not exist." /> : null}
       {isSecret && !reveal ? (
         <p>Drafts and releases can contain secrets, so this value and its history are masked.</p>
       ) : entry === null ? null : (
@@ -89,15 +92,10 @@ interface PathProps {
   readonly isFlat: boolean;
 }
 
-/** The store, breadcrumbs, and a field to jump to a key. */
+/** The store and the breadcrumbs. */
 function Path({ segments, stores, isFlat }: PathProps) {
-  const open = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const typed = textField(event.currentTarget as HTMLFormElement, "key");
-    location.hash = routeOf(isFlat ? typed : typed.replace(/^\/+|\/+$/gu, ""));
-  };
   return (
-    <div class="path">
+    <div class="path" hidden={segments.length === 0 && stores.length < 2}>
       <nav aria-label="Directories">
         {stores.length > 1 ? (
           <select
@@ -122,15 +120,25 @@ function Path({ segments, stores, isFlat }: PathProps) {
           </span>
         ))}
       </nav>
-      <form onSubmit={open} role="search">
-        <input
-          name="key"
-          type="search"
-          placeholder={isFlat ? "Key or prefix" : "app/db/host"}
-          aria-label="Open a key"
-        />
-        <button type="submit">Open</button>
-      </form>
     </div>
+  );
+}
+
+function OpenKey({ isFlat }: Pick<PathProps, "isFlat">) {
+  const open = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const typed = textField(event.currentTarget as HTMLFormElement, "key");
+    location.hash = routeOf(isFlat ? typed : typed.replace(/^\/+|\/+$/gu, ""));
+  };
+  return (
+    <form onSubmit={open} role="search" class="open">
+      <input
+        name="key"
+        type="search"
+        placeholder={isFlat ? "Key or prefix" : "app/db/host"}
+        aria-label="Open a key"
+      />
+      <button type="submit">Open</button>
+    </form>
   );
 }

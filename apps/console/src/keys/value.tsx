@@ -1,5 +1,5 @@
 import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
-import { asApiError, keyPath, type ApiError } from "../api/client.ts";
+import { addressOf, asApiError, keyPath, type ApiError } from "../api/client.ts";
 import type { Entry } from "../api/responses.ts";
 import { withEndingsOf, withLineFeeds } from "../ui/line-endings.ts";
 import { Notice } from "../ui/notice.tsx";
@@ -22,33 +22,37 @@ const MOST_SHOWN = 100_000;
 export function Value({ entry, mayWrite, isStale, onWritten }: ValueProps) {
   const { key, value, valueBase64 = "" } = entry;
   const [draft, setDraft] = useState<string | null>(null);
-  const rawUrl = urlOf(`/v1/kv/${keyPath(key)}`, { raw: "", stale: String(isStale) });
+  const rawUrl = addressOf(urlOf(`/v1/kv/${keyPath(key)}`, { raw: "", stale: String(isStale) }));
   return (
     <>
-      <Facts entry={entry} isStale={isStale} />
-      {value === undefined ? (
-        <p>
-          {Math.floor((valueBase64.replace(/=+$/u, "").length * 3) / 4).toLocaleString("en")} bytes
-          of binary data. <a href={rawUrl}>Download</a>
-        </p>
-      ) : value.length > MOST_SHOWN ? (
-        <>
+      <section>
+        <Facts entry={entry} isStale={isStale} />
+        {value === undefined ? (
           <p>
-            The first {MOST_SHOWN.toLocaleString("en")} of {value.length.toLocaleString("en")}{" "}
-            characters. <a href={rawUrl}>Download all</a>
+            {Math.floor((valueBase64.replace(/=+$/u, "").length * 3) / 4).toLocaleString("en")}{" "}
+            bytes of binary data. <a href={rawUrl}>Download</a>
           </p>
-          <pre class="value">{value.slice(0, MOST_SHOWN)}</pre>
-        </>
-      ) : (
-        <Editor
-          entry={entry}
-          value={value}
-          mayWrite={mayWrite}
-          draft={draft}
-          onDraft={setDraft}
-          onWritten={onWritten}
-        />
-      )}
+        ) : value.length > MOST_SHOWN ? (
+          <>
+            <p>
+              The first {MOST_SHOWN.toLocaleString("en")} of {value.length.toLocaleString("en")}{" "}
+              characters. <a href={rawUrl}>Download all</a>
+            </p>
+            <pre class="value" tabIndex={0}>
+              {value.slice(0, MOST_SHOWN)}
+            </pre>
+          </>
+        ) : (
+          <Editor
+            entry={entry}
+            value={value}
+            mayWrite={mayWrite}
+            draft={draft}
+            onDraft={setDraft}
+            onWritten={onWritten}
+          />
+        )}
+      </section>
       <History entry={entry} isStale={isStale} onTake={mayWrite ? setDraft : null} />
     </>
   );

@@ -1,3 +1,4 @@
+import { LockOpen } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useCallback, useState } from "preact/hooks";
 import { ask } from "../api/client.ts";
@@ -11,6 +12,7 @@ import { countText, durationText } from "../ui/count-text.ts";
 import { Filter } from "../ui/filter.tsx";
 import { Notice } from "../ui/notice.tsx";
 import { ShownValue } from "../ui/shown-value.tsx";
+import { Empty } from "../ui/empty.tsx";
 
 const POLL_MS = 5000;
 
@@ -47,7 +49,9 @@ export function Leases() {
         </p>
       ) : null}
       {value !== null && locks.length + leases.length + instances.length === 0 ? (
-        <p>{value.count === 0 ? "No leases." : "Nothing matches."}</p>
+        <Empty icon={LockOpen} title={value.count === 0 ? "No leases." : "Nothing matches."}>
+          Locks, elections and leased keys appear here while clients hold them.
+        </Empty>
       ) : null}
       <section hidden={locks.length === 0} class="locks">
         <h2>Locks and elections</h2>
@@ -58,7 +62,7 @@ export function Leases() {
               <th>Client</th>
               <th class="extra">Queued at</th>
               <th class="number">Expires</th>
-              <th />
+              <td />
             </tr>
           </thead>
           {locks.map((lock) => (
@@ -73,7 +77,7 @@ export function Leases() {
             <tr>
               <th>Key</th>
               <th class="number">Expires</th>
-              <th />
+              <td />
             </tr>
           </thead>
           <tbody>
@@ -188,7 +192,12 @@ function LeaseRow({ lease, name, title, effect, ageMs, refresh, children }: Leas
         </td>
         <td class="actions">
           {lease.mayRevoke ? (
-            <button type="button" aria-label={`Revoke ${title}`} onClick={() => setAsking(true)}>
+            <button
+              type="button"
+              class="danger"
+              aria-label={`Revoke ${title}`}
+              onClick={() => setAsking(true)}
+            >
               Revoke
             </button>
           ) : null}

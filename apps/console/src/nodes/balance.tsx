@@ -33,7 +33,7 @@ export function Balance() {
               </li>
             ))}
           </ul>
-          <button type="button" disabled={isBusy} onClick={applyPlan}>
+          <button type="button" class="main" disabled={isBusy} onClick={applyPlan}>
             Apply plan
           </button>
         </>

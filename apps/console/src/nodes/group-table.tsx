@@ -9,7 +9,7 @@ interface GroupTableProps {
 
 export function GroupTable({ groups, actions }: GroupTableProps) {
   return (
-    <div class="wide">
+    <div class="wide" tabIndex={0}>
       <table>
         <thead>
           <tr>
@@ -19,7 +19,7 @@ export function GroupTable({ groups, actions }: GroupTableProps) {
             <th>Leader</th>
             <th class="number">Lag</th>
             <th>Fault tolerance</th>
-            {actions === undefined ? null : <th />}
+            {actions === undefined ? null : <td />}
           </tr>
         </thead>
         <tbody>

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import type { GroupRow } from "../api/responses.ts";
+import { Filter } from "../ui/filter.tsx";
 import { Notice } from "../ui/notice.tsx";
 import { transfer } from "../overview/cluster.ts";
 import { useTask } from "../hooks/use-task.ts";
@@ -26,14 +27,16 @@ export function Groups({ groups, count, isAdmin, filter, onFilter, onMore }: Gro
     });
   return (
     <section>
-      <h2>Groups</h2>
-      <input
-        type="search"
-        value={filter}
-        placeholder="12, partition, node 3"
-        aria-label="Filter groups"
-        onInput={({ currentTarget }) => onFilter(currentTarget.value)}
-      />
+      <div class="title">
+        <h2>Groups</h2>
+        <Filter
+          label="Filter groups"
+          placeholder="12, partition, node 3"
+          value={filter}
+          onInput={onFilter}
+        />
+      </div>
+      {count === 0 ? <p class="quiet">No group matches.</p> : null}
       <Notice error={error} />
       <GroupTable
         groups={groups}

@@ -10,7 +10,7 @@ export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
   return (
     <section>
       <h2>Nodes</h2>
-      <div class="wide">
+      <div class="wide" tabIndex={0}>
         <table>
           <thead>
             <tr>
@@ -35,6 +35,9 @@ export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
                   {node.host}:{node.port}
                 </td>
                 <td>
+                  <span
+                    class={`dot ${node.reason === "" ? (node.isDrained ? "drafted" : "live") : "bad"}`}
+                  />
                   {stateOf(node)}
                   {node.own?.alarms.map((alarm) => (
                     <div key={alarm} class="alarm">

@@ -27,10 +27,10 @@ export function Nodes() {
       <Notice error={error} />
       <NodeTable nodes={cluster.nodes} />
       {cluster.isAdmin ? (
-        <>
+        <div class="columns">
           <Maintenance nodes={cluster.nodes} />
           <Balance />
-        </>
+        </div>
       ) : null}
       <Groups
         isAdmin={cluster.isAdmin}

@@ -1,9 +1,19 @@
+import {
+  Activity,
+  CircleCheck,
+  Layers,
+  Network,
+  Server,
+  Timer,
+  TriangleAlert,
+} from "lucide-preact";
 import { useMemo } from "preact/hooks";
 import type { Load, Overview as OverviewResponse } from "../api/responses.ts";
 import { GroupTable } from "../nodes/group-table.tsx";
 import { NodeTable } from "../nodes/node-table.tsx";
+import { Figure } from "../ui/figure.tsx";
 import { Notice } from "../ui/notice.tsx";
-import { Plot, type Line } from "../ui/plot.tsx";
+import { format, Plot, type Line } from "../ui/plot.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
 import { assessHealth, failureText, loadOverview } from "./cluster.ts";
 import { columnsOf, loadMore, type ValueOf } from "./load.ts";
@@ -38,21 +48,65 @@ export function Overview() {
   const { level, text } = assessHealth(cluster);
   return (
     <>
-      <h1>{cluster.clusterId}</h1>
-      <p class={`banner ${level}`} role="status">
+      <h1>Overview</h1>
+      <p class={`banner health ${level}`} role="status">
+        {level === "good" ? <CircleCheck /> : <TriangleAlert />}
         {text}
       </p>
       <Notice error={error} />
-      <NodeTable nodes={cluster.nodes} />
-      {cluster.domains.length === 0 ? null : <Domains {...cluster} />}
+      <Figures cluster={cluster} load={load} />
       {load === null ? null : (
-        <section class="plots">
+        <div class="plots">
           <LoadPlot title="Requests and messages per second" unit="/s" load={load} lines={RATES} />
           <LoadPlot title="Latency in milliseconds" unit="ms" load={load} lines={TIMES} />
-        </section>
+        </div>
       )}
+      <NodeTable nodes={cluster.nodes} />
+      {cluster.domains.length === 0 ? null : <Domains {...cluster} />}
       <Groups overview={cluster} />
     </>
+  );
+}
+
+const LATEST: readonly ValueOf[] = [
+  ({ reads, writes }) => (reads?.perSecond ?? 0) + (writes?.perSecond ?? 0),
+  ({ messages }) => messages,
+  ({ writes }) => writes?.p99Ms ?? null,
+];
+
+function Figures({
+  cluster: { nodes, groupCount, stopped },
+  load,
+}: {
+  readonly cluster: OverviewResponse;
+  readonly load: Load | null;
+}) {
+  const up = nodes.filter(({ reason }) => reason === "").length;
+  const [, requests = "–", messages = "–", latency = "–"] = (
+    load === null ? [] : columnsOf(load, LATEST)
+  )
+    .map((column) => column.at(-1) ?? null)
+    .map((value) => (value === null ? "–" : format(value)));
+  return (
+    <dl class="figures">
+      <Figure
+        icon={Server}
+        label="Nodes up"
+        value={format(up)}
+        unit={`of ${nodes.length}`}
+        isBad={up < nodes.length}
+      />
+      <Figure
+        icon={Network}
+        label="Groups available"
+        value={format(groupCount - stopped.count)}
+        unit={`of ${format(groupCount)}`}
+        isBad={stopped.count > 0}
+      />
+      <Figure icon={Activity} label="Requests" value={requests} unit="/s" />
+      <Figure icon={Layers} label="Messages" value={messages} unit="/s" />
+      <Figure icon={Timer} label="Write latency, p99" value={latency} unit="ms" />
+    </dl>
   );
 }
 

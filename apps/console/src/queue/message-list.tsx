@@ -1,3 +1,4 @@
+import { Inbox } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Message, Messages } from "../api/responses.ts";
 import { countText } from "../ui/count-text.ts";
@@ -6,6 +7,7 @@ import { readable } from "../ui/readable.ts";
 import { textField } from "../ui/text-field.ts";
 import { useTask } from "../hooks/use-task.ts";
 import { readMessages, sendBack, type Start } from "./topics.ts";
+import { Empty } from "../ui/empty.tsx";
 
 /** The header that says why a message is a dead letter. */
 const REASON = "dead-letter-reason";
@@ -64,7 +66,7 @@ export function MessageList({
       </form>
       <Notice error={error} />
       <DeadLetters key={messages[0]?.offset} {...{ topic, partition, messages }} />
-      {page !== null && messages.length === 0 ? <p>No messages.</p> : null}
+      {page !== null && messages.length === 0 ? <Empty icon={Inbox} title="No messages." /> : null}
       <ol class="messages">
         {messages.map((message, at) => (
           <li key={message.offset}>
@@ -143,7 +145,7 @@ function Shown({ message, absent }: { readonly message: Message; readonly absent
           ))}
         </dl>
       )}
-      <pre>{value === null ? <i>{absent}</i> : readable(value)}</pre>
+      <pre tabIndex={0}>{value === null ? <i>{absent}</i> : readable(value)}</pre>
     </details>
   );
 }

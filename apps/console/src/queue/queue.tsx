@@ -1,3 +1,4 @@
+import { Layers } from "lucide-preact";
 import { useCallback, useState } from "preact/hooks";
 import type { Consumer, Topic } from "../api/responses.ts";
 import { Filter } from "../ui/filter.tsx";
@@ -7,6 +8,7 @@ import { useDebounced } from "../hooks/use-debounced.ts";
 import { TopicPage } from "./topic-page.tsx";
 import { loadQueue } from "./topics.ts";
 import { WorkQueues } from "./work-queues.tsx";
+import { Empty } from "../ui/empty.tsx";
 
 const LIST_MS = 5000;
 const PAGE_SIZE = 100;
@@ -32,11 +34,13 @@ function Topics() {
         <Filter label="Search topics and consumer groups" value={filter} onInput={setFilter} />
       </div>
       <Notice error={error} />
-      {queue.topics.length === 0 && find === "" ? (
-        <p>
-          No topics yet. <code>dt mq topic create orders</code> creates one.
-        </p>
-      ) : null}
+      {queue.topics.length + queue.consumers.length > 0 ? null : find === "" ? (
+        <Empty icon={Layers} title="No topics yet.">
+          <code>dt mq topic create orders</code> creates one.
+        </Empty>
+      ) : (
+        <Empty icon={Layers} title="Nothing matches." />
+      )}
       {queue.topics.length === 0 ? null : <TopicTable topics={queue.topics} />}
       {queue.hasMoreTopics ? (
         <button type="button" onClick={() => setTopics(topics + PAGE_SIZE)}>
@@ -60,7 +64,7 @@ function Topics() {
 
 function TopicTable({ topics }: { readonly topics: readonly Topic[] }) {
   return (
-    <section class="wide">
+    <section class="wide" tabIndex={0}>
       <h2>Topics</h2>
       <table>
         <thead>
@@ -93,7 +97,11 @@ function TopicTable({ topics }: { readonly topics: readonly Topic[] }) {
                     ? `${replicas} of ${wantedReplicas}`
                     : replicas}
                 </td>
-                <td>{problem ?? state}</td>
+                <td>
+                  {problem ?? (
+                    <span class={`tag ${state === "ready" ? "live" : "drafted"}`}>{state}</span>
+                  )}
+                </td>
               </tr>
             ),
           )}
@@ -105,7 +113,7 @@ function TopicTable({ topics }: { readonly topics: readonly Topic[] }) {
 
 function ConsumerTable({ consumers }: { readonly consumers: readonly Consumer[] }) {
   return (
-    <section class="wide">
+    <section class="wide" tabIndex={0}>
       <h2>Consumer groups</h2>
       <table>
         <thead>

@@ -72,41 +72,44 @@ interface PartitionTableProps {
 
 function PartitionTable({ view, chosen, onChoose }: PartitionTableProps) {
   return (
-    <div class="wide long">
-      <table>
-        <thead>
-          <tr>
-            <th>Partition</th>
-            <th class="number extra">First offset</th>
-            <th class="number">Next offset</th>
-            <th class="number">Size</th>
-            <th />
-          </tr>
-        </thead>
-        <tbody>
-          {view.partitions.map((known, at) => {
-            const partition = view.from + at;
-            return (
-              <tr key={partition} class={known === null ? "bad" : ""}>
-                <td>{partition}</td>
-                <td class="number extra">{known?.startOffset.toLocaleString("en")}</td>
-                <td class="number">{known?.nextOffset.toLocaleString("en") ?? "unknown"}</td>
-                <td class="number">{known === null ? "" : sizeText(known.bytes)}</td>
-                <td class="actions">
-                  <button
-                    type="button"
-                    aria-pressed={partition === chosen}
-                    onClick={() => onChoose(partition)}
-                  >
-                    Messages
-                  </button>
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
-    </div>
+    <section>
+      <h2>Partitions</h2>
+      <div class="wide long" tabIndex={0}>
+        <table>
+          <thead>
+            <tr>
+              <th>Partition</th>
+              <th class="number extra">First offset</th>
+              <th class="number">Next offset</th>
+              <th class="number">Size</th>
+              <td />
+            </tr>
+          </thead>
+          <tbody>
+            {view.partitions.map((known, at) => {
+              const partition = view.from + at;
+              return (
+                <tr key={partition} class={known === null ? "bad" : ""}>
+                  <td>{partition}</td>
+                  <td class="number extra">{known?.startOffset.toLocaleString("en")}</td>
+                  <td class="number">{known?.nextOffset.toLocaleString("en") ?? "unknown"}</td>
+                  <td class="number">{known === null ? "" : sizeText(known.bytes)}</td>
+                  <td class="actions">
+                    <button
+                      type="button"
+                      aria-pressed={partition === chosen}
+                      onClick={() => onChoose(partition)}
+                    >
+                      Messages
+                    </button>
+                  </td>
+                </tr>
+              );
+            })}
+          </tbody>
+        </table>
+      </div>
+    </section>
   );
 }
 

@@ -6,7 +6,7 @@ const LONG_WAIT_MS = 300_000;
 
 export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
   return queues.length === 0 ? null : (
-    <section class="wide work-queues">
+    <section class="wide work-queues" tabIndex={0}>
       <h2>Work queues</h2>
       <table>
         <thead>
@@ -22,10 +22,10 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
               Oldest due
             </th>
             <th class="number" title="Since the queue was created">
-              Retries
+              Total retries
             </th>
             <th class="number" title="Since the queue was created">
-              Dead letters
+              Total dead
             </th>
           </tr>
         </thead>
@@ -54,7 +54,7 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
                 {ageMs === undefined ? "unknown" : ageMs === 0 ? "none" : durationText(ageMs)}
               </td>
               <Count of={counts.retries} />
-              <Count of={counts.deadLetters} style={counts.deadLetters ? "alarm" : ""} />
+              <Count of={counts.deadLetters} />
             </tr>
           ))}
         </tbody>

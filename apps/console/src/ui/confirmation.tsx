@@ -37,7 +37,7 @@ export function Confirmation({
     });
   };
   return (
-    <form onSubmit={submit} class="stacked">
+    <form onSubmit={submit} class="stacked confirmation">
       {children}
       <p>
         Type <code>{name}</code> to confirm.
@@ -49,7 +49,7 @@ export function Confirmation({
           autocomplete="off"
           onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
-        <button type="submit" class="danger" disabled={isBusy || typed !== name}>
+        <button type="submit" class="danger main" disabled={isBusy || typed !== name}>
           {isBusy ? "In progress…" : action}
         </button>
         {onCancel === undefined ? null : (

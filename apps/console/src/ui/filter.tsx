@@ -1,17 +1,23 @@
+import { Search } from "lucide-preact";
+
 interface FilterProps {
   readonly label: string;
+  readonly placeholder?: string;
   readonly value: string;
   readonly onInput: (text: string) => void;
 }
 
-export function Filter({ label, value, onInput }: FilterProps) {
+export function Filter({ label, placeholder = label, value, onInput }: FilterProps) {
   return (
-    <input
-      type="search"
-      value={value}
-      placeholder={label}
-      aria-label={label}
-      onInput={({ currentTarget }) => onInput(currentTarget.value)}
-    />
+    <span class="filter">
+      <Search />
+      <input
+        type="search"
+        value={value}
+        placeholder={placeholder}
+        aria-label={label}
+        onInput={({ currentTarget }) => onInput(currentTarget.value)}
+      />
+    </span>
   );
 }

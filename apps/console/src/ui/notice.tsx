@@ -32,11 +32,16 @@ const COMMON_STEPS: Readonly<Record<number, string>> = {
   504: "The operation may have succeeded. Check before you retry.",
 };
 
+/** One typo in a file causes syntax errors on many later lines, so only the first is shown. */
+export function firstProblem({ message }: ApiError): string {
+  return message.split(/; (?=line \d+, column )/u)[0] ?? "";
+}
+
 /** Shows the server's error and a hint. */
 export function Notice({ error }: { readonly error: ApiError | null }) {
   return error === null ? null : (
     <p class="notice" role="alert">
-      <strong>{error.code}</strong> {error.message}
+      <strong>{error.code}</strong> {firstProblem(error)}
       <br />
       {NEXT_STEPS[error.code] ?? COMMON_STEPS[error.status]}
     </p>

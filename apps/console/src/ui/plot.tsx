@@ -54,7 +54,12 @@ export function Plot({ title, unit, lines, data }: PlotProps) {
 function optionsFor(element: HTMLElement, unit: string, lines: readonly Line[]): uPlot.Options {
   // Evaluated on each redraw, because the color scheme may change.
   const color = (): string => getComputedStyle(element).color;
-  const axis = { stroke: color, grid: { stroke: "#8883", width: 1 }, ticks: { show: false } };
+  const axis = {
+    stroke: color,
+    font: "11px system-ui",
+    grid: { stroke: "#8882", width: 1 },
+    ticks: { show: false },
+  };
   return {
     width: element.clientWidth,
     height: HEIGHT,
@@ -80,7 +85,7 @@ function optionsFor(element: HTMLElement, unit: string, lines: readonly Line[]):
       ...lines.map(({ label, color: stroke }) => ({
         label,
         stroke,
-        width: 1.5,
+        width: 2,
         points: { show: false, filter: isolatedPoints },
         value: (plot: uPlot, pointed: number | null, line: number, at: number | null) => {
           const value = at === null ? plot.data[line]?.at(-1) : pointed;
@@ -104,8 +109,8 @@ function beginningOf([times, ...columns]: uPlot.AlignedData): number {
   return Math.min(times[first] ?? Infinity, (times.at(-1) ?? 0) - LEAST_SECONDS);
 }
 
-function format(value: number): string {
-  return value >= 1000 || Number.isInteger(value)
+export function format(value: number): string {
+  return value >= 10 || Number.isInteger(value)
     ? Math.round(value).toLocaleString("en")
     : value.toPrecision(2);
 }

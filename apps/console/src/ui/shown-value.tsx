@@ -1,3 +1,4 @@
+import { Eye, EyeOff } from "lucide-preact";
 import type { Shown } from "../api/responses.ts";
 import { sizeText } from "./size-text.ts";
 
@@ -23,6 +24,7 @@ interface RevealProps {
 export function Reveal({ reveal, onChange }: RevealProps) {
   return (
     <button type="button" onClick={() => onChange(!reveal)}>
+      {reveal ? <EyeOff /> : <Eye />}
       {reveal ? "Mask secrets" : "Reveal secrets"}
     </button>
   );

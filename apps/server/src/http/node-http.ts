@@ -16,6 +16,7 @@ import { browseRoute } from "./console/config/browse-route.ts";
 import { ConfigRoutes } from "./console/config/config-routes.ts";
 import { keyRoute } from "./console/config/key-route.ts";
 import { leaseRoutes } from "./console/config/lease-routes.ts";
+import { serviceRoute } from "./console/cluster/service-route.ts";
 import { consoleFiles, toConsole } from "./console/console-files.ts";
 import { jobRoute } from "./console/jobs/job-route.ts";
 import { LoadCopies } from "./console/load/load-copies.ts";
@@ -140,6 +141,7 @@ export class NodeHttp {
       ["/console/config/", new ConfigRoutes(this.#admission, client).route],
       ["/console/browse", browseRoute(client, this.#admission, () => this.#stores)],
       ["/console/audit", auditRoute(client, this.#admission)],
+      ["/console/services", serviceRoute(client, this.#admission)],
       ["/console/keys/", keyRoute(client, this.#admission)],
       ...queueRoutes(client, this.#admission),
       ["/console/jobs.json", jobRoute(client, this.#admission)],

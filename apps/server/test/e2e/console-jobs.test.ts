@@ -8,6 +8,7 @@ import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 import { jobsPage, type JobsPageOptions } from "../../src/index.ts";
 import { ask } from "../monitored-nodes.ts";
+import { expectAccessible } from "./accessibility.ts";
 import { scratchCluster } from "./scratch.ts";
 import { CHROMIUM, consoleAddress, scratchPage } from "./scratch-page.ts";
 
@@ -84,11 +85,11 @@ test(
       .waitFor();
     await click(page, "Next");
     await showsIds(page, ...[25, 26, 27, 28, 29].map((at) => `welcome-${at}`));
-    await page.getByLabel("Find an unfinished job by its id").fill("welcome-3");
+    await page.getByLabel("Find a job by its id").fill("welcome-3");
     await showsIds(page, "welcome-3");
     await page.locator(".jobs summary").click();
     await click(page, "Remove job");
-    await page.getByText("No unfinished job has this id.").waitFor();
+    await page.getByText("No job has this id.").waitFor();
 
     await click(page, "running 1");
     await page.locator('progress[value="42"]').waitFor();
@@ -100,13 +101,14 @@ test(
     await click(page, "Run now");
     await page.getByText("No delayed jobs.").waitFor();
 
-    await click(page, "dead");
-    await showsIds(page, "dead-1", "dead-2", "dead-3");
+    await click(page, "dead 3");
+    await showsIds(page, "dead-3", "dead-2", "dead-1");
     await page.getByText("dead-1", { exact: true }).click();
     await page.locator("[open] pre", { hasText: "Caused by: Error: 550 unknown user" }).waitFor();
     expect(await page.locator("main img").count()).toBe(0);
+    await expectAccessible(page);
     await click(page, "Retry");
-    await showsIds(page, "dead-2", "dead-3");
+    await showsIds(page, "dead-3", "dead-2");
     await page.getByText("dead-2", { exact: true }).click();
     await click(page, "Remove job");
     await showsIds(page, "dead-3");

@@ -1,5 +1,5 @@
 // Creates the screenshots for docs/operations/console.md: node console-screenshots.kit.js DIRECTORY [REVIEW]
-// The directory REVIEW gets every page at three widths in both themes.
+// The directory REVIEW gets every page on a desktop and a phone in both themes, with a shorter load.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,23 +10,29 @@ import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium, type Page } from "playwright-core";
 import { z } from "zod";
 import { CONFIG_GROUP_ID, startCluster, TopicAdmin } from "../../src/index.ts";
+import { PROGRAM, startServices } from "./console-services.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
-const SIZE = { width: 960, height: 910 };
-/** The duration of the load that fills the charts. */
-const LOAD_MS = 135_000;
+const SIZE = { width: 1280, height: 860 };
 /** The overview is captured while the load is still running. */
 const LAST_MS = 15_000;
 
 const [target = "docs/pictures", review] = process.argv.slice(2);
+/** The duration of the load that fills the charts. */
+const LOAD_MS = review === undefined ? 135_000 : 40_000;
 const executablePath = findChromium();
 if (executablePath === null) {
   throw new Error("chromium is not installed");
 }
 mkdirSync(target, { recursive: true });
 const directory = temporaryDirectory();
-const cluster = await startCluster({ directory: directory.path, http: true, zones: 3 });
+const cluster = await startCluster({
+  directory: directory.path,
+  http: true,
+  zones: 3,
+  program: PROGRAM,
+});
 const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
 const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
 const mq = new MqClient(raft);
@@ -34,7 +40,9 @@ const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] }
 try {
   const page = await browser.newPage({ viewport: SIZE });
   page.setDefaultTimeout(TIMEOUT_MS);
+  await takeForReview(page, "empty", ["keys", "config", "queue", "locks", "jobs", "services"]);
   await publishSettings();
+  await rollOut();
   await writeKeys();
   const working = work();
   await sleep(LOAD_MS - LAST_MS);
@@ -44,19 +52,47 @@ try {
     await page.getByText("History").click();
     await page.getByText("No older versions.").waitFor();
   });
-  await take(page, "configuration", "/config/web", "Publish");
+  await take(page, "rollout", "/config/shop", "Stop");
+  await take(page, "editor", "/config/shop", "Stop", async () => {
+    await page.getByRole("button", { name: "File" }).click();
+    await page.getByLabel("Settings file").getByText("timeoutMs").first().click();
+    await page.keyboard.press("End");
+    await page.keyboard.type(": 5");
+    await page.getByRole("button", { name: "Save to draft" }).click();
+    await page.locator(".cm-lintRange-error").first().waitFor();
+    await page.evaluate('document.querySelector(".tabs").scrollIntoView({ block: "center" })');
+  });
+  await takeForReview(page, "editor", [null]);
   await take(page, "queue", "/queue/orders", "Consumer group lag in messages");
   await take(page, "nodes", "/nodes", "Maintenance", async () => {
     await page.getByLabel("Node", { exact: true }).selectOption("2");
   });
   await failJobs();
-  await take(page, "jobs", "/jobs/mail/mailer", "Dead jobs go to mail-dead.", async () => {
-    await page.getByRole("button", { name: "dead", exact: true }).click();
+  await take(page, "jobs", "/jobs/mail/mailer", "Pause queue", async () => {
+    await page.getByRole("button", { name: /^dead \d/u }).click();
     await page.getByText("welcome-ben", { exact: true }).click();
   });
-  if (review !== undefined) {
-    await takeForReview(page, review);
-  }
+  await takeForReview(page, "dead", [null]);
+  await takeForReview(page, "page", [
+    "",
+    "nodes",
+    "keys/shop",
+    "keys/shop/checkout",
+    "config",
+    "config/web",
+    "config/shop",
+    "queue",
+    "queue/orders",
+    "jobs",
+    "locks",
+    "audit",
+  ]);
+  await page.goto(addressOf("/jobs/orders/invoices"));
+  await page.getByRole("button", { name: /^completed/u }).click();
+  await takeForReview(page, "completed", [null]);
+  await startServices(cluster, raft);
+  await take(page, "services", "/services", "diverged");
+  await takeForReview(page, "services", [null]);
 } finally {
   await browser.close();
   await raft.close();
@@ -93,6 +129,55 @@ async function publishSettings(): Promise<void> {
   await releases.edit([put("db/host", "db-1.internal")], "ann");
 }
 
+/** A large namespace, with a release that has failed and one that is in its first wave. */
+async function rollOut(): Promise<void> {
+  const releases = new Releases(kv, "shop");
+  const publish = async (
+    comment: string,
+    values: readonly (readonly [string, string])[],
+    healthyMs?: number,
+  ): Promise<void> => {
+    await releases.edit(
+      values.map(([key, value]) => ({ op: "put", key, value })),
+      "ann",
+    );
+    const rolling = healthyMs === undefined ? undefined : { healthyMs };
+    await releases.publish(await releases.state(), { author: "ann", comment, rolling });
+  };
+  const parts = ["cart", "catalog", "checkout", "mail", "payment", "search", "shipping", "users"];
+  await publish(
+    "first settings",
+    parts.flatMap(
+      (part, at) =>
+        [
+          [`${part}/db/host`, `${part}-db.internal`],
+          [`${part}/db/pool`, String(10 + at)],
+          [`${part}/cache/seconds`, "300"],
+          [`${part}/cache/enabled`, "true"],
+          [`${part}/timeoutMs`, "2500"],
+        ] as const,
+    ),
+  );
+  const schema = z.looseObject({ cart: z.looseObject({ timeoutMs: z.number() }) });
+  for (let at = 1; at <= 40; at++) {
+    const instance = { id: `shop-${at}`, labels: { zone: at % 2 === 0 ? "eu" : "us" } };
+    await openSettings(kv, {
+      schema,
+      namespace: "shop",
+      releases: true,
+      instance,
+      onProblem: () => {},
+    });
+  }
+  await publish("a larger pool for the sale", [["cart/db/pool", "40"]]);
+  await publish("a shorter timeout", [["cart/timeoutMs", "2s"]], 600_000);
+  await until(
+    "the rollback",
+    async () => (await releases.state()).current?.rollout?.state === "failed" || null,
+  );
+  await publish("the timeout as a number", [["cart/timeoutMs", "2000"]], 600_000);
+}
+
 async function writeKeys(): Promise<void> {
   const text = (percent: number): string => JSON.stringify({ enabled: true, percent }, null, 2);
   for (const percent of [5, 20, 50]) {
@@ -116,9 +201,10 @@ async function work(): Promise<void> {
     }
   };
   const readers = [read("billing", 1), read("mail", 60)];
+  await mq.queue("orders", "invoices").configure({ keepFinishedMs: 3_600_000 });
   const worker = mq.worker("invoices", "orders");
   stop.addEventListener("abort", () => void worker.close());
-  readers.push(worker.run(() => sleep(400)));
+  readers.push(worker.run(({ offset }) => sleep(150 + ((offset * 137) % 500))));
   const producer = mq.producer();
   for (let at = 0; !stop.aborted; at++) {
     const order = { order: at, total: (at * 7) % 90, items: ["book", "pen"] };
@@ -134,8 +220,9 @@ async function failJobs(): Promise<void> {
   for (const name of ["mail", "mail-dead"]) {
     await new TopicAdmin(raft).create({ name });
   }
+  await mq.queue("mail", "mailer").configure({ keepFinishedMs: 3_600_000 });
   await using producer = mq.producer();
-  const jobs = ["ann", "ben", "cleo", "dora", "emil"].map((name) =>
+  const jobs = ["ann", "dora", "ben", "cleo", "emil", "finn"].map((name) =>
     asJob(JSON.stringify({ to: `${name}@example.com`, template: "welcome" }), {
       id: `welcome-${name}`,
     }),
@@ -150,7 +237,7 @@ async function failJobs(): Promise<void> {
     onError: () => {},
   });
   await worker.run(({ offset }) => {
-    if (offset === 2) {
+    if (offset === 3) {
       void worker.close();
     }
     throw error;
@@ -164,7 +251,7 @@ async function take(
   text: string,
   prepare: () => Promise<void> = async () => {},
 ): Promise<void> {
-  await page.goto(`http://127.0.0.1:${cluster.nodes[0]?.httpPort}/console/#${place}`);
+  await page.goto(addressOf(place));
   await page.getByText(text, { exact: true }).waitFor();
   await prepare();
   await until("a stable page", async () => {
@@ -173,33 +260,32 @@ async function take(
     return (await page.locator("main").innerHTML()) === before ? true : null;
   });
   const session = await page.context().newCDPSession(page);
-  const { data } = await session.send("Page.captureScreenshot", { format: "webp", quality: 70 });
+  const { data } = await session.send("Page.captureScreenshot", { format: "webp", quality: 75 });
   writeFileSync(join(target, `console-${name}.webp`), Buffer.from(data, "base64"));
 }
 
-async function takeForReview(page: Page, folder: string): Promise<void> {
-  const places = [
-    "",
-    "nodes",
-    "keys/shop",
-    "keys/shop/checkout",
-    "config",
-    "config/web",
-    "queue",
-    "queue/orders",
-    "jobs",
-    "jobs/mail/mailer",
-    "locks",
-  ];
+function addressOf(place: string): string {
+  return `http://127.0.0.1:${cluster.nodes[0]?.httpPort}/console/#${place}`;
+}
+
+/** A place of null is the current page. */
+async function takeForReview(
+  page: Page,
+  name: string,
+  places: readonly (string | null)[],
+): Promise<void> {
+  if (review === undefined) {
+    return;
+  }
   for (const [at, place] of places.entries()) {
-    await page.goto(`http://127.0.0.1:${cluster.nodes[0]?.httpPort}/console/#/${place}`);
-    await sleep(3000);
-    for (const width of [360, 768, 1280]) {
+    await (place === null ? null : page.goto(addressOf(`/${place}`)));
+    await sleep(1500);
+    for (const width of [360, SIZE.width]) {
       await page.setViewportSize({ ...SIZE, width });
-      for (const colorScheme of ["light", "dark"] as const) {
+      for (const colorScheme of ["dark", "light"] as const) {
         await page.emulateMedia({ colorScheme });
         await page.screenshot({
-          path: join(folder, `${at}-${width}-${colorScheme}.png`),
+          path: join(review, `${name}-${at}-${width}-${colorScheme}.png`),
           fullPage: true,
         });
       }

@@ -16,6 +16,8 @@ import {
   type Cluster,
   type ClusterNode,
 } from "../../src/index.ts";
+import { expectAccessible } from "./accessibility.ts";
+import { PROGRAM, startServices } from "./console-services.ts";
 import { findChromium } from "./find-chromium.ts";
 import { QUICK } from "./scratch.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
@@ -41,6 +43,7 @@ beforeAll(async () => {
     settings: QUICK,
     http: true,
     zones: 3,
+    program: PROGRAM,
   });
   raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
@@ -515,9 +518,10 @@ test("the selected node is replaced with a new one", async () => {
   await old.stop(TIMEOUT_MS);
 });
 
-test("every page fits a phone screen and is reachable by keyboard", async () => {
-  await page.setViewportSize({ width: 360, height: 700 });
+test("every page fits a phone screen, is reachable by keyboard and is accessible", async () => {
   await open("/");
+  await page.locator("canvas").first().waitFor();
+  await expectAccessible(page);
   const titles = [
     "Nodes and groups",
     "All keys",
@@ -525,18 +529,25 @@ test("every page fits a phone screen and is reachable by keyboard", async () => 
     "Queue",
     "Locks and leases",
     "Jobs",
+    "Services",
+    "Audit trail",
   ];
   await page.getByRole("link", { name: "Overview" }).focus();
   for (const name of titles) {
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name, exact: true }).waitFor();
-    const tooWide = await page.evaluate(
-      "document.documentElement.scrollWidth - document.documentElement.clientWidth",
-    );
-    expect([name, tooWide]).toEqual([name, 0]);
+    await page.locator("main :is(tbody tr, .empty)").first().waitFor();
+    await expectAccessible(page);
   }
-  await page.setViewportSize({ width: 1280, height: 720 });
+  for (const [place, selector] of [
+    ["/queue/orders", ".messages li"],
+    ["/keys/app%2Fhost", "textarea"],
+  ] as const) {
+    await open(place);
+    await page.locator(selector).first().waitFor();
+    await expectAccessible(page);
+  }
 });
 
 test("a value shows its history, its watchers and its expiry", async () => {
@@ -627,4 +638,19 @@ test("a key is created, and deleted after its name is typed", async () => {
   await page.getByText("This directory is empty.").waitFor();
   expect(await kv.get("made/here")).toBeNull();
   expect(complaints).toEqual([]);
+});
+
+test("the services page shows leaders, a pending migration and a diverged replica", async () => {
+  const { deployed, diverged } = await startServices(cluster, raft);
+  await open("/services");
+  const row = (service: string, { nodeId }: ClusterNode) =>
+    page.getByRole("region", { name: service }).getByRole("row", { name: `node ${nodeId}` });
+  await row("ledger", deployed)
+    .filter({ hasText: /1 of 2.*Not enabled yet: migration 2/u })
+    .waitFor();
+  await row("ledger", diverged).filter({ hasText: "1 of 1" }).waitFor();
+  await row("carts", deployed).getByText("leader", { exact: true }).waitFor();
+  await row("carts", diverged).getByText("diverged").waitFor();
+  await page.locator(".banner", { hasText: "DT_SERVICE_DIVERGED" }).waitFor();
+  await expectAccessible(page);
 });

@@ -215,7 +215,7 @@ function isLeaderless({ groupId, leaderId }: Pick<GroupRow, "groupId" | "leaderI
 /** A `ClusterAdmin` is reused because it caches what has not changed. */
 const admins = new WeakMap<RaftClient, ClusterAdmin>();
 
-function adminOf(raft: RaftClient): ClusterAdmin {
+export function adminOf(raft: RaftClient): ClusterAdmin {
   const admin = admins.get(raft) ?? new ClusterAdmin(raft, { timeoutMs: 2 * QUERY_TIMEOUT_MS });
   admins.set(raft, admin);
   return admin;

@@ -54,6 +54,8 @@ export const CONFIG_ACTION = z.discriminatedUnion("action", [
   }),
   FILE_ACTION,
   z.strictObject({ action: z.literal("discard"), seen }),
+  /** Ends the rollout of this release, in whichever wave it is. */
+  z.strictObject({ action: z.literal("stop"), release: z.int().min(1) }),
   z.strictObject({
     action: z.literal("publish"),
     seen,

@@ -50,6 +50,7 @@ import { showChanges, withLines } from "./shown-values.ts";
 import { readEach, TreeReader } from "./tree-reader.ts";
 
 const SHOWN_NAMESPACES = 50;
+const STOP_RETRIES = 3;
 const MAX_BODY_BYTES = 2 << 20;
 
 /** The console's routes for configuration releases, with one path for each namespace. */
@@ -199,6 +200,9 @@ export class ConfigRoutes {
       await releases.edit(action.edits, author);
       return;
     }
+    if (action.action === "stop") {
+      return stopRollout(releases, action.release, author);
+    }
     const seen = await this.#recall(releases, action.seen);
     if (action.action === "discard") {
       await releases.discard(seen);
@@ -245,6 +249,28 @@ export class ConfigRoutes {
 function checkUse(user: Admitted, right: "read" | "write", { namespace }: Releases): void {
   if (!mayUse(user, right, namespace)) {
     user.acl.check(user.caller, right, `${ROOT}/${namespace}`);
+  }
+}
+
+/** Takes a rolling release from all instances. Other canary releases remain. */
+async function stopRollout(releases: Releases, release: number, author: string): Promise<void> {
+  for (let left = STOP_RETRIES; ; left--) {
+    const state = await releases.state();
+    const { current } = state;
+    if (current?.rollout?.state !== "running" || current.rollout.release !== release) {
+      throw new HttpError("DT_HTTP_CHANGED", `release ${release} is no longer rolling out`);
+    }
+    const rules = current.rules.filter((rule) => rule.release !== release);
+    const comment = `stopped release ${release} in wave ${current.rollout.wave}`;
+    try {
+      await releases.assign(state, { release: current.release, rules }, { author, comment });
+      return;
+    } catch (error) {
+      // The next wave may have started meanwhile.
+      if (left === 0 || !(error instanceof KvError && error.code === "DT_KV_RELEASE_CONFLICT")) {
+        throw error;
+      }
+    }
   }
 }
 

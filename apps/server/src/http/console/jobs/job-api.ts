@@ -6,22 +6,40 @@ import { RpcError } from "@dt/rpc";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
 import { textOf } from "../queue/shown-text.ts";
+import type { DeadJobs } from "./dead-jobs.ts";
 
 const SHOWN_TOPICS = 100;
 const SHOWN_JOBS = 25;
 const SHOWN_HEADERS = 50;
 const SHOWN_STACK = 10_000;
-/** An unavailable partition delays the overview by this long at most. */
+/** An unavailable partition delays the overview or the count of dead jobs by this long at most. */
 const STATUS_MS = 2000;
-const STATES = ["waiting", "delayed", "running", "retrying", "dead"] as const;
+const STATES = [
+  "waiting",
+  "delayed",
+  "running",
+  "retrying",
+  "dead",
+  "completed",
+  "failed",
+  "canceled",
+] as const;
 /** The job's other fields show these. */
 const HIDDEN_HEADER = /^(?:dead-letter-.*|deliver-(?:at|to)|message-id|dt-priority)$/u;
 
 type TopicRight = "read" | "write" | "admin";
 
+interface Listed {
+  readonly jobs: readonly JobInfo[];
+  readonly cursor?: string | null;
+  /** The number of jobs on all pages. */
+  readonly count?: number;
+}
+
 /** What one user of the jobs page can reach. `mq` has more permissions than the user. */
 export interface JobAccess {
   readonly mq: MqClient;
+  readonly deadJobs: DeadJobs;
   /** Filters what the page shows. */
   may(right: TopicRight, topic: string): boolean;
   /** Throws DT_HTTP_DENIED. */
@@ -41,39 +59,65 @@ export async function showJobs(
     given.finish();
     return showOverview(access, find.trim().toLowerCase());
   }
+  return showQueue(access, topic, given);
+}
+
+async function showQueue(access: JobAccess, topic: string, given: Parameters): Promise<JobsPage> {
   const name = required(given, "queue");
   const state = choice(given, "state", STATES);
   const [cursor, id] = [given.text("cursor"), given.text("id")];
+  // `skip` selects the list of dead jobs that starts with the newest, and `find` searches it.
+  const [skip, find] = [given.integer("skip"), given.text("find") ?? ""];
   given.finish();
   access.check("read", topic);
-  const {
-    isPaused,
-    waiting,
-    delayed,
-    running,
-    retrying,
-    concurrency,
-    keyConcurrency,
-    rate,
-    deadLetterTopic,
-  } = await access.mq.queue(topic, name).status();
+  const { mq, deadJobs } = access;
+  const status = await mq.queue(topic, name).detailedStatus();
+  const { isPaused, isExact, concurrency, keyConcurrency, rate, deadLetterTopic } = status;
+  const { waiting, delayed, running, retrying, completed, failed, canceled } = status;
   const isDead = state === "dead" && id === null;
   const queue = isDead
     ? withDeadLetters(access, topic, name, deadLetterTopic, "read")
-    : access.mq.queue(topic, name);
-  const page =
-    id === null
-      ? await queue?.list(state, { limit: SHOWN_JOBS, cursor })
-      : { jobs: [await queue?.get(id)].flatMap((job) => job ?? []), cursor: null };
+    : mq.queue(topic, name);
+  const dead =
+    deadLetterTopic !== null && access.may("read", deadLetterTopic)
+      ? { topic, queue: name, deadLetterTopic, find: "" }
+      : null;
+  const list = async (): Promise<Listed | undefined> => {
+    if (id !== null) {
+      return { jobs: [await queue?.get(id)].flatMap((job) => job ?? []) };
+    }
+    if (state === "dead" && dead !== null && skip !== null) {
+      return deadJobs.list(mq, { ...dead, find }, skip, SHOWN_JOBS);
+    }
+    const isEmpty = state !== "dead" && isExact && status[state] === 0;
+    return isEmpty ? undefined : queue?.list(state, { limit: SHOWN_JOBS, cursor });
+  };
+  // The list of dead jobs reports the error.
+  const counted =
+    dead &&
+    within(
+      deadJobs.count(mq, dead).catch(() => null),
+      STATUS_MS,
+      null,
+    );
+  const page = await list();
+  const next = (skip ?? 0) + SHOWN_JOBS;
   return {
     isPaused,
     counts: { waiting, delayed, running, retrying },
+    endedCounts: {
+      dead:
+        deadLetterTopic === null ? 0 : ((find === "" ? page?.count : undefined) ?? (await counted)),
+      ...(typeof status.keepFinishedMs === "number" && { completed, failed, canceled }),
+    },
+    isExact,
+    matches: page?.count ?? null,
     concurrency,
     keyConcurrency,
     rate,
     deadLetterTopic,
     jobs: page?.jobs.map(show) ?? [],
-    cursor: page?.cursor ?? null,
+    cursor: page?.cursor ?? (next < (page?.count ?? 0) ? String(next) : null),
     schedules: await schedulesOf(access, topic),
     mayChangeJobs:
       access.may("write", topic) && (!isDead || access.may("write", deadLetterTopic ?? topic)),
@@ -86,17 +130,21 @@ async function showOverview(access: JobAccess, find: string): Promise<JobsOvervi
     (name) => name.toLowerCase().includes(find) && access.may("read", name),
   );
   const topics = found.slice(0, SHOWN_TOPICS);
-  const withPause = async (each: WorkQueue): Promise<JobsOverview["queues"][number]> => {
+  const withStatus = async (each: WorkQueue): Promise<JobsOverview["queues"][number]> => {
     // The queue's own page reports the error.
     const status = access.mq
       .queue(each.topic, each.queue)
-      .status()
+      .detailedStatus()
       .catch(() => null);
     const known = await within(status, STATUS_MS, null);
-    return known === null ? each : { ...each, isPaused: known.isPaused };
+    if (known === null) {
+      return each;
+    }
+    const { isPaused, delayed, running, retrying } = known;
+    return { ...each, isPaused, delayed, running, retrying };
   };
   const [queues, schedules] = await Promise.all([
-    access.workQueues(topics).then((all) => Promise.all(all.map(withPause))),
+    access.workQueues(topics).then((all) => Promise.all(all.map(withStatus))),
     Promise.all(topics.map((topic) => schedulesOf(access, topic))),
   ]);
   return { queues, schedules: schedules.flat(), hasMoreTopics: found.length > topics.length };
@@ -154,7 +202,9 @@ function planChange(access: JobAccess, given: Parameters): () => Promise<number 
     "run",
     "retry",
     "remove",
+    "cancel",
     "retryAll",
+    "removeAll",
   ] as const);
   access.check(["pause", "resume", "drain"].includes(action) ? "admin" : "write", topic);
   const queue = mq.queue(topic, name);
@@ -165,7 +215,11 @@ function planChange(access: JobAccess, given: Parameters): () => Promise<number 
     const state = choice(given, "state", ["waiting", "delayed", "retrying"] as const);
     return () => queue.drain([state]);
   }
-  const job = action === "retryAll" ? null : jobOf(given);
+  if (action === "cancel") {
+    const running = jobOf(given);
+    return () => queue.cancel(running);
+  }
+  const job = action === "retryAll" || action === "removeAll" ? null : jobOf(given);
   return async () => {
     const method = action === "run" ? "runNow" : action === "remove" ? action : "retry";
     if (job !== null && job.deadLetter === undefined) {
@@ -176,9 +230,13 @@ function planChange(access: JobAccess, given: Parameters): () => Promise<number 
     if (dead === null || deadLetterTopic === null) {
       return 0;
     }
-    return job === null
-      ? mq.retryDeadLetters(deadLetterTopic, { fromTopic: topic, queue: name })
-      : dead[method](job);
+    if (job !== null) {
+      return dead[method](job);
+    }
+    const own = { fromTopic: topic, queue: name };
+    return action === "retryAll"
+      ? mq.retryDeadLetters(deadLetterTopic, own)
+      : mq.queueParts(topic, name).deadLetters.removeAll(deadLetterTopic, own);
   };
 }
 
@@ -233,6 +291,8 @@ function show(job: JobInfo): ShownJob {
     tries,
     dueMs,
     timestampMs,
+    durationMs: job.durationMs,
+    result: job.result === undefined ? undefined : textOf(Buffer.from(JSON.stringify(job.result))),
     lastError,
     stack: state === "dead" ? textOf(headers["dead-letter-stack"] ?? null, SHOWN_STACK) : null,
     progress: progress === null ? null : JSON.stringify(progress),

@@ -7,14 +7,17 @@ import type { Route } from "../../route.ts";
 import type { Admission } from "../admission.ts";
 import { askWorkQueues } from "../queue/ask-partitions.ts";
 import { checkTopic } from "../queue/queue-routes.ts";
+import { DeadJobs } from "./dead-jobs.ts";
 import { changeJobs, showJobs, type JobAccess } from "./job-api.ts";
 
 /** The route of a node's jobs page. */
 export function jobRoute(client: NodeClient, admission: Admission): Route {
+  const deadJobs = new DeadJobs();
   const accessOf = async (request: IncomingMessage, isChange: boolean): Promise<JobAccess> => {
     const user = await admission.admit(request);
     return {
       mq: new MqClient((isChange ? client.onBehalfOf(user.caller) : client).raft),
+      deadJobs,
       may: (right, topic) => user.may(right, topic, TOPIC_SPACE),
       check: (right, topic) => checkTopic(user, right, topic),
       async workQueues(names) {

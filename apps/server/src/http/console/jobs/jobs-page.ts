@@ -6,6 +6,7 @@ import { HostGuard } from "../../host-guard.ts";
 import { HttpError } from "../../http-error.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import { readConsole } from "../console-files.ts";
+import { DeadJobs } from "./dead-jobs.ts";
 import { changeJobs, noneIfAbsent, showJobs, type JobAccess } from "./job-api.ts";
 
 /** Options of `jobsPage`. */
@@ -29,7 +30,7 @@ export function jobsPage(
   options: JobsPageOptions = {},
 ): (request: IncomingMessage, response: ServerResponse) => void {
   const { readOnly, allowedHosts } = checker.resolve(options, DEFAULTS, RULES);
-  const files = readConsole("Jobs", true);
+  const fileOf = readConsole("Jobs", true);
   const guard = new HostGuard(allowedHosts, () => false, "the allowedHosts option of jobsPage");
   const access = accessOf(mq, readOnly);
   const respond = async (request: IncomingMessage, isRead: boolean): Promise<HttpResponse> => {
@@ -42,7 +43,7 @@ export function jobsPage(
     if (isRead) {
       return name === "jobs.json"
         ? jsonResponse(200, await showJobs(access, parameters))
-        : (files.get(name || "index.html") ?? {
+        : (fileOf(name || "index.html", request) ?? {
             status: 302,
             body: "",
             headers: { Location: `./${name}/` },
@@ -77,6 +78,7 @@ export function jobsPage(
 function accessOf(mq: MqClient, readOnly: boolean): JobAccess {
   return {
     mq,
+    deadJobs: new DeadJobs(),
     may: (right) => right === "read" || !readOnly,
     check(right) {
       if (right !== "read" && readOnly) {

@@ -1,4 +1,4 @@
-import { durationText } from "../ui/count-text.ts";
+import { durationText } from "./count-text.ts";
 
 /** Shows a time relative to now, with the exact time as a tooltip. */
 export function TimeText({ ms }: { readonly ms: number }) {

@@ -1,0 +1,102 @@
+import type { Audit, Target } from "../api/responses.ts";
+import { targetText } from "../config/releases.ts";
+import { durationText } from "../ui/count-text.ts";
+
+type AuditRecord = Audit["records"][number];
+
+/** The words before a record's target. */
+const VERBS: Readonly<Record<string, string>> = {
+  publish: "Published",
+  canary: "Changed the canary release of",
+  promote: "Promoted a release of",
+  rollback: "Rolled back",
+  policy: "Changed the policy of",
+  "edit-release": "Edited the release records of",
+  delete: "Deleted",
+  reveal: "Revealed the secrets of",
+  permissions: "Changed the permissions in",
+  topic: "Configured the topic",
+  "delete-topic": "Deleted the topic",
+  groups: "Changed the raft group",
+  members: "Changed the cluster's nodes",
+  drain: "Changed the drain of",
+  "take-over": "Forced a takeover on",
+  backup: "Saved a backup from",
+  trim: "Trimmed the topic",
+  "delete-jobs": "Removed jobs from",
+  "delete-offsets": "Deleted the offsets of",
+};
+
+const SCHEDULE_VERBS: Readonly<Record<string, string>> = {
+  set: "Set",
+  pause: "Paused",
+  resume: "Resumed",
+  remove: "Removed",
+};
+/** The fields that only the cluster itself needs. */
+const INTERNAL = new Set(["format", "founders", "incarnation"]);
+const LIST = new Intl.ListFormat("en-GB");
+
+/** Describes a record as the words before and after its target. */
+export function sentenceOf(record: AuditRecord): readonly [string, string] {
+  const [verb, detail] = split(record);
+  const isRelease = /^release \d/u.test(detail);
+  // A detail has JSON objects, with text between them.
+  const words = detail.replaceAll(/\{".*?\}(?=$|; | \{")|\{\}/gu, (json) => {
+    try {
+      return isRelease ? targetText(JSON.parse(json) as Target) : wordsOf(JSON.parse(json));
+    } catch {
+      // A long detail is cut.
+      return json;
+    }
+  });
+  return [verb, words === "" ? "." : `: ${words}.`];
+}
+
+/** Returns the words before the target, and the part of the detail that they do not cover. */
+function split({ action, detail }: AuditRecord): readonly [string, string] {
+  if (action === "queue") {
+    const [, name = "", settings = detail] = /^(.*?) (\{".*)$/su.exec(detail) ?? [];
+    return [`Configured the queue ${name} of`, settings];
+  }
+  if (action === "schedule") {
+    const [, verb = "", name = "", rest = ""] =
+      /^(\w+) (.*?)(?:; (further .*))?$/su.exec(detail) ?? [];
+    return [`${SCHEDULE_VERBS[verb] ?? "Changed"} the schedule ${name} of`, rest];
+  }
+  const verb = Object.hasOwn(VERBS, action) ? VERBS[action] : undefined;
+  return [verb ?? action, detail.replace(/^(release \d+); (?=\1 for )/u, "")];
+}
+
+function wordsOf(value: unknown): string {
+  if (Array.isArray(value)) {
+    return LIST.format(value.map(wordsOf)) || "none";
+  }
+  if (typeof value !== "object" || value === null) {
+    return value === null ? "none" : String(value as string | number | boolean);
+  }
+  const { right, prefix, groupId } = value as Readonly<Record<string, unknown>>;
+  if (typeof right === "string" && typeof prefix === "string") {
+    const space =
+      groupId === 0 ? "topics" : groupId === 1 ? "keys" : `keys of group ${wordsOf(groupId)}`;
+    return prefix === "" ? `${right} on all ${space}` : `${right} on the ${space} below ${prefix}`;
+  }
+  return Object.entries(value).map(fieldText).filter(Boolean).join("; ");
+}
+
+/** Turns `isPaused: true` into "paused", and `retentionMs: 5000` into "retention 5 s". */
+function fieldText([name, value]: readonly [string, unknown]): string {
+  const words = name.replaceAll(/[A-Z]/gu, (letter) => ` ${letter.toLowerCase()}`);
+  const text = wordsOf(value);
+  if (typeof value === "boolean") {
+    return `${value ? "" : "not "}${words.replace(/^is /u, "")}`;
+  }
+  const subject = words.replace(/ ms$/u, "");
+  if (value === null) {
+    return `no ${subject}`;
+  }
+  if (subject !== words && typeof value === "number") {
+    return `${subject} ${value < 1000 ? `${value} ms` : durationText(value)}`;
+  }
+  return text === "" || INTERNAL.has(name) ? "" : `${words} ${text}`;
+}
