@@ -40,6 +40,17 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "corrected",
     reason: "an automatic rollback was recorded like a manual one",
   },
+  ...Object.entries({
+    "console-tenant": ["the file view edits", "a reader of one namespace"],
+    "e2e/console-audit": ["the audit page shows"],
+    "e2e/console-jobs": ["the jobs page shows each state"],
+  }).map(([name, tests]) => ({
+    releases: ["b04252e8"],
+    file: `apps/server/test/${name}.test.ts`,
+    tests,
+    kind: "internals" as const,
+    reason: "it depends on the markup of a console page that was redesigned",
+  })),
   {
     releases: ["2cc2ba62"],
     file: "apps/cli/test/arguments.test.ts",
