@@ -5,6 +5,7 @@ import type { RaftError } from "@dt/raft";
 import type { Logger } from "pino";
 import { joinCluster } from "./bootstrap/join-cluster.ts";
 import { resolveNodeIdentity } from "./bootstrap/node-identity.ts";
+import { setAside, wasRemoved } from "./bootstrap/removed-node.ts";
 import { loadConfig } from "./config/load-config.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { applyLinkFaults } from "./local-cluster/link-faults.ts";
@@ -144,10 +145,22 @@ async function serveUntilStopped(
   logger.info({ listen, dataDir, members: members.length }, "serving");
   notifyLauncher({ type: "serving", port: server.port });
   reload.serve(server);
-  if (given.nodeId === 0 && config.members.length === 0) {
+  if (given.nodeId === 0) {
     const security = new Security(config.security);
     const way = { ...config, members: given.members };
-    void joinCluster(way, security, logger, stopping.signal);
+    const isRemoved =
+      config.rejoins === true &&
+      (await wasRemoved(way, security, logger, stopping.signal).catch((error: unknown) =>
+        stopping.signal.aborted ? false : Promise.reject(error),
+      ));
+    if (isRemoved) {
+      await server.close();
+      await setAside(config, logger, deps.fileSystem);
+      return serveUntilStopped(given, rootLogger, stop, reload, deps);
+    }
+    if (config.members.length === 0) {
+      void joinCluster(way, security, logger, stopping.signal);
+    }
   }
 
   const cause = await stop.cause;

@@ -71,14 +71,15 @@ export async function joinCluster(
   }
 }
 
-/** Retries until `work` returns a number. Rejects if aborted, or if the cluster permanently rejects the node. */
-async function untilDone(
+/** Retries until `work` has a result. Rejects if aborted, or if the cluster permanently rejects the node. */
+export async function untilDone<T>(
   config: ServerConfig,
   security: Security,
   logger: Logger,
   signal: AbortSignal,
-  work: (raft: RaftClient) => Promise<number | null>,
-): Promise<number> {
+  work: (raft: RaftClient) => Promise<T | null>,
+  retrying: string = "this node cannot join the cluster yet; retrying",
+): Promise<T> {
   const raft = new RaftClient({
     endpoints: config.members,
     timeoutMs: TRY_MS,
@@ -102,7 +103,7 @@ async function untilDone(
         }
         if (code !== lastCode) {
           lastCode = code;
-          logger.warn({ error }, "this node cannot join the cluster yet; retrying");
+          logger.warn({ error }, retrying);
         }
       }
       await sleep(PAUSE_MS, null, { signal });

@@ -4,7 +4,6 @@ import type { ServerConfig } from "../config/server-config.ts";
 import { Security } from "../security/security.ts";
 import { isBootstrapping } from "./discovery.ts";
 import { allocateNodeId } from "./join-cluster.ts";
-import { setAsideIfRemoved } from "./removed-node.ts";
 
 /**
  * Resolves `node.id: auto`. A node with data keeps the id in its data. A node without data is either the
@@ -19,27 +18,23 @@ export async function resolveNodeIdentity(
 ): Promise<ServerConfig> {
   const { members, advertise, dataDir } = config;
   const identity = await readIdentity(fileSystem, dataDir);
-  if (identity !== null && config.rejoins !== true) {
+  if (identity !== null) {
     return asNode(config, identity.nodeId);
   }
   const security = new Security(config.security);
-  if (identity !== null) {
-    const { nodeId } = identity;
-    if (!(await setAsideIfRemoved({ ...config, nodeId }, security, logger, signal, fileSystem))) {
-      return asNode(config, nodeId);
-    }
-  }
+  // A node without data cannot have been removed.
+  const fresh = { ...config, rejoins: false };
   const initialMember = members.find(
     ({ host, port }) => host === advertise.host && port === advertise.port,
   );
   const initialId = initialMember?.nodeId ?? 0;
   if (await isBootstrapping(config, initialId, security, logger, signal)) {
     logger.info({ nodeId: initialId }, "bootstrapping a new cluster");
-    return asNode(config, initialId);
+    return asNode(fresh, initialId);
   }
   const nodeId = await allocateNodeId(config, security, logger, signal);
   logger.info({ nodeId }, "the cluster assigned an id to this node");
-  return asNode(config, nodeId);
+  return asNode(fresh, nodeId);
 }
 
 /** A node that is not an initial member waits to be added. */

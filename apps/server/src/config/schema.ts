@@ -203,8 +203,8 @@ export const SECTIONS = {
     rejoin: boolean()
       .default(false)
       .describe(
-        "With `id: auto`: if the cluster has removed this node, rename its data directory to `DIR.removed-ID` at the next start, " +
-          "and join as a new node. The directory's parent must be writable. Without a quorum, a start takes 10 seconds longer.",
+        "With `id: auto`: if the cluster has removed this node, rename its data directory to `DIR.removed-ID` after the next start, " +
+          "and join as a new node. The directory's parent must be writable. The node runs with its old data until a leader confirms the removal.",
       ),
     zone: label.describe(
       "The node's availability zone or data center: 1 to 253 letters, digits, dots, dashes and underscores.",

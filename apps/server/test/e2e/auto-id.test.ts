@@ -119,7 +119,7 @@ test("with node.rejoin, a removed pod sets its data aside and joins again, and a
     pod.kill("SIGTERM");
     return pod.exit;
   };
-  const first = [start(0), start(1)];
+  let first = [start(0), start(1)];
   let last = start(2);
   const raft = pods.client();
   const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
@@ -135,7 +135,11 @@ test("with node.rejoin, a removed pod sets its data aside and joins again, and a
     await stop(unchanged);
     expect(await pods.idOf(2)).toBe(removed);
 
+    // The pod learns of its removal only when the quorum returns.
+    await Promise.all(first.map(stop));
     last = start(2);
+    await last.untilLogged("serving");
+    first = [start(0), start(1)];
     await expect.poll(voters, { timeout: TIMEOUT_MS }).toEqual([1, 2, removed + 1]);
     const old = await readIdentity(nodeFileSystem, `${pods.dataOf(2)}.removed-${removed}`);
     expect(old?.nodeId).toBe(removed);
