@@ -7,6 +7,10 @@ export class CliContext {
   exitCode = 0;
   /** A hint to print after a failure, if the command knows more than the error does. */
   advice: string | null = null;
+  /** The namespace that the command is working on. It replaces the placeholder in a hint. */
+  namespace: string | null = null;
+  /** Whether the command has printed secrets without `--reveal`. */
+  hasRevealed = false;
 
   constructor(terminal: Terminal) {
     this.terminal = terminal;

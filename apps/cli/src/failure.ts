@@ -44,7 +44,8 @@ export function describeFailure(error: unknown, advice: string | null = null): F
     return { exitCode, text: join(error.message, data) };
   }
   if (error instanceof CliError) {
-    return { exitCode: exitOfCli(error.fault), text: join(error.message, ADVICE[error.code]) };
+    const hint = (error.code === "DT_CLI_ROLLOUT" ? advice : null) ?? ADVICE[error.code];
+    return { exitCode: exitOfCli(error.fault), text: join(error.message, hint) };
   }
   if (error instanceof InvalidArgumentError) {
     return { exitCode: CliExit.usage, text: error.message };

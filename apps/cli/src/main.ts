@@ -4,7 +4,7 @@ import { CliContext } from "./cli-context.ts";
 import { CliExit } from "./exit-code.ts";
 import { describeFailure } from "./failure.ts";
 import { createProgram } from "./program.ts";
-import { processTerminal, warn, type Terminal } from "./terminal.ts";
+import { printable, processTerminal, warn, type Terminal } from "./terminal.ts";
 
 /** Runs the command that `argv` names and resolves to the exit status. */
 export async function main(
@@ -28,7 +28,10 @@ export async function main(
       return CliExit.ok;
     }
     const { exitCode, text } = describeFailure(error, context.advice);
-    warn(terminal.stderr, `dt: ${text}\n`);
+    const named = text.replaceAll(/(?<=dt config \w+ )NAMESPACE\b/gu, (placeholder) =>
+      printable(context.namespace ?? placeholder),
+    );
+    warn(terminal.stderr, `dt: ${named}\n`);
     if (terminal.env["DT_DEBUG"] && isError(error)) {
       warn(terminal.stderr, `${traceOf(error)}\n`);
     }

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { connect, connectSettings, Releases, type Rollout, type SettingsSchema } from "@dt/kv";
 import { RolloutDriver } from "@dt/kv/internal";
 import { startCluster } from "@dt/server";
@@ -69,12 +70,18 @@ it(
       "release 2 failed in wave 1 of 3, and the previous release was restored",
     );
     expect(stderr).toContain("exited with code 9");
+    expect(stderr).toContain("see dt config history web and dt config who web");
     expect(code).toBe(1);
+    expect((await config("history web --limit 1")).stdout).toMatch(
+      / automatic \(for .+\) +rollback /u,
+    );
     await listed("web", 20);
     const restarted = () =>
       instances.map(({ stdout }) => stdout).filter((output) => output !== "1\n");
-    await expect.poll(() => new Set(restarted())).toEqual(new Set(["1\nbad\n1\n"]));
-    // The rollback may reach the wave's second instance before the release does.
+    // The rollback may reach the wave's second instance before its command prints the release.
+    await expect
+      .poll(() => new Set(restarted().filter((output) => output !== "1\n1\n")))
+      .toEqual(new Set(["1\nbad\n1\n"]));
     expect(restarted().length).toBeLessThanOrEqual(2);
     expect(await rolloutOf("web")).toMatchObject({ wave: 1, instances: 2 });
     expect((await config("get web n")).stdout).toBe("1");
@@ -134,6 +141,47 @@ it(
   TEST_MS,
 );
 
+it.for([
+  ["restart", "--health-cmd false --health-start 1h"],
+  ["signal", "--health-cmd false --health-start 1h --signal CONT --out signal.env"],
+  ["uptime", "--min-uptime 1h"],
+])(
+  "abandons a release on trial for a later assignment: %s",
+  { timeout: TEST_MS },
+  async ([name = "", flags]) => {
+    await publish(name, 1);
+    const instance = exec(`${name} --id a ${flags}`, 'echo "$N"; exec sleep 600');
+    const who = async (): Promise<string> => (await config(`who ${name}`)).stdout;
+    await listed(name, 1);
+    await publish(`${name} --rolling --detach`, 2);
+    await expect.poll(who).toContain("starting 2");
+    const { stderr } = await publish(`${name} --wait-timeout 1ms`, 3);
+    expect(stderr).toMatch(/a is still starting release [23]\n +nothing was undone/u);
+    await expect.poll(who).toMatch(/starting 3 +\S+\n/u);
+    expect((await config(`rollback ${name} 1 --wait`)).code).toBe(0);
+    expect(await new Releases(kv, name).instances()).toMatchObject([{ release: 1, problem: null }]);
+    await expect.poll(() => instance.stdout).toMatch(/1\n$/u);
+    expect(instance.stderr).not.toContain("warning");
+  },
+);
+
+it(
+  "leaves a local copy that does not become healthy for a later release",
+  async () => {
+    await publish("copy", 1);
+    expect(await exec("copy --id a", "true").exit).toBe(0);
+    await publish("copy", 2);
+    const instance = exec(
+      "copy --id a --health-cmd false --health-start 1h",
+      'echo "$N"; [ "$N" = 2 ] && exit 9; exec sleep 600',
+    );
+    await expect.poll(() => instance.stdout).toBe("2\n1\n");
+    await publish("copy", 3);
+    await expect.poll(() => instance.stdout).toBe("2\n1\n3\n");
+  },
+  TEST_MS,
+);
+
 it(
   "rejects a release with which the health URL hangs",
   async () => {
@@ -148,11 +196,47 @@ it(
     );
     await listed("hanging", 1);
     expect((await publish("hanging --rolling", 2)).stderr).toContain("no result within 100ms");
-    server.on("request", (_, response) => response.end());
+    // The body never ends, so only dt can close the connection.
+    server.on("request", (_, response) => response.flushHeaders());
+    const connections = new Set<string | undefined>();
+    server.on("request", ({ headers }) => connections.add(headers.connection));
     await listed("hanging", 1);
     await until(
       "a healthy release",
       async () => (await publish("hanging --wait", Date.now())).code === 0,
+    );
+    await expect.poll(() => promisify(server.getConnections.bind(server))()).toBe(0);
+    expect(connections).toEqual(new Set(["close"]));
+  },
+  TEST_MS,
+);
+
+it(
+  "reports the failures that --max-failures has tolerated",
+  async () => {
+    await publish("tolerant", 1);
+    exec("tolerant --id good", "exec sleep 600");
+    exec("tolerant --id bad --min-uptime 1h", '[ "$N" = 1 ] && exec sleep 600; exit 9');
+    await listed("tolerant", 2);
+    await publish("tolerant --waves 100 --healthy-for 1h --max-failures 1 --detach", 2);
+    await expect.poll(async () => (await config("who tolerant")).stdout).toContain("code 9");
+    let nowMs = 0;
+    const driver = new RolloutDriver(kv, "tolerant", () => nowMs);
+    await until("the release", async () => {
+      const instances = await new Releases(kv, "tolerant").instances();
+      return instances.some((each) => "release" in each && each.release === 2);
+    });
+    await driver.step();
+    nowMs = 3_660_000;
+    await driver.step();
+    for (const line of ["rollout tolerant", "rollout tolerant --wait"]) {
+      expect(await config(line)).toMatchObject({
+        stdout: "release 2 passed all waves\n",
+        stderr: expect.stringContaining("tolerated by --max-failures: bad rejected the release"),
+      });
+    }
+    expect((await config("history tolerant")).stdout).toContain(
+      "all waves passed, with tolerated failures: bad rejected the release",
     );
   },
   TEST_MS,

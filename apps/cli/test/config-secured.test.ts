@@ -5,7 +5,7 @@ import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Authority } from "./certificates.kit.ts";
-import { dt, DtProcess } from "./run-dt.kit.ts";
+import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
 import { sharedDirectory } from "./scratch.kit.ts";
 
 const TOKEN = "a-token-that-is-long-enough-for-the-test";
@@ -24,13 +24,17 @@ function file(name: string, text: string): string {
   return path;
 }
 
-async function run(user: string, line: string): Promise<string> {
+function finish(user: string, line: string): Promise<Finished> {
   const login =
     user === "ci"
       ? { DT_TOKEN_FILE: file("token", TOKEN) }
       : { DT_USER: user, DT_PASSWORD_FILE: file(`${user}.password`, user) };
   const env = { DT_ENDPOINTS: cluster.endpoints, DT_TLS_CA: "ca.crt", ...login };
-  const { code, stdout, stderr } = await dt(line.split(" "), { cwd: directory, env });
+  return dt(line.split(" "), { cwd: directory, env });
+}
+
+async function run(user: string, line: string): Promise<string> {
+  const { code, stdout, stderr } = await finish(user, line);
   return code === 0 ? stdout : stderr;
 }
 
@@ -119,6 +123,38 @@ it("opens settings with one call, and removes the instance when they are closed"
 
   await expect(connectSettings(cluster.endpoints, { ...options, user: "ann" })).rejects.toThrow(
     "DT_KV_OPTIONS: user, password: pass both or neither",
+  );
+});
+
+it("warns a login that cannot read the marks of application, and audits the secrets that a script gets", async () => {
+  await run("root", "config secret application password");
+  for (const change of ["hunter1", "hunter2"]) {
+    await run("ci", `config draft team/pay password=${change}`);
+    await run("ci", "config publish team/pay");
+  }
+  await run("ci", "config draft team/pay password=hunter3");
+  const lines = ["get", "draft", "diff", "publish --dry-run", "rollback --dry-run"].map(
+    (command) => `config ${command} team/pay`,
+  );
+  for (const line of [...lines, "config export team/pay"]) {
+    expect((await finish("ci", line)).stderr).toContain(
+      "lacks read permission on config/application",
+    );
+  }
+  await run("root", "auth grant team read config/application/releases/policy");
+  for (const line of lines) {
+    const { stdout, stderr } = await finish("ci", line);
+    expect(stdout + stderr).toContain("******");
+    expect(stdout + stderr).not.toMatch(/hunter|lacks/u);
+  }
+  const audit = () => run("root", "audit --action reveal --target team/pay");
+  expect(await audit()).not.toContain("team/pay");
+  expect(await run("ci", "config export team/pay")).toContain("hunter2");
+  await expect.poll(audit).toMatch(/token:ci +reveal/u);
+  expect(await run("root", "config get team/pay password")).toBe("hunter2");
+  await expect.poll(audit).toMatch(/scram:root +reveal/u);
+  expect(await run("ci", "config get team/pay --release 9")).toContain(
+    "dt config history team/pay",
   );
 });
 

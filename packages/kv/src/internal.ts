@@ -24,6 +24,7 @@ export { replaceFile } from "./settings/replace-file.ts";
 export { mergeValues } from "./settings/settings-document.ts";
 export {
   LastingRejection,
+  Superseded,
   type Loading,
   type SettingsContent,
   type SettingsLoader,

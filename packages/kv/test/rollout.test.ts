@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { QUICK, until } from "@dt/test-kit";
-import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import {
   KvClient,
   openSettings,
@@ -267,6 +267,42 @@ it("rejects a rollout that it cannot check, and ends one at any other change", a
   await expect(fleet.publish(3, {})).rejects.toThrow("release 2 is still rolling out");
   await fleet.publish(3);
   expect(await fleet.step(HOUR_MS)).toBeUndefined();
+});
+
+it("attributes a slow failure to its own release, and not to a later one", async () => {
+  const fleet = new Fleet("slow", 0);
+  await fleet.publish(1);
+  const [started, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const validate = async (value: unknown) => {
+    const { n } = value as { n: number };
+    if (Number(n) === 1) {
+      return { value };
+    }
+    started.resolve();
+    // The validation of release 3 never ends.
+    await (Number(n) === 2 ? gate.promise : Promise.withResolvers().promise);
+    return { issues: [{ message: "no" }] };
+  };
+  const schema: SettingsSchema<unknown> = { "~standard": { ...ANY["~standard"], validate } };
+  const options = { schema, namespace: "slow", releases: true, onProblem() {} };
+  const client = new KvClient(cluster.client, { groupId: GROUP_ID });
+  const gets = vi.spyOn(client, "get");
+  using _ = await openSettings(client, options);
+  await fleet.publish(2);
+  await started.promise;
+  gets.mockClear();
+  await fleet.publish(3);
+  // The policy is the last thing that the instance reads of an assignment.
+  await until("release 3", () =>
+    gets.mock.calls.some(
+      ([key], i) =>
+        key === "config/slow/releases/policy" && gets.mock.settledResults[i]?.type === "fulfilled",
+    ),
+  );
+  gate.resolve();
+  await expect
+    .poll(() => fleet.releases.instances())
+    .toMatchObject([{ release: 1, rejected: 2, due: 3, status: "pending" }]);
 });
 
 it("lets an application reject its release, also across a restart", async () => {

@@ -18,7 +18,7 @@ interface AuditOptions extends AdminCommandOptions {
   readonly limit: number;
 }
 
-/** Adds `dt audit`, and makes each `dt config` command with `--reveal` leave a record. */
+/** Adds `dt audit`, and makes each `dt config` command that shows secrets leave a record. */
 export function registerAuditCommand(program: Command, context: CliContext): void {
   adminCommand(program, "audit")
     .description("show who changed releases, permissions, topics, queues and nodes, newest first")
@@ -53,13 +53,16 @@ async function showAudit(context: CliContext, options: AuditOptions): Promise<vo
 }
 
 async function noteReveal(context: CliContext, command: Command): Promise<void> {
-  const options = command.opts<ConnectOptions & { readonly reveal?: boolean }>();
-  if (options.reveal !== true) {
+  const options = command.opts<
+    ConnectOptions & { readonly reveal?: boolean; readonly base?: string[] }
+  >();
+  if (options.reveal !== true && !context.hasRevealed) {
     return;
   }
   const namespaces = command.registeredArguments.flatMap(({ description }, at) =>
     at === 0 || description.includes("namespace") ? (command.args[at] ?? []) : [],
   );
+  namespaces.push(...(options.base ?? []));
   try {
     await withCluster(context, options, true, (raft) =>
       Promise.all(namespaces.map((name) => recordReveal(raft, name, options.timeout))),

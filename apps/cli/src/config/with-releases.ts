@@ -11,6 +11,7 @@ export function readReleases<T>(
   options: ConnectOptions,
   read: (releases: Releases, seen: ReleaseState) => T | Promise<T>,
 ): Promise<T> {
+  context.namespace = namespace;
   return withTreeToRead(
     context,
     options,
@@ -29,6 +30,7 @@ export function changeReleases<T>(
   options: ConnectOptions,
   change: (releases: Releases) => Promise<T>,
 ): Promise<T> {
+  context.namespace = namespace;
   return withTree(context, { ...options, exactlyOnce: true }, (tree) =>
     change(new Releases(tree, namespace)),
   );

@@ -6,8 +6,8 @@
 // - The cluster keeps the newest 100,000 records for `audit.retentionDays`. The leader also logs each one, with the
 //   component `audit`.
 // - Drafts and keys outside `config/` are not recorded. Reads are not recorded either: `reveal` covers the console and
-//   `--reveal`, but any client with read permission can read a secret. Within ten minutes, a user gets one such record for
-//   each of up to 100 namespaces.
+//   the secrets that `dt config` prints, but any client with read permission can read a secret. Within ten minutes, a user
+//   gets one such record for each of up to 100 namespaces.
 // - Trims, drains, backups and changes to queues and schedules are recorded afterwards; see audited-commands.ts.
 // - The expiry of a leased key and an administrator's direct changes to the trail leave no record.
 import { AsyncLocalStorage } from "node:async_hooks";

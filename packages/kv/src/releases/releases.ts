@@ -114,7 +114,7 @@ export class Releases {
     const release = base === 0 ? null : await this.release(base);
     const entries = draft === null ? [] : this.#readDraft(draft);
     const own = readPolicy(this.#keys.policy, policy);
-    const { ofParent, related } = await otherSecrets(this.#kv, this.#keys);
+    const { ofParent, related, isSharedDenied } = await otherSecrets(this.#kv, this.#keys);
     const inherited = ofParent.filter((key) => !own.secrets.includes(key));
     return {
       current: change,
@@ -124,6 +124,7 @@ export class Releases {
       policy: { ...own, secrets: [...own.secrets, ...inherited] },
       ...(inherited.length > 0 && { inheritedSecrets: inherited }),
       ...(related.length > 0 && { relatedSecrets: related }),
+      ...(isSharedDenied && { isSharedDenied }),
       currentRevision: current?.modRevision ?? 0,
       draftRevision: draft?.modRevision ?? 0,
       policyRevision: policy?.modRevision ?? 0,

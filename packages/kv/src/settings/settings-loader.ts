@@ -19,6 +19,12 @@ export interface Loading {
   readonly wave?: Wave | undefined;
   /** This is the start, and the local file has other content or a rejection. Success or failure changes the file. */
   readonly isTrial: boolean;
+  /** The content replaces a rejected release, and has run before. */
+  readonly isRevert?: boolean;
+  /** Resolves when other releases are assigned. The loader may then fail with the cause `Superseded`. */
+  readonly superseded?: Promise<void>;
+  /** Reports that the program no longer runs its previous releases. The report lasts until the load ends. */
+  readonly reportStart?: () => void;
 }
 
 /** Replaces the validation of `Settings`. It is for `dt config`, and can change in any release. */
@@ -45,6 +51,11 @@ export class LastingRejection extends Error {
     super(reason);
     this.code = code;
   }
+}
+
+/** The cause of a loader's error if it has abandoned the content for a later assignment. The content is not rejected. */
+export class Superseded extends Error {
+  override readonly name = "Superseded" as const;
 }
 
 /** Identifies content in a rejection. */

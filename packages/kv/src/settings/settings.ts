@@ -12,6 +12,7 @@ import { followKeys, followPublished, SettingsLayer, type LayerState } from "./s
 import {
   hashContent,
   LastingRejection,
+  Superseded,
   type SettingsContent,
   type SettingsLoader,
   type Wave,
@@ -72,8 +73,15 @@ export class Settings<T> {
   readonly #file: SettingsFile | null;
   readonly #closing = new AbortController();
   readonly #listeners: ((now: T, before: T) => void)[] = [];
-  /** Resolves when the server's values have been validated for the first time, successfully or not. */
-  readonly #seen = Promise.withResolvers<void>();
+  /** Resolves when the server's values have next been validated, successfully or not. */
+  #seen = Promise.withResolvers<void>();
+  /** The assigned release of each namespace. `#superseded` resolves when they change. */
+  #assigned: readonly (number | undefined)[] = [];
+  #superseded = Promise.withResolvers<void>();
+  /** The releases that the program is starting with, or null. */
+  #starting: readonly number[] | null = null;
+  /** The states that last failed to load. The layers may have received later ones since. */
+  #failed: readonly LayerState[] = [];
   #current: { readonly value: T } | null = null;
   #source: SettingsSource = "defaults";
   /** The input of `current`. */
@@ -104,7 +112,7 @@ export class Settings<T> {
     checker.check(options, RULES);
     const { file, namespace, releases = false } = options;
     const namespaces = typeof namespace === "string" ? [namespace] : namespace;
-    const events = { onState: () => void this.#load(), onAway: this.#onUnavailable };
+    const events = { onState: this.#onState, onAway: this.#onUnavailable };
     const instance = thisInstance(options.instance);
     const { signal } = this.#closing;
     this.#kv = kv;
@@ -263,6 +271,16 @@ export class Settings<T> {
     }
   }
 
+  readonly #onState = (): void => {
+    const assigned = this.#layers.map(({ state }) => state?.release);
+    if (!isDeepStrictEqual(assigned, this.#assigned)) {
+      this.#assigned = assigned;
+      this.#superseded.resolve();
+      this.#superseded = Promise.withResolvers();
+    }
+    void this.#load();
+  };
+
   /** Applies the server's values once all namespaces have been received. */
   async #load(): Promise<void> {
     this.#hasChanged = true;
@@ -276,6 +294,7 @@ export class Settings<T> {
     }
     this.#isLoading = false;
     this.#seen.resolve();
+    this.#seen = Promise.withResolvers();
   }
 
   /** A missing namespace keeps its last good values, and the other namespaces continue to update. */
@@ -307,9 +326,21 @@ export class Settings<T> {
         throw new KvError({ code, problems: [reason] });
       }
       const isTrial = this.#current === null && this.#kept !== null && !isSame(this.#kept, content);
-      value = await this.#loader.load(content, { wave, isTrial });
+      const superseded = this.#superseded.promise;
+      const reportStart = (): void => {
+        this.#starting = content.releases;
+        this.#rejected = [];
+        this.#reportStatus(null);
+      };
+      value = await this.#loader
+        .load(content, { wave, isTrial, superseded, reportStart })
+        .finally(() => (this.#starting = null));
     } catch (error) {
-      await this.#onFailure(asProblem(error), content);
+      const problem = asProblem(error);
+      if (!(problem.cause instanceof Superseded)) {
+        this.#failed = states;
+        await this.#onFailure(problem, content);
+      }
       return;
     }
     // A rejection that was made during the load remains.
@@ -371,7 +402,7 @@ export class Settings<T> {
   async #revert(content: SettingsContent): Promise<boolean> {
     try {
       if (content !== this.#content) {
-        const value = await this.#loader.load(content, { isTrial: false });
+        const value = await this.#loader.load(content, { isTrial: false, isRevert: true });
         this.#take(value, this.#source, content);
         this.#previous = null;
       }
@@ -386,10 +417,8 @@ export class Settings<T> {
   #findRejected(): void {
     const { layers, releases } = this.#content;
     const isCurrent = this.#rejection?.hash === this.#hash(this.#content);
-    this.#rejected = this.#layers.map(({ state }, i) =>
-      !isCurrent && isDeepStrictEqual(state?.values, layers[i]) && state?.release === releases[i]
-        ? 0
-        : (state?.release ?? 0),
+    this.#rejected = this.#failed.map(({ values, release }, i) =>
+      !isCurrent && isDeepStrictEqual(values, layers[i]) && release === releases[i] ? 0 : release,
     );
   }
 
@@ -448,20 +477,25 @@ export class Settings<T> {
       kept === null
         ? "the defaults"
         : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
-    const loading = { isTrial: this.#rejection !== null };
-    const value = await this.#loader
-      .load(kept ?? NO_CONTENT, loading)
-      .catch(async (error: unknown) => {
-        if (kept !== null && asProblem(error).cause instanceof LastingRejection) {
-          // The copy is no better, so the next start tries the assigned release again.
-          this.#rejection = null;
-          await this.#save(kept);
-        }
-        throw fallbackError(
-          `cannot use ${from} either, because of these problems: ${reasonOf(error)}`,
-          cause,
-        );
-      });
+    const loading = { isTrial: this.#rejection !== null, superseded: this.#superseded.promise };
+    let value: T;
+    try {
+      value = await this.#loader.load(kept ?? NO_CONTENT, loading);
+    } catch (error) {
+      const { cause: why } = asProblem(error);
+      if (why instanceof Superseded) {
+        return this.#useLocal(outage);
+      }
+      if (kept !== null && why instanceof LastingRejection) {
+        // The copy is no better, so the next start tries the assigned release again.
+        this.#rejection = null;
+        await this.#save(kept);
+      }
+      throw fallbackError(
+        `cannot use ${from} either, because of these problems: ${reasonOf(error)}`,
+        cause,
+      );
+    }
     if (this.#current !== null) {
       // The server has responded in the meantime.
       return;
@@ -526,7 +560,9 @@ export class Settings<T> {
       // The kept release of a deleted namespace differs from a new release with the same number.
       const isKept = this.#layers[i]?.state?.isMissing === true;
       const release = isKept ? 0 : (this.#content.releases[i] ?? 0);
-      record.report({ release, problem, rejected: this.#rejected[i] ?? 0 });
+      const starting = isKept ? release : (this.#starting?.[i] ?? release);
+      const running = starting === release ? { release } : { release: 0, starting };
+      record.report({ ...running, problem, rejected: this.#rejected[i] ?? 0 });
     }
   }
 

@@ -5,6 +5,7 @@
 // - During a rolling release, a later crash also rejects the release.
 // - With a health check, a new release must also pass it within `--health-start`. During a rolling release, three failed checks
 //   in a row reject it later too. A wave waits for a passing check after its healthy time. At other times dt runs no checks.
+// - Another assignment ends the wait for the first health check or for `--min-uptime`. The abandoned release is not rejected.
 // - dt does not run a rejected release again, even after its own restart, until the assignment or the command changes.
 // - If a new release fails at dt's own start, dt exits and keeps its local copy. With an explicit `--min-uptime`, it runs
 //   that copy instead.
@@ -15,7 +16,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { within } from "@dt/cluster/internal";
 import { ignore } from "@dt/codec/internal";
-import { LastingRejection, type Loading, type Wave } from "@dt/kv/internal";
+import { LastingRejection, Superseded, type Loading, type Wave } from "@dt/kv/internal";
 import { releaseVariables } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { usageError } from "../../cli-error.ts";
@@ -92,8 +93,8 @@ class Supervisor {
   readonly #health: HealthCheck | null;
   /** Ends the checks of the running release. */
   #monitoring = new AbortController();
-  /** The next load returns to the previous release, which needs no check. */
-  #isReverting = false;
+  /** Whether a health check or `--min-uptime` was given. Without them, the command may be a job that must run once. */
+  readonly #isService: boolean;
   readonly #exit = Promise.withResolvers<number>();
   #isStopping = false;
   #isInterrupted = false;
@@ -116,6 +117,7 @@ class Supervisor {
       (options.healthUrl ?? options.healthCmd) === undefined
         ? null
         : new HealthCheck(options, terminal);
+    this.#isService = this.#health !== null || options.minUptime !== undefined;
     STOP_SIGNALS.forEach((signal) => process.on(signal, this.#onStop));
     // Between two runs, nothing else handles SIGHUP.
     process.on("SIGHUP", ignore);
@@ -143,20 +145,14 @@ class Supervisor {
     try {
       await this.#load(loaded, loading);
     } catch (error) {
-      if (this.#crashCode !== null) {
+      if (this.#crashCode !== null && !(error instanceof Superseded)) {
         this.#end(this.#crashCode);
       }
       throw error;
-    } finally {
-      this.#isReverting = false;
     }
-    const revert = (why: LastingRejection): void => {
-      this.#isReverting = true;
-      reject(why);
-    };
-    this.#reject = wave !== undefined && this.#hasChanged ? revert : null;
+    this.#reject = wave !== undefined && this.#hasChanged ? reject : null;
     if (wave !== undefined && !this.#isStopping) {
-      void this.#monitor(wave, revert);
+      void this.#monitor(wave, reject);
     }
   }
 
@@ -175,24 +171,29 @@ class Supervisor {
     }
   }
 
-  async #load(loaded: LoadedRelease, { isTrial, wave }: Loading): Promise<void> {
+  async #load(loaded: LoadedRelease, loading: Loading): Promise<void> {
+    const { isTrial, wave } = loading;
     const { prefix, signal } = this.#options;
     const variables = await variablesOf(loaded, prefix);
     this.#checkNotStopping();
     const restore = (await this.#file?.write(loaded)) ?? null;
     const running = this.#running;
     if (running === null) {
-      const isChecked =
-        this.#health !== null && (isTrial || wave !== undefined) && !this.#isReverting;
-      await this.#launch(variables, restore, isChecked || (isTrial && this.#options.once !== true));
+      const isChecked = this.#health !== null && wave !== undefined;
+      await (isChecked || (isTrial && this.#options.once !== true)
+        ? this.#launch(variables, restore, loading)
+        : this.#adopt(this.#start(variables)));
     } else if (restore !== null || !isDeepStrictEqual(variables, this.#variables)) {
       const action = signal === undefined ? "restarting" : `sending ${signal} to`;
       warn(this.#terminal.stderr, `dt: release ${loaded.release}: ${action} the command\n`);
+      if (signal === undefined || this.#health !== null) {
+        loading.reportStart?.();
+      }
       if (signal === undefined) {
-        await this.#restart(running, variables, restore);
+        await this.#restart(running, variables, restore, loading);
       } else {
         running.signal(signal);
-        await this.#awaitHealth(running, variables).catch(async (error: unknown) => {
+        await this.#awaitChecks(running, variables, loading, 0).catch(async (error: unknown) => {
           await restore?.();
           running.signal(signal);
           throw error;
@@ -203,25 +204,26 @@ class Supervisor {
     this.#variables = variables;
   }
 
-  /** A failed trial runs the command again only with --min-uptime or a health check. Without them, the command may be a job that must run once. */
-  async #launch(variables: NodeJS.ProcessEnv, restore: Restore, isTrial: boolean): Promise<void> {
+  /** After a failed trial, only a service runs again. */
+  async #launch(variables: NodeJS.ProcessEnv, restore: Restore, loading: Loading): Promise<void> {
     const first = this.#start(variables);
-    if (!isTrial || (this.#options.minUptime === undefined && this.#health === null)) {
+    if (!this.#isService) {
       this.#adopt(first);
     }
-    if (isTrial) {
-      await this.#awaitUptime(first, variables, "its start").catch(async (error: unknown) => {
+    await this.#awaitUptime(first, variables, loading, "its start").catch(
+      async (error: unknown) => {
         await restore?.();
         throw error;
-      });
-      this.#adopt(first);
-    }
+      },
+    );
+    this.#adopt(first);
   }
 
   async #restart(
     old: RunningCommand,
     variables: NodeJS.ProcessEnv,
     restore: Restore,
+    loading: Loading,
   ): Promise<void> {
     this.#checkNotStopping();
     this.#running = null;
@@ -229,7 +231,7 @@ class Supervisor {
     await old.exit;
     try {
       const next = this.#start(variables);
-      await this.#awaitUptime(next, variables, "its restart");
+      await this.#awaitUptime(next, variables, loading, "its restart");
       this.#reject = null;
       this.#adopt(next);
       await (this.#isStopping ? next.exit : null);
@@ -239,21 +241,24 @@ class Supervisor {
     }
   }
 
-  /** Rejects if the command fails or does not become healthy. It has then exited. */
+  /** Rejects if the command fails, does not become healthy or is superseded. It has then exited. */
   async #awaitUptime(
     running: RunningCommand,
     variables: NodeJS.ProcessEnv,
+    loading: Loading,
     since: string,
   ): Promise<void> {
-    const uptime = within(running.exit, this.#options.minUptime ?? MIN_UPTIME_MS, 0);
+    const { minUptime = MIN_UPTIME_MS } = loading.isRevert === true ? {} : this.#options;
+    const uptime = within(running.exit, minUptime, 0);
     // The wait for the health check also reports a failed start.
     uptime.catch(ignore);
-    const early = await this.#awaitHealth(running, variables).catch(async (error: unknown) => {
-      running.stop(this.#options.killTimeout);
-      await running.exit;
-      throw error;
-    });
-    const code = early ?? (await uptime);
+    const code = await this.#awaitChecks(running, variables, loading, uptime).catch(
+      async (error: unknown) => {
+        running.stop(this.#options.killTimeout);
+        await running.exit;
+        throw error;
+      },
+    );
     if (code !== 0) {
       // A command that was told to stop has not failed.
       const Failure = this.#isInterrupted ? Error : LastingRejection;
@@ -261,23 +266,33 @@ class Supervisor {
     }
   }
 
-  /** Resolves with the exit code if the command exits before its health check passes. */
-  async #awaitHealth(
+  /** Resolves with the exit code if the command exits before its health check passes, and otherwise with `uptime`. */
+  async #awaitChecks(
     running: RunningCommand,
     variables: NodeJS.ProcessEnv,
-  ): Promise<number | null> {
-    if (this.#health === null || this.#isReverting) {
-      return null;
-    }
+    { isRevert = false, superseded }: Loading,
+    uptime: Promise<number> | 0,
+  ): Promise<number> {
     const checking = new AbortController();
-    const result = await Promise.race([
-      running.exit,
-      this.#health.untilHealthy(variables, checking.signal),
-    ]).finally(() => checking.abort());
-    if (typeof result === "string") {
-      throw new LastingRejection(result, "DT_KV_SETTINGS_UNHEALTHY");
+    const check = async (): Promise<number> => {
+      const health = isRevert ? null : this.#health?.untilHealthy(variables, checking.signal);
+      const result = await (health ? Promise.race([running.exit, health]) : null);
+      if (typeof result === "string") {
+        throw new LastingRejection(result, "DT_KV_SETTINGS_UNHEALTHY");
+      }
+      return result ?? uptime;
+    };
+    const ends = [check()];
+    if (this.#isService && superseded !== undefined) {
+      ends.push(
+        superseded.then(() => Promise.reject(new Superseded("another release was assigned"))),
+      );
     }
-    return result;
+    try {
+      return await Promise.race(ends);
+    } finally {
+      checking.abort();
+    }
   }
 
   async #revert(restore: Restore): Promise<void> {

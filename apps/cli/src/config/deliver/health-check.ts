@@ -1,7 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import { get as getSecure } from "node:https";
+import { finished } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import { errorCodeOf } from "@dt/codec/internal";
+import { within } from "@dt/cluster/internal";
+import { errorCodeOf, ignore } from "@dt/codec/internal";
 import type { Wave } from "@dt/kv/internal";
 import { formatTime } from "../../amount.ts";
 import { send } from "../../running-command.ts";
@@ -9,6 +13,8 @@ import type { Terminal } from "../../terminal.ts";
 
 /** A running command is unhealthy after this many failed checks in a row. */
 const FAILURES = 3;
+/** How long a check reads the body, so that the server does not write to a closed connection. */
+const BODY_MS = 100;
 
 export interface HealthOptions {
   readonly healthUrl?: string;
@@ -88,18 +94,27 @@ export class HealthCheck {
         ? await runCheck(healthCmd, { ...process.env, ...this.#terminal.env, ...variables }, signal)
         : await requestCheck(healthUrl, signal);
     } catch (error) {
-      const cause = (error as Error).cause ?? error;
       return late.aborted
         ? `no result within ${formatTime(healthTimeout)}`
-        : (errorCodeOf(cause) ?? "the request failed");
+        : (errorCodeOf(error) ?? "the request failed");
     }
   }
 }
 
-async function requestCheck(url: string, signal: AbortSignal): Promise<string | null> {
-  const { status, body } = await fetch(url, { redirect: "manual", signal });
-  await body?.cancel();
-  return status < 400 ? null : `HTTP ${status}`;
+/** Each check has its own connection and closes it, because an idle one blocks a single-threaded server. */
+async function requestCheck(text: string, signal: AbortSignal): Promise<string | null> {
+  const url = new URL(text);
+  const request = (url.protocol === "https:" ? getSecure : get)(url, { agent: false, signal });
+  try {
+    const [response] = (await once(request.on("error", ignore), "response", { signal })) as [
+      IncomingMessage,
+    ];
+    await within(finished(response.resume()).catch(ignore), BODY_MS, undefined);
+    const { statusCode = 0 } = response;
+    return statusCode < 400 ? null : `HTTP ${statusCode}`;
+  } finally {
+    request.destroy();
+  }
 }
 
 async function runCheck(

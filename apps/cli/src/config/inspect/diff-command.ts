@@ -4,6 +4,7 @@ import type { CliContext } from "../../cli-context.ts";
 import type { ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { print, type Terminal } from "../../terminal.ts";
+import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { changeJson, describeValues } from "../release-text.ts";
 import { exists, readReleases, warnOfNoRelease } from "../with-releases.ts";
 
@@ -32,6 +33,7 @@ export async function diffReleases(
         ? (await releases.release(version)).values
         : ((version === "draft" ? seen.values : seen.base?.values) ?? new Map());
     const differences = diffValues(await read(from), await read(to));
+    warnOfDeniedMarks(context.terminal, options.reveal || differences.length === 0 ? [] : [seen]);
     return maskChanges(differences, options.reveal ? [] : secretsOf(seen));
   });
   await printChanges(context.terminal, changes, options.output);

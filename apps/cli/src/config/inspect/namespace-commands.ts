@@ -101,7 +101,7 @@ export async function showValues(
   const isForProgram = options.output === "json" || single instanceof Buffer;
   const hidden = options.reveal
     ? new Set<string>()
-    : hiddenKeys(terminal, [...selected.keys()], [seen], isForProgram);
+    : hiddenKeys(context, [...selected.keys()], [seen], isForProgram);
   const shown = [...maskValues(selected, hidden)];
   if (key !== "" && shown.length === 0) {
     throw new CliError({ code: "DT_CLI_NOT_FOUND", key: `${key} in namespace ${namespace}` });

@@ -83,8 +83,9 @@ function instanceRow(instance: RunningInstance | KvError): string[] {
   if (instance instanceof KvError) {
     return ["-", "-", "-", "-", "-", printable(instance.message)];
   }
-  const { addresses, due, id, labels, problem, release, timeMs } = instance;
-  const isLate = release !== due;
+  const { addresses, due, id, labels, problem, release, starting, timeMs } = instance;
+  const running = starting === undefined ? release || "none" : `starting ${starting}`;
+  const isLate = (starting ?? release) !== due;
   return [
     printable(id),
     printable(addresses[0] ?? ""),
@@ -93,7 +94,7 @@ function instanceRow(instance: RunningInstance | KvError): string[] {
         .map((pair) => pair.join("="))
         .join(" "),
     ),
-    `${release === 0 ? "none" : release}${isLate ? `, not ${due === 0 ? "none" : due}` : ""}`,
+    `${running}${isLate ? `, not ${due === 0 ? "none" : due}` : ""}`,
     new Date(timeMs).toISOString(),
     printable(problem ?? ""),
   ];

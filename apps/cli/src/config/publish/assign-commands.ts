@@ -14,6 +14,7 @@ import { formatJson, type OutputFormat } from "../../output.ts";
 import { print, warn, type Terminal } from "../../terminal.ts";
 import { audiencesJson, printPreview } from "./preview-text.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
+import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { authorOf } from "./author.ts";
 import { describeAssignment, describeTarget } from "../release-text.ts";
 import { followRollout, ROLLOUT_WARNING, rollingOf } from "../rollouts/rolling-command.ts";
@@ -151,6 +152,7 @@ async function assign(
   const preview = await readReleases(context, namespace, options, (releases) =>
     releases.preview(seen, next, options),
   );
+  warnOfDeniedMarks(terminal, options.reveal ? [] : [seen]);
   // A second rollout is rejected, and ends nothing.
   const isRollout = options.rolling === true && next.release !== seen.current?.release;
   await printPreview(

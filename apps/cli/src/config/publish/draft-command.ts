@@ -5,6 +5,7 @@ import { withTree, withTreeToRead } from "../../client/connect.ts";
 import { readInput } from "../../input.ts";
 import type { OutputFormat } from "../../output.ts";
 import { print } from "../../terminal.ts";
+import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { printChanges } from "../inspect/diff-command.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
 import { usageError } from "../../cli-error.ts";
@@ -25,6 +26,7 @@ export async function changeDraft(
   options: DraftOptions,
 ): Promise<void> {
   const { terminal } = context;
+  context.namespace = namespace;
   const edits = await editsOf(context, changes, options);
   const { author } = edits.length === 0 ? { author: "" } : await authorOf(context, options);
   const change = async (releases: Releases): Promise<ReleaseState> => {
@@ -40,6 +42,7 @@ export async function changeDraft(
   const connect = isRead ? withTreeToRead : withTree;
   const seen = await connect(context, options, (tree) => change(new Releases(tree, namespace)));
   const differences = diffValues(seen.base?.values ?? new Map(), seen.values);
+  warnOfDeniedMarks(terminal, options.reveal || differences.length === 0 ? [] : [seen]);
   await printChanges(
     terminal,
     maskChanges(differences, options.reveal ? [] : secretsOf(seen)),

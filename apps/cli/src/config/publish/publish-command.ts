@@ -29,6 +29,7 @@ import { print, printable, warn, type Terminal } from "../../terminal.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
 import { readDocuments, type DocumentOptions, type Documents } from "./documents.ts";
 import { audiencesJson, listNames, printPreview } from "./preview-text.ts";
+import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { changeJson, describeTarget } from "../release-text.ts";
 import {
   followRollout,
@@ -187,7 +188,9 @@ export async function publishPlans(
   const isJson = options.output === "json";
   const rolling = rollingOf(options);
   const changed = plans.filter(({ changes }) => changes.length > 0);
+  warnOfDeniedMarks(terminal, options.reveal ? [] : changed.map(({ seen }) => seen));
   for (const { namespace, preview, lost } of changed) {
+    context.namespace = namespace;
     const stream = isJson ? terminal.stderr : terminal.stdout;
     await print(stream, isNamed ? `${printable(namespace)}:\n` : "");
     await printPreview(terminal, stream, preview);
@@ -213,6 +216,7 @@ export async function publishPlans(
   for (const batch of isPublishing
     ? inTransactions(await prepare(context, changed, options))
     : []) {
+    context.namespace = batch.length === 1 ? (batch[0]?.namespace ?? null) : null;
     await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
       commitChanges(tree, batch),
     );
@@ -269,6 +273,7 @@ async function prepare(
   };
   const pending = [];
   for (const { namespace, seen, values, only, secrets } of plans) {
+    context.namespace = namespace;
     pending.push(
       await withTreeToRead(context, options, (tree) =>
         new Releases(tree, namespace).prepare(seen, values, { ...note, only, secrets }),

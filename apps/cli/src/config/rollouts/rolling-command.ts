@@ -54,6 +54,10 @@ export async function showRollout(
   }
   if (options.wait && rollout !== undefined) {
     rollout = await followRollout(context, namespace, rollout.release, options);
+  } else {
+    toleratedIn(rollout).forEach((text) =>
+      warn(context.terminal.stderr, `dt: ${printable(text)}\n`),
+    );
   }
   const text =
     rollout === undefined ? "the last change was not a rolling release" : describe(rollout);
@@ -96,6 +100,7 @@ export function followRollout(
   release: number,
   options: ConnectOptions,
 ): Promise<Rollout | undefined> {
+  context.namespace = namespace;
   const said = new Set<string>();
   const say = (text: string): void => {
     if (!said.has(text)) {
@@ -112,6 +117,7 @@ export function followRollout(
         return readLast(tree, namespace);
       });
       const rollout = change?.rollout?.release === release ? change.rollout : undefined;
+      toleratedIn(rollout).forEach(say);
       if (rollout?.state === "failed") {
         throw new CliError({
           code: "DT_CLI_ROLLOUT",
@@ -134,6 +140,12 @@ export function followRollout(
     }
   };
   return withLastingTree(context, options, follow, { isRead: true });
+}
+
+function toleratedIn(rollout: Rollout | undefined): string[] {
+  return (
+    rollout?.tolerated?.map((failure) => `warning: tolerated by --max-failures: ${failure}`) ?? []
+  );
 }
 
 async function readLast(tree: KvClient, namespace: string): Promise<ReleaseChange | null> {

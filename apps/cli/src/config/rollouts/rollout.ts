@@ -34,6 +34,7 @@ export async function awaitRollout(
   if (!options.wait || options.dryRun) {
     return;
   }
+  context.namespace = rollout.namespace;
   const endMs = performance.now() + options.waitTimeout;
   const awaited = new Set<string>();
   const unloaded = (reason: string, late: readonly RunningInstance[]): CliError => {
@@ -108,9 +109,12 @@ async function readSelected(
 function failure(reason: string, late: readonly RunningInstance[] = []): CliError {
   const instances = late
     .toSorted((a, b) => Number(b.status === "rejected") - Number(a.status === "rejected"))
-    .map(({ id, due, release, status, problem }) => {
-      const what =
-        status === "rejected" ? `rejected release ${due}` : `still runs ${releaseName(release)}`;
+    .map(({ id, due, release, starting, status, problem }) => {
+      const running =
+        starting === undefined
+          ? `still runs ${releaseName(release)}`
+          : `is still starting release ${starting}`;
+      const what = status === "rejected" ? `rejected release ${due}` : running;
       return printable(`${id} ${what}${problem === null ? "" : `: ${problem}`}`);
     });
   return new CliError({ code: "DT_CLI_ROLLOUT", reason, instances });

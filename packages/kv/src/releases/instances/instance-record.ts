@@ -15,6 +15,8 @@ const RETRY_MS = 3000;
 /** The release that an instance runs, and why it does not run its assigned release. */
 export interface Running {
   readonly release: number;
+  /** See `InstanceReport`. */
+  readonly starting?: number;
   readonly problem: string | null;
   /** The release that failed to load, or 0. */
   readonly rejected: number;

@@ -69,6 +69,7 @@ export interface ReleaseChange extends Assignment {
   readonly kind: "publish" | "gray" | "rollback" | "promote";
   /** The newest release at the time of this change. */
   readonly newest: number;
+  /** For the rollback of a failed rollout, this is `automatic`, and `onBehalfOf` is the author of the rollout. */
   readonly author: string;
   /** An unverified name that the author gave, such as the person who started a pipeline. */
   readonly onBehalfOf?: string | undefined;
@@ -82,6 +83,8 @@ export interface ReleaseChange extends Assignment {
 export interface InstanceReport extends Instance {
   /** The release in use, or 0 for none. */
   readonly release: number;
+  /** The release with which `dt config exec` is restarting its command. `release` is 0 until the command has passed its checks. */
+  readonly starting?: number | undefined;
   /** Why the instance does not run its assigned release, or null. */
   readonly problem: string | null;
   /** The release that the instance failed to load, or 0. Earlier versions omit it. */
@@ -140,6 +143,7 @@ const ROLLOUT: Shape<Rollout> = {
   maxFailures: isCount,
   stopped: optional(isCount),
   problems: isTexts,
+  tolerated: optional(isTexts),
 };
 const CHANGE: Shape<ReleaseChange> = {
   ...NOTE,
@@ -157,6 +161,7 @@ const INSTANCE: Shape<InstanceReport> = {
   labels: isLabels,
   release: isCount,
   problem: (value) => value === null || isText(value),
+  starting: optional(isCount),
   rejected: optional(isCount),
   health: optional(isText),
   formats: optional(isTexts),

@@ -53,6 +53,8 @@ export interface ReleaseState {
    * a label. They are masked here too, and are never stored here. A namespace that the client may not read adds none.
    */
   readonly relatedSecrets?: readonly string[] | undefined;
+  /** Set if the client may not read the secret keys of `application`. It then cannot tell whether that namespace exists either. */
+  readonly isSharedDenied?: boolean | undefined;
   /** Mod revisions of the `current`, `draft` and `policy` keys, or 0 if absent. */
   readonly currentRevision: number;
   readonly draftRevision: number;

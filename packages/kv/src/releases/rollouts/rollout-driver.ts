@@ -119,13 +119,15 @@ export class RolloutDriver {
     );
     const census = takeCensus(members, observed);
     const running = followersOf(listed.map(({ instance }) => instance));
+    const advance = (stopped?: number): RollingAssignment =>
+      withTolerated(nextWave(keys.namespace, current, rollout, running, stopped), members, census);
     const problems = problemsOf(rollout, members, census, this.#nowMs() - observed.startMs);
     if (problems.length > 0) {
       const hasOthers = running.some(({ due }) => due !== rollout.release);
       const stopped = (rollout.stopped ?? 0) + Math.max(0, rollout.instances - census.alive.size);
       const next =
         hasOthers && lacksEvidence(rollout, census)
-          ? nextWave(keys.namespace, current, rollout, running, stopped)
+          ? advance(stopped)
           : failRollout(current, rollout, problems);
       return this.#commit(current, observed, next);
     }
@@ -133,7 +135,7 @@ export class RolloutDriver {
       observed.dueMs = null;
       return current;
     }
-    return this.#commit(current, observed, nextWave(keys.namespace, current, rollout, running));
+    return this.#commit(current, observed, advance());
   }
 
   /** The record of a crashed instance remains until it expires, so only a later renewal of its lease proves its health. */
@@ -186,21 +188,34 @@ export class RolloutDriver {
     observed: Observed,
     next: RollingAssignment,
   ): Promise<ReleaseChange> {
-    const { release, state, wave, waves, problems } = next.rollout as Rollout;
+    const { release, state, wave, waves, problems, tolerated } = next.rollout as Rollout;
     observed.dueMs ??= this.#nowMs();
     const standbyMs = state === "failed" ? STANDBY_ROLLBACK_MS : STANDBY_MS;
     if (this.#isStandby && this.#nowMs() - observed.dueMs < standbyMs) {
       return current;
     }
+    const result =
+      tolerated === undefined
+        ? "all waves were healthy"
+        : `all waves passed, with tolerated failures: ${tolerated.join("; ")}`;
     const [kind, comment] = (
       {
         running: ["gray", `wave ${wave} of ${waves.length}`],
-        done: ["promote", "all waves were healthy"],
+        done: ["promote", result],
         failed: ["rollback", `release ${release} failed in wave ${wave}: ${problems[0]}`],
       } as const
     )[state];
     const number = current.change + 1;
-    const change = { ...current, ...next, change: number, kind, comment, timeMs: Date.now() };
+    const by = state === "failed" && { author: "automatic", onBehalfOf: current.author };
+    const change = {
+      ...current,
+      ...next,
+      ...by,
+      change: number,
+      kind,
+      comment,
+      timeMs: Date.now(),
+    };
     const value = toRecord(change);
     const { isSuccess } = await this.#kv.txn({
       compare: [{ key: this.#keys.current, modRevision: observed.revision }],
@@ -250,9 +265,10 @@ function lacksEvidence(rollout: Rollout, { rejected, looping, loaded }: Census):
 function problemsOf(
   rollout: Rollout,
   members: readonly Member[],
-  { rejected, looping, alive, loaded, gone }: Census,
+  census: Census,
   elapsedMs: number,
 ): string[] {
+  const { rejected, looping, alive, loaded } = census;
   const needed = neededBy(rollout);
   let problems: string[] = [];
   const failed = new Set([...rejected, ...looping]).size;
@@ -262,13 +278,7 @@ function problemsOf(
       total <= toleratedBy(rollout)
         ? "; a wave needs one healthy instance, however many failures are allowed"
         : "";
-    problems = [
-      ...members
-        .filter(({ instance }) => instance.status === "rejected")
-        .map(({ instance }) => `${instance.id} rejected the release: ${instance.problem}`),
-      ...[...looping].map((id) => `${id} keeps restarting`),
-      ...gone.map((id) => `${id} stopped or restarted`),
-    ].slice(0, MAX_PROBLEMS - 1);
+    problems = failuresOf(members, census).slice(0, MAX_PROBLEMS - 1);
     problems.push(`${alive.size} of ${total} instances of the wave remain${rule}`);
   } else if (loaded.size < needed && elapsedMs > rollout.timeoutMs) {
     problems = [...alive]
@@ -280,6 +290,43 @@ function problemsOf(
       .map(({ instance }) => `${instance.id} did not pass its health check in time`);
     problems = problems.length > 0 ? problems : ["the instances of the wave keep restarting"];
   }
+  return bounded(problems);
+}
+
+function failuresOf(members: readonly Member[], { looping, gone }: Census): string[] {
+  return [
+    ...members
+      .filter(({ instance }) => instance.status === "rejected")
+      .map(({ instance }) => `${instance.id} rejected the release: ${instance.problem}`),
+    ...[...looping].map((id) => `${id} keeps restarting`),
+    ...gone.map((id) => `${id} stopped or restarted`),
+  ];
+}
+
+/** Adds the failures of a wave that ends. A late or unhealthy instance can still recover, so it counts only in the last wave. */
+function withTolerated(
+  next: RollingAssignment,
+  members: readonly Member[],
+  census: Census,
+): RollingAssignment {
+  const rollout = next.rollout as Rollout;
+  const unproven = members.flatMap(({ instance: { id, health } }) => {
+    if (rollout.state !== "done" || !census.alive.has(id)) {
+      return [];
+    }
+    if (!census.loaded.has(id)) {
+      return `${id} had not loaded the release`;
+    }
+    return health === "failing" ? `${id} failed its health check` : [];
+  });
+  const found = bounded([...failuresOf(members, census), ...unproven]);
+  const tolerated = bounded([...new Set([...(rollout.tolerated ?? []), ...found])]);
+  return rollout.maxFailures === 0 || tolerated.length === 0
+    ? next
+    : { ...next, rollout: { ...rollout, tolerated } };
+}
+
+function bounded(problems: readonly string[]): string[] {
   return problems
     .slice(0, MAX_PROBLEMS)
     .map((problem) => problem.slice(0, MAX_PROBLEM_CHARACTERS).toWellFormed());

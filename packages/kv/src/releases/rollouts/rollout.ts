@@ -41,6 +41,8 @@ export interface Rollout {
   readonly stopped?: number | undefined;
   /** Why the rollout failed. */
   readonly problems: readonly string[];
+  /** The first failures of instances that `maxFailures` has allowed. Earlier versions omit it. */
+  readonly tolerated?: readonly string[] | undefined;
 }
 
 export interface RollingAssignment extends Assignment {

@@ -12,21 +12,37 @@ const UNUSABLE = new Set(["DT_KV_DENIED", "DT_KV_RELEASE_DAMAGED", "DT_KV_KEY_TO
 /** Spring's name for the settings that all applications share. */
 export const SHARED = "application";
 
+interface OtherSecrets {
+  readonly ofParent: readonly string[];
+  readonly related: readonly string[];
+  readonly isSharedDenied: boolean;
+}
+
 /** Returns the secret keys of the parent namespace, and those of the related namespaces. One that cannot be read has none. */
 export async function otherSecrets(
   kv: KvClient,
   { namespace, parent }: ReleaseKeys,
-): Promise<{ readonly ofParent: readonly string[]; readonly related: readonly string[] }> {
+): Promise<OtherSecrets> {
+  let isSharedDenied = false;
   const read = async (name: string): Promise<readonly string[]> => {
     const { policy } = new ReleaseKeys(name);
-    return readPolicy(policy, await kv.get(policy)).secrets;
+    const node = await kv.get(policy).catch((error: unknown) => {
+      isSharedDenied ||=
+        name === SHARED && error instanceof KvError && error.code === "DT_KV_DENIED";
+      throw error;
+    });
+    return readPolicy(policy, node).secrets;
   };
   const names = relatedTo(namespace).filter((name) => name !== parent?.namespace);
   const [ofParent, ...related] = await Promise.all([
     parent === null ? null : read(parent.namespace).catch(unlessUnusable),
     ...names.map((name) => read(name).catch(unlessUnusable)),
   ]);
-  return { ofParent: ofParent ?? [], related: related.flatMap((secrets) => secrets ?? []) };
+  return {
+    ofParent: ofParent ?? [],
+    related: related.flatMap((secrets) => secrets ?? []),
+    isSharedDenied,
+  };
 }
 
 /** A namespace is `[LABEL/]APPLICATION[/PROFILE]`. Its name does not tell whether it has a profile, so both readings count. */
