@@ -37,6 +37,26 @@ interface Kept {
 }
 
 describe("a size class", () => {
+  it("gives a slab to another class once all its records are released, and not before", () => {
+    const space = new RecordSpace();
+    const value = bytesOf(4000);
+    const nodes = Array.from({ length: 1024 }, () => createdNode(space, value));
+    const [emptied, kept] = new Set(
+      nodes.map((node) => node.recordBuf).filter((slab) => slab.length === 1 << 20),
+    );
+    const survivor = nodes.find((node) => node.recordBuf === kept);
+    nodes.filter((node) => node !== survivor).forEach((node) => free(space, node));
+    const other = bytesOf(3000, 1);
+    const slabs = new Set(Array.from({ length: 2048 }, () => createdNode(space, other).recordBuf));
+    expect([slabs.has(emptied as Buffer), slabs.has(kept as Buffer)]).toEqual([true, false]);
+    const again = Array.from(
+      { length: 1024 },
+      () => createdNode(space, bytesOf(4000, 2)).recordBuf,
+    );
+    expect(again.includes(emptied as Buffer)).toBe(false);
+    expect(survivor?.copyValue()).toEqual(value);
+  });
+
   it("fits its records and wastes at most an eighth or 15 bytes", () => {
     for (let length = 1; length <= MAX_SLOT_BYTES; length++) {
       const bytes = classBytes(classOf(length));

@@ -5,7 +5,7 @@
 //
 // Costs:
 // - A record is valid only until the history discards it, so readers must copy it immediately.
-// - Slabs are never freed. If value sizes shift permanently, the slots of the old class stay unused.
+// - A slab is freed only when all its slots are free. Records never move, so a few of them can keep a slab.
 //
 // Rejected alternatives:
 // - One buffer per value has the slowest puts and wastes memory.
@@ -25,7 +25,7 @@ import {
 const SLAB_BYTES = 1 << 20;
 const SHARED_MIN_BYTES = 16 << 10;
 /** Larger records get their own buffer. */
-export const SLOT_MAX_BYTES = 4096;
+const SLOT_MAX_BYTES = 4096;
 /** Size classes are 16 bytes apart up to this size. Above it, the step is an eighth of the next lower power of two. */
 const FINE_MAX_BYTES = 512;
 const OWN_BUFFER = -1;
@@ -39,7 +39,6 @@ const LOOP_MAX_BYTES = 48;
 /**
  * Allocates the records of one tree outside the V8 heap. Each slab is divided into slots of one
  * size class. Records are immutable, and a released slot is reused by the next record of its class.
- * Slabs are never freed. See docs/internals/decisions.md.
  */
 export class RecordSpace {
   readonly #classes: (SizeClass | undefined)[] = [];
@@ -126,6 +125,12 @@ export class RecordSpace {
   }
 }
 
+/** A slab and the offsets of its released slots. */
+interface FreeSlots {
+  readonly slab: Buffer;
+  readonly starts: number[];
+}
+
 /** The slabs for records of one size. */
 class SizeClass {
   readonly #slotBytes: number;
@@ -133,10 +138,9 @@ class SizeClass {
   #nextSlabBytes: number;
   /** The offset of the next unused slot in the slab. */
   #next = 0;
-  /** The length of both free lists, cached so that they are not touched while empty. */
-  #freeCount = 0;
-  readonly #freeSlabs: Buffer[] = [];
-  readonly #freeStarts: number[] = [];
+  readonly #bySlab = new Map<Buffer, FreeSlots>();
+  /** The slabs that have a released slot. */
+  readonly #reusable: FreeSlots[] = [];
 
   constructor(slotBytes: number) {
     this.#slotBytes = slotBytes;
@@ -144,14 +148,18 @@ class SizeClass {
   }
 
   take(node: RecordHolder): void {
-    if (this.#freeCount > 0) {
-      this.#freeCount--;
-      node.recordBuf = this.#freeSlabs.pop() as Buffer;
-      node.recordStart = this.#freeStarts.pop() as number;
+    if (this.#reusable.length > 0) {
+      const { slab, starts } = this.#reusable.at(-1) as FreeSlots;
+      node.recordBuf = slab;
+      node.recordStart = starts.pop() as number;
+      if (starts.length === 0) {
+        this.#reusable.pop();
+      }
       return;
     }
     if (this.#next + this.#slotBytes > this.#slab.length) {
       this.#slab = makeSlab(this.#nextSlabBytes);
+      this.#bySlab.set(this.#slab, { slab: this.#slab, starts: [] });
       this.#nextSlabBytes = Math.min(SLAB_BYTES, this.#nextSlabBytes * 2);
       this.#next = 0;
     }
@@ -161,17 +169,35 @@ class SizeClass {
   }
 
   release(slab: Buffer, start: number): void {
-    this.#freeCount++;
-    this.#freeSlabs.push(slab);
-    this.#freeStarts.push(start);
+    const free = this.#bySlab.get(slab);
+    if (free === undefined) {
+      return; // The record belongs to a tree that a snapshot has replaced.
+    }
+    const count = free.starts.push(start);
+    if (count === 1) {
+      this.#reusable.push(free);
+    } else if ((count + 1) * this.#slotBytes > SLAB_BYTES && slab !== this.#slab) {
+      this.#bySlab.delete(slab);
+      this.#reusable.splice(this.#reusable.lastIndexOf(free), 1);
+      EMPTY_SLABS.push(new WeakRef(slab));
+    }
   }
 }
 
+/** Full-size slabs without records. They cause no collection, so they must be reused until one happens. */
+const EMPTY_SLABS: WeakRef<Buffer>[] = [];
+
 /**
  * Large slabs use shared memory, which V8 does not count as external memory. Other buffers trigger a
- * full heap marking for every 64 MB allocated, although a slab never becomes garbage.
+ * full heap marking for every 64 MB allocated, although few slabs become garbage.
  */
 function makeSlab(bytes: number): Buffer {
+  while (bytes === SLAB_BYTES && EMPTY_SLABS.length > 0) {
+    const slab = EMPTY_SLABS.pop()?.deref();
+    if (slab !== undefined) {
+      return slab;
+    }
+  }
   return bytes < SHARED_MIN_BYTES
     ? Buffer.allocUnsafeSlow(bytes)
     : Buffer.from(new SharedArrayBuffer(bytes));

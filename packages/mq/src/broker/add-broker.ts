@@ -33,24 +33,26 @@ export function addBroker(node: OpenNode): Broker {
     () => !reserve.isTouched,
     () => reserve.spareBytes,
   );
+  const { guard } = node;
+  auditPartition(node, partitions.handlers, topics);
+  guardTopic(partitions.handlers, guard, topics);
+  requireCurrentAcl(partitions.handlers, guard);
   addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
   addSchedules(node, topics);
   auditSchedules(node);
-  const coordinator: GroupKind = (_, __, { guard }): GroupParts => {
-    const parts = coordinatorParts(topics, guard === null ? null : groupGuard(guard));
+  const coordinator: GroupKind = (): GroupParts => {
+    const parts = coordinatorParts(topics, groupGuard(guard));
     return {
       ...parts,
       commands: (table, group: Parameters<typeof parts.commands>[1]) => {
         parts.commands(table, group);
         auditCoordinator(node, table);
-        if (guard !== null) {
-          requireCurrentAcl(table, guard);
-        }
+        requireCurrentAcl(table, guard);
       },
       options: COORDINATOR_OPTIONS,
     };
   };
-  const partition: GroupKind = (groupId, _, { guard }): GroupParts => {
+  const partition: GroupKind = (groupId): GroupParts => {
     let log: { roll(): void } | null = null;
     const parts = partitions.parts(() => topics.optionsOf(groupId), {
       confirmOptions: () =>
@@ -58,7 +60,7 @@ export function addBroker(node: OpenNode): Broker {
           node.configGroup.read({ ready: resolve, fail: reject }, true);
         }),
       mayRead: (request) =>
-        guard?.isOn !== true ||
+        !guard.isOn ||
         (guard.isCurrent(request, false) &&
           guard.allowsTopic(request.connection.peer, "read", topics.nameOf(groupId))),
       rollLog: () => log?.roll(),
@@ -70,14 +72,6 @@ export function addBroker(node: OpenNode): Broker {
     });
     return {
       ...parts,
-      commands: (table, group: Parameters<typeof parts.commands>[1]) => {
-        parts.commands(table, group);
-        auditPartition(node, table, topics);
-        if (guard !== null) {
-          guardTopic(table, guard, topics);
-          requireCurrentAcl(table, guard);
-        }
-      },
       onLog: (opened) => void (log = opened),
       onStopped: (_reason) => partitions.forgetStopped(groupId),
       options: PARTITION_OPTIONS,

@@ -9,7 +9,7 @@ import type { GroupGuard } from "../group/group-permissions.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
 /** The permission that each command of a partition requires. */
-const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Permission])[] = [
+const REQUIRED_PERMISSIONS: ReadonlyMap<number, Permission> = new Map([
   [MqCommand.produce, "write"],
   [MqCommand.resumeProduce, "write"],
   [MqCommand.trim, "admin"],
@@ -29,7 +29,7 @@ const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Per
   [MqCommand.inspectQueue, "read"],
   [MqCommand.changeJobs, "write"],
   [MqCommand.manageQueue, "admin"],
-];
+]);
 
 /** How a denial names the commands that require `admin`. */
 const ACTIONS: ReadonlyMap<number, string> = new Map([
@@ -41,41 +41,49 @@ const ACTIONS: ReadonlyMap<number, string> = new Map([
 
 /** Makes the handlers of a partition or a coordinator reject requests while the node's permissions may be outdated. */
 export function requireCurrentAcl(table: CommandTable, guard: AclGuard): void {
+  wrapHandlers(
+    table,
+    (handler) => (request, body, start, end) =>
+      guard.isCurrent(request, false)
+        ? handler(request, body, start, end)
+        : request.reject(outdatedPermissions()),
+  );
+}
+
+/** Wraps the handlers of partitions in permission checks for their topics. Throws for a command without a listed permission. */
+export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
+  wrapHandlers(table, (handler, command) => {
+    const permission = REQUIRED_PERMISSIONS.get(command);
+    if (permission === undefined) {
+      throw new Error(`no permission is listed for command ${command} of a partition`);
+    }
+    return (request, body, start, end) => {
+      if (!guard.isOn) {
+        return handler(request, body, start, end);
+      }
+      // One fetch request can cover many partitions.
+      const parts = command === MqCommand.fetch ? readFetch(body, start, end)?.parts : undefined;
+      for (const { groupId } of parts ?? [request]) {
+        const topic = topics.nameOf(groupId);
+        if (!guard.allowsTopic(request.connection.peer, permission, topic)) {
+          const action = ACTIONS.get(command) ?? permission;
+          return deny(request, `${action} the topic ${JSON.stringify(topic)}`, permission);
+        }
+      }
+      return handler(request, body, start, end);
+    };
+  });
+}
+
+function wrapHandlers(
+  table: CommandTable,
+  wrap: (handler: Handler, command: number) => Handler,
+): void {
   for (const command of Object.values(MqCommand)) {
     const handler = table.find(command);
     if (handler !== null) {
       table.off(command);
-      table.on(command, (request, body, start, end) =>
-        guard.isCurrent(request, false)
-          ? handler(request, body, start, end)
-          : request.reject(outdatedPermissions()),
-      );
-    }
-  }
-}
-
-/** Wraps the command handlers of a partition in permission checks for its topic. */
-export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
-  for (const [command, permission] of REQUIRED_PERMISSIONS) {
-    const handler = table.find(command);
-    if (handler !== null) {
-      const guarded: Handler = (request, body, start, end) => {
-        if (!guard.isOn) {
-          return handler(request, body, start, end);
-        }
-        // One fetch request can cover many partitions.
-        const parts = command === MqCommand.fetch ? readFetch(body, start, end)?.parts : undefined;
-        for (const { groupId } of parts ?? [request]) {
-          const topic = topics.nameOf(groupId);
-          if (!guard.allowsTopic(request.connection.peer, permission, topic)) {
-            const action = ACTIONS.get(command) ?? permission;
-            return deny(request, `${action} the topic ${JSON.stringify(topic)}`, permission);
-          }
-        }
-        return handler(request, body, start, end);
-      };
-      table.off(command);
-      table.on(command, guarded);
+      table.on(command, wrap(handler, command));
     }
   }
 }

@@ -1,6 +1,6 @@
-import type { CommandTable } from "@dt/rpc";
+import { CommandTable, type Handler, Status } from "@dt/rpc";
 import { PartitionState } from "../partition/partition-state.ts";
-import { Partition } from "./partition.ts";
+import { Partition, PARTITION_COMMANDS } from "./partition.ts";
 import type { PartitionGroup, PartitionHooks } from "./partition-group.ts";
 import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "./partition-options.ts";
 import { RaftError } from "@dt/raft";
@@ -56,6 +56,8 @@ export interface PartitionParts {
 
 /** Hosts the partitions of one server, so that a consumer can fetch from several of them in one request. */
 export class PartitionHost {
+  /** The handlers that all partitions share. Wrap them before the first partition starts. @internal */
+  readonly handlers: CommandTable = new CommandTable();
   readonly #partitions = new Map<number, Partition>();
   readonly #hasSpace: () => boolean;
   readonly #spareBytes: (() => number | undefined) | undefined;
@@ -71,6 +73,16 @@ export class PartitionHost {
   constructor(hasSpace: () => boolean = () => true, spareBytes?: () => number | undefined) {
     this.#spareBytes = spareBytes;
     this.#hasSpace = hasSpace;
+    for (const command of PARTITION_COMMANDS) {
+      this.handlers.on(command, (request, body, start, end) => {
+        const partition = this.#partitions.get(request.groupId);
+        if (partition === undefined) {
+          request.fail(Status.groupStopped, "DT_RPC_GROUP_STOPPED", "the partition has stopped");
+        } else {
+          partition.serve(command, request, body, start, end, this.#find);
+        }
+      });
+    }
   }
 
   /** Call once per start of a partition's raft group. `options` is called on every use, so the options may change. */
@@ -89,7 +101,9 @@ export class PartitionHost {
         }
         partition = new Partition(group, stateMachine, options, hooks);
         this.#partitions.set(group.groupId, partition);
-        partition.addCommands(table, this.#find);
+        for (const command of PARTITION_COMMANDS) {
+          table.on(command, this.handlers.find(command) as Handler);
+        }
       },
       onLeading: (term) => partition?.onLeading(term),
     };

@@ -1,5 +1,5 @@
 import { failRequest, RaftError } from "@dt/raft";
-import type { CommandTable, IncomingRequest } from "@dt/rpc";
+import type { IncomingRequest } from "@dt/rpc";
 import { readUint64, writeUint64 } from "@dt/codec";
 import { encodeOffset } from "../command/offset.ts";
 import { readFetch } from "../command/fetch.ts";
@@ -25,7 +25,7 @@ import { WorkQueueHandler } from "./work/work-handler.ts";
 /** The interval between retention and compaction checks. */
 const RETENTION_MS = 10_000;
 /** The commands that create a work queue or read its jobs. */
-const JOB_COMMANDS = [
+const JOB_COMMANDS: readonly number[] = [
   MqCommand.take,
   MqCommand.settle,
   MqCommand.awaitWork,
@@ -37,6 +37,19 @@ const JOB_COMMANDS = [
   MqCommand.changeJobs,
   MqCommand.manageQueue,
 ];
+/** The commands that `Partition.serve` accepts. */
+export const PARTITION_COMMANDS: readonly number[] = [
+  MqCommand.produce,
+  MqCommand.resumeProduce,
+  MqCommand.fetch,
+  MqCommand.find,
+  MqCommand.describe,
+  MqCommand.compact,
+  MqCommand.trim,
+  MqCommand.queues,
+  MqCommand.deleteQueue,
+  ...JOB_COMMANDS,
+];
 /** A follower that may lag by more than this serves no fetches. */
 const MAX_AGE_MS = 5000;
 
@@ -47,11 +60,13 @@ export class Partition {
   /** Callbacks waiting for new messages or a change of leadership. Each is called once. */
   readonly waiters = new Set<() => void>();
   readonly #group: PartitionGroup;
+  readonly #logReader: PartitionReader;
   readonly #reader: CompactedReader;
   readonly #compactor: Compactor;
   readonly #hooks: PartitionHooks;
   readonly #producer: ProduceHandler;
-  readonly #work: WorkQueueHandler;
+  /** Created for the first request of a work queue. */
+  #work: WorkQueueHandler | null = null;
   readonly #placeholder: PlaceholderQueue;
   readonly #options: () => PartitionOptions;
   #isLeading = false;
@@ -72,12 +87,11 @@ export class Partition {
     this.#group = group;
     this.#options = options;
     this.#hooks = hooks;
-    const reader = new PartitionReader(group, state);
-    this.#reader = new CompactedReader(group, state, reader);
+    this.#logReader = new PartitionReader(group, state);
+    this.#reader = new CompactedReader(group, state, this.#logReader);
     this.#compactor = new Compactor(group, state, this.#reader, options, hooks);
     this.#placeholder = new PlaceholderQueue(group, state, options);
     this.#producer = new ProduceHandler(group, state, options, this.#placeholder, this.#compactor);
-    this.#work = new WorkQueueHandler(this, group, reader, this.#placeholder);
     state.onChange = () => this.#wake();
   }
 
@@ -102,7 +116,8 @@ export class Partition {
     this.#compactor.onLeading(term);
     this.#wake();
     clearInterval(this.#retention ?? undefined);
-    this.#retention = term !== null ? setInterval(this.#cleanUp, RETENTION_MS).unref() : null;
+    this.#retention =
+      term !== null ? setInterval(() => this.#cleanUp(), RETENTION_MS).unref() : null;
   }
 
   /** Handles `produce` for a caller in this process. */
@@ -132,73 +147,66 @@ export class Partition {
     return this.#reader.read(offset, maxBytes);
   }
 
-  /** Registers the client commands. `find` looks up the other partitions on this node. */
-  addCommands(table: CommandTable, find: FindPartition): void {
-    this.#work.addCommands(table);
-    this.#guardJobs(table);
-    table
-      .on(MqCommand.produce, (request, body, start, end) =>
-        this.#producer.produce(new OffsetProposal(request), body, start, end),
-      )
-      .on(MqCommand.resumeProduce, (request, body, start, end) =>
-        this.#producer.produce(new OffsetProposal(request, true), body, start, end),
-      )
-      .on(MqCommand.fetch, (request, body, start, end) => {
+  /** Handles one of the `PARTITION_COMMANDS`. `find` looks up the other partitions on this node. */
+  serve(
+    command: number,
+    request: IncomingRequest,
+    body: Buffer,
+    start: number,
+    end: number,
+    find: FindPartition,
+  ): void {
+    switch (command) {
+      case MqCommand.produce:
+      case MqCommand.resumeProduce: {
+        const waiter = new OffsetProposal(request, command === MqCommand.resumeProduce);
+        return this.#producer.produce(waiter, body, start, end);
+      }
+      case MqCommand.fetch: {
         const wanted = readFetch(body, start, end);
-        if (wanted === null) {
-          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
-        } else {
-          new FetchCall(request, wanted, this, find).run();
-        }
-      })
-      .on(MqCommand.find, (request, body, start, end) => {
+        return wanted === null
+          ? malformed(request)
+          : new FetchCall(request, wanted, this, find).run();
+      }
+      case MqCommand.find: {
         const target = readFind(body, start, end);
-        if (target === null) {
-          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
-        } else {
-          void this.#find(request, target);
-        }
-      })
-      .on(MqCommand.describe, (request) => {
-        const ready = (): void => {
-          const { startOffset, nextOffset, retainedBytes: bytes, messageCount } = this.state;
-          const gaps = messageCount < nextOffset - startOffset ? { messages: messageCount } : {};
-          request.reply(encodeSummary, { startOffset, nextOffset, bytes, ...gaps });
-        };
-        this.#group.read({ ready, fail: (error) => failRequest(request, error) });
-      })
-      .on(MqCommand.compact, (request, body, start, end) => {
-        if (isOffset(body, start, end)) {
-          this.#compact(request, readUint64(body, start));
-        } else {
-          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
-        }
-      })
-      .on(MqCommand.trim, (request, body, start, end) => {
+        return target === null ? malformed(request) : void this.#find(request, target);
+      }
+      case MqCommand.describe:
+        return this.#describe(request);
+      case MqCommand.compact:
+        return isOffset(body, start, end)
+          ? this.#compact(request, readUint64(body, start))
+          : malformed(request);
+      case MqCommand.trim:
         if (!isOffset(body, start, end)) {
-          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
-        } else if (readUint64(body, start) > this.state.nextOffset) {
-          rejectRequest(request, "DT_MQ_OFFSET_AHEAD");
-        } else {
-          this.#group.propose(EntryKind.trim, body, start, end, new OffsetProposal(request));
+          return malformed(request);
         }
-      });
+        return readUint64(body, start) > this.state.nextOffset
+          ? rejectRequest(request, "DT_MQ_OFFSET_AHEAD")
+          : this.#group.propose(EntryKind.trim, body, start, end, new OffsetProposal(request));
+      default:
+        if (this.#excludesJobs() && JOB_COMMANDS.includes(command)) {
+          return rejectRequest(request, "DT_MQ_CLEANUP_POLICY");
+        }
+        this.#work ??= new WorkQueueHandler(this, this.#group, this.#logReader, this.#placeholder);
+        return this.#work.serve(command, request, body, start, end);
+    }
   }
 
   /** Compaction would remove waiting jobs. Queues that predate the cleanup policy keep working, and block compaction. */
-  #guardJobs(table: CommandTable): void {
-    for (const command of JOB_COMMANDS) {
-      const handler = table.find(command);
-      table.off(command);
-      table.on(command, (request, body, start, end) => {
-        const { compacted, queues } = this.state;
-        const isExcluded =
-          queues.all.size === 0 && (compacted.endOffset > 0 || isCompacted(this.#options()));
-        return isExcluded
-          ? rejectRequest(request, "DT_MQ_CLEANUP_POLICY")
-          : handler?.(request, body, start, end);
-      });
-    }
+  #excludesJobs(): boolean {
+    const { compacted, queues } = this.state;
+    return queues.all.size === 0 && (compacted.endOffset > 0 || isCompacted(this.#options()));
+  }
+
+  #describe(request: IncomingRequest): void {
+    const ready = (): void => {
+      const { startOffset, nextOffset, retainedBytes: bytes, messageCount } = this.state;
+      const gaps = messageCount < nextOffset - startOffset ? { messages: messageCount } : {};
+      request.reply(encodeSummary, { startOffset, nextOffset, bytes, ...gaps });
+    };
+    this.#group.read({ ready, fail: (error) => failRequest(request, error) });
   }
 
   #compact(request: IncomingRequest, since: number): void {
@@ -215,12 +223,12 @@ export class Partition {
     }
   }
 
-  readonly #cleanUp = (): void => {
+  #cleanUp(): void {
     if (!this.#compactor.isScanning) {
       this.#checkRetention();
       this.#compactor.check();
     }
-  };
+  }
 
   /**
    * The local clock only triggers the check. The decision uses log timestamps, which follow the
@@ -240,7 +248,10 @@ export class Partition {
         this.#retain();
       } else {
         // This node may have missed a change to the policy `compact`, or to a longer retention.
-        this.#hooks.confirmOptions().then(this.#retain, this.#onUnconfirmed);
+        this.#hooks.confirmOptions().then(
+          () => this.#retain(),
+          (error: unknown) => this.#onUnconfirmed(error),
+        );
       }
     }
   }
@@ -250,16 +261,16 @@ export class Partition {
   }
 
   /** Retention waits for the metadata, unless that would keep a disk full. Compacted messages always wait. */
-  readonly #onUnconfirmed = (error: unknown): void => {
+  #onUnconfirmed(error: unknown): void {
     if (this.#group.lacksSpace && this.state.compacted.lastIndex === 0) {
       this.#retain();
     } else if (!this.#isRetentionPaused && !this.isStopped) {
       this.#isRetentionPaused = true;
       this.#hooks.onError?.(error);
     }
-  };
+  }
 
-  readonly #retain = (): void => {
+  #retain(): void {
     this.#isRetentionPaused = false;
     // A no-op trim, which puts a current timestamp into the log.
     this.#begin(this.state.startOffset, () => {
@@ -273,7 +284,7 @@ export class Partition {
         this.#begin(offset, () => {});
       }
     });
-  };
+  }
 
   /** The start offset is replicated, so that all replicas give consumers the same result. */
   #begin(offset: number, succeed: () => void): void {
@@ -311,6 +322,10 @@ export class Partition {
       });
     }
   }
+}
+
+function malformed(request: IncomingRequest): void {
+  rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
 }
 
 /** Whether the body is one u64 that is a safe integer. */

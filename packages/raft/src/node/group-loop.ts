@@ -197,7 +197,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     }
     executor.execute(output);
     for (const call of witnessCalls) {
-      this.#parts.witnesses.call(call);
+      this.#parts.witnesses().call(call);
     }
     if (snapshots !== null) {
       this.#ticks.hurry();

@@ -9,7 +9,6 @@ import { PendingAdminRequests } from "./admin/pending-admin-requests.ts";
 import { ApplyStage } from "./pipeline/apply-stage.ts";
 import { Inbox } from "./pipeline/inbox.ts";
 import { DiskHandover } from "./disk/disk-handover.ts";
-import { GroupAdmin } from "./admin/group-admin.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { HookCaller } from "./group-hooks.ts";
 import { GroupAvailability } from "./group-availability.ts";
@@ -70,10 +69,10 @@ export interface GroupParts<R> {
   /** Null for a group that takes no snapshots. */
   readonly snapshots: SnapshotStage | null;
   readonly executor: OutputExecutor;
-  readonly witnesses: WitnessClient;
+  /** Creates the client when it is first needed. */
+  readonly witnesses: () => WitnessClient;
   readonly inspector: ReplicaInspector;
-  readonly admin: GroupAdmin;
-  /** The pending requests of `admin`. */
+  /** The pending requests of `GroupAdmin`. */
   readonly adminRequests: PendingAdminRequests;
   /** Null for a group without hooks. */
   readonly hooks: HookCaller | null;
@@ -84,7 +83,7 @@ export interface GroupParts<R> {
 
 export interface GroupPartsEvents {
   /** A fatal error occurred, and the group must stop. */
-  onFailed(error: RaftError): void;
+  readonly onFailed: (error: RaftError) => void;
   onNoSpace(): void;
   /** Requests the next tick instead of a later one. */
   onHurry(): void;
@@ -101,8 +100,10 @@ export function makeGroupParts<R>(
 ): GroupParts<R> {
   const { groupId, log, options, stateMachine } = config;
   const { clock, logger, transport, drawSecret } = deps;
-  const availability = new GroupAvailability(core, () => clock.nowMs());
+  const nowMs = (): number => clock.nowMs();
+  const availability = new GroupAvailability(core, nowMs);
   const signal = new TurnSignal(fibers);
+  const wake = (): void => signal.give();
   const inbox = new Inbox();
   const onInput = (input: Input): void => {
     inbox.input(input);
@@ -122,7 +123,6 @@ export function makeGroupParts<R>(
     ? new SessionStage(opened.sessions, stateMachine, groupId)
     : null;
   const levels = new LevelGate(log);
-  const nowMs = (): number => clock.nowMs();
   const writes = new WriteStage(
     levels,
     {
@@ -138,9 +138,7 @@ export function makeGroupParts<R>(
     clock,
   );
   const tasks =
-    asAsync(stateMachine) === null
-      ? null
-      : new MachineTasks(fibers, clock, opened.durable, () => signal.give());
+    asAsync(stateMachine) === null ? null : new MachineTasks(fibers, clock, opened.durable, wake);
   const disk = new DiskHandover({
     groupId,
     core,
@@ -169,7 +167,7 @@ export function makeGroupParts<R>(
     stateMachine,
     queue,
     {
-      onFetched: () => signal.give(),
+      onFetched: wake,
       onFailed: (index, cause) =>
         events.onFailed(
           cause instanceof RaftError && (tasks === null || isAboutVersions(cause))
@@ -224,23 +222,23 @@ export function makeGroupParts<R>(
     onUnreachable,
     onDamaged: onLogFailed,
   });
-  const witnesses = new WitnessClient({
-    groupId,
-    incarnation: config.incarnation ?? FIRST_INCARNATION,
-    store: config.witness?.store ?? null,
-    clock,
-    logger,
-    timeoutMs: () => options.electionTimeoutMinMs,
-    onInput,
-  });
-  const onWaiting = (): void => signal.give();
+  let witnessClient: WitnessClient | undefined;
+  const witnesses = (): WitnessClient =>
+    (witnessClient ??= new WitnessClient({
+      groupId,
+      incarnation: config.incarnation ?? FIRST_INCARNATION,
+      store: config.witness?.store ?? null,
+      clock,
+      logger,
+      timeoutMs: () => options.electionTimeoutMinMs,
+      onInput,
+    }));
   const adminRequests = new PendingAdminRequests({
     onInput,
-    onWaiting,
+    onWaiting: wake,
     leader: () => availability.leader(),
     witnesses: () => core.configuration.witnesses ?? [],
   });
-  const admin = new GroupAdmin({ core, nowMs, adminRequests, options });
   const hasHooks = config.onLeading !== undefined || config.onApplied !== undefined;
   return {
     core,
@@ -257,7 +255,6 @@ export function makeGroupParts<R>(
     executor,
     witnesses,
     inspector,
-    admin,
     adminRequests,
     hooks: hasHooks
       ? new HookCaller({ groupId, core, applies, availability, logger }, config)
@@ -311,7 +308,7 @@ function makeSnapshotStage<R>(
     send: (message) => transport.send(groupId, message, incarnation),
     onInput,
     onRestored: () => signal.give(),
-    onFailed: (error) => events.onFailed(error),
+    onFailed: events.onFailed,
   });
 }
 

@@ -17,7 +17,7 @@ import {
   readCommitted,
 } from "./pipeline/committed-entries.ts";
 import { serveFetch, type EntryResponse, type EntryRequest } from "./recovery/entry-fetch.ts";
-import type { ChangeOptions } from "./admin/group-admin.ts";
+import { type ChangeOptions, GroupAdmin } from "./admin/group-admin.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { type GroupParts, makeGroupParts, reusesMemory } from "./group-parts.ts";
 import { describeStatus, type GroupStatus } from "./group-status.ts";
@@ -66,7 +66,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   readonly #ticks: GroupTicks<R>;
   readonly #loop: GroupLoop<R>;
   readonly #fibers: FiberGroup;
-  readonly #newMembers: NewMembers;
   readonly #options: LiveOptions;
   #isRegistered = false;
   #stopping: Promise<void> | null = null;
@@ -144,7 +143,17 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#options = options;
     this.#ticks = new GroupTicks(config, deps, this.#parts, options, onError);
     this.#loop = new GroupLoop(config, deps, this.#parts, this.#ticks, onError);
-    this.#newMembers = new NewMembers(groupId, core, deps.transport);
+  }
+
+  /** These two have no state, and few groups ever need them. */
+  get #admin(): GroupAdmin {
+    const { core, adminRequests } = this.#parts;
+    const { options } = this.#config;
+    return new GroupAdmin({ core, nowMs: () => this.clock.nowMs(), adminRequests, options });
+  }
+
+  get #newMembers(): NewMembers {
+    return new NewMembers(this.groupId, this.#parts.core, this.#deps.transport);
   }
 
   /** Starts accepting messages and requests. */
@@ -376,7 +385,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * machine has stalled is never chosen, and a transfer to it fails immediately.
    */
   transferLeadership(to: NodeId = 0): Promise<NodeId> {
-    return this.#parts.admin.transfer(to);
+    return this.#admin.transfer(to);
   }
 
   /** On the leader: the voters that respond and have a healthy disk and state machine. Empty during an administrative operation. @internal */
@@ -399,7 +408,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * witness, with DT_RAFT_CANNOT_CAMPAIGN if it has a leader, or with the witness store's error.
    */
   async takeOver(): Promise<void> {
-    const { admin, core, witnesses } = this.#parts;
+    const { core, witnesses } = this.#parts;
     const [witness] = core.configuration.witnesses ?? [];
     if (witness === undefined) {
       const problems = ["the group has no witness, which a takeover requires"];
@@ -408,8 +417,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     if (core.leaderId !== 0) {
       throw new RaftError({ code: "DT_RAFT_CANNOT_CAMPAIGN" });
     }
-    await witnesses.force(witness, core.term, this.#config.storeRun);
-    await admin.takeOver();
+    await witnesses().force(witness, core.term, this.#config.storeRun);
+    await this.#admin.takeOver();
   }
 
   /** Performs one step of a manual membership change. Resolves with the configuration's index when it is committed. */
@@ -420,7 +429,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       const ids = isForced ? [...next.voters, ...next.observers] : next.observers;
       await this.#newMembers.check(request, ids);
     }
-    return this.#parts.admin.step(request);
+    return this.#admin.step(request);
   }
 
   /**
@@ -434,7 +443,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const beganMs = this.#deps.clock.nowMs();
     const { mayReturn = false } = options ?? {};
     await this.#newMembers.check({ next, members, mayReturn }, members.map(nodeIdOf));
-    return this.#parts.admin.change(target, beganMs, options);
+    return this.#admin.change(target, beganMs, options);
   }
 
   /**
@@ -495,7 +504,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       hooks?.failures,
       reads.queue.count,
       newest === null ? null : { index: newest.index, timestampMs: newest.timestampMs },
-      { leaderlessMs, witnessFault: leaderlessMs === 0 ? "" : witnesses.faultFor(core) },
+      { leaderlessMs, witnessFault: leaderlessMs === 0 ? "" : witnesses().faultFor(core) },
       this.#parts.inspector.divergedIndex,
     );
   }

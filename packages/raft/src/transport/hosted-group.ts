@@ -5,16 +5,17 @@ import type { RaftGroup } from "../node/raft-group.ts";
 import type { ServedGroup } from "./server-config.ts";
 
 /** The server operations that a hosted group needs. */
-export interface GroupHost<R> {
-  /** Opens the group. A slow open rejects soon after `ending` is aborted. `onClosed` runs when the group closes. */
-  open(served: ServedGroup<R>, ending: AbortSignal, onClosed: () => void): Promise<RaftGroup<R>>;
+export interface GroupHost {
   /** Completes the group's pending work within `drainMs`. Never rejects. */
-  drain(group: RaftGroup<R>, drainMs: number): Promise<void>;
+  drain(group: RaftGroup<never>, drainMs: number): Promise<void>;
   /** Stops delivering messages and requests to the group. */
   unregister(groupId: number): void;
   /** The group has ended and needs no further cleanup. */
-  onEnded(hosted: HostedGroup<R>): void;
+  onEnded(hosted: { readonly groupId: number }): void;
 }
+
+/** Opens a group. A slow open rejects soon after `ending` is aborted. `onClosed` runs when the group closes. */
+type Open<R> = (ending: AbortSignal, onClosed: () => void) => Promise<RaftGroup<R>>;
 
 /**
  * The lifecycle of a group on a server, from being added until it is closed and, if requested, its
@@ -23,7 +24,7 @@ export interface GroupHost<R> {
 export class HostedGroup<R> {
   readonly groupId: number;
   readonly #served: ServedGroup<R>;
-  readonly #host: GroupHost<R>;
+  readonly #host: GroupHost;
   /** Aborted to end the group. Also cancels an open in progress. */
   readonly #ending = new AbortController();
   #opening: Promise<RaftGroup<R>> | null = null;
@@ -37,7 +38,7 @@ export class HostedGroup<R> {
   /** The number of `remove` calls. A call made while a new `addGroup` waits also applies to that group. */
   removals = 0;
 
-  constructor(served: ServedGroup<R>, host: GroupHost<R>) {
+  constructor(served: ServedGroup<R>, host: GroupHost) {
     this.groupId = served.groupId;
     this.#served = served;
     this.#host = host;
@@ -54,8 +55,8 @@ export class HostedGroup<R> {
   }
 
   /** Call once. Rejects with DT_RAFT_GROUP_STOPPED if the group is aborted while opening. */
-  open(): Promise<RaftGroup<R>> {
-    this.#opening = this.#open();
+  open(open: Open<R>): Promise<RaftGroup<R>> {
+    this.#opening = this.#open(open);
     return this.#opening;
   }
 
@@ -93,9 +94,9 @@ export class HostedGroup<R> {
     return this.#removing;
   }
 
-  async #open(): Promise<RaftGroup<R>> {
+  async #open(open: Open<R>): Promise<RaftGroup<R>> {
     try {
-      const group = await this.#host.open(this.#served, this.#ending.signal, () => this.#end());
+      const group = await open(this.#ending.signal, () => this.#end());
       if (this.#ending.signal.aborted) {
         await group.close();
         throw this.#stopped();
@@ -117,7 +118,7 @@ export class HostedGroup<R> {
     let isDone = false;
     try {
       if (this.group !== null && this.group.stopped === null) {
-        await this.#host.drain(this.group, drainMs);
+        await this.#host.drain(this.group as RaftGroup<never>, drainMs);
       }
       // Try to delete the data even if closing fails.
       const failure = this.#isOver ? null : await this.close().then(() => null, asFailure);

@@ -34,7 +34,7 @@ import { SnapshotSlots } from "../node/snapshots/snapshot-slots.ts";
 import { STATUS_COMMAND, SNAPSHOT_COMMAND } from "./wire/commands.ts";
 import { PreferredLeaders } from "../node/admin/preferred-leaders.ts";
 import { GroupShutdown } from "./group-shutdown.ts";
-import { HostedGroup } from "./hosted-group.ts";
+import { type GroupHost, HostedGroup } from "./hosted-group.ts";
 import type { MemberLinksConfig } from "./peers/member-links.ts";
 import {
   checkMembers,
@@ -135,6 +135,15 @@ export class RaftServer {
   readonly #dispatcher: Dispatcher;
   /** Includes groups that are opening, being removed, or failed to start. */
   readonly #hosted = new Map<number, HostedGroup<never>>();
+  readonly #host: GroupHost = {
+    drain: (group, drainMs) => this.#groupEnding.drain(group, drainMs),
+    unregister: (groupId) => this.transport.unregister(groupId),
+    onEnded: (hosted) => {
+      if (this.#hosted.get(hosted.groupId) === hosted) {
+        this.#hosted.delete(hosted.groupId);
+      }
+    },
+  };
   readonly #startedAtMs: number;
   readonly #snapshotSlots: SnapshotSlots;
   readonly #groupEnding: GroupShutdown;
@@ -243,14 +252,9 @@ export class RaftServer {
     const faults = memberProblems(this.nodeId, members);
     checkGroup(groupId, options, isTaken, this.#maxFrameBytes(), faults, incarnation);
     this.#assertOpen(groupId);
-    const hosted = new HostedGroup<R>(served, {
-      open: (_, ending, onClosed) => this.#open(served, options, ending, onClosed),
-      drain: (group, drainMs) => this.#groupEnding.drain(group as RaftGroup<never>, drainMs),
-      unregister: (id) => this.transport.unregister(id),
-      onEnded: (ended) => this.#forget(ended as HostedGroup<never>),
-    });
+    const hosted = new HostedGroup<R>(served, this.#host);
     this.#hosted.set(groupId, hosted as HostedGroup<never>);
-    return hosted.open();
+    return hosted.open((ending, onClosed) => this.#open(served, options, ending, onClosed));
   }
 
   /**
@@ -299,12 +303,6 @@ export class RaftServer {
     return this.#config.rpcServer?.maxFrameBytes ?? DEFAULTS.maxFrameBytes;
   }
 
-  #forget(hosted: HostedGroup<never>): void {
-    if (this.#hosted.get(hosted.groupId) === hosted) {
-      this.#hosted.delete(hosted.groupId);
-    }
-  }
-
   #open<R>(
     served: ServedGroup<R>,
     options: ResolvedGroupOptions,
@@ -341,7 +339,7 @@ export class RaftServer {
         logger: this.#logger,
         meter: this.#meter,
         onWaiterError: (error) => this.#waiterLog.failed(groupId, error),
-        drawSecret: () => randomBytes(8).readBigUInt64BE(),
+        drawSecret,
         snapshotSlots: this.#snapshotSlots,
         quiescentGroups: this.#quiescent,
         memory: this.#memory,
@@ -514,6 +512,10 @@ export class RaftServer {
       this.#config.zone,
     );
   }
+}
+
+function drawSecret(): bigint {
+  return randomBytes(8).readBigUInt64BE();
 }
 
 function idOf({ groupId }: { readonly groupId: number }): number {

@@ -1,7 +1,5 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
 import type { Node } from "../node.ts";
-import { NO_RECORD, SLOT_MAX_BYTES } from "../record-space.ts";
-import { LEASE_BYTES } from "../record.ts";
 
 /** A power of two. It is small, so that a group with few writes uses little memory. */
 export const PAGE_CHANGES = 256;
@@ -9,8 +7,6 @@ export const PAGE_CHANGES = 256;
 const REFS = 3;
 const INTS = 12;
 const DOUBLES = INTS / 2;
-/** A record up to this size is in a slab, even with a lease. */
-const SLAB_RECORD_BYTES = SLOT_MAX_BYTES - LEASE_BYTES;
 
 /**
  * A fixed number of changes, one per slot. Their numeric fields are in typed arrays, because
@@ -53,17 +49,11 @@ export class ChangePage {
     this.#doubles[slot * DOUBLES + 4] = timestampMs;
   }
 
-  /**
-   * Drops the slot's references so that they can be collected. Slabs are never freed, so references to them can stay.
-   */
+  /** Drops the slot's references so that they can be collected. */
   clear(slot: number): void {
     this.#refs[slot * REFS] = null;
-    if (this.beforeEnd(slot) - this.beforeStart(slot) > SLAB_RECORD_BYTES) {
-      this.#refs[slot * REFS + 1] = NO_RECORD;
-    }
-    if (this.afterEnd(slot) - this.afterStart(slot) > SLAB_RECORD_BYTES) {
-      this.#refs[slot * REFS + 2] = NO_RECORD;
-    }
+    this.#refs[slot * REFS + 1] = null;
+    this.#refs[slot * REFS + 2] = null;
   }
 
   nodeOf(slot: number): Node {

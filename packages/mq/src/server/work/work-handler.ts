@@ -1,5 +1,5 @@
 import { failRequest } from "@dt/raft";
-import type { CommandTable, IncomingRequest } from "@dt/rpc";
+import type { IncomingRequest } from "@dt/rpc";
 import { EntryKind, MqCommand } from "../../command/numbers.ts";
 import { readQueueRequest } from "../../command/queue.ts";
 import {
@@ -61,59 +61,60 @@ export class WorkQueueHandler {
     );
   }
 
-  addCommands(table: CommandTable): void {
-    for (const command of [MqCommand.inspectQueue, MqCommand.changeJobs, MqCommand.manageQueue]) {
-      table.on(command, (request, body, start, end) => {
-        const wanted = readQueueRequest(command, body.subarray(start, end));
-        this.#lookUp(request, unlessReserved(wanted), this.#operations.serve);
-      });
-    }
-    table
-      .on(MqCommand.take, (request, body, start, end) => {
+  serve(command: number, request: IncomingRequest, body: Buffer, start: number, end: number): void {
+    switch (command) {
+      case MqCommand.take: {
         const take = unlessReserved(readTake(body, start, end));
-        this.#dispatch(request, take && { kind: "take", ...take });
-      })
-      .on(MqCommand.settle, (request, body, start, end) => {
+        return this.#dispatch(request, take && { kind: "take", ...take });
+      }
+      case MqCommand.settle: {
         const settle = unlessReserved(readSettle(body, start, end));
-        this.#dispatch(request, settle && { kind: "settle", ...settle });
-      })
-      .on(MqCommand.awaitWork, (request, body, start, end) => {
+        return this.#dispatch(request, settle && { kind: "settle", ...settle });
+      }
+      case MqCommand.awaitWork: {
         const message = readAwait(body, start, end);
-        if (message === null) {
-          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
-        } else {
-          this.#find(request, message.queue)?.waiting.add(request, message.waitMs);
-        }
-      })
-      .on(MqCommand.findJob, (request, body, start, end) =>
-        this.#lookUp(request, unlessReserved(readJobRequest(body, start, end)), this.#findJob),
-      )
-      .on(MqCommand.cancelJob, (request, body, start, end) =>
-        this.#lookUp(request, unlessReserved(readJobRequest(body, start, end)), this.#cancelJob),
-      )
-      .on(MqCommand.notRetried, (request, body, start, end) =>
-        this.#lookUp(request, readLetters(body, start, end), this.#notRetried),
-      )
-      .on(MqCommand.markRetried, (request, body, start, end) =>
-        this.#lookUp(request, readLetters(body, start, end), this.#markRetried),
-      )
-      .on(MqCommand.queues, (request, _body, start, end) => {
-        const { state } = this.#partition;
+        return message === null
+          ? rejectRequest(request, "DT_MQ_REQUEST_MALFORMED")
+          : this.#find(request, message.queue)?.waiting.add(request, message.waitMs);
+      }
+      case MqCommand.findJob:
+        return this.#lookUp(
+          request,
+          unlessReserved(readJobRequest(body, start, end)),
+          this.#findJob,
+        );
+      case MqCommand.cancelJob:
+        return this.#lookUp(
+          request,
+          unlessReserved(readJobRequest(body, start, end)),
+          this.#cancelJob,
+        );
+      case MqCommand.notRetried:
+        return this.#lookUp(request, readLetters(body, start, end), this.#notRetried);
+      case MqCommand.markRetried:
+        return this.#lookUp(request, readLetters(body, start, end), this.#markRetried);
+      case MqCommand.queues:
         // A request with a body asks for descriptions. Earlier versions ignore the body.
-        const ready = (): void =>
-          request.reply(
-            encodeJson,
-            start === end ? state.queueSummaries() : describeQueues(state, Date.now()),
-          );
-        this.#group.read({ ready, fail: (error) => failRequest(request, error) });
-      })
-      .on(MqCommand.deleteQueue, (request, body, start, end) => {
-        if (end - start > MAX_NAME_BYTES) {
-          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
-        } else {
-          this.#delete(request, Buffer.from(body.subarray(start, end)));
-        }
-      });
+        return this.#list(request, start < end);
+      case MqCommand.deleteQueue:
+        return end - start > MAX_NAME_BYTES
+          ? rejectRequest(request, "DT_MQ_REQUEST_MALFORMED")
+          : this.#delete(request, Buffer.from(body.subarray(start, end)));
+      default: {
+        const wanted = readQueueRequest(command, body.subarray(start, end));
+        return this.#lookUp(request, unlessReserved(wanted), this.#operations.serve);
+      }
+    }
+  }
+
+  #list(request: IncomingRequest, isDetailed: boolean): void {
+    const { state } = this.#partition;
+    const ready = (): void =>
+      request.reply(
+        encodeJson,
+        isDetailed ? describeQueues(state, Date.now()) : state.queueSummaries(),
+      );
+    this.#group.read({ ready, fail: (error) => failRequest(request, error) });
   }
 
   #delete(request: IncomingRequest, name: Buffer): void {

@@ -12,7 +12,7 @@ import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { CatchUps } from "./catch-ups.ts";
 import { SnapshotInstaller } from "./snapshot-installer.ts";
-import { SnapshotManager } from "./snapshot-manager.ts";
+import { SnapshotManager, type SnapshotManagerEvents } from "./snapshot-manager.ts";
 import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
@@ -23,41 +23,52 @@ const STORE_RETRIES = 5;
 const MAX_FAILURES = 3;
 
 /** Coordinates taking, retaining, sending, receiving and installing a group's snapshots. */
-export class SnapshotStage {
+export class SnapshotStage implements SnapshotManagerEvents {
   readonly #parts: SnapshotParts;
   readonly #manager: SnapshotManager;
   readonly #installer: SnapshotInstaller;
-  readonly #sender: SnapshotSender;
-  readonly #receiver: SnapshotReceiver;
+  /** Most groups never transfer a snapshot, so these are created when they are first needed. */
+  #sender: SnapshotSender | null = null;
+  #catchUps: CatchUps | null = null;
+  #receiver: SnapshotReceiver | null = null;
+  /** The applied index at the start. An older snapshot would leave entries to replay that an earlier process has applied. */
+  readonly #openedIndex: number;
   #isClosed = false;
 
   constructor(parts: SnapshotParts) {
     this.#parts = parts;
-    const { core, catalog, slots, options, clock, logger, groupId } = parts;
-    const catchUps = new CatchUps(
-      options.snapshotTimeoutMs,
-      parts.syncState === undefined ? 0 : STORE_RETRIES,
-    );
+    this.#openedIndex = parts.applies.appliedIndex;
+    this.#manager = new SnapshotManager(parts, this);
+    this.#installer = new SnapshotInstaller(parts);
+    parts.core.setFirstReplayableIndex(parts.firstReplayableIndex?.() ?? 0);
+  }
+
+  onBuilt(): void {
+    this.#sender?.onSnapshot();
+  }
+
+  firstNeeded(): number {
+    const { core, clock } = this.#parts;
     const matchOf = (id: NodeId): number =>
       core.progress().find((peer) => peer.id === id)?.matchIndex ?? 0;
-    this.#manager = new SnapshotManager(parts, {
-      onBuilt: () => this.#sender.onSnapshot(),
-      firstNeeded: () => catchUps.firstNeeded(matchOf, clock.nowMs()),
-    });
-    this.#installer = new SnapshotInstaller(parts);
-    core.setFirstReplayableIndex(parts.firstReplayableIndex?.() ?? 0);
-    // An older snapshot would leave entries to replay that an earlier process has applied.
-    const openedIndex = parts.applies.appliedIndex;
+    return this.#catchUps?.firstNeeded(matchOf, clock.nowMs()) ?? Infinity;
+  }
+
+  #createSender(): SnapshotSender {
+    const parts = this.#parts;
+    const { core, catalog, slots, options, clock, logger, groupId } = parts;
+    const retries = parts.syncState === undefined ? 0 : STORE_RETRIES;
+    this.#catchUps = new CatchUps(options.snapshotTimeoutMs, retries);
     const leastReplayBase = (): number => {
       const first = parts.firstReplayableIndex?.() ?? 0;
-      return first === 0 ? 0 : Math.max(first - 1, openedIndex);
+      return first === 0 ? 0 : Math.max(first - 1, this.#openedIndex);
     };
-    this.#sender = new SnapshotSender({
+    return new SnapshotSender({
       groupId,
       nodeId: core.id,
       catalog,
       slots,
-      catchUps,
+      catchUps: this.#catchUps,
       options,
       logger,
       nowMs: () => clock.nowMs(),
@@ -74,7 +85,11 @@ export class SnapshotStage {
       send: parts.send,
       onInput: parts.onInput,
     });
-    this.#receiver = new SnapshotReceiver(catalog.store, slots, options, {
+  }
+
+  #createReceiver(): SnapshotReceiver {
+    const { catalog, slots, options, logger, groupId } = this.#parts;
+    return new SnapshotReceiver(catalog.store, slots, options, {
       respond: (chunk, status, offset) => this.#respond(chunk, status, offset),
       prepare: ({ level = 0 }) => this.#prepare(level),
       received: (meta, level) => this.#onReceived(meta, level),
@@ -90,12 +105,14 @@ export class SnapshotStage {
 
   /** A snapshot is being transferred or built, or has been requested. */
   get isBusy(): boolean {
-    return !this.#sender.isIdle || this.#receiver.isActive || this.#manager.isBusy;
+    return (
+      this.#sender?.isIdle === false || this.#receiver?.isActive === true || this.#manager.isBusy
+    );
   }
 
   /** A follower needs a snapshot, and this node keeps failing to build one. */
   get isFailing(): boolean {
-    return this.#manager.failures >= MAX_FAILURES && this.#sender.isStarved;
+    return this.#manager.failures >= MAX_FAILURES && this.#sender?.isStarved === true;
   }
 
   /** Executes the core's snapshot work. `sequence` identifies the write of the same output, or is 0 if it had none. */
@@ -103,13 +120,15 @@ export class SnapshotStage {
     for (const to of work.sends) {
       const isWanted = ({ from, status }: SnapshotReply): boolean =>
         from === to && status === SnapshotStatus.wanted;
+      this.#sender ??= this.#createSender();
       this.#sender.start(to, work.replies.find(isWanted)?.index ?? 0);
     }
     for (const chunk of work.chunks) {
+      this.#receiver ??= this.#createReceiver();
       this.#receiver.onChunk(chunk, this.#parts.clock.nowMs());
     }
     for (const reply of work.replies) {
-      this.#sender.onReply(reply);
+      this.#sender?.onReply(reply);
     }
     if (work.install !== null) {
       this.#installer.install(work.install, sequence);
@@ -121,28 +140,28 @@ export class SnapshotStage {
   }
 
   onUnreachable(peer: NodeId): void {
-    this.#sender.onUnreachable(peer);
+    this.#sender?.onUnreachable(peer);
   }
 
   onLeadershipLost(): void {
-    this.#sender.stopAll();
+    this.#sender?.stopAll();
   }
 
   /** Runs between turns, when the state machine is at the applied index. */
   onTick(): void {
     const { clock, core, log, onInput } = this.#parts;
     const nowMs = clock.nowMs();
-    if (!this.#sender.isIdle) {
+    if (this.#sender?.isIdle === false) {
       this.#sender.onTick();
     }
-    this.#receiver.onTick(nowMs);
+    this.#receiver?.onTick(nowMs);
     core.setFirstReplayableIndex(this.#parts.firstReplayableIndex?.() ?? 0);
     if (log.firstIndex > core.firstIndex) {
       const { firstIndex } = log;
       onInput({ kind: InputKind.headDropped, firstIndex });
     }
     if (core.isStateMissing) {
-      this.#installer.askForOne(nowMs, this.#receiver.isActive);
+      this.#installer.askForOne(nowMs, this.#receiver?.isActive === true);
       this.#manager.expire(
         nowMs,
         "the replica has no state and is waiting for a snapshot from the leader",
@@ -159,8 +178,8 @@ export class SnapshotStage {
 
   close(): void {
     this.#isClosed = true;
-    this.#sender.stopAll();
-    this.#receiver.close();
+    this.#sender?.stopAll();
+    this.#receiver?.close();
     this.#installer.close();
     this.#manager.close();
   }

@@ -149,7 +149,10 @@ export class RpcTransport implements RaftTransport {
     const isStandIn = receiver.isStandIn === true;
     const table = isStandIn ? new CommandTable() : this.commands(groupId);
     try {
-      this.#addMessages(table, receiver);
+      for (const kind of MESSAGE_KINDS) {
+        table.on(messageCommand(kind), this.#onMessage);
+      }
+      table.on(FETCH_COMMAND, this.#onFetch).on(INSPECT_COMMAND, this.#onInspect);
       this.#server.groups.register(groupId, isStandIn ? new StandInTable(groupId, table) : table);
     } catch (error) {
       if (!isStandIn) {
@@ -160,44 +163,45 @@ export class RpcTransport implements RaftTransport {
     this.#receivers.set(groupId, receiver);
   }
 
-  #addMessages(table: CommandTable, receiver: TransportReceiver): void {
-    const onMessage = (request: IncomingRequest, body: Buffer, start: number, end: number) =>
+  readonly #onMessage: Handler = (request, body, start, end) => {
+    const receiver = this.#receivers.get(request.groupId);
+    if (receiver !== undefined) {
       this.#receive(receiver, request, body, start, end);
-    for (const kind of MESSAGE_KINDS) {
-      table.on(messageCommand(kind), onMessage);
     }
-    const { incarnation = FIRST_INCARNATION } = receiver;
-    this.#addRequest(table, FETCH_COMMAND, "fetch entries", async (body) => {
-      const asked = decodeFetchRequest(body);
-      const response = asked.incarnation === incarnation ? receiver.onFetch?.(asked) : undefined;
-      return encodeFetchResponse((await response) ?? { result: FetchResult.unknown, batches: [] });
-    });
-    this.#addRequest(table, INSPECT_COMMAND, "inspect replicas", async (body, request) => {
-      const asked = decodeMessage(InspectRequest, body, 0, body.length);
-      if (asked.incarnation !== incarnation || receiver.onInspect === undefined) {
-        request.fail(Status.groupStopped, "DT_RPC_GROUP_STOPPED", "the replica is not running");
-        return Buffer.alloc(0);
-      }
-      return Buffer.from(InspectReply.encode(await receiver.onInspect(asked)).finish());
-    });
-  }
+  };
 
-  /** Adds a two-way command that only members may send. */
-  #addRequest(
-    table: CommandTable,
-    command: number,
+  readonly #onFetch = this.#forMembers("fetch entries", async (receiver, body) => {
+    const asked = decodeFetchRequest(body);
+    const response = hosts(receiver, asked.incarnation) ? receiver?.onFetch?.(asked) : undefined;
+    return encodeFetchResponse((await response) ?? { result: FetchResult.unknown, batches: [] });
+  });
+
+  readonly #onInspect = this.#forMembers("inspect replicas", async (receiver, body, request) => {
+    const asked = decodeMessage(InspectRequest, body, 0, body.length);
+    if (!hosts(receiver, asked.incarnation) || receiver?.onInspect === undefined) {
+      request.fail(Status.groupStopped, "DT_RPC_GROUP_STOPPED", "the replica is not running");
+      return Buffer.alloc(0);
+    }
+    return Buffer.from(InspectReply.encode(await receiver.onInspect(asked)).finish());
+  });
+
+  /** Returns the handler of a two-way command that only members may send. */
+  #forMembers(
     action: string,
-    respond: (body: Buffer, request: IncomingRequest) => Promise<Buffer>,
-  ): void {
-    const handler = asyncHandler(async (request, body) => {
+    respond: (
+      receiver: TransportReceiver | undefined,
+      body: Buffer,
+      request: IncomingRequest,
+    ) => Promise<Buffer>,
+  ): Handler {
+    return asyncHandler(async (request, body) => {
       if (this.#isMember(request)) {
-        return respond(body, request);
+        return respond(this.#receivers.get(request.groupId), body, request);
       }
       this.counters.foreign++;
       request.fail(Status.denied, "DT_RAFT_UNKNOWN_MEMBER", `only members may ${action}`);
       return Buffer.alloc(0);
     });
-    table.on(command, handler);
   }
 
   unregister(groupId: number): void {
@@ -404,7 +408,7 @@ export class RpcTransport implements RaftTransport {
       return;
     }
     const kind = kindOfCommand(request.command) as MessageKind;
-    if (incarnationOf(kind, body, start, end) !== (receiver.incarnation ?? FIRST_INCARNATION)) {
+    if (!hosts(receiver, incarnationOf(kind, body, start, end))) {
       this.counters.foreign++;
       return;
     }
@@ -428,6 +432,10 @@ export class RpcTransport implements RaftTransport {
   #isMember({ connection: { peer } }: IncomingRequest): boolean {
     return peer.role === MEMBER_ROLE && peer.clusterId === this.#config.clusterId;
   }
+}
+
+function hosts(receiver: TransportReceiver | undefined, incarnation: number | undefined): boolean {
+  return incarnation === (receiver?.incarnation ?? FIRST_INCARNATION);
 }
 
 function isBulk(kind: MessageKind): boolean {
