@@ -16,8 +16,9 @@ test("the service benchmark measures each load on both sides", async () => {
     "memoryWrite",
     "sqliteWrite",
     "sqliteWritesPerSecond",
+    "shardedWritesPerSecond",
   ]);
-  expect(Object.values(report).map((row) => Object.keys(row).length)).toEqual([3, 3, 3, 3, 3]);
+  expect(Object.values(report).map((row) => Object.keys(row).length)).toEqual([3, 3, 3, 3, 3, 3]);
 });
 
 test("the benchmark of live reads waits for every subscriber", async () => {

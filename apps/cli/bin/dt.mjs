@@ -20,9 +20,9 @@ if (process.argv[2] === "server") {
   prepareServerProcess();
 }
 if (process.argv[2] === "bench") {
-  const { continueWith, LARGE_NEW_SPACE, serverNodeFlags } =
+  const { continueWith, LARGE_HEAP, LARGE_NEW_SPACE } =
     await import("./../../server/dist/src/prepare-process.js");
-  continueWith([LARGE_NEW_SPACE, ...(process.argv[3] === "log" ? serverNodeFlags() : [])]);
+  continueWith([LARGE_NEW_SPACE, ...(process.argv[3] === "log" ? LARGE_HEAP : [])]);
 }
 const { programFile } = await import("./../../server/dist/src/program-file.js");
 const load = (module) => import(programFile(new URL(module, import.meta.url)));

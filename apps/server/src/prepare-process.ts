@@ -1,4 +1,4 @@
-import { missingNodeFlags, serverEnvironment } from "./process/node-flags.ts";
+import { missingNodeFlags, SERVER_ENVIRONMENT } from "./process/node-flags.ts";
 
 export { serverNodeFlags } from "./process/node-flags.ts";
 export { programFile } from "./program-file.ts";
@@ -10,7 +10,7 @@ export { programFile } from "./program-file.ts";
 export function prepareServerProcess(): void {
   // The files that SIGHUP reloads have not been read yet. `ReloadSignal` handles it later.
   process.on("SIGHUP", () => undefined);
-  for (const [name, value] of Object.entries(serverEnvironment())) {
+  for (const [name, value] of Object.entries(SERVER_ENVIRONMENT)) {
     process.env[name] ??= value;
   }
   continueWith(missingNodeFlags());
@@ -21,6 +21,12 @@ export function prepareServerProcess(): void {
  * may or may not grow the new space, which changes the cost of a call by a third.
  */
 export const LARGE_NEW_SPACE = "--min-semi-space-size=16";
+
+/** For a benchmark of the log alone. Otherwise full collections make its rate depend on the size of the CLI's code. */
+export const LARGE_HEAP: readonly string[] = [
+  "--initial-heap-size=1024",
+  "--max-semi-space-size=16",
+];
 
 /** Re-executes the process with these Node flags, unless it has them or the system does not support that. */
 export function continueWith(wanted: readonly string[]): void {

@@ -2,3 +2,4 @@
 export { CONNECT_DEFAULTS, openWithClient, whenConnected } from "./client/connect-client.ts";
 export { canReplay, loadStore, replayLog } from "./node/recovery/replay-log.ts";
 export { nameCommands } from "./transport/wire/command-names.ts";
+export { pooledBytes } from "./entry/batch-memory.ts";

@@ -68,10 +68,15 @@ async function sample({ cluster }: KvTarget, file: string): Promise<Record<strin
         .find((line) => line.startsWith(name))
         ?.split(" ")[1] ?? 0,
     );
-  const trees = metric("dt_tree_memory_used_bytes");
-  const history = metric("dt_kv_history_bytes");
+  // Most of these are part of `buffers`, and the rest of `old`.
+  const owners = {
+    pools: metric("dt_buffer_pool_bytes"),
+    logTails: metric("dt_log_tail_bytes"),
+    trees: metric("dt_tree_memory_used_bytes"),
+    history: metric("dt_kv_history_bytes"),
+  };
   const allocator = Object.values(heap).reduce((rest, bytes) => rest - bytes, resident - buffers);
-  const bytes = { ...heap, buffers, trees, history, allocator, resident, peak };
+  const bytes = { ...heap, buffers, ...owners, allocator, resident, peak };
   return Object.fromEntries(
     Object.entries(bytes).map(([owner, count]) => [owner, Math.round(count / 2 ** 20)]),
   );
@@ -102,6 +107,6 @@ export function memoryCommand(): Workload {
     .count("--keys <n>", "number of keys", 100_000)
     .valueSize()
     .count("--nodes <n>", "number of server processes to start", 1)
-    .duration("--rest <s>", "time without load before the first and the last sample", 60)
+    .duration("--rest <s>", "time without load before the first and the last sample", 120)
     .runs(runMemoryBench, formatMemory);
 }

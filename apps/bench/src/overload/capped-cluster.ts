@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { describeExit, prepareCluster, type Cluster } from "@dt/server";
-import { findFreePort, serverEnvironment } from "@dt/server/internal";
+import { findFreePort } from "@dt/server/internal";
 import { peakMiB } from "../harness/process-usage.ts";
 import { codeOf } from "./outcomes.ts";
 
@@ -41,8 +41,6 @@ export class CappedCluster {
     const { memoryMib, directory, nodeFlags, nodes = 3, httpConnections = 1000 } = options;
     const stallFile = join(directory, "stalls");
     const query = new URLSearchParams({ stallFile, memoryBytes: String(memoryMib * 2 ** 20) });
-    // The servers inherit what they would set in a container of this size.
-    Object.assign(process.env, serverEnvironment(memoryMib * 2 ** 20));
     const cluster = await prepareCluster({
       directory,
       http: true,
@@ -50,9 +48,8 @@ export class CappedCluster {
       settings: { log: { level: "warn" }, http: { maxConnections: httpConnections } },
       readyTimeoutMs: 60_000,
       nodeFlags: [
-        // The heap that Node.js and the server choose in a container of this size.
+        // The heap that Node.js chooses in a container of this size.
         `--max-old-space-size=${Math.ceil(memoryMib / 2)}`,
-        `--initial-heap-size=${Math.ceil(memoryMib / 8)}`,
         `--import=${new URL(`server-probe.js?${query.toString()}`, import.meta.url).href}`,
         ...nodeFlags,
       ],

@@ -16,6 +16,8 @@ export interface CountersOptions {
   readonly nodeId: number;
   readonly members: readonly Member[];
   readonly directory: string;
+  /** Several shards have one replica each. Default 1. */
+  readonly shards?: number | undefined;
 }
 
 export const ADD = 256;
@@ -46,6 +48,7 @@ export async function serveWithLayer({
   nodeId,
   members,
   directory,
+  shards = 1,
 }: CountersOptions): Promise<void> {
   const node = { nodeId, members, dataDir: join(directory, String(nodeId)) };
   if (state === "none") {
@@ -70,11 +73,13 @@ export async function serveWithLayer({
       name,
       database: state,
       migrations: [TABLE],
+      shards,
+      shardBy: "key",
       methods: ({ write }) => ({
         add: write(INPUT, (db, { key, amount }) => db.get(UPSERT, key, amount)?.["value"]),
       }),
     });
-    await serve(service, node);
+    await serve(service, { ...node, replicas: shards > 1 ? 1 : undefined });
   }
 }
 

@@ -34,6 +34,7 @@ interface Load {
   readonly state: State;
   readonly method: "add" | "get";
   readonly nodes: number;
+  readonly shards?: number;
 }
 
 const KEYS = 10_000;
@@ -74,21 +75,29 @@ export async function runServiceBench(
       ratio: rounded(serviceCpuUs / handWrittenCpuUs),
     };
   }
-  const sides = [
+  const writes =
+    (nodes: number, shards = 1) =>
     async () =>
-      (await measure({ state: "sqlite", method: "add", nodes: 3 }, false, options)).perSecond,
+      (await measure({ state: "sqlite", method: "add", nodes, shards }, false, options)).perSecond;
+  const sides = [
+    writes(3),
     () => Promise.resolve(plainWritesPerSecond(options)),
+    writes(1, 2),
+    writes(2, 2),
   ];
   const runs = await runRounds(options.rounds, sides, (side) => side(), "alternating");
-  const [threeNodes = 0, plain = 0] = runs.map((each) => Math.round(median(each)));
+  const [threeNodes = 0, plain = 0, oneNode = 0, twoNodes = 0] = runs.map((each) =>
+    Math.round(median(each)),
+  );
   return {
     ...report,
     sqliteWritesPerSecond: { threeNodes, plain, ratio: rounded(threeNodes / plain) },
+    shardedWritesPerSecond: { twoNodes, oneNode, ratio: rounded(twoNodes / oneNode) },
   };
 }
 
 async function measure(
-  { state, method, nodes }: Load,
+  { state, method, nodes, shards }: Load,
   isHandWritten: boolean,
   { seconds, inFlight, directory }: ServiceBenchOptions,
 ): Promise<{ readonly cpuUs: number; readonly perSecond: number }> {
@@ -106,6 +115,7 @@ async function measure(
       nodeId,
       members,
       directory: scratch.path,
+      shards,
     };
     return stack.use(new BenchChild("service/service-server", options, []));
   });

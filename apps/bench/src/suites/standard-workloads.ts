@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { LARGE_NEW_SPACE, serverNodeFlags } from "@dt/server/prepare";
+import { LARGE_HEAP, LARGE_NEW_SPACE } from "@dt/server/prepare";
 import { EXIT_MISSING, printProgress } from "../harness/workload.ts";
 import type { Figures } from "../harness/report.ts";
 
@@ -61,8 +61,7 @@ export interface Measured extends Figures {
 /** Runs `dt bench` in a separate process. `program` is the dt.mjs of a build. */
 export async function measure(program: string, args: string): Promise<Measured> {
   // Fix the size of V8's new space. Otherwise the client is slower in half of all starts.
-  // A log gets the heap of a server. Otherwise full collections make its rate depend on the size of the CLI's code.
-  const flags = [LARGE_NEW_SPACE, ...(args.startsWith("log ") ? serverNodeFlags() : [])];
+  const flags = [LARGE_NEW_SPACE, ...(args.startsWith("log ") ? LARGE_HEAP : [])];
   const node = [...flags, program, "bench", ...args.split(" "), "-o", "json"];
   const { stdout } = await runFile(process.execPath, node, { maxBuffer: 1 << 24 });
   return JSON.parse(stdout) as Measured;

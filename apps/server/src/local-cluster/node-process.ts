@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { ServerError, type NodeExit } from "@dt/cluster";
 import { NODE_VARIABLES } from "../config/overrides.ts";
 import { isServingMessage, LAUNCHED_VARIABLE } from "../process/launcher.ts";
-import { serverEnvironment, serverNodeFlags } from "../process/node-flags.ts";
+import { SERVER_ENVIRONMENT, serverNodeFlags } from "../process/node-flags.ts";
 
 const MAIN = fileURLToPath(new URL("../main.js", import.meta.url));
 const OUTPUT_TAIL_CHARACTERS = 2000;
@@ -102,7 +102,7 @@ export class NodeProcess {
  * Inherits the environment, except for the variables that identify a node. Each node has its own configuration file.
  */
 function environmentOf(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const env = { ...serverEnvironment(), ...own, [LAUNCHED_VARIABLE]: "1" };
+  const env = { ...SERVER_ENVIRONMENT, ...own, [LAUNCHED_VARIABLE]: "1" };
   for (const name of NODE_VARIABLES) {
     Reflect.deleteProperty(env, name);
   }

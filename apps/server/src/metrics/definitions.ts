@@ -355,6 +355,16 @@ export const METRICS = {
       "counter",
       "Times that a client was delayed or rejected at the memory budget.",
     ),
+    define(
+      "dt_log_tail_bytes",
+      "gauge",
+      "Size of the newest log entries of all groups, which are kept in memory.",
+    ),
+    define(
+      "dt_buffer_pool_bytes",
+      "gauge",
+      "Unused buffers for log entries. The garbage collector frees them after a burst.",
+    ),
     define("dt_tree_memory_limit_bytes", "gauge", "Size limit of all trees on the node."),
     define("dt_tree_memory_used_bytes", "gauge", "Approximate size of all trees on the node."),
     define("process_cpu_seconds_total", "counter", "User and system CPU time of all threads."),

@@ -92,6 +92,10 @@ export class NodeMetrics {
     ]);
     return [
       ...raftMetrics({ groups, transport: raft.transport, check }, meter),
+      metric(
+        "dt_log_tail_bytes",
+        groups.reduce((sum, group) => sum + group.tailBytes, 0),
+      ),
       ...replicaMetrics(underReplicated()),
       metric(
         "dt_cluster_groups_at_risk",

@@ -3,6 +3,7 @@ import type { CertificateValidity } from "../security/certificate-validity.ts";
 import { metric } from "./definitions.ts";
 import type { Family } from "./family.ts";
 import { treeMemory } from "@dt/kv";
+import { pooledBytes } from "@dt/raft/internal";
 import { LatencyHistogram, memoryBudget } from "@dt/rpc";
 
 const INTERVAL_MS = 100;
@@ -48,6 +49,7 @@ export function processMetrics(
       Object.entries(memoryBudget.used).map(([use, value]) => ({ labels: { use }, value })),
     ),
     metric("dt_memory_budget_exhausted_total", memoryBudget.exhaustedCount),
+    metric("dt_buffer_pool_bytes", pooledBytes()),
     metric("dt_tree_memory_limit_bytes", treeMemory.limitBytes),
     metric("dt_tree_memory_used_bytes", treeMemory.usedBytes),
     metric("process_cpu_seconds_total", (user + system) / 1e6),

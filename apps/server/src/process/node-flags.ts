@@ -2,24 +2,18 @@ import { totalmem } from "node:os";
 
 const MIB = 1 << 20;
 const SMALL_NODE_BYTES = 2048 * MIB;
-const HEAP = {
-  name: "--initial-heap-size",
-  minMiB: 16,
-  maxMiB: 1024,
-  shareOfMemory: 1 / 8,
-} as const;
-/** The young generation gets twice this size. V8 would double that for a large heap, but not for a small one. */
-const SEMI_SPACE = { flag: "--max-semi-space-size=16", fromHeapMiB: 256 } as const;
 
 /**
- * Returns the Node flags for a server process. A large initial heap reduces garbage collection
- * during warm-up, but V8 lets garbage fill it before the first full collection. SIGUSR1 is disabled because it would
- * let another process of this user open Node's debugger to every local user.
+ * Returns the Node flags for a server process. V8 lets garbage fill the initial heap before the first full collection, and
+ * returns no memory before that. SIGUSR1 is disabled because it would let another process of this user open Node's debugger
+ * to every local user.
  */
 export function serverNodeFlags(): string[] {
-  const heapMiB = initialHeapMiB();
-  const young = heapMiB >= SEMI_SPACE.fromHeapMiB ? [SEMI_SPACE.flag] : [];
-  return [`${HEAP.name}=${heapMiB}`, ...young, "--disable-sigusr1"];
+  const memoryBytes = availableBytes();
+  const heapMiB = Math.min(Math.max(Math.floor(memoryBytes / 8 / MIB), 16), 64);
+  // The young generation gets twice this size. V8 would double that on a large node.
+  const young = memoryBytes >= SMALL_NODE_BYTES ? ["--max-semi-space-size=16"] : [];
+  return [`--initial-heap-size=${heapMiB}`, ...young, "--disable-sigusr1"];
 }
 
 /** Returns the `serverNodeFlags` that this process was not started with. */
@@ -29,19 +23,15 @@ export function missingNodeFlags(): string[] {
 }
 
 /**
- * Returns the environment variables for a server process with this much memory. By default, glibc keeps freed buffers of
- * up to 32 MiB for reuse, about 200 MiB after a burst of large requests. A small node needs that memory back. glibc also
- * gives each thread its own arena, which keeps what the thread has freed.
+ * The environment variables for a server process. By default, glibc keeps freed buffers of up to 32 MiB for reuse, about
+ * 200 MiB after a burst of large requests. It also gives each thread its own arena, which keeps what the thread has freed.
  */
-export function serverEnvironment(memoryBytes: number = availableBytes()): Record<string, string> {
-  const threshold = memoryBytes < SMALL_NODE_BYTES && { MALLOC_MMAP_THRESHOLD_: String(MIB / 2) };
-  return { MALLOC_ARENA_MAX: "2", ...threshold };
-}
-
-function initialHeapMiB(): number {
-  const share = Math.floor((availableBytes() * HEAP.shareOfMemory) / MIB);
-  return Math.min(Math.max(share, HEAP.minMiB), HEAP.maxMiB);
-}
+export const SERVER_ENVIRONMENT: Readonly<Record<string, string>> = {
+  MALLOC_ARENA_MAX: "2",
+  MALLOC_MMAP_THRESHOLD_: String(MIB / 2),
+  // Setting the other threshold would fix this one at 128 KiB, and the heap would shrink and grow with every request.
+  MALLOC_TRIM_THRESHOLD_: String(8 * MIB),
+};
 
 function availableBytes(): number {
   // The container's memory limit. Without a limit, it is 0 or exceeds the total memory.

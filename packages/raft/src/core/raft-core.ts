@@ -188,6 +188,11 @@ export class RaftCore {
     return this.#s.log.termAt(index);
   }
 
+  /** The size of the entries in memory. @internal */
+  get tailBytes(): number {
+    return this.#s.log.tailBytes;
+  }
+
   /**
    * Returns entries `firstIndex..lastIndex`, limited to `maxBytes` but at least one. Returns null
    * if `firstIndex` is no longer in memory and must be read from the log.

@@ -93,6 +93,11 @@ export function limitPool(bytes: number): void {
   maxFreeBytes = Math.min(bytes, MAX_FREE_BYTES);
 }
 
+/** The size of the unused buffers, including those that wait for the garbage collector. */
+export function pooledBytes(): number {
+  return SURPLUS.flat().reduce((sum, each) => sum + (each.deref()?.length ?? 0), freeBytes);
+}
+
 /** Whether buffers of this size are pooled. */
 export function isReusable(bytes: number): boolean {
   return bytes >= MIN_BYTES && bytes <= MAX_BYTES;

@@ -293,6 +293,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     return this.#parts.core.term;
   }
 
+  /** The size of the entries in memory. @internal */
+  get tailBytes(): number {
+    return this.#parts.core.tailBytes;
+  }
+
   /** Whether this node leads. Cheaper than `status()`. @internal */
   get isLeader(): boolean {
     return this.#parts.core.role === Role.leader && this.stopped === null;
