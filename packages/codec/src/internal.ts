@@ -20,3 +20,5 @@ export { ignore, isCount, isPromise, isRecord } from "./util/values.ts";
 export { formatAddress, parseAddress, parseAddresses, type HostPort } from "./util/address.ts";
 export { describeJsonExcess } from "./util/json-excess.ts";
 export { describeJsonError, describeYamlError, parseJson } from "./util/syntax-errors.ts";
+export { describeIssue, isStandardSchema, pathOf } from "./util/standard-schema.ts";
+export type { SchemaIssue, SchemaResult } from "./util/standard-schema.ts";

@@ -56,7 +56,8 @@ export type { ConnectedSettings, ConnectSettingsOptions } from "./settings/conne
 export { openSettings, Settings } from "./settings/settings.ts";
 export type { SettingsOptions } from "./settings/settings-options.ts";
 export type { SettingsSource } from "./settings/settings.ts";
-export type { SchemaIssue, SchemaResult, SettingsSchema } from "./settings/settings-schema.ts";
+export type { SchemaIssue, SchemaResult } from "@dt/codec/internal";
+export type { SettingsSchema } from "./settings/settings-schema.ts";
 export { KvWatch } from "./client/watch/kv-watch.ts";
 export type { KvChange } from "./client/watch/open-watch.ts";
 export type { WatchOptions } from "./client/watch/watch-options.ts";

@@ -2,6 +2,7 @@
 export { linkOptionsOf } from "./auth/login-options.ts";
 export { isPermanentFailure } from "./client.ts";
 export { withMethod } from "./errors.ts";
+export { ErrorLog } from "./logging/error-log.ts";
 export { RepeatLog } from "./logging/repeat-log.ts";
 export { Reservation } from "./reservation.ts";
 export { Lane, pace, scheduler } from "./scheduler.ts";

@@ -1,7 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runClosedLoop } from "../harness/closed-loop.ts";
-import type { OutputFormat } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { pause, poll } from "../harness/wait.ts";
 import { common, MissingError, type Workload } from "../harness/workload.ts";
@@ -18,8 +17,6 @@ export interface MemoryBenchOptions extends LoadOptions {
 
 /** MiB by phase and owner. */
 type MemoryReport = Record<string, Record<string, number>>;
-
-const COLUMN = 12;
 
 /** Splits the resident memory of the first node by owner: when it is idle, has one caller, is loaded, and has rested. */
 export async function runMemoryBench(options: MemoryBenchOptions): Promise<MemoryReport> {
@@ -82,22 +79,6 @@ async function sample({ cluster }: KvTarget, file: string): Promise<Record<strin
   );
 }
 
-function formatMemory(report: MemoryReport, output: OutputFormat): string {
-  if (output === "json") {
-    return JSON.stringify(report, null, 2);
-  }
-  const phases = Object.values(report);
-  const rows = Object.keys(phases[0] ?? {}).map((owner) => [
-    owner,
-    ...phases.map((phase) => String(phase[owner])),
-  ]);
-  return [["MiB", ...Object.keys(report)], ...rows]
-    .map((row) =>
-      row.map((cell, at) => (at === 0 ? cell.padEnd(COLUMN) : cell.padStart(COLUMN))).join(""),
-    )
-    .join("\n");
-}
-
 export function memoryCommand(): Workload {
   return common(
     "memory",
@@ -108,5 +89,5 @@ export function memoryCommand(): Workload {
     .valueSize()
     .count("--nodes <n>", "number of server processes to start", 1)
     .duration("--rest <s>", "time without load before the first and the last sample", 120)
-    .runs(runMemoryBench, formatMemory);
+    .runs(runMemoryBench);
 }

@@ -1,16 +1,10 @@
-import { isError } from "@dt/codec/internal";
+import { describeIssue, isError, pathOf, type SchemaResult } from "@dt/codec/internal";
 import { KvError } from "../errors.ts";
 import { isSecret, MASK } from "../releases/values/secrets.ts";
 import { hasSpelledNumbers } from "../releases/values/spelled-number.ts";
 import type { StoredValues } from "../releases/values/stored-values.ts";
 import { describeLeaf, SettingsDocument } from "./settings-document.ts";
-import {
-  describeIssue,
-  interpret,
-  pathOf,
-  type SchemaResult,
-  type SettingsSchema,
-} from "./settings-schema.ts";
+import { interpret, type SettingsSchema } from "./settings-schema.ts";
 
 /**
  * Merges and validates the values of the namespaces. Throws DT_KV_SETTINGS_INVALID with all issues. A validator may
@@ -29,7 +23,7 @@ export async function checkSettings<T>(
           `the validator threw ${isError(cause) ? cause.name : "an exception"}; its message may contain a secret`,
         ]);
   });
-  if (result.issues === undefined) {
+  if (!result.issues) {
     return result.value;
   }
   const hidden = layers.flatMap((values) =>
@@ -47,7 +41,7 @@ export async function checkSettings<T>(
       const message = paths.has(pathOf(issue).join("/"))
         ? "the secret value is invalid"
         : texts.reduce((rest, text) => rest.replaceAll(text, MASK), issue.message);
-      return describeIssue({ path: issue.path, message });
+      return describeIssue({ path: issue.path, message }, "/");
     }),
   );
 }
@@ -63,7 +57,7 @@ async function validate<T>(
   if (layers.some(hasSpelledNumbers)) {
     // A validator that expects a number may throw for a string. The second pass reports a real failure.
     const spelled = await interpret(schema, new SettingsDocument(layers, true)).catch(() => null);
-    if (spelled !== null && spelled.issues === undefined) {
+    if (spelled !== null && !spelled.issues) {
       return spelled;
     }
   }

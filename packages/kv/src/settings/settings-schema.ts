@@ -1,3 +1,4 @@
+import { pathOf, type SchemaResult } from "@dt/codec/internal";
 import type { SettingsDocument } from "./settings-document.ts";
 
 /** The Standard Schema interface, which zod, valibot and arktype implement. */
@@ -7,27 +8,6 @@ export interface SettingsSchema<T> {
     readonly vendor: string;
     readonly validate: (value: unknown) => SchemaResult<T> | Promise<SchemaResult<T>>;
   };
-}
-
-/** The result of a Standard Schema validation: the value or the issues. */
-export type SchemaResult<T> =
-  | { readonly value: T; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
-
-/** A validation issue of a Standard Schema, with the path of the invalid value. */
-export interface SchemaIssue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
-
-/** Formats an issue, for example `db/port: expected number`. */
-export function describeIssue(issue: SchemaIssue): string {
-  const path = pathOf(issue).map(String).join("/");
-  return path === "" ? issue.message : `${path}: ${issue.message}`;
-}
-
-export function pathOf({ path = [] }: SchemaIssue): PropertyKey[] {
-  return path.map((part) => (typeof part === "object" ? part.key : part));
 }
 
 /**
@@ -40,11 +20,11 @@ export async function interpret<T>(
 ): Promise<SchemaResult<T>> {
   const { validate } = schema["~standard"];
   const first = await validate(document.toObject());
-  if (first.issues === undefined) {
+  if (!first.issues) {
     return first;
   }
   const second = await validate(document.toObject(first.issues.map(pathOf)));
-  if (second.issues === undefined) {
+  if (!second.issues) {
     return second;
   }
   // Report the issue with the first interpretation of each value.

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { ignore, is, isError } from "@dt/codec/internal";
+import { ignore, is, isError, isStandardSchema } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { checker, KvError } from "../errors.ts";
 import { thisInstance } from "../releases/records/canary-rule.ts";
@@ -18,7 +18,6 @@ import {
   type Wave,
 } from "./settings-loader.ts";
 import type { SettingsOptions } from "./settings-options.ts";
-import type { SettingsSchema } from "./settings-schema.ts";
 
 /** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
@@ -29,11 +28,7 @@ const KEEPING = "keeping the current settings";
 const LEAVE_MS = 1000;
 const MAX_RETRY_MS = 300_000;
 const RULES = {
-  schema: is.matching(
-    "a Standard Schema, such as a zod schema",
-    (schema: SettingsSchema<unknown> | undefined) =>
-      typeof schema?.["~standard"]?.validate === "function",
-  ),
+  schema: is.matching("a Standard Schema, such as a zod schema", isStandardSchema),
   namespace: is.matching("a string or an array of strings", (names: unknown) =>
     [names].flat().every((name) => typeof name === "string"),
   ),

@@ -24,32 +24,13 @@ import { WorkQueueHandler } from "./work/work-handler.ts";
 
 /** The interval between retention and compaction checks. */
 const RETENTION_MS = 10_000;
-/** The commands that create a work queue or read its jobs. */
-const JOB_COMMANDS: readonly number[] = [
-  MqCommand.take,
-  MqCommand.settle,
-  MqCommand.awaitWork,
-  MqCommand.findJob,
-  MqCommand.cancelJob,
-  MqCommand.notRetried,
-  MqCommand.markRetried,
-  MqCommand.inspectQueue,
-  MqCommand.changeJobs,
-  MqCommand.manageQueue,
-];
-/** The commands that `Partition.serve` accepts. */
-export const PARTITION_COMMANDS: readonly number[] = [
-  MqCommand.produce,
-  MqCommand.resumeProduce,
-  MqCommand.fetch,
-  MqCommand.find,
-  MqCommand.describe,
-  MqCommand.compact,
-  MqCommand.trim,
-  MqCommand.queues,
-  MqCommand.deleteQueue,
-  ...JOB_COMMANDS,
-];
+/** The commands that `Partition.serve` accepts: all except those of the config group and of coordinators. */
+export const PARTITION_COMMANDS: readonly number[] = Object.values(MqCommand).filter(
+  (command) =>
+    command !== MqCommand.topics &&
+    command !== MqCommand.schedules &&
+    (command < MqCommand.coordinators || command > MqCommand.deleteOffsets),
+);
 /** A follower that may lag by more than this serves no fetches. */
 const MAX_AGE_MS = 5000;
 
@@ -186,7 +167,11 @@ export class Partition {
           ? rejectRequest(request, "DT_MQ_OFFSET_AHEAD")
           : this.#group.propose(EntryKind.trim, body, start, end, new OffsetProposal(request));
       default:
-        if (this.#excludesJobs() && JOB_COMMANDS.includes(command)) {
+        if (
+          command !== MqCommand.queues &&
+          command !== MqCommand.deleteQueue &&
+          this.#excludesJobs()
+        ) {
           return rejectRequest(request, "DT_MQ_CLEANUP_POLICY");
         }
         this.#work ??= new WorkQueueHandler(this, this.#group, this.#logReader, this.#placeholder);

@@ -1,15 +1,12 @@
 // Hot path: per write. Bench: bench/append.bench.ts. No promises.
 import { recordLength, storedBytes, type EntryBatch, type Write } from "@dt/raft";
 import type { Done } from "../fs/file-system.ts";
-import type { LogReader } from "../read/log-reader.ts";
 import type { FlushListener } from "./current-segment.ts";
 import { FlushStager } from "./flush-stager.ts";
 import type { LogCounters } from "./log-counters.ts";
-import { LogStatus, type LogStatusContext } from "./log-status.ts";
-import { PendingCut } from "./pending-cut.ts";
 import { Reports } from "./reports.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
-import { WritePreparation } from "./write-preparation.ts";
+import { type PreparationContext, WritePreparation } from "./write-preparation.ts";
 import { type QueuedWrite, queuedWrite, WriteQueue } from "./write-queue.ts";
 import { LogError } from "../log-error.ts";
 import { MAX_SEGMENT_BYTES, maxRecordBytes, type ResolvedFileLogOptions } from "../options.ts";
@@ -59,10 +56,8 @@ function largeRecord(batch: EntryBatch): LogError | null {
   return null;
 }
 
-export interface AppenderContext extends LogStatusContext {
+export interface AppenderContext extends PreparationContext {
   readonly segmentBytes: number;
-  readonly reader: LogReader;
-  readonly writer: SegmentWriter;
   readonly counters: LogCounters;
   readonly clock: { nowMs(): number };
   readonly onFlush: ResolvedFileLogOptions["onFlush"];
@@ -79,8 +74,6 @@ export class Appender implements FlushListener {
   readonly #writer: SegmentWriter;
   readonly #queue = new WriteQueue();
   readonly #stager: FlushStager;
-  readonly #cut: PendingCut;
-  readonly #status: LogStatus;
   readonly #preparation: WritePreparation;
   /** One operation runs at a time: a flush, a status update, or the read that prepares a truncation. */
   #isBusy = false;
@@ -95,11 +88,8 @@ export class Appender implements FlushListener {
   constructor(context: AppenderContext) {
     this.#context = context;
     this.#writer = context.writer;
-    const { segments, reader, writer } = context;
-    this.#stager = new FlushStager(this.#queue, writer.buffer);
-    this.#cut = new PendingCut(segments, reader, writer);
-    this.#status = new LogStatus(context, this.#cut);
-    this.#preparation = new WritePreparation(segments, writer, this.#status, this.#cut);
+    this.#stager = new FlushStager(this.#queue, context.writer.buffer);
+    this.#preparation = new WritePreparation(context);
   }
 
   write(write: Write, done: Done): void {
@@ -122,7 +112,7 @@ export class Appender implements FlushListener {
       done(this.#poison);
       return;
     }
-    this.#status.write({ headIndex }, (error) => {
+    this.#preparation.status.write({ headIndex }, (error) => {
       if (error !== null && error.code !== "DT_LOG_NO_SPACE") {
         this.fail(error);
       }
@@ -138,7 +128,7 @@ export class Appender implements FlushListener {
       });
     }
     if (this.#poison === null) {
-      await this.#status.leaveMark();
+      await this.#preparation.status.leaveMark();
     }
   }
 
@@ -177,7 +167,7 @@ export class Appender implements FlushListener {
     if (head.rejection !== null) {
       if (head.write.truncateFrom > 0) {
         // Its entries do not match the truncation point, so cancel the truncation.
-        this.#cut.withdraw();
+        this.#preparation.withdrawCut();
       }
       return;
     }
@@ -222,7 +212,7 @@ export class Appender implements FlushListener {
       this.#stager.commit(this.#reports);
       // An idle log must not keep the memory of its last entries.
       writer.buffer.clear();
-      this.#cut.clear();
+      this.#preparation.clearCut();
     } else if (error.code !== "DT_LOG_NO_SPACE") {
       this.#isBusy = false;
       this.fail(error);
@@ -257,7 +247,7 @@ export class Appender implements FlushListener {
     const head = this.#queue.first;
     const first = head?.write.batches[0];
     if (head !== null && first !== undefined && (head.batchAt > 0 || head.rest !== null)) {
-      this.#cut.dropStored(first.firstIndex);
+      this.#preparation.cutFrom = first.firstIndex;
     }
     this.#writer.abandon();
     this.#rejectAll(error);

@@ -3,7 +3,6 @@ import type { StatusFile } from "../directory/status-file.ts";
 import type { Status } from "../format/status-slot.ts";
 import type { LogError } from "../log-error.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
-import type { PendingCut } from "./pending-cut.ts";
 import { writeFailure } from "./write-failure.ts";
 
 /** The durable mark: all entries up to this index were acknowledged. Index 0 asserts nothing. */
@@ -21,9 +20,9 @@ export interface LogStatusContext {
 /** Updates the status file of an open log and maintains its durable mark. */
 export class LogStatus {
   readonly #context: LogStatusContext;
-  readonly #cut: PendingCut;
+  readonly #cut: { readonly cutFrom: number };
 
-  constructor(context: LogStatusContext, cut: PendingCut) {
+  constructor(context: LogStatusContext, cut: { readonly cutFrom: number }) {
     this.#context = context;
     this.#cut = cut;
   }
@@ -40,7 +39,7 @@ export class LogStatus {
   /** Returns the mark for the stored entries, or no mark if they could still be lost or truncated. */
   mark(): Mark {
     const { segments, isSynced } = this.#context;
-    return isSynced && !this.#cut.isPending
+    return isSynced && this.#cut.cutFrom === 0
       ? { markIndex: segments.nextIndex - 1, markChain: segments.last.lastChain }
       : NO_MARK;
   }

@@ -26,7 +26,7 @@ test("a free buffer serves requests down to half its size", async () => {
   expect(BatchMemory.take(20_480).buf).toBe(memory.buf);
 });
 
-test("buffers beyond the pool limit are reused until they are garbage-collected", async () => {
+test("any amount of buffers is reused until it is garbage-collected", async () => {
   const taken = Array.from({ length: 20 }, () => BatchMemory.take(8 << 20));
   taken.forEach((memory) => memory.release());
   await setImmediate();
@@ -37,10 +37,14 @@ test("buffers beyond the pool limit are reused until they are garbage-collected"
 test("the collector frees a pooled buffer that nobody takes", () => {
   const script = `
     import { setTimeout } from "node:timers/promises";
-    import { BatchMemory } from "${new URL("batch-memory.js", import.meta.url).href}";
+    import { BatchMemory, pooledBytes } from "${new URL("batch-memory.js", import.meta.url).href}";
     const ref = ((memory) => (memory.release(), new WeakRef(memory.buf)))(BatchMemory.take(${BYTES}));
-    const isKept = async (ms) => (await setTimeout(ms), gc(), ref.deref() !== undefined);
-    console.log(await isKept(10), await isKept(2100) && await isKept(2100));`;
+    await setTimeout(10);
+    await setTimeout(10);
+    const pooled = pooledBytes() >= ${BYTES};
+    await setTimeout(10);
+    gc();
+    console.log(pooled, ref.deref() !== undefined);`;
   const flags = ["--expose-gc", "--input-type=module", "-e", script];
   expect(execFileSync(process.execPath, flags, { encoding: "utf8" })).toBe("true false\n");
 });

@@ -9,21 +9,12 @@ const STRIP_BYTES = 64 << 10;
 const MAX_BYTES = 8 << 20;
 /** A reused buffer is at most this many times the requested size. */
 const MAX_EXCESS = 2;
-/** The limit of the pool across all sizes. Buffers beyond it are left to the garbage collector. */
-const MAX_FREE_BYTES = 64 << 20;
-let maxFreeBytes = MAX_FREE_BYTES;
-/** Free buffers become surplus this often, so that the collector frees those that a burst has left. */
-const KEEP_MS = 2000;
-let isExpiryDue = false;
 
-/** Free buffers by `sizeClass`. */
-const FREE: Buffer[][] = Array.from({ length: 4 * 32 }, () => []);
-let freeBytes = 0;
 /**
- * Weak references to the buffers beyond the limit, by `sizeClass`. V8 marks the whole heap for every 64 MB of
- * new buffers, and a node with many groups would allocate more than that in each burst of writes.
+ * Free buffers by `sizeClass`. V8 marks the whole heap for every 64 MB of new buffers, and a busy node would allocate
+ * that many times a second. The references are weak, so that a full collection frees what a burst has left.
  */
-const SURPLUS: WeakRef<Buffer>[][] = Array.from({ length: 4 * 32 }, () => []);
+const FREE: WeakRef<Buffer>[][] = Array.from({ length: 4 * 32 }, () => []);
 /** Buffers released in this turn of the event loop. They may still be read until the turn ends. */
 let cooling: Buffer[] = [];
 /** The current strip and the number of bytes used. */
@@ -50,13 +41,15 @@ export class BatchMemory {
     }
     // Accept a somewhat larger buffer. Otherwise each size class would retain its own peak usage.
     for (let size = sizeFor(bytes); size <= bytes * MAX_EXCESS; size = sizeFor(size + 1)) {
-      const buf = FREE[sizeClass(size)]?.pop();
-      if (buf !== undefined) {
-        freeBytes -= buf.length;
-        return new BatchMemory(buf);
+      const free = FREE[sizeClass(size)] ?? [];
+      while (free.length > 0) {
+        const buf = free.pop()?.deref();
+        if (buf !== undefined) {
+          return new BatchMemory(buf);
+        }
       }
     }
-    return new BatchMemory(takeSurplus(sizeFor(bytes)) ?? Buffer.allocUnsafeSlow(sizeFor(bytes)));
+    return new BatchMemory(Buffer.allocUnsafeSlow(sizeFor(bytes)));
   }
 
   /** Adds a reference. */
@@ -88,14 +81,9 @@ export class BatchMemory {
   }
 }
 
-/** Lowers the limit of the pool, for a process with little memory. */
-export function limitPool(bytes: number): void {
-  maxFreeBytes = Math.min(bytes, MAX_FREE_BYTES);
-}
-
-/** The size of the unused buffers, including those that wait for the garbage collector. */
+/** The size of the free buffers. */
 export function pooledBytes(): number {
-  return SURPLUS.flat().reduce((sum, each) => sum + (each.deref()?.length ?? 0), freeBytes);
+  return FREE.flat().reduce((sum, each) => sum + (each.deref()?.length ?? 0), 0);
 }
 
 /** Whether buffers of this size are pooled. */
@@ -117,38 +105,11 @@ export function takeOnce(bytes: number): Buffer {
   return strip.subarray(start, stripUsed);
 }
 
-function takeSurplus(size: number): Buffer | null {
-  const surplus = SURPLUS[sizeClass(size)] ?? [];
-  let buf: Buffer | undefined;
-  while (buf === undefined && surplus.length > 0) {
-    buf = surplus.pop()?.deref();
-  }
-  return buf ?? null;
-}
-
 function endTurn(): void {
   for (const buf of cooling) {
-    if (freeBytes + buf.length <= maxFreeBytes) {
-      freeBytes += buf.length;
-      FREE[sizeClass(buf.length)]?.push(buf);
-    } else {
-      SURPLUS[sizeClass(buf.length)]?.push(new WeakRef(buf));
-    }
+    FREE[sizeClass(buf.length)]?.push(new WeakRef(buf));
   }
   cooling = [];
-  if (!isExpiryDue) {
-    isExpiryDue = true;
-    setTimeout(expire, KEEP_MS).unref();
-  }
-}
-
-function expire(): void {
-  isExpiryDue = false;
-  freeBytes = 0;
-  for (const [at, free] of FREE.entries()) {
-    const uncollected = SURPLUS[at]?.filter((each) => each.deref() !== undefined) ?? [];
-    SURPLUS[at] = [...uncollected, ...free.splice(0).map((buf) => new WeakRef(buf))];
-  }
 }
 
 /** Rounds up to a power of two or a quarter step between two powers. */

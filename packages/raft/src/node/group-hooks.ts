@@ -1,5 +1,5 @@
 // Hot path: `afterTurn`, per turn of a group with hooks. Bench: apps/bench raft. No closures, no promises.
-import { isPromise } from "@dt/codec/internal";
+import { ignore, isPromise } from "@dt/codec/internal";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { ApplyStage } from "./pipeline/apply-stage.ts";
@@ -103,8 +103,4 @@ export class HookCaller {
     this.failures++;
     logger.error({ groupId, err: error }, "group hook failed");
   };
-}
-
-function ignore(): void {
-  // The default for a hook that is not set.
 }

@@ -211,14 +211,14 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
 
   #noteChanges(output: Output): void {
     const { groupId, nodeId } = this.#config;
-    const { levels, snapshots, availability } = this.#parts;
+    const { writes, snapshots, availability } = this.#parts;
     this.#ticks.hurry();
     if (output.level !== null) {
       this.#deps.logger.info(
         { groupId, featureLevel: output.level },
         "log reached a new feature level",
       );
-      levels.raise(output.level);
+      writes.level = Math.max(writes.level, output.level);
       this.#deps.transport.setLevel?.(groupId, output.level);
     }
     if (output.leadershipLost) {

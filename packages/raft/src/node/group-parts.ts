@@ -1,6 +1,5 @@
 import type { FiberGroup } from "@dt/fiber";
 import { type Input, InputKind } from "../core/input.ts";
-import { FIRST_INCARNATION } from "../core/log/log-state.ts";
 import type { NodeId } from "../core/message.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import { RaftError } from "../errors.ts";
@@ -12,7 +11,6 @@ import { DiskHandover } from "./disk/disk-handover.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { HookCaller } from "./group-hooks.ts";
 import { GroupAvailability } from "./group-availability.ts";
-import { LevelGate } from "./pipeline/level-gate.ts";
 import { OutputExecutor } from "./pipeline/output-executor.ts";
 import { ProposalQueue } from "./pipeline/proposal-queue.ts";
 import { ProposalStage } from "./pipeline/proposal-stage.ts";
@@ -45,7 +43,7 @@ const MAX_BATCH_BYTES = 256 << 10;
  *
  *   requests ----------> proposals, reads --+            1. inbox, proposals, reads --> core
  *   transport ---------> inbox -------------+            2. core --> executor --> transport
- *   durable writes ----> inbox -------------+-> signal                       '--> writes --> levels --> log
+ *   durable writes ----> inbox -------------+-> signal                       '--> writes --> log
  *   ticker ------------> inbox -------------+                    --> snapshots, witnesses
  *   snapshots, witnesses, admin --> onInput +            3. applies --> state machine --> proposal callbacks
  *   applies (entries read from the log) ----'            4. read callbacks, admin requests, hooks
@@ -63,8 +61,6 @@ export interface GroupParts<R> {
   readonly reads: ReadStage;
   readonly writes: WriteStage;
   readonly disk: DiskHandover;
-  /** Sits between `writes` and the log. */
-  readonly levels: LevelGate;
   readonly applies: ApplyStage<R>;
   /** Null for a group that takes no snapshots. */
   readonly snapshots: SnapshotStage | null;
@@ -122,9 +118,8 @@ export function makeGroupParts<R>(
   const sessions = keepsResults(stateMachine)
     ? new SessionStage(opened.sessions, stateMachine, groupId)
     : null;
-  const levels = new LevelGate(log);
   const writes = new WriteStage(
-    levels,
+    log,
     {
       onNoSpace: (error) => {
         logger.error({ groupId, err: error }, "disk full");
@@ -209,30 +204,19 @@ export function makeGroupParts<R>(
   const shared = { core, applies, signal, inspector, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
   const executor = new OutputExecutor({
-    groupId,
-    incarnation: config.incarnation,
-    log,
+    config,
+    deps,
     availability,
     writes,
     reads: reads.queue,
     disk,
-    transport,
-    logger,
     onInput,
     onUnreachable,
     onDamaged: onLogFailed,
   });
   let witnessClient: WitnessClient | undefined;
   const witnesses = (): WitnessClient =>
-    (witnessClient ??= new WitnessClient({
-      groupId,
-      incarnation: config.incarnation ?? FIRST_INCARNATION,
-      store: config.witness?.store ?? null,
-      clock,
-      logger,
-      timeoutMs: () => options.electionTimeoutMinMs,
-      onInput,
-    }));
+    (witnessClient ??= new WitnessClient(config, deps, onInput));
   const adminRequests = new PendingAdminRequests({
     onInput,
     onWaiting: wake,
@@ -250,7 +234,6 @@ export function makeGroupParts<R>(
     reads,
     writes,
     disk,
-    levels,
     snapshots,
     executor,
     witnesses,

@@ -25,7 +25,7 @@ import { GroupLoop } from "./group-loop.ts";
 import { GroupTicks } from "./scheduler/group-ticks.ts";
 import type { GroupOptions, ResolvedGroupOptions } from "./group-options.ts";
 import { LiveOptions } from "./live-options.ts";
-import { NewMembers } from "./admin/new-members.ts";
+import { checkNewMembers } from "./admin/new-members.ts";
 import { softwareVersion } from "./software-version.ts";
 import { configOf } from "./recovery/recover-state.ts";
 import { openState, type OpenedState } from "./recovery/open-state.ts";
@@ -59,7 +59,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   readonly stateMachine: StateMachine<R>;
   /** See `TransportReceiver.reusesMemory`. */
   readonly reusesMemory: boolean;
-  readonly #entrySource: EntrySource;
+  readonly #entrySource: EntrySource & { readonly core: RaftCore };
   readonly #config: GroupConfig<R>;
   readonly #deps: GroupDeps;
   readonly #parts: GroupParts<R>;
@@ -145,15 +145,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#loop = new GroupLoop(config, deps, this.#parts, this.#ticks, onError);
   }
 
-  /** These two have no state, and few groups ever need them. */
+  /** It has no state, and few groups ever need it. */
   get #admin(): GroupAdmin {
     const { core, adminRequests } = this.#parts;
     const { options } = this.#config;
     return new GroupAdmin({ core, nowMs: () => this.clock.nowMs(), adminRequests, options });
-  }
-
-  get #newMembers(): NewMembers {
-    return new NewMembers(this.groupId, this.#parts.core, this.#deps.transport);
   }
 
   /** Starts accepting messages and requests. */
@@ -432,7 +428,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       const { next, isForced } = request;
       // Unless the change is forced, the core rejects new voters that are not replicating yet.
       const ids = isForced ? [...next.voters, ...next.observers] : next.observers;
-      await this.#newMembers.check(request, ids);
+      await checkNewMembers(this.#entrySource, this.#deps.transport, request, ids);
     }
     return this.#admin.step(request);
   }
@@ -447,7 +443,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const members = [...voters, ...observers];
     const beganMs = this.#deps.clock.nowMs();
     const { mayReturn = false } = options ?? {};
-    await this.#newMembers.check({ next, members, mayReturn }, members.map(nodeIdOf));
+    const wanted = { next, members, mayReturn };
+    await checkNewMembers(this.#entrySource, this.#deps.transport, wanted, members.map(nodeIdOf));
     return this.#admin.change(target, beganMs, options);
   }
 

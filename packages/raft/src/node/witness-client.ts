@@ -1,5 +1,5 @@
-import type { Clock } from "@dt/fiber";
 import { type Input, InputKind } from "../core/input.ts";
+import { FIRST_INCARNATION } from "../core/log/log-state.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import {
   FORCED_INDEX,
@@ -11,43 +11,38 @@ import { NO_RUN } from "../core/witness/witnessing.ts";
 import type { WitnessKey, WitnessStore } from "../log/witness-store.ts";
 import { FORCED_TERMS } from "./recovery/forced-members.ts";
 import type { WitnessFault } from "./group-status.ts";
-import type { Logger } from "./logger.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 
-export interface WitnessClientParts {
-  readonly groupId: number;
-  readonly incarnation: number;
-  /** Null if the application configured no witness store. */
-  readonly store: WitnessStore | null;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly timeoutMs: () => number;
-  readonly onInput: (input: Input) => void;
-}
+type Config = Pick<BaseGroupConfig<never>, "groupId" | "incarnation" | "witness" | "options">;
 
 /** Sends the core's requests to the witness store. Every request gets a response, at the latest on timeout. */
 export class WitnessClient {
-  readonly #parts: WitnessClientParts;
+  readonly #config: Config;
+  readonly #deps: GroupDeps;
+  readonly #onInput: (input: Input) => void;
   /** The last fault, so that it is logged only once. */
   #fault: Exclude<WitnessFault, "behind"> = "";
   /** The last state that the store returned. */
   #seen: WitnessState | null = null;
 
-  constructor(parts: WitnessClientParts) {
-    this.#parts = parts;
+  constructor(config: Config, deps: GroupDeps, onInput: (input: Input) => void) {
+    this.#config = config;
+    this.#deps = deps;
+    this.#onInput = onInput;
   }
 
   call(call: WitnessCall): void {
-    const { clock, timeoutMs, onInput } = this.#parts;
+    const { clock } = this.#deps;
     const { witness, number } = call;
     let isSettled = false;
     const settle = (state: WitnessState | null, isSwapped: boolean): void => {
       if (!isSettled) {
         isSettled = true;
         clock.clearTimer(timer);
-        onInput({ kind: InputKind.witness, answer: { witness, number, state, isSwapped } });
+        this.#onInput({ kind: InputKind.witness, answer: { witness, number, state, isSwapped } });
       }
     };
-    const timer = clock.setTimer(clock.nowMs() + timeoutMs(), () => {
+    const timer = clock.setTimer(clock.nowMs() + this.#config.options.electionTimeoutMinMs, () => {
       this.#note(witness, "silent", null);
       settle(null, false);
     });
@@ -109,7 +104,7 @@ export class WitnessClient {
   }
 
   #store(): WitnessStore {
-    const { store } = this.#parts;
+    const store = this.#config.witness?.store ?? null;
     if (store === null) {
       throw new Error("the group was added without a witness store");
     }
@@ -117,14 +112,14 @@ export class WitnessClient {
   }
 
   #keyOf(witness: number): WitnessKey {
-    const { groupId, incarnation } = this.#parts;
+    const { groupId, incarnation = FIRST_INCARNATION } = this.#config;
     return { groupId, incarnation, witness };
   }
 
   #note(witness: number, fault: Exclude<WitnessFault, "behind">, err: unknown): void {
-    const { groupId, logger } = this.#parts;
+    const { groupId } = this.#config;
     if (fault !== "" && fault !== this.#fault) {
-      logger.warn({ groupId, witness, fault, err }, "witness is unavailable");
+      this.#deps.logger.warn({ groupId, witness, fault, err }, "witness is unavailable");
     }
     this.#fault = fault;
   }

@@ -11,12 +11,11 @@ import {
   type PeerInfo,
   type Rejection,
 } from "@dt/rpc";
-import { Capability } from "@dt/rpc/internal";
+import { Capability, ErrorLog } from "@dt/rpc/internal";
 import { addressText } from "../core/membership/address-text.ts";
 import { rejectExcessClient } from "./handshake/client-limit.ts";
 import type { NodeId } from "../core/message.ts";
 import type { StoreRun } from "../core/witness/witness-record.ts";
-import { limitPool } from "../entry/batch-memory.ts";
 import { RaftError } from "../errors.ts";
 import {
   resolveGroupOptions,
@@ -71,34 +70,8 @@ import { addAdminCommands } from "./handlers/admin-commands.ts";
 import { failRequest } from "./handlers/request-failure.ts";
 import { addSessionCommands } from "./handlers/session-commands.ts";
 
-const INTERVAL_MS = 1000;
-/** The cache of entries and the pool of batches each get at most this much beside the clients' memory budget. */
+/** The cache of entries gets at most this much beside the clients' memory budget. */
 const CACHE_SHARE = 1 / 8;
-
-/** Logs errors thrown by write and read callbacks, at most once a second and with the number suppressed. */
-class WaiterLog {
-  readonly #logger: Logger;
-  readonly #nowMs: () => number;
-  #loggedMs = -Infinity;
-  #suppressed = 0;
-
-  constructor(logger: Logger, nowMs: () => number) {
-    this.#logger = logger;
-    this.#nowMs = nowMs;
-  }
-
-  failed(groupId: number, error: unknown): void {
-    const nowMs = this.#nowMs();
-    if (nowMs < this.#loggedMs + INTERVAL_MS) {
-      this.#suppressed++;
-      return;
-    }
-    const facts = { groupId, err: error, suppressed: this.#suppressed };
-    this.#loggedMs = nowMs;
-    this.#suppressed = 0;
-    this.#logger.error(facts, "write or read callback failed");
-  }
-}
 
 /** Connection defaults that bound the time to detect a lost member and to reconnect. */
 const MEMBER_LINK = {
@@ -149,7 +122,7 @@ export class RaftServer {
   readonly #groupEnding: GroupShutdown;
   readonly #quiescent: QuiescentGroups;
   readonly #memory = new NodeMemory(memoryBudget.limitBytes * CACHE_SHARE);
-  readonly #waiterLog: WaiterLog;
+  readonly #errorLog: ErrorLog;
   readonly #ticker: Ticker;
   readonly #preferred: PreferredLeaders | undefined;
   #listening: Promise<number> | null = null;
@@ -160,13 +133,12 @@ export class RaftServer {
     checkMemberList(config);
     checkMembers(config.nodeId, config.members);
     checkSettings(config);
-    limitPool(memoryBudget.limitBytes * CACHE_SHARE);
     this.nodeId = config.nodeId;
     this.#config = config;
     this.#clock = deps.clock ?? new NodeClock();
     this.#logger = deps.logger ?? SILENT_LOGGER;
     this.#meter = deps.meter;
-    this.#waiterLog = new WaiterLog(this.#logger, () => this.#clock.nowMs());
+    this.#errorLog = new ErrorLog(this.#logger);
     this.#startedAtMs = this.#clock.nowMs();
     this.#snapshotSlots = new SnapshotSlots(config.maxSnapshotSends, config.maxSnapshotReceives);
     this.#dispatcher = new Dispatcher({ clock: this.#clock });
@@ -338,7 +310,8 @@ export class RaftServer {
         transport: this.transport,
         logger: this.#logger,
         meter: this.#meter,
-        onWaiterError: (error) => this.#waiterLog.failed(groupId, error),
+        onWaiterError: (error) =>
+          this.#errorLog.report(error, { groupId }, "write or read callback failed"),
         drawSecret,
         snapshotSlots: this.#snapshotSlots,
         quiescentGroups: this.#quiescent,

@@ -13,7 +13,7 @@ interface Window {
  */
 export class ErrorLog {
   readonly #logger: Logger;
-  /** Keyed by message, of which this package has a fixed number. Created lazily. */
+  /** Keyed by message, of which there is a fixed number. Created lazily. */
   #windows: Map<string, Window> | null = null;
 
   constructor(logger: Logger) {

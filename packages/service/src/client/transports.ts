@@ -94,7 +94,7 @@ export function isUnknownMethod({ remoteCode }: RpcError): boolean {
 }
 
 function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Transport {
-  type Call = (body: Buffer, options: object) => Promise<Buffer>;
+  type Call = (body: Buffer, options?: object) => Promise<Buffer>;
   const calls = new Map<number, Call>();
   const call = async (
     name: string,
@@ -113,9 +113,11 @@ function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Trans
       send = client[name] as unknown as Call;
       calls.set(command, send);
     }
+    const { timeoutMs: given, signal } = options;
+    const isPlain = given === undefined && signal === undefined;
     const body = await send(
       Buffer.from(input),
-      definedFields({ timeoutMs: options.timeoutMs, signal: options.signal }),
+      isPlain ? undefined : definedFields({ timeoutMs: given, signal }),
     );
     return decodeValue(body, 0, body.length);
   };

@@ -1,5 +1,5 @@
 import { isAsyncFunction, isGeneratorFunction } from "node:util/types";
-import { is, isRecord } from "@dt/codec/internal";
+import { is, isRecord, isStandardSchema } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
 import { inspectState } from "../memory/inspect-state.ts";
 import type { Database } from "../sqlite/database.ts";
@@ -145,11 +145,11 @@ export function defineService(options: {
 
 function builder(kind: Method["kind"]): (...args: unknown[]) => Method {
   return (...args) => {
-    const hasSchema = isSchema(args[0]) || typeof args[1] === "function";
+    const hasSchema = isStandardSchema(args[0]) || typeof args[1] === "function";
     const [schema, run, options] = hasSchema ? args : [NO_INPUT, ...args];
     checker.check(
       { schema, run },
-      { schema: is.matching("a Standard Schema", isSchema), run: is.func },
+      { schema: is.matching("a Standard Schema", isStandardSchema), run: is.func },
     );
     const defaults = kind === "write" ? WRITE_DEFAULTS : { id: undefined };
     const { id, version, previous, dueAt } = checker.resolve<WriteOptions>(
@@ -174,18 +174,13 @@ function builder(kind: Method["kind"]): (...args: unknown[]) => Method {
   };
 }
 
-/** ArkType's schemas are functions. */
-function isSchema(value: unknown): boolean {
-  return typeof (value as Partial<Schema> | null)?.["~standard"]?.validate === "function";
-}
-
 function methodProblems({ name: service, methods, state }: Service): string[] {
   const problems: string[] = [];
   const owners = new Map([[describeCommand(service), "a built-in method"]]);
   for (const [name, method] of Object.entries(methods)) {
     if (
       !isRecord(method) ||
-      !isSchema(method.schema) ||
+      !isStandardSchema(method.schema) ||
       (method.kind === "call") !== (state === undefined)
     ) {
       problems.push(

@@ -1,21 +1,13 @@
+import type { SchemaResult } from "@dt/codec/internal";
 import type { ServiceContext } from "@dt/rpc";
 import type { IfNotJson, Mistake } from "./mistakes.ts";
 
 /** A schema of any library that implements Standard Schema, such as zod, valibot or ArkType. */
 export interface Schema<Input = unknown, Output = Input> {
   readonly "~standard": {
-    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
     readonly types?: { readonly input: Input; readonly output: Output } | undefined;
   };
-}
-
-export type Validated<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly Issue[] };
-
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
 /** The last argument of a read. */

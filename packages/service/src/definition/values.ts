@@ -1,7 +1,7 @@
 // Hot path: per call. Bench: apps/bench service.
-import { ignore, isPromise, messageOf } from "@dt/codec/internal";
+import { ignore, isPromise, messageOf, pathOf, type SchemaResult } from "@dt/codec/internal";
 import { INPUT, MAX_MESSAGE_LENGTH, Rejection, VALUE } from "../errors.ts";
-import type { Schema, Validated } from "./service.ts";
+import type { Schema } from "./service.ts";
 
 const MAX_DEPTH = 100;
 const MAX_ISSUES = 10;
@@ -31,7 +31,7 @@ export function readInput(
   start: number,
   end: number,
 ): unknown {
-  let result: Validated<unknown> | Promise<Validated<unknown>>;
+  let result: SchemaResult<unknown> | Promise<SchemaResult<unknown>>;
   try {
     result = schema["~standard"].validate(decodeValue(body, start, end));
   } catch (error) {
@@ -44,14 +44,13 @@ function rejectInput(cause: unknown): never {
   throw new Rejection(INPUT, messageOf(cause).slice(0, MAX_MESSAGE_LENGTH), { cause });
 }
 
-function valueOf(result: Validated<unknown>): unknown {
-  if (result.issues === undefined) {
+function valueOf(result: SchemaResult<unknown>): unknown {
+  if (!result.issues) {
     return result.value;
   }
-  const issues = result.issues.slice(0, MAX_ISSUES).map(({ path = [], message }) => {
-    const keys = path.map((step) => String(typeof step === "object" ? step.key : step));
-    return `${["input", ...keys].join(".")}: ${message}`;
-  });
+  const issues = result.issues
+    .slice(0, MAX_ISSUES)
+    .map((issue) => `${["input", ...pathOf(issue)].map(String).join(".")}: ${issue.message}`);
   throw new Rejection(INPUT, issues.join("; ").slice(0, MAX_MESSAGE_LENGTH));
 }
 

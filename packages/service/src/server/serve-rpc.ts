@@ -1,4 +1,4 @@
-import { formatAddress, type HostPort, parseAddress } from "@dt/codec/internal";
+import { formatAddress, type HostPort, isPromise, parseAddress } from "@dt/codec/internal";
 import {
   type Interceptor,
   type Logger,
@@ -50,25 +50,36 @@ export async function serveRpc(
   const address = addressOf(listen, "listen");
   const server = new RpcServer(serverOptions, { logger, interceptors });
   const errors = new MethodErrors(service.name, logger);
-  const implement =
-    (name: string, { schema, run }: Method) =>
-    async (body: Buffer, rpc: ServiceContext) => {
-      const inputStart = gateways.inputStart(body, 0, body.length);
-      const context: CallContext = {
-        caller: gateways.callerOf(rpc.request, body, 0, inputStart),
-        rpc,
-      };
-      const input = await readInput(schema, body, inputStart, body.length);
+  const implement = (name: string, { schema, run }: Method) => {
+    const fail = (err: unknown, rpc: ServiceContext): never => {
+      const rejection = asRejection(err, name);
+      if (isUnexpected(rejection.code) && !rpc.isCancelled) {
+        errors.note(name, err);
+      }
+      throw rejection;
+    };
+    // A method that does not wait is answered at once, which costs much less than a promise.
+    const respond = (input: unknown, context: CallContext): Buffer | Promise<Buffer> => {
       try {
-        return Buffer.from(encodeValue(await run(...([input, context] as never[])), "the result"));
+        const result = run(...([input, context] as never[]));
+        return isPromise(result)
+          ? Promise.resolve(result)
+              .then(encodeResult)
+              .catch((err: unknown) => fail(err, context.rpc))
+          : encodeResult(result);
       } catch (err) {
-        const rejection = asRejection(err, name);
-        if (isUnexpected(rejection.code) && !rpc.isCancelled) {
-          errors.note(name, err);
-        }
-        throw rejection;
+        return fail(err, context.rpc);
       }
     };
+    return (body: Buffer, rpc: ServiceContext) => {
+      const inputStart = gateways.inputStart(body, 0, body.length);
+      const context = { caller: gateways.callerOf(rpc.request, body, 0, inputStart), rpc };
+      const input = readInput(schema, body, inputStart, body.length);
+      return isPromise(input)
+        ? input.then((valid) => respond(valid, context))
+        : respond(input, context);
+    };
+  };
   const description = describe(service);
   const methods = Object.entries(service.methods);
   server.addService(
@@ -92,6 +103,10 @@ export async function serveRpc(
     close,
     [Symbol.asyncDispose]: close,
   };
+}
+
+function encodeResult(result: unknown): Buffer {
+  return Buffer.from(encodeValue(result, "the result"));
 }
 
 /** Throws DT_RPC_OPTIONS. */

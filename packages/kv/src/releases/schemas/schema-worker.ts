@@ -1,14 +1,9 @@
 // The program of the thread that schema-thread.ts starts. Other modules import only its types.
 import { parentPort } from "node:worker_threads";
-import { isRecord } from "@dt/codec/internal";
+import { describeIssue, isRecord, pathOf, type SchemaIssue } from "@dt/codec/internal";
 import type { ErrorObject, ValidateFunction } from "ajv";
 import { SettingsDocument } from "../../settings/settings-document.ts";
-import {
-  describeIssue,
-  interpret,
-  pathOf,
-  type SchemaIssue,
-} from "../../settings/settings-schema.ts";
+import { interpret } from "../../settings/settings-schema.ts";
 import { unpackValues, type PackedValues } from "../values/stored-values.ts";
 
 export interface SchemaRequest {
@@ -77,7 +72,7 @@ async function check({ schemaJson, values, isExact }: SchemaRequest): Promise<Sc
     const paths = new Map(rejected.map(pathOf).map((path) => [JSON.stringify(path), path]));
     return { violations: [], others: [...paths.values()] };
   }
-  const problems = [...new Set(issues.map(describeIssue))];
+  const problems = [...new Set(issues.map((issue) => describeIssue(issue, "/")))];
   const more = problems.splice(MAX_PROBLEMS).length;
   return { violations: more > 0 ? [...problems, `and ${more} more`] : problems, others: [] };
 }

@@ -1,4 +1,10 @@
-import { is, messageOf } from "@dt/codec/internal";
+import {
+  describeIssue,
+  is,
+  isStandardSchema,
+  messageOf,
+  type SchemaResult,
+} from "@dt/codec/internal";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import { MqError } from "../../errors.ts";
 import { resolveOptions } from "../check-options.ts";
@@ -15,18 +21,9 @@ export interface ValueCodec<T> {
 export interface StandardSchema<In, Out = In> {
   readonly "~standard": {
     readonly version: 1;
-    readonly validate: (value: unknown) => Validated<Out> | Promise<Validated<Out>>;
+    readonly validate: (value: unknown) => SchemaResult<Out> | Promise<SchemaResult<Out>>;
     readonly types?: { readonly input: In; readonly output: Out } | undefined;
   };
-}
-
-type Validated<T> =
-  | { readonly value: T; readonly issues?: undefined }
-  | { readonly issues: readonly Issue[] };
-
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
 /** Options of `MqConnection.topic`. Senders pass an `In`, and readers receive an `Out`. */
@@ -51,11 +48,7 @@ const JSON_CODEC: ValueCodec<unknown> = {
 };
 
 const RULES = {
-  schema: is.matching(
-    "a Standard Schema",
-    (schema: Partial<StandardSchema<unknown>> | null) =>
-      typeof schema?.["~standard"]?.validate === "function",
-  ),
+  schema: is.matching("a Standard Schema", isStandardSchema),
   tombstones: is.boolean,
   codec: is.shape({ encode: is.func, decode: is.func }, is.objectOrClass),
 };
@@ -113,7 +106,7 @@ export class ValueFormat<In, Out> {
     if (bytes === null && !this.#hasTombstones) {
       throw this.#invalid(["the message has no value"], message);
     }
-    let result: Validated<Out>;
+    let result: SchemaResult<Out>;
     try {
       const value = bytes === null ? null : this.#codec.decode(bytes);
       if (this.#schema === null) {
@@ -123,8 +116,11 @@ export class ValueFormat<In, Out> {
     } catch (cause) {
       throw this.#invalid([messageOf(cause)], message, { cause });
     }
-    if (result.issues !== undefined) {
-      throw this.#invalid(result.issues.map(describeIssue), message);
+    if (result.issues) {
+      throw this.#invalid(
+        result.issues.map((issue) => describeIssue(issue, ".")),
+        message,
+      );
     }
     return result.value;
   }
@@ -144,9 +140,4 @@ export class ValueFormat<In, Out> {
       options,
     );
   }
-}
-
-function describeIssue({ message, path = [] }: Issue): string {
-  const keys = Array.from(path, (step) => String(typeof step === "object" ? step.key : step));
-  return keys.length === 0 ? message : `${keys.join(".")}: ${message}`;
 }

@@ -7,40 +7,31 @@ import { RaftError } from "../../errors.ts";
 import { softwareVersion } from "../software-version.ts";
 import type { RaftTransport } from "../transport.ts";
 
-/** Checks the feature level of prospective members before anything is appended. */
-export class NewMembers {
-  readonly #groupId: number;
-  readonly #core: RaftCore;
-  readonly #transport: RaftTransport;
-
-  constructor(groupId: number, core: RaftCore, transport: RaftTransport) {
-    this.#groupId = groupId;
-    this.#core = core;
-    this.#transport = transport;
+/**
+ * Rejects with DT_RAFT_LEVEL if a new node in `asked` does not support the group's feature level. An
+ * unreachable node may be added, and is rejected when it connects. Invalid requests are left to the core.
+ */
+export async function checkNewMembers(
+  { groupId, core }: { readonly groupId: number; readonly core: RaftCore },
+  transport: RaftTransport,
+  wanted: AskedMembers,
+  asked: readonly NodeId[],
+): Promise<void> {
+  const { configuration, level, role } = core;
+  if (level === 0 || role !== Role.leader || problemsOf(configuration, wanted).length > 0) {
+    return;
   }
-
-  /**
-   * Rejects with DT_RAFT_LEVEL if a new node in `asked` does not support the group's feature level. An
-   * unreachable node may be added, and is rejected when it connects. Invalid requests are left to the core.
-   */
-  async check(wanted: AskedMembers, asked: readonly NodeId[]): Promise<void> {
-    const { configuration, level, role } = this.#core;
-    if (level === 0 || role !== Role.leader || problemsOf(configuration, wanted).length > 0) {
-      return;
-    }
-    const newcomers = wanted.members.filter(
-      ({ nodeId }) => asked.includes(nodeId) && !isMemberOf(configuration, nodeId),
-    );
-    const known = await Promise.all(
-      newcomers.map((member) => this.#transport.levelOf?.(member) ?? Promise.resolve(null)),
-    );
-    const nodeIds = newcomers
-      .filter((_, i) => (known[i] ?? level) < level)
-      .map(({ nodeId }) => nodeId);
-    if (nodeIds.length > 0) {
-      const groupId = this.#groupId;
-      const version = softwareVersion();
-      throw new RaftError({ code: "DT_RAFT_LEVEL", groupId, level, version, nodeIds });
-    }
+  const newcomers = wanted.members.filter(
+    ({ nodeId }) => asked.includes(nodeId) && !isMemberOf(configuration, nodeId),
+  );
+  const known = await Promise.all(
+    newcomers.map((member) => transport.levelOf?.(member) ?? Promise.resolve(null)),
+  );
+  const nodeIds = newcomers
+    .filter((_, i) => (known[i] ?? level) < level)
+    .map(({ nodeId }) => nodeId);
+  if (nodeIds.length > 0) {
+    const version = softwareVersion();
+    throw new RaftError({ code: "DT_RAFT_LEVEL", groupId, level, version, nodeIds });
   }
 }

@@ -3,25 +3,22 @@ import { InputKind, type Input } from "../../core/input.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import type { LogReadRequest, Output } from "../../core/output.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
-import { isCorrupt, type RaftLog } from "../../log/raft-log.ts";
+import { isCorrupt } from "../../log/raft-log.ts";
 import type { DiskHandover } from "../disk/disk-handover.ts";
 import type { GroupAvailability } from "../group-availability.ts";
-import type { Logger } from "../logger.ts";
+import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import type { ReadQueue } from "./read-queue.ts";
 import type { RaftTransport } from "../transport.ts";
 import type { WriteStage } from "./write-stage.ts";
 
 export interface OutputTargets {
-  readonly groupId: number;
-  readonly incarnation: number | undefined;
-  readonly log: RaftLog;
+  readonly config: Pick<BaseGroupConfig<never>, "groupId" | "incarnation" | "log">;
+  readonly deps: GroupDeps;
   /** Provides the error for reads whose leader stepped down. */
   readonly availability: GroupAvailability;
   readonly writes: WriteStage;
   readonly reads: ReadQueue;
   readonly disk: DiskHandover;
-  readonly transport: RaftTransport;
-  readonly logger: Logger;
   /** Feeds results back to the core. */
   readonly onInput: (input: Input) => void;
   readonly onUnreachable: (peer: NodeId) => void;
@@ -44,9 +41,9 @@ export class OutputExecutor {
 
   constructor(targets: OutputTargets) {
     this.#to = targets;
-    this.#groupId = targets.groupId;
-    this.#incarnation = targets.incarnation;
-    this.#transport = targets.transport;
+    this.#groupId = targets.config.groupId;
+    this.#incarnation = targets.config.incarnation;
+    this.#transport = targets.deps.transport;
     this.#writes = targets.writes;
   }
 
@@ -100,20 +97,18 @@ export class OutputExecutor {
   }
 
   #readLog(request: LogReadRequest): void {
-    const { groupId, log, logger, transport, onInput, onDamaged } = this.#to;
+    const { config, deps, onInput, onDamaged } = this.#to;
     const { to, firstIndex, lastIndex, maxBytes } = request;
-    log.read(firstIndex, lastIndex, maxBytes).then(
+    config.log.read(firstIndex, lastIndex, maxBytes).then(
       (batches) => {
-        if (transport.encodesAtOnce === true) {
+        if (deps.transport.encodesAtOnce === true) {
           (this.#read ??= []).push(...batches);
         }
         onInput({ kind: InputKind.logRead, to, firstIndex, batches });
       },
       (error: unknown) => {
-        logger.error(
-          { groupId, peer: to, firstIndex, err: error },
-          "failed to read the log for a follower",
-        );
+        const facts = { groupId: config.groupId, peer: to, firstIndex, err: error };
+        deps.logger.error(facts, "failed to read the log for a follower");
         onInput({ kind: InputKind.logRead, to, firstIndex, batches: [] });
         if (isCorrupt(error)) {
           onDamaged(error);

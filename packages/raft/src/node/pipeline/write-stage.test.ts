@@ -143,3 +143,23 @@ describe("write stage", () => {
     assert.equal(stage.writeMs(), 0);
   });
 });
+
+test("writes keep their order when recording a feature level fails before an earlier write does", async () => {
+  const { log, events, stage, submit } = setUp();
+  let outcome = (): Promise<void> => Promise.reject(NO_SPACE);
+  Object.assign(log, { raiseLevel: () => outcome() });
+  submit(1);
+  stage.level = 1;
+  submit(2);
+  submit(3);
+  await Promise.resolve();
+  assert.deepEqual([log.sequences(), events], [[1], ["full"]]);
+  log.complete(NO_SPACE);
+  outcome = () => Promise.resolve();
+  stage.retry();
+  assert.deepEqual(log.sequences(), []);
+  await Promise.resolve();
+  assert.deepEqual(log.sequences(), [1, 2, 3]);
+  log.complete(null);
+  assert.deepEqual(events, ["full", "space", "persisted 1", "persisted 2", "persisted 3"]);
+});

@@ -1,3 +1,4 @@
+import { asError } from "@dt/codec/internal";
 import type { Clock } from "@dt/fiber";
 import type { IoId } from "../../core/log/log-state.ts";
 import type { Write } from "../../core/output.ts";
@@ -23,16 +24,20 @@ export interface WriteStageEvents {
 
 /**
  * Submits the core's writes to the log in order. A write that fails because the disk is full stays
- * at the front of the queue until `retry`. Any other error is fatal.
+ * at the front of the queue until `retry`. Any other error is fatal. A write at a higher feature level
+ * waits until the log has durably recorded that level, which keeps older versions from opening it.
  */
 export class WriteStage {
   listener: WriteListener | null = null;
-  readonly #log: Pick<RaftLog, "write">;
+  readonly #log: Pick<RaftLog, "write" | "raiseLevel">;
   readonly #events: WriteStageEvents;
-  /** Writes rejected for lack of space, oldest first. While there are any, new writes are held. */
-  #rejected: Write[] = [];
-  /** Writes queued after the rejected ones. */
-  #held: Write[] = [];
+  /** Writes rejected for lack of space, oldest first. */
+  readonly #rejected: Write[] = [];
+  /** Writes that wait behind the rejected ones, or for the feature level. */
+  readonly #held: Write[] = [];
+  /** The highest feature level of the entries that have been or will be submitted. */
+  level = 0;
+  #recordedLevel = 0;
   /** The write that uses `#onSharedDone`. Only writes that overlap it need their own callback. */
   #shared: Write | null = null;
   readonly #latency = new DiskLatency();
@@ -43,7 +48,11 @@ export class WriteStage {
   #isFull = false;
   #failed = false;
 
-  constructor(log: Pick<RaftLog, "write">, events: WriteStageEvents, clock: Pick<Clock, "nowMs">) {
+  constructor(
+    log: Pick<RaftLog, "write" | "raiseLevel">,
+    events: WriteStageEvents,
+    clock: Pick<Clock, "nowMs">,
+  ) {
     this.#log = log;
     this.#events = events;
     this.#clock = clock;
@@ -74,18 +83,37 @@ export class WriteStage {
     this.#send(write);
   }
 
+  get #isBlocked(): boolean {
+    return this.#rejected.length + this.#held.length > 0;
+  }
+
   #send(write: Write): void {
-    if (this.#isFull && this.#rejected.length > 0) {
+    if (this.#isBlocked) {
       this.#held.push(write);
       return;
     }
     this.#latency.started(this.#clock.nowMs());
-    this.#log.write(write, this.#shared === null ? this.#share(write) : this.#callbackOf(write));
-  }
-
-  #share(write: Write): Done {
-    this.#shared = write;
-    return this.#onSharedDone;
+    const { level } = this;
+    const recording = level > this.#recordedLevel ? this.#log.raiseLevel?.(level) : undefined;
+    if (recording === undefined) {
+      this.#shared ??= write;
+      this.#log.write(write, this.#shared === write ? this.#onSharedDone : this.#callbackOf(write));
+      return;
+    }
+    this.#held.push(write);
+    recording.then(
+      () => {
+        this.#latency.ended(this.#clock.nowMs());
+        this.#recordedLevel = level;
+        if (!this.#failed) {
+          this.#held.splice(0).forEach((held) => this.#send(held));
+        }
+      },
+      (error: unknown) => {
+        this.#latency.ended(this.#clock.nowMs());
+        this.#onError(asError(error));
+      },
+    );
   }
 
   readonly #onSharedDone: Done = (error) => {
@@ -94,21 +122,14 @@ export class WriteStage {
     this.#onDone(write, error);
   };
 
-  /** A callback must identify its write, because `LevelGate` can reject one before the earlier ones complete. */
   #callbackOf(write: Write): Done {
     return (error) => this.#onDone(write, error);
   }
 
   /** Retries the rejected writes. Called periodically while `isFull`. */
   retry(): void {
-    if (this.#latency.inFlight > 0 || this.#rejected.length === 0) {
-      return;
-    }
-    const writes = [...this.#rejected, ...this.#held];
-    this.#rejected = [];
-    this.#held = [];
-    for (const write of writes) {
-      this.#send(write);
+    if (this.#latency.inFlight === 0) {
+      [...this.#rejected.splice(0), ...this.#held.splice(0)].forEach((write) => this.#send(write));
     }
   }
 
@@ -117,22 +138,27 @@ export class WriteStage {
       return;
     }
     this.#latency.ended(this.#clock.nowMs());
-    if (error === null) {
-      this.#bytes -= byteLength(write.batches);
-      if (this.#isFull && this.#rejected.length === 0) {
-        this.#isFull = false;
-        this.#events.onSpaceReturned();
-      }
-      this.listener?.onPersisted(write.io);
+    if (error !== null) {
+      this.#rejected.push(write);
+      this.#onError(error);
+      return;
+    }
+    this.#bytes -= byteLength(write.batches);
+    if (this.#isFull && !this.#isBlocked) {
+      this.#isFull = false;
+      this.#events.onSpaceReturned();
+    }
+    this.listener?.onPersisted(write.io);
+  }
+
+  #onError(error: Error): void {
+    if (this.#failed) {
       return;
     }
     if (!isNoSpace(error)) {
       this.#failed = true;
       this.#events.onFailed(error);
-      return;
-    }
-    this.#rejected.push(write);
-    if (!this.#isFull) {
+    } else if (!this.#isFull) {
       this.#isFull = true;
       this.#events.onNoSpace(error);
     }

@@ -1,22 +1,15 @@
-import { SnapshotStatus, type SnapshotChunk } from "../../core/message.ts";
-import type { SnapshotMeta, SnapshotStore, SnapshotWriter } from "../../log/snapshot-store.ts";
-import type { ResolvedGroupOptions } from "../group-options.ts";
+import { InputKind } from "../../core/input.ts";
+import { MessageKind, SnapshotStatus, type SnapshotChunk } from "../../core/message.ts";
+import { KNOWN_LEVEL } from "../../entry/level-payload.ts";
+import { RaftError } from "../../errors.ts";
+import type { SnapshotMeta, SnapshotWriter } from "../../log/snapshot-store.ts";
 import { EnvelopeDigest } from "./envelope.ts";
-import type { SnapshotSlots } from "./snapshot-slots.ts";
+import type { SnapshotParts } from "./snapshot-parts.ts";
 
 /** Maximum number of chunks waiting for the disk. A sender's window is much smaller. */
 const MAX_QUEUED = 64;
 /** A stalled transfer releases its slot after one timeout, and discards its data after this many. */
 const KEPT_TIMEOUTS = 20;
-
-export interface ReceiverEvents {
-  respond(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void;
-  /** Called before the first chunk of a snapshot is stored. */
-  prepare(chunk: SnapshotChunk): Promise<void>;
-  /** A complete snapshot, of at most this feature level, is in the store. */
-  received(meta: SnapshotMeta, level: number): void;
-  failed(error: unknown): void;
-}
 
 interface Incoming {
   readonly id: string;
@@ -33,26 +26,18 @@ interface Incoming {
  * sender is lost, so a new offer of the same snapshot resumes from there.
  */
 export class SnapshotReceiver {
-  readonly #store: SnapshotStore;
-  readonly #slots: SnapshotSlots;
-  readonly #options: Pick<ResolvedGroupOptions, "snapshotTimeoutMs">;
-  readonly #events: ReceiverEvents;
+  readonly #parts: SnapshotParts;
+  readonly #onReceived: (meta: SnapshotMeta) => void;
   #incoming: Incoming | null = null;
   #queue: SnapshotChunk[] = [];
   #isBusy = false;
   #isClosed = false;
   #nowMs = 0;
 
-  constructor(
-    store: SnapshotStore,
-    slots: SnapshotSlots,
-    options: Pick<ResolvedGroupOptions, "snapshotTimeoutMs">,
-    events: ReceiverEvents,
-  ) {
-    this.#store = store;
-    this.#slots = slots;
-    this.#options = options;
-    this.#events = events;
+  /** `onReceived` is called when a complete snapshot is in the store. */
+  constructor(parts: SnapshotParts, onReceived: (meta: SnapshotMeta) => void) {
+    this.#parts = parts;
+    this.#onReceived = onReceived;
   }
 
   /** A snapshot is being received. */
@@ -75,10 +60,10 @@ export class SnapshotReceiver {
       return;
     }
     const idleMs = nowMs - incoming.lastMs;
-    if (idleMs >= this.#options.snapshotTimeoutMs) {
+    if (idleMs >= this.#parts.options.snapshotTimeoutMs) {
       this.#releaseSlot(incoming);
     }
-    if (idleMs >= this.#options.snapshotTimeoutMs * KEPT_TIMEOUTS) {
+    if (idleMs >= this.#parts.options.snapshotTimeoutMs * KEPT_TIMEOUTS) {
       this.#drop();
     }
   }
@@ -106,8 +91,8 @@ export class SnapshotReceiver {
         await this.#take(chunk);
       } catch (error) {
         this.#drop();
-        this.#events.failed(error);
-        this.#events.respond(chunk, SnapshotStatus.refused, 0);
+        this.#logFailure(error);
+        this.#respond(chunk, SnapshotStatus.refused, 0);
       }
     }
     this.#isBusy = false;
@@ -119,25 +104,25 @@ export class SnapshotReceiver {
   async #take(chunk: SnapshotChunk): Promise<void> {
     const incoming = this.#incomingFor(chunk);
     if (incoming === null) {
-      this.#events.respond(chunk, SnapshotStatus.busy, 0);
+      this.#respond(chunk, SnapshotStatus.busy, 0);
       return;
     }
     incoming.lastMs = this.#nowMs;
     if (chunk.offset !== incoming.position || chunk.bytes.length === 0) {
       const isAhead = chunk.offset > incoming.position || chunk.bytes.length === 0;
       const status = isAhead ? SnapshotStatus.rewind : SnapshotStatus.taken;
-      this.#events.respond(chunk, status, incoming.position);
+      this.#respond(chunk, status, incoming.position);
       return;
     }
     if (incoming.writer === null) {
-      await this.#events.prepare(chunk);
-      incoming.writer = await this.#store.create(metaOf(chunk));
+      await this.#prepare(chunk.level ?? 0);
+      incoming.writer = await this.#parts.catalog.store.create(metaOf(chunk));
     }
     await incoming.writer.write(chunk.bytes);
     incoming.digest.add(chunk.bytes);
     incoming.position += chunk.bytes.length;
     if (incoming.position < chunk.byteLength) {
-      this.#events.respond(chunk, SnapshotStatus.taken, incoming.position);
+      this.#respond(chunk, SnapshotStatus.taken, incoming.position);
       return;
     }
     await this.#finish(chunk, incoming, incoming.writer);
@@ -146,15 +131,18 @@ export class SnapshotReceiver {
   async #finish(chunk: SnapshotChunk, incoming: Incoming, writer: SnapshotWriter): Promise<void> {
     if (!incoming.digest.isValid) {
       this.#drop();
-      this.#events.respond(chunk, SnapshotStatus.refused, 0);
+      this.#respond(chunk, SnapshotStatus.refused, 0);
       return;
     }
     const meta = await writer.finish();
     this.#releaseSlot(incoming);
     this.#incoming = null;
     if (!this.#isClosed) {
-      this.#events.received(meta, chunk.level ?? 0);
-      this.#events.respond(chunk, SnapshotStatus.installed, chunk.byteLength);
+      const { byteLength: _, id: __, ...position } = meta;
+      const base = { ...position, level: chunk.level ?? 0 };
+      this.#onReceived(meta);
+      this.#parts.onInput({ kind: InputKind.snapshotReceived, base });
+      this.#respond(chunk, SnapshotStatus.installed, chunk.byteLength);
     }
   }
 
@@ -168,7 +156,7 @@ export class SnapshotReceiver {
       this.#drop();
       incoming = null;
     }
-    if (incoming?.hasSlot !== true && !this.#slots.takeReceive()) {
+    if (incoming?.hasSlot !== true && !this.#parts.slots.takeReceive()) {
       return null;
     }
     if (incoming === null) {
@@ -186,15 +174,49 @@ export class SnapshotReceiver {
     this.#incoming = null;
     if (incoming !== null) {
       this.#releaseSlot(incoming);
-      incoming.writer?.abort().catch((error: unknown) => this.#events.failed(error));
+      incoming.writer?.abort().catch((error: unknown) => this.#logFailure(error));
     }
   }
 
   #releaseSlot(incoming: Incoming): void {
     if (incoming.hasSlot) {
       incoming.hasSlot = false;
-      this.#slots.releaseReceive();
+      this.#parts.slots.releaseReceive();
     }
+  }
+
+  #respond(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void {
+    const { core, send } = this.#parts;
+    if (!this.#isClosed) {
+      send({
+        kind: MessageKind.snapshotReply,
+        from: core.id,
+        to: chunk.from,
+        term: core.term,
+        status,
+        id: chunk.id,
+        offset,
+        index: status === SnapshotStatus.installed ? chunk.index : core.commitIndex,
+      });
+    }
+  }
+
+  /** Records the snapshot's feature level before storing it, so that older versions do not open the data. */
+  async #prepare(level: number): Promise<void> {
+    const { groupId, log } = this.#parts;
+    if (level > KNOWN_LEVEL) {
+      throw new RaftError({ code: "DT_RAFT_LEVEL", groupId, level, version: "", nodeIds: [] });
+    }
+    if (level > 0) {
+      await log.raiseLevel?.(level);
+    }
+  }
+
+  #logFailure(err: unknown): void {
+    this.#parts.logger.error(
+      { groupId: this.#parts.groupId, err },
+      "failed to store a received snapshot",
+    );
   }
 }
 

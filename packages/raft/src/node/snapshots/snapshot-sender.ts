@@ -1,40 +1,17 @@
-import { InputKind, type Input } from "../../core/input.ts";
-import type { NodeId, SnapshotChunk, SnapshotReply } from "../../core/message.ts";
+import { InputKind } from "../../core/input.ts";
+import type { NodeId, SnapshotReply } from "../../core/message.ts";
+import { Role } from "../../core/output.ts";
 import {
   isSnapshotDamaged,
   isSnapshotNotFound,
   type SnapshotMeta,
 } from "../../log/snapshot-store.ts";
-import type { ResolvedGroupOptions } from "../group-options.ts";
-import type { Logger } from "../logger.ts";
-import type { CatchUps } from "./catch-ups.ts";
-import type { SnapshotCatalog } from "./snapshot-catalog.ts";
-import type { SnapshotSlots } from "./snapshot-slots.ts";
+import { CatchUps } from "./catch-ups.ts";
+import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotTransfer } from "./snapshot-transfer.ts";
 
-export interface SenderParts {
-  readonly groupId: number;
-  readonly nodeId: NodeId;
-  readonly catalog: SnapshotCatalog;
-  readonly slots: SnapshotSlots;
-  readonly catchUps: CatchUps;
-  /** A busy follower is retried after `heartbeatMs`. */
-  readonly options: ResolvedGroupOptions;
-  readonly logger: Logger;
-  readonly nowMs: () => number;
-  readonly term: () => number;
-  readonly lastIndex: () => number;
-  /** The group's feature level at an index, or a later level. */
-  readonly levelAt: (index: number) => number;
-  /** Chooses the snapshot to send, at or after `leastIndex`. Returns null if there is none. */
-  readonly startFor: (leastIndex: number) => SnapshotMeta | null;
-  /** Whether this node is the leader and `id` is a member. */
-  readonly isFollower: (id: NodeId) => boolean;
-  /** Requests a new snapshot. `onSnapshot` is called when the build has ended. */
-  readonly build: () => void;
-  readonly send: (chunk: SnapshotChunk) => boolean;
-  readonly onInput: (input: Input) => void;
-}
+/** Compaction deletes a store's snapshot, so it waits while an interrupted transfer can resume. */
+const STORE_RETRIES = 5;
 
 /** The state of sending to one follower: waiting for a slot, a snapshot or a retry, or transferring. */
 interface Delivery {
@@ -57,11 +34,27 @@ interface Delivery {
 
 /** Sends snapshots to followers independently, within the host's concurrency limit. */
 export class SnapshotSender {
-  readonly #parts: SenderParts;
+  readonly #parts: SnapshotParts;
+  readonly #openedIndex: number;
+  readonly #build: () => void;
+  readonly #catchUps: CatchUps;
   readonly #deliveries = new Map<NodeId, Delivery>();
 
-  constructor(parts: SenderParts) {
+  /** `openedIndex` is the applied index at the start. `build` requests a snapshot, and `onSnapshot` must follow it. */
+  constructor(parts: SnapshotParts, openedIndex: number, build: () => void) {
     this.#parts = parts;
+    this.#openedIndex = openedIndex;
+    this.#build = build;
+    const retries = parts.syncState === undefined ? 0 : STORE_RETRIES;
+    this.#catchUps = new CatchUps(parts.options.snapshotTimeoutMs, retries);
+  }
+
+  /** The first index that the log must keep for the followers that are catching up. */
+  firstNeeded(): number {
+    const { core, clock } = this.#parts;
+    const matchOf = (id: NodeId): number =>
+      core.progress().find((peer) => peer.id === id)?.matchIndex ?? 0;
+    return this.#catchUps.firstNeeded(matchOf, clock.nowMs());
   }
 
   get isIdle(): boolean {
@@ -96,7 +89,7 @@ export class SnapshotSender {
   }
 
   onReply(reply: SnapshotReply): void {
-    this.#deliveries.get(reply.from)?.transfer?.onReply(reply, this.#parts.nowMs());
+    this.#deliveries.get(reply.from)?.transfer?.onReply(reply, this.#parts.clock.nowMs());
   }
 
   /** A snapshot build has finished or failed. */
@@ -110,11 +103,12 @@ export class SnapshotSender {
   }
 
   onTick(): void {
-    const nowMs = this.#parts.nowMs();
+    const { core, clock } = this.#parts;
+    const nowMs = clock.nowMs();
     for (const delivery of this.#deliveries.values()) {
-      if (!this.#parts.isFollower(delivery.to)) {
+      if (core.role !== Role.leader || !core.progress().some(({ id }) => id === delivery.to)) {
         this.#stop(delivery.to);
-        this.#parts.catchUps.end(delivery.to);
+        this.#catchUps.end(delivery.to);
       } else if (nowMs >= delivery.retryAtMs) {
         delivery.retryAtMs = Infinity;
         this.#parts.slots.requestSend(delivery.begin);
@@ -141,24 +135,28 @@ export class SnapshotSender {
     for (const to of this.#deliveries.keys()) {
       this.#stop(to);
     }
-    this.#parts.catchUps.clear();
+    this.#catchUps.clear();
   }
 
   #open(delivery: Delivery): void {
-    const { catalog, catchUps, startFor, build } = this.#parts;
+    const { catalog, core, clock, options, send, firstRetainedIndex } = this.#parts;
     if (delivery.isOpening || !this.#isCurrent(delivery)) {
       return;
     }
-    const meta = startFor(delivery.leastIndex);
+    const replayable = this.#parts.firstReplayableIndex?.() ?? 0;
+    // An older snapshot would leave entries to replay that an earlier process has applied.
+    const replayBase = replayable === 0 ? 0 : Math.max(replayable - 1, this.#openedIndex);
+    const leastIndex = Math.max(delivery.leastIndex, core.firstIndex - 1, replayBase);
+    const meta = catalog.startFor(leastIndex, firstRetainedIndex());
     if (meta === null) {
       delivery.isWaiting = true;
       delivery.builds++;
       this.#releaseSlot(delivery);
-      build();
+      this.#build();
       return;
     }
     delivery.isOpening = true;
-    catchUps.begin(delivery.to, meta.index);
+    this.#catchUps.begin(delivery.to, meta.index);
     catalog.read(meta).then(
       (reader) => {
         delivery.isOpening = false;
@@ -168,21 +166,20 @@ export class SnapshotSender {
           });
           return;
         }
-        const { nodeId, term, levelAt, options, nowMs, send } = this.#parts;
         const limits = {
           chunkBytes: options.snapshotChunkBytes,
           windowChunks: options.snapshotWindowChunks,
           timeoutMs: options.snapshotTimeoutMs,
         };
-        const level = levelAt(meta.index);
-        const route = { from: nodeId, to: delivery.to, term: term(), level };
+        const level = core.levelAt(meta.index);
+        const route = { from: core.id, to: delivery.to, term: core.term, level };
         const events = {
           send,
           done: (index: number) => this.#end(delivery, index),
           postponed: () => this.#postpone(delivery),
           failed: (error: unknown) => this.#onFailed(delivery, meta, error),
         };
-        delivery.transfer = new SnapshotTransfer(route, reader, limits, events, nowMs());
+        delivery.transfer = new SnapshotTransfer(route, reader, limits, events, clock.nowMs());
         delivery.transfer.begin();
       },
       (error: unknown) => {
@@ -206,17 +203,17 @@ export class SnapshotSender {
   #postpone(delivery: Delivery): void {
     delivery.transfer = null;
     this.#releaseSlot(delivery);
-    delivery.retryAtMs = this.#parts.nowMs() + this.#parts.options.heartbeatMs;
+    delivery.retryAtMs = this.#parts.clock.nowMs() + this.#parts.options.heartbeatMs;
   }
 
   #end(delivery: Delivery, index: number): void {
     if (this.#isCurrent(delivery)) {
-      const { catchUps, lastIndex, nowMs } = this.#parts;
+      const { core, clock } = this.#parts;
       this.#stop(delivery.to);
       if (index > 0) {
-        catchUps.follow(delivery.to, lastIndex(), nowMs());
+        this.#catchUps.follow(delivery.to, core.lastIndex, clock.nowMs());
       } else {
-        catchUps.fail(delivery.to, nowMs());
+        this.#catchUps.fail(delivery.to, clock.nowMs());
       }
       this.#parts.onInput({ kind: InputKind.snapshotSent, to: delivery.to, index });
     }
