@@ -19,6 +19,7 @@ import { CALLBACK, checker } from "./util/option-check.ts";
 import { resolveServerOptions, type ResolvedServerOptions, type ServerOptions } from "./options.ts";
 import { addService, type ServiceOptions } from "./service/add-service.ts";
 import { Listener } from "./socket/listener.ts";
+import { isHangUp } from "./socket/socket-error.ts";
 import type { Socket } from "node:net";
 import { relay, requestedTunnel } from "./tunnel/relay.ts";
 import { type HostPort, is } from "@dt/codec/internal";
@@ -65,6 +66,9 @@ export class RpcServer {
   readonly #logger: Logger;
   readonly #errorLog: ErrorLog;
   readonly #failureLog: RepeatLog;
+  readonly #hangUpLog = new RepeatLog((facts, message) => this.#logger.info(facts, message), {
+    message: "client closed the connection during the handshake",
+  });
   readonly #requestChain: RequestChain | null;
   readonly #callChain: CallChain | null;
   readonly #isThrottled: ServerDeps["isThrottled"];
@@ -185,6 +189,7 @@ export class RpcServer {
     this.#acceptor.destroy();
     await stopped;
     this.#failureLog.flush();
+    this.#hangUpLog.flush();
   }
 
   #onFailed(error: RpcError, address: string): void {
@@ -196,6 +201,9 @@ export class RpcServer {
         { code: error.code, address },
         "handshake callback failed",
       );
+    } else if (isHangUp(error)) {
+      // A client that tries several servers does this. So does one that distrusts the certificate, and it reports that itself.
+      this.#hangUpLog.note("", { address });
     } else {
       // The message may contain the client's port, which differs on every connection.
       this.#failureLog.note(error.message.replaceAll(/:\d+/gu, ""), { err: error, address });

@@ -17,6 +17,7 @@ import {
   type ClientOptions,
   type ClientTls,
   type RpcError,
+  type Logger,
   type ServerOptions,
 } from "../src/index.ts";
 import { ECHO, readLength, readText, writeBytes, writeText } from "./support/bodies.ts";
@@ -288,14 +289,28 @@ describe("the lifecycle of TLS connections", () => {
     await startClient({ address, tls: CA });
   });
 
-  test("a client connects despite a flood of unfinished handshakes", async () => {
+  test("a client connects despite a flood of unfinished handshakes, and one that hangs up causes no warning", async () => {
     const handshakeTimeoutMs = 3_600_000;
     const options = { tls: server1, maxHandshakes: 4, handshakeTimeoutMs };
-    const { server, address } = await startServer(options);
+    const [info, warn] = [vi.fn<Logger["info"]>(), vi.fn<Logger["warn"]>()];
+    const logger = { debug() {}, info, warn, error() {} };
+    const { server, address } = await startServer(options, { logger });
+    (await rawConnect(address)).socket.destroy();
+    const secured = connectTls({ ...address, ...CA }, () => secured.end()).resume();
+    await until("both to hang up", () => server.counters.handshakesFailed === 2);
+    expect(warn).not.toHaveBeenCalled();
+    expect(info).toHaveBeenCalledWith(
+      { address: expect.any(String) as unknown },
+      "client closed the connection during the handshake",
+    );
     const silent = await Promise.all(Array.from({ length: 20 }, () => rawConnect(address)));
     const client = await startClient({ address, tls: CA });
     expect(await client.call(ECHO, 0, 60_000, writeText, "in", readText)).toBe("in");
     await until("the oldest to go", () => silent.filter(({ isClosed }) => !isClosed).length <= 4);
+    expect(warn.mock.calls[0]).toMatchObject([
+      { err: { fault: { reason: "DT_RPC_TOO_MANY_HANDSHAKES" } } },
+      "handshake failed",
+    ]);
     expect(server.connections.size).toBe(1);
   });
 

@@ -96,7 +96,9 @@ export class Acceptor {
     }
     if (this.#securing.size > this.#arriving.size) {
       const [oldest] = this.#securing.values();
-      oldest?.destroy();
+      // Without an error, it would be logged as closed by the client.
+      const { code, message } = TOO_MANY_HANDSHAKES;
+      oldest?.destroy(Object.assign(new Error(message), { code }));
     } else {
       const [oldest] = this.#arriving.values();
       oldest?.abort(TOO_MANY_HANDSHAKES);

@@ -35,6 +35,11 @@ function isOfSystem(error: Error): boolean {
   return "syscall" in error || ["ECONNRESET", "ENOTFOUND", "EAI_AGAIN"].includes(errnoOf(error));
 }
 
+/** Whether a handshake ended only because the peer closed the connection. */
+export function isHangUp({ code, cause }: RpcError): boolean {
+  return code === "DT_RPC_CONNECTION_LOST" || ["ECONNRESET", "EPIPE"].includes(errnoOf(cause));
+}
+
 export function isAddressInUse(error: unknown): boolean {
   return errnoOf(error) === "EADDRINUSE";
 }
