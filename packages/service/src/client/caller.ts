@@ -1,6 +1,6 @@
 // Hot path: per call. Bench: apps/bench service.
 import { is } from "@dt/codec/internal";
-import { RpcError } from "@dt/rpc";
+import { type Responses, RpcError } from "@dt/rpc";
 import {
   CALLER_MARK,
   type Description,
@@ -74,27 +74,21 @@ export class Caller {
     }
   }
 
-  async *watch(
+  watch(
     name: string,
     input: unknown,
     given: WatchOptions | undefined,
   ): AsyncGenerator<unknown, void> {
-    const options = checker.resolve(given, NO_WATCH_OPTIONS, RULES);
-    const method = await this.describe(name, options);
-    if (method.kind !== "read" || this.#transport.watch === undefined) {
-      throw new MethodError(
-        UNSUPPORTED,
-        `${name} is a ${method.kind}, and only a read can be watched`,
-      );
-    }
-    try {
+    const open = async (): Promise<Responses<string>> => {
+      const options = checker.resolve(given, NO_WATCH_OPTIONS, RULES);
+      const { kind, command } = await this.describe(name, options);
+      if (kind !== "read" || this.#transport.watch === undefined) {
+        throw new MethodError(UNSUPPORTED, `${name} is a ${kind}, and only a read can be watched`);
+      }
       const text = encodeInput(input, options);
-      yield* latestResults(
-        await this.#transport.watch(method.command, this.#shardOf(input, options), text, options),
-      );
-    } catch (error) {
-      throw this.#convert(error, method);
-    }
+      return this.#transport.watch(command, this.#shardOf(input, options), text, options);
+    };
+    return latestResults(open, (error) => this.#convert(error, { name, kind: "read" }));
   }
 
   /** Rejects with DT_SERVICE_UNSUPPORTED if the server lacks the method. */
@@ -131,7 +125,7 @@ export class Caller {
     return shard;
   }
 
-  #convert(cause: unknown, { name, kind }: MethodDescription): unknown {
+  #convert(cause: unknown, { name, kind }: Omit<MethodDescription, "command">): unknown {
     if (cause instanceof Rejection) {
       return new MethodError(cause.code, cause.message);
     }

@@ -5,7 +5,11 @@ import { MethodError, UNSUPPORTED } from "../errors.ts";
  * Yields the newest result of a live read's stream whenever it differs from the last one. The stream is read meanwhile, so a slow
  * reader gets no backlog. A failure takes precedence over a result that the reader has not taken.
  */
-export async function* latestResults(stream: Responses<string>): AsyncGenerator<unknown, void> {
+export async function* latestResults(
+  open: () => Promise<Responses<string>>,
+  convert: (error: unknown) => unknown,
+): AsyncGenerator<unknown, void> {
+  const stream = await open().catch((error: unknown) => Promise.reject(convert(error)));
   const inbox: { json?: string; failure?: { readonly error: unknown }; wake?: () => void } = {};
   const receive = async (): Promise<never> => {
     for await (const json of stream) {
@@ -16,7 +20,7 @@ export async function* latestResults(stream: Responses<string>): AsyncGenerator<
     throw new MethodError(UNSUPPORTED, "the leader has no live reads; upgrade dt on all nodes");
   };
   receive().catch((error: unknown) => {
-    inbox.failure = { error };
+    inbox.failure = { error: convert(error) };
     inbox.wake?.();
   });
   try {
