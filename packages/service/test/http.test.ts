@@ -97,7 +97,7 @@ test("a live read is an event stream, which ends when its caller is no longer ad
   const failed = await send("mine", { ...EVENTS, user: "bob" });
   expect([failed.status, await failed.text()]).toEqual([
     200,
-    expect.stringMatching(/^event: failure\n/u),
+    expect.stringMatching(/^event: failure\n.*"message":"the service is unavailable"/u),
   ]);
 });
 

@@ -27,6 +27,13 @@ const STATUSES: ReadonlyMap<string, number> = new Map([
   ["DT_RPC_OPTIONS", 500],
   [UNSUPPORTED, 501],
 ]);
+/** The messages of dt's lower layers name nodes and logins, so these replace them. */
+const MESSAGES: ReadonlyMap<number, string> = new Map([
+  [403, "the call is not permitted"],
+  [413, "the input is too large"],
+  [429, "there are too many live reads"],
+  [UNAVAILABLE_STATUS, "the service is unavailable"],
+]);
 
 /** A request that does not reach the service. */
 export class RequestError extends MethodError {
@@ -38,7 +45,7 @@ export class RequestError extends MethodError {
   }
 }
 
-/** The status and the JSON of a failure. The messages of dt's lower layers name nodes and logins, so only their codes are sent. */
+/** The status and the JSON of a failure. */
 export function describeFailure(error: unknown): {
   readonly status: number;
   readonly body: object;
@@ -46,11 +53,12 @@ export function describeFailure(error: unknown): {
   const code = (error instanceof RpcError ? error.remoteCode : null) ?? errorCodeOf(error) ?? "";
   const { mayHaveExecuted = true } = error as { readonly mayHaveExecuted?: boolean };
   const isOwn = error instanceof MethodError;
-  const message = isOwn ? error.message.slice(code.length + 2) : "the call failed";
-  const body = { code, message, mayHaveExecuted, data: isOwn ? error.data : undefined };
-  if (error instanceof RequestError) {
-    return { status: error.status, body };
-  }
   const other = isOwn && !code.startsWith("DT_") ? REJECTED_STATUS : UNAVAILABLE_STATUS;
-  return { status: isUnexpected(code) ? 500 : (STATUSES.get(code) ?? other), body };
+  const ofCode = isUnexpected(code) ? 500 : (STATUSES.get(code) ?? other);
+  const status = error instanceof RequestError ? error.status : ofCode;
+  const message =
+    isOwn && status !== UNAVAILABLE_STATUS
+      ? error.message.slice(code.length + 2)
+      : ((code === "DT_RAFT_CANCELLED" ? null : MESSAGES.get(status)) ?? "the call failed");
+  return { status, body: { code, message, mayHaveExecuted, data: isOwn ? error.data : undefined } };
 }
