@@ -28,6 +28,6 @@ export { serve } from "./server/serve.ts";
 export type { ReplicaOptions, RunningReplica } from "./server/serve-replica.ts";
 export type { RpcServeOptions, RunningService } from "./server/serve-rpc.ts";
 export { serviceKind } from "./server/service-kind.ts";
-export type { Database, Query, SqlValue } from "./sqlite/database.ts";
+export type { Database, Query, SqliteDatabase, SqlValue } from "./sqlite/database.ts";
 export { importDatabase } from "./sqlite/import-database.ts";
 export { isDtError } from "@dt/rpc";

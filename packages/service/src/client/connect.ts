@@ -9,11 +9,13 @@ import { openTransport } from "./transports.ts";
 
 type Call<M> =
   M extends Method<infer Input, infer Result>
-    ? (undefined extends Input
-        ? (input?: Input, options?: CallOptions) => Promise<Awaited<Result>>
-        : (input: Input, options?: CallOptions) => Promise<Awaited<Result>>) &
-        (M extends { readonly kind: "read" } ? LiveRead<Input, Result> : unknown)
+    ? undefined extends Input
+      ? (input?: Input, options?: CallOptions) => Promise<Awaited<Result>>
+      : (input: Input, options?: CallOptions) => Promise<Awaited<Result>>
     : never;
+
+type Watch<M> =
+  M extends Method<infer Input, infer Result, "read"> ? LiveRead<Input, Result> : unknown;
 
 /** What a read of a client has besides its call. */
 export interface LiveRead<Input, Result> {
@@ -29,9 +31,13 @@ export interface LiveRead<Input, Result> {
 /** The `Caller` behind each client. */
 export const CALLERS: WeakMap<object, Caller> = new WeakMap();
 
-/** A client with one function for each method. `close` fails the calls in flight, and is idempotent. */
-export type ServiceClient<S extends Service> = {
-  readonly [Name in keyof S["methods"]]: Call<S["methods"][Name]>;
+/**
+ * A client with one function for each method. `close` fails the calls in flight, and is idempotent. With `CanWatch`, as `connect`
+ * returns it, each read also has `watch`. Without it, a substitute in a test needs only the functions.
+ */
+export type ServiceClient<S extends Service, CanWatch extends boolean = false> = {
+  readonly [Name in keyof S["methods"]]: Call<S["methods"][Name]> &
+    (CanWatch extends true ? Watch<S["methods"][Name]> : unknown);
 } & {
   close(): Promise<void>;
 } & AsyncDisposable;
@@ -53,7 +59,7 @@ export async function connect<S extends Service>(
   service: S | S["name"],
   endpoints: string,
   options: ConnectOptions = {},
-): Promise<ServiceClient<S>> {
+): Promise<ServiceClient<S, true>> {
   const { name, groupId = FIRST_GROUP } = (
     typeof service === "string" ? { name: service } : { ...service }
   ) as {
@@ -92,5 +98,5 @@ export async function connect<S extends Service>(
       key in members || typeof key === "symbol" ? members[key] : (members[key] = methodOf(key)),
   });
   CALLERS.set(client, caller);
-  return client as ServiceClient<S>;
+  return client as ServiceClient<S, true>;
 }

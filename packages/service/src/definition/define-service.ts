@@ -2,7 +2,7 @@ import { isAsyncFunction, isGeneratorFunction } from "node:util/types";
 import { is, isRecord, isStandardSchema } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
 import { inspectState } from "../memory/inspect-state.ts";
-import type { Database } from "../sqlite/database.ts";
+import type { SqliteDatabase } from "../sqlite/database.ts";
 import { commandOf, describeCommand, FIRST_GROUP } from "./description.ts";
 import type { IfNoField, Mistake } from "./mistakes.ts";
 import type {
@@ -83,8 +83,8 @@ type NoSuchField<M extends Methods, Key extends string> = [IfNoField<Key, Inputs
 
 /** Reports a misspelt `shardBy` at compile time. @hidden */
 export function defineService<M extends Methods, const Key extends string, _Mistaken>(
-  options: Omit<ReplicatedOptions<Database, M>, "methods" | "shardBy"> &
-    Misspelt<Database, M, Key> &
+  options: Omit<ReplicatedOptions<SqliteDatabase, M>, "methods" | "shardBy"> &
+    Misspelt<SqliteDatabase, M, Key> &
     ({ readonly database: "sqlite" } | { readonly state: "sqlite" }),
 ): NoSuchField<M, Key>;
 /** Reports a misspelt `shardBy` at compile time. @hidden */
@@ -97,11 +97,11 @@ export function defineService<State extends object, M extends Methods, const Key
  * the log carries its SQL, so methods can change between versions. Throws DT_RPC_OPTIONS.
  */
 export function defineService<M extends Methods>(
-  options: ReplicatedOptions<Database, M> & { readonly database: "sqlite" },
+  options: ReplicatedOptions<SqliteDatabase, M> & { readonly database: "sqlite" },
 ): ReplicatedService<M>;
 /** The earlier form of `database`. The log carries each write's input, and the write runs on every replica. */
 export function defineService<M extends Methods>(
-  options: ReplicatedOptions<Database, M> & { readonly state: "sqlite" },
+  options: ReplicatedOptions<SqliteDatabase, M> & { readonly state: "sqlite" },
 ): ReplicatedService<M>;
 /**
  * Defines a replicated service whose state is in memory. `state` creates the initial state, which must be equal on all nodes and
@@ -113,10 +113,11 @@ export function defineService<State extends object, M extends Methods>(
 /** Defines a plain RPC service. */
 export function defineService<M extends Methods>(options: {
   readonly name: string;
+  /** Returns the methods by name. `close`, `then`, `toJSON` and the members of `Object.prototype` are reserved. */
   readonly methods: (builders: CallBuilders) => M;
 }): RpcService<M>;
 /** Of so many overloads, the compiler explains only why the last one does not match, so this one has every option. @hidden */
-export function defineService<M extends Methods, State = Database, _Mistaken = never>(
+export function defineService<M extends Methods, State = SqliteDatabase, _Mistaken = never>(
   options: Omit<ReplicatedOptions<State, M>, "methods"> & {
     readonly database?: "sqlite";
     readonly state?: "sqlite" | (() => State);
@@ -189,7 +190,7 @@ function methodProblems({ name: service, methods, state }: Service): string[] {
       continue;
     }
     if (RESERVED.has(name) || name in Object.prototype) {
-      problems.push(`${name}: this name is reserved`);
+      problems.push(`${name}: this name is reserved, because a client uses it; choose another`);
     }
     if (method.kind !== "call" && isDeferred(method.run)) {
       problems.push(`${name}: a ${method.kind} must be synchronous`);

@@ -1,6 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, expectTypeOf, test } from "vitest";
 import * as z from "zod";
-import type { SqlValue } from "../sqlite/database.ts";
+import type { connect, ServiceClient } from "../client/connect.ts";
+import type { Database, SqlValue } from "../sqlite/database.ts";
 import { defineService } from "./define-service.ts";
 import type { Methods, ReplicatedService, Schema, StateBuilders } from "./service.ts";
 
@@ -41,6 +42,19 @@ test("a misspelt shardBy does not compile", () => {
     }),
   ];
   expect(services.map(({ shardBy }) => shardBy)).toEqual(["acount", "acount"]);
+});
+
+test("a substitute for a database or a client needs neither values nor watch", () => {
+  const methods = ({ read }: StateBuilders<Database>) => ({
+    count: read((db) => db.all`SELECT 1`.length),
+  });
+  const service = defineService({ name: "a", database: "sqlite", methods });
+  type Client = ServiceClient<typeof service>;
+  type Substitute = { count(): Promise<number>; close(): Promise<void> } & AsyncDisposable;
+  expectTypeOf<keyof Database>().toEqualTypeOf<"get" | "all" | "run">();
+  expectTypeOf<Substitute>().toExtend<Client>();
+  expectTypeOf<Awaited<ReturnType<typeof connect<typeof service>>>>().toExtend<Client>();
+  expect(Object.keys(service.methods)).toEqual(["count"]);
 });
 
 test("definitions that can run correctly compile, and keep their types", () => {

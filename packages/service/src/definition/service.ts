@@ -67,7 +67,10 @@ export interface Method<
   readonly run: (...args: never[]) => Result;
 }
 
-/** The methods of a service by name. */
+/**
+ * The methods of a service by name. The names `close`, `then` and `toJSON` are reserved, and so are those of `Object.prototype`, such
+ * as `constructor`, `toString` and `valueOf`.
+ */
 export type Methods = Readonly<Record<string, Method>>;
 
 /** Creates a method from a function whose arguments are `Before`, the validated input and `Context`. */
@@ -129,6 +132,7 @@ export interface CallBuilders {
 export interface ReplicatedOptions<State, M extends Methods> {
   /** Up to 63 lower-case letters, digits and dashes. It cannot be changed later. */
   readonly name: string;
+  /** Returns the methods by name. `close`, `then`, `toJSON` and the members of `Object.prototype` are reserved. */
   readonly methods: (builders: StateBuilders<State>) => M;
   /**
    * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. The leader tries each, and logs

@@ -2,7 +2,7 @@
 import type * as Sqlite from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { checker, CONSTRAINT, MAX_MESSAGE_LENGTH, Rejection } from "../errors.ts";
-import type { Database, Query, SqlValue } from "./database.ts";
+import type { Query, SqliteDatabase, SqlValue } from "./database.ts";
 import { FAILS, type Recording, restore, type Step, SUCCEEDS } from "./recording.ts";
 import {
   type Access,
@@ -46,7 +46,7 @@ interface Prepared {
 export class Connection {
   /** For dt's own statements, which are not limited. */
   readonly db: Sqlite.DatabaseSync;
-  readonly database: Database = Object.freeze({
+  readonly database: SqliteDatabase = Object.freeze({
     get: (...query: Query) => this.#execute(query, "get") as never,
     all: (...query: Query) => this.#execute(query, "all") as never,
     values: (...query: Query) => this.#execute(query, "values") as never,
