@@ -6,6 +6,7 @@ import { RaftError } from "@dt/raft";
 import { LogError, SnapshotError } from "@dt/raft-log-file";
 import { RpcError } from "@dt/rpc";
 import { MethodError } from "@dt/service";
+import { NO_KEY_VALUE } from "@dt/service/internal";
 import { InvalidArgumentError } from "commander";
 import { CliError, usageError, type CliFault } from "./cli-error.ts";
 import { CallFailure } from "./client/call-failure.ts";
@@ -126,7 +127,10 @@ export function adviceOn(error: unknown): string | null {
     const isSchema = error.fault.problems.some((problem) => /^release \d+: /u.test(problem));
     return `nothing was changed${isSchema ? "; print the schema with dt config schema NAMESPACE" : ""}`;
   }
-  return ADVICE[nameCall(error).code] ?? null;
+  const { code, message } = nameCall(error);
+  return code === "DT_RPC_DENIED" && message.includes(NO_KEY_VALUE)
+    ? "the node runs a service with denyKeyValue: use dt service call, or pass the --endpoints of another cluster"
+    : (ADVICE[code] ?? null);
 }
 
 /** Returns the cluster's code and message, unwrapping a remote error from its RPC error. */
@@ -224,13 +228,15 @@ const ADVICE: Readonly<Record<string, string>> = {
     "is the cluster running? Start one with dt dev, or set its addresses with --endpoints or DT_ENDPOINTS",
   DT_RPC_UNAUTHENTICATED:
     "check the credentials: --user and --password-file (or DT_USER and DT_PASSWORD_FILE), or --token-file",
+  DT_RPC_DENIED: "log in as an administrator, or as another user who has this permission",
   DT_RPC_LOGIN_LIMIT: "too many failed logins: check the password, and wait before you retry",
   DT_RPC_TLS:
     "check the trusted CA (--tls-ca) and the expected name (--tls-server-name); both sides need a valid certificate",
   DT_RPC_CERTIFICATE:
     "the node requires a client certificate that it trusts: pass --tls-cert and --tls-key",
   DT_SERVICE_LIMIT: "narrow the query, or retry it when the node's other query has ended",
-  DT_SERVICE_SQL: "list the tables with the query SELECT sql FROM sqlite_schema",
+  DT_SERVICE_SQL:
+    "a query can only read: change data with dt service call, or list the tables with SELECT sql FROM sqlite_schema",
   DT_RAFT_NO_SPACE: "free disk space on the leader, then retry",
   DT_RAFT_PROPOSALS_FULL: "the leader is overloaded: retry later",
   DT_RAFT_READS_FULL: "the leader is overloaded: retry later",

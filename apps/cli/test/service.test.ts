@@ -23,6 +23,11 @@ const Seats = defineService({
       }
       return caller;
     }),
+    // It fails while seat 13 is booked.
+    check: write(() => {}, {
+      dueAt: (db) => db.get`SELECT json('{' || seat) FROM seats WHERE seat = 13` && null,
+    }),
+    free: write(z.int(), (db, seat) => void db.run`DELETE FROM seats WHERE seat = ${seat}`),
     count: read((db) => db.all`SELECT 1 FROM seats`.length),
   }),
 });
@@ -45,6 +50,7 @@ test("with TLS and logins, users call a service, and only administrators inspect
     dataDir: join(cwd, "data"),
     security,
     denyKeyValue: true,
+    logger: { debug() {}, info() {}, warn() {}, error() {} },
     group: STEADY,
   });
   await node.ready({ timeoutMs: TIMEOUT_MS });
@@ -86,13 +92,13 @@ test("with TLS and logins, users call a service, and only administrators inspect
   expect(await failure("ann", "service", "call", "seats", "close")).toMatch(
     /^2 .*not the name of a method/u,
   );
-  for (const argv of [
-    ["kv", "put", "a", "b"],
-    ["kv", "get", "a"],
-    ["service", "status"],
-    sql("SELECT 1"),
+  for (const [hint, ...argv] of [
+    ["denyKeyValue", "kv", "put", "a", "b"],
+    ["denyKeyValue", "kv", "get", "a"],
+    ["log in as an administrator", "service", "status"],
+    ["log in as an administrator", ...sql("SELECT 1")],
   ]) {
-    expect(await failure("ann", ...argv)).toContain("DT_RPC_DENIED");
+    expect(await failure("ann", ...argv)).toMatch(new RegExp(`DT_RPC_DENIED.*${hint}`, "su"));
   }
 
   const status = await run("admin", "service", "status");
@@ -100,6 +106,15 @@ test("with TLS and logins, users call a service, and only administrators inspect
     0,
     expect.stringMatching(/seats +1 +3 +1 +leader +\d+ +1 of 1 +ok\n/u),
   ]);
+  await run("ann", "service", "call", "seats", "book", "13");
+  await expect
+    .poll(() => run("admin", "service", "status"))
+    .toMatchObject({
+      code: CliExit.failed,
+      stdout: expect.stringContaining("timer check: its dueAt failed: malformed JSON") as unknown,
+    });
+  await run("ann", "service", "call", "seats", "free", "13");
+  await expect.poll(() => run("admin", "service", "status")).toMatchObject({ code: 0 });
   expect((await run("admin", "service", "status", "other")).code).toBe(CliExit.notFound);
   const query = sql("SELECT *, 9223372036854775807 AS seat, x'00ff' AS b, NULL AS n FROM seats");
   expect(JSON.parse((await run("admin", ...query, "-o", "json")).stdout)).toEqual({
@@ -118,7 +133,7 @@ test("with TLS and logins, users call a service, and only administrators inspect
     "SELECT * FROM _dt_raft",
     "SELECT 1; SELECT 2",
   ]) {
-    expect(await failure("admin", ...sql(text))).toContain("DT_SERVICE_SQL");
+    expect(await failure("admin", ...sql(text))).toMatch(/DT_SERVICE_SQL.*dt service call/su);
   }
   expect(existsSync(copy)).toBe(false);
   const endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)";

@@ -8,3 +8,4 @@ export {
   type ServiceStatus,
   type ShardStatus,
 } from "./inspection/service-status.ts";
+export { NO_KEY_VALUE } from "./server/security.ts";

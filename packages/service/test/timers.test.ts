@@ -1,8 +1,11 @@
+import { ClusterAdmin } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
 import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, reject } from "../src/index.ts";
-import { Cluster } from "./cluster.kit.ts";
+import { serviceStatus } from "../src/internal.ts";
+import { Cluster, TIMEOUT } from "./cluster.kit.ts";
 import { holdsInMemory } from "./holds.kit.ts";
 
 test("a timer waits for the members that lack it, and runs on the next leader after a crash", async () => {
@@ -24,7 +27,7 @@ test("a timer waits for the members that lack it, and runs on the next leader af
   await expect.poll(() => client.held()).toEqual({ count: 1, by: "timer:" });
 });
 
-test("a timer that fails or stays due backs off, is logged, and delays no other", async () => {
+test("a timer that fails or stays due backs off, is logged and reported, and delays no other", async () => {
   const Broken = defineService({
     name: "broken",
     state: () => ({ stuck: [] as number[], isDone: false }),
@@ -35,6 +38,7 @@ test("a timer that fails or stays due backs off, is logged, and delays no other"
         },
         { dueAt: () => 0 },
       ),
+      throws: write(() => JSON.parse("{") as null, { dueAt: () => 0 }),
       hasText: write(() => {}, { dueAt: () => "tomorrow" as never }),
       stays: write(({ stuck }, _, { now }) => void stuck.push(now), { dueAt: () => 0 }),
       works: write((state) => void (state.isDone = true), {
@@ -52,13 +56,29 @@ test("a timer that fails or stays due backs off, is logged, and delays no other"
     true,
     true,
   ]);
-  for (const name of ["rejects", "hasText"]) {
-    const pauses = () =>
-      (cluster.logs.get(1) ?? []).flatMap(({ message, method, retryMs }) =>
-        message === "timer failed" && method === name ? [retryMs] : [],
+  for (const [name, cause] of [
+    ["rejects", "write MethodError: NO"],
+    ["throws", "write SyntaxError"],
+    ["hasText", "dueAt TypeError: dueAt must return"],
+  ]) {
+    const retries = () =>
+      (cluster.logs.get(1) ?? []).flatMap(({ message, method, retryMs, part, err }) =>
+        message === "timer failed" && method === name ? [retryMs, part, err].join(" ") : [],
       );
-    await expect.poll(() => pauses().slice(0, 3)).toEqual([100, 200, 400]);
+    await expect
+      .poll(() => retries().slice(0, 3))
+      .toEqual([100, 200, 400].map((ms) => expect.stringContaining(`${ms} ${cause}`) as unknown));
   }
+  expect(cluster.logOf(1)).toContain("method: 'dueAt of hasText'");
+  await using raft = new RaftClient({ endpoints: cluster.endpoints });
+  const nodes = await new ClusterAdmin(raft, TIMEOUT).lookAnyway();
+  const [status] = await serviceStatus(raft, nodes, TIMEOUT.timeoutMs);
+  expect(status?.shards[0]?.replicas[0]?.problem.split("; ")).toEqual([
+    "timer rejects: its write failed: NO: the call was rejected",
+    expect.stringMatching(/^timer throws: its write failed: .*JSON/u),
+    expect.stringMatching(/^timer hasText: its dueAt failed: .*not a string/u),
+    "timer stays: its write does not move dueAt forward",
+  ]);
 });
 
 test("a timer must have no input", () => {

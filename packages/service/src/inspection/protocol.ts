@@ -22,6 +22,8 @@ export interface ReplicaReport {
   readonly pending: readonly string[];
   /** On the leader, why something is pending. Otherwise empty. */
   readonly obstacle: string;
+  /** On the leader, each timer that fails or stays due, with the cause. Otherwise empty. */
+  readonly timerProblems: readonly string[];
   /** The entry at which the replica was found to differ from the others, or 0. */
   readonly divergedIndex: number;
 }

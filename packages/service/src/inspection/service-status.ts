@@ -99,7 +99,8 @@ async function shardOf(
     }
     try {
       const report = (await ask(nodeId, groupId, InspectCommand.status)) as ReplicaReport;
-      return { nodeId, report, problem: problem || report.obstacle };
+      const all = [problem || report.obstacle, ...report.timerProblems];
+      return { nodeId, report, problem: all.filter((each) => each !== "").join("; ") };
     } catch (error) {
       const code = errorCode(error);
       const failure = code === UNKNOWN_COMMAND ? `${UNSUPPORTED}: upgrade dt on this node` : code;

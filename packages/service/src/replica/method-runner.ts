@@ -20,6 +20,8 @@ export interface Outcome {
 
 /** Runs the user's writes and migrations on a backend, and turns their errors into results. */
 export class MethodRunner {
+  /** The last unexpected error of each method. */
+  readonly lastErrors: Map<string, unknown> = new Map();
   readonly #service: ReplicatedService;
   readonly #backend: Backend;
   readonly #logger: Logger;
@@ -82,6 +84,7 @@ export class MethodRunner {
     const rejection = asRejection(error, method);
     if (isUnexpected(rejection.code) || rejection.code === UNAVAILABLE) {
       this.#errors.note(method, error);
+      this.lastErrors.set(method, error);
     }
     return rejection;
   }

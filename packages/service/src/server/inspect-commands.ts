@@ -8,6 +8,7 @@ import { runQuery } from "../inspection/run-query.ts";
 import { encodeJson } from "../replica/entries.ts";
 import type { ShardContext } from "../shard/shard-context.ts";
 import type { Shard } from "../shard/shard.ts";
+import type { Timers } from "../shard/timers.ts";
 import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import { callerOf } from "./caller.ts";
 
@@ -16,6 +17,7 @@ export function addInspectCommands(
   table: CommandTable,
   context: ShardContext,
   shard: Shard,
+  timers: Timers,
   { guard }: ReplicaContext,
 ): void {
   const { service, backend } = context.replica;
@@ -33,7 +35,7 @@ export function addInspectCommands(
     InspectCommand.status,
     async (request) => {
       await checkAdmin(request);
-      request.replyBytes(encodeJson(shard.report()));
+      request.replyBytes(encodeJson({ ...shard.report(), timerProblems: timers.problems }));
     },
     `${name}/dt.status`,
   );

@@ -15,6 +15,7 @@ import { checker } from "../errors.ts";
 import { IDENTITIES } from "./caller.ts";
 
 const KEY_VALUE_COMMANDS = { first: 32, last: 63 };
+export const NO_KEY_VALUE = "this node does not serve the key-value commands";
 
 /** The options of `serviceSecurity`. */
 export interface SecurityOptions {
@@ -84,12 +85,6 @@ export function denyKeyValueCommands({ raft }: OpenNode): undefined {
   const table = raft.commands(CONFIG_GROUP_ID);
   for (let command = KEY_VALUE_COMMANDS.first; command <= KEY_VALUE_COMMANDS.last; command++) {
     table.off(command);
-    table.on(command, (request) =>
-      request.fail(
-        Status.denied,
-        "DT_RPC_DENIED",
-        "this node does not serve the key-value commands",
-      ),
-    );
+    table.on(command, (request) => request.fail(Status.denied, "DT_RPC_DENIED", NO_KEY_VALUE));
   }
 }

@@ -53,10 +53,11 @@ export function serviceKind(
         const context = new ShardContext(replica, group, logger, () => randomUUID());
         const served = new Shard(shard, context, isSqlite ? node.hasSpace : () => true);
         const live = new LiveReads(context, served);
-        running = { context, parts: [served, live, new Timers(context, served)] };
+        const timers = new Timers(context, served);
+        running = { context, parts: [served, live, timers] };
         SHARDS.set(group as RaftGroup<never>, served);
         addReplicaCommands(table, service, served, live, gateways);
-        addInspectCommands(table, context, served, node);
+        addInspectCommands(table, context, served, timers, node);
         if (isSqlite) {
           compareSqliteVersions(context, otherVersions);
         }

@@ -68,7 +68,7 @@ export class Shard {
     return this.#upgrader.migrationProblem();
   }
 
-  report(): ReplicaReport {
+  report(): Omit<ReplicaReport, "timerProblems"> {
     const { replica, group } = this.#context;
     const { service, progress } = replica;
     const { appliedIndex, divergedIndex = 0 } = group.status();

@@ -1,7 +1,7 @@
-import { errorCodeOf } from "@dt/codec/internal";
+import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import { ReadMode } from "../definition/description.ts";
 import type { Method } from "../definition/service.ts";
-import { MethodError, UNSUPPORTED } from "../errors.ts";
+import { FAILED, MAX_MESSAGE_LENGTH, MethodError, UNSUPPORTED } from "../errors.ts";
 import { failureOf, NO_RESULT as NO_INPUT } from "../replica/entries.ts";
 import type { ShardContext } from "./shard-context.ts";
 import { type Route, type Shard, WRITE } from "./shard.ts";
@@ -39,6 +39,11 @@ export class Timers {
     return this.#timers.some(({ isWriting }) => isWriting);
   }
 
+  /** Why timers do not work, one text for each. Empty unless this node leads. */
+  get problems(): string[] {
+    return this.#timers.flatMap(({ problem }) => problem ?? []);
+  }
+
   onLeading(term: number | null): void {
     this.#timers.forEach((timer) => timer.stop());
     if (term !== null) {
@@ -65,14 +70,28 @@ class Timer {
   /** The due time and the end of the last run. */
   #last = { dueMs: -Infinity, endMs: -Infinity };
   #pauseMs = PAUSE_MS;
+  /** The user's function that runs, or ran last. */
+  #part: "dueAt" | "write" = "dueAt";
+  /** Set until a later attempt succeeds. */
+  #failure: string | null = null;
 
   constructor(context: ShardContext, shard: Shard, name: string, write: Route) {
     this.#context = context;
     this.#shard = shard;
     this.#name = name;
     this.#write = write;
-    const versions = write.versions.map((each) => ({ ...each, method: asRead(each.method) }));
+    const versions = write.versions.map((each) => ({
+      ...each,
+      name: dueAtOf(name),
+      method: asRead(each.method),
+    }));
     this.#read = { ...write, versions };
+  }
+
+  get problem(): string | null {
+    const staysDue = this.#pauseMs === MAX_PAUSE_MS;
+    const problem = this.#failure ?? (staysDue ? "its write does not move dueAt forward" : null);
+    return problem === null || this.#isStopped ? null : `timer ${this.#name}: ${problem}`;
   }
 
   onChange(): void {
@@ -87,16 +106,22 @@ class Timer {
 
   /** Ends after `stop`. Never rejects. */
   async run(): Promise<void> {
-    const { group, logger } = this.#context;
+    const { group, logger, replica } = this.#context;
     for (let retryMs = PAUSE_MS; !this.#isStopped;) {
       try {
         await this.#step();
         retryMs = PAUSE_MS;
-      } catch (err) {
-        const code = errorCodeOf(err);
+      } catch (error) {
+        const code = errorCodeOf(error);
         const isExpected = code === UNSUPPORTED || code === "DT_RAFT_NOT_LEADER" || !group.isLeader;
         retryMs = Math.min(2 * retryMs, isExpected ? MAX_PAUSE_MS : MAX_RETRY_MS);
-        const facts = { groupId: group.groupId, method: this.#name, retryMs, err };
+        const [method, part] = [this.#name, this.#part];
+        // The result of a call omits what the method threw.
+        const thrown = replica.runner.lastErrors.get(part === "write" ? method : dueAtOf(method));
+        const err = code === FAILED ? (thrown ?? error) : error;
+        const cause = messageOf(err).slice(0, MAX_MESSAGE_LENGTH);
+        this.#failure = isExpected ? null : `its ${part} failed: ${cause}`;
+        const facts = { groupId: group.groupId, method, part, retryMs, err };
         logger[isExpected ? "debug" : "error"](facts, "timer failed");
         await this.#sleep(retryMs);
       }
@@ -106,6 +131,7 @@ class Timer {
   async #step(): Promise<void> {
     const { group } = this.#context;
     this.#hasChanged = false;
+    this.#part = "dueAt";
     const json = await this.#shard.invoke(this.#read, ReadMode.leader, NO_INPUT, CALLER);
     const dueMs = (JSON.parse(String(json)) as number | null) ?? Infinity;
     const leftMs = (): number => dueMs - group.timestampMs();
@@ -114,6 +140,8 @@ class Timer {
       return;
     }
     this.#last.dueMs = -Infinity;
+    this.#pauseMs = PAUSE_MS;
+    this.#failure = null;
     await this.#sleep(Math.min(PAUSE_MS, leftMs()));
     while (!this.#hasChanged && !this.#isStopped && leftMs() > 0) {
       await this.#sleep(Math.min(CLOCK_MS, leftMs()), true);
@@ -132,6 +160,7 @@ class Timer {
       return;
     }
     this.isWriting = true;
+    this.#part = "write";
     const result = await this.#shard
       .invoke(this.#write, WRITE, NO_INPUT, CALLER)
       .finally(() => (this.isWriting = false));
@@ -140,6 +169,7 @@ class Timer {
       throw new MethodError(failure[0], failure[1]);
     }
     this.#last = { dueMs, endMs: context.nowMs() };
+    this.#failure = null;
   }
 
   #sleep(ms: number, endsOnChange: boolean = false): Promise<void> {
@@ -153,6 +183,11 @@ class Timer {
       this.#wake = endsOnChange ? wake : null;
     });
   }
+}
+
+/** The name under which the errors of a timer's `dueAt` are logged. */
+function dueAtOf(name: string): string {
+  return `dueAt of ${name}`;
 }
 
 function asRead({ schema, dueAt }: Method): Method {
