@@ -94,8 +94,14 @@ type Admission = User | "asking" | "rejected" | ApiError;
 export function App() {
   const route = useRoute();
   const [admission, setAdmission] = useState<Admission>("asking");
+  /** The page stays mounted but hidden after its session, so that the same user gets unsaved edits back. */
+  const [isEnded, setEnded] = useState(false);
+  const admit = (user: User): void => {
+    setAdmission(user);
+    setEnded(false);
+  };
   const enter = (): void => {
-    findUser().then(setAdmission, (error: unknown) => {
+    findUser().then(admit, (error: unknown) => {
       const isRejected = error instanceof ApiError && error.status === 401;
       setAdmission(isRejected ? "rejected" : asApiError(error));
     });
@@ -103,19 +109,21 @@ export function App() {
   useRetry(admission instanceof ApiError ? admission : null, enter);
   useEffect(() => {
     enter();
-    const logOff = (): void => setAdmission("rejected");
+    const logOff = (): void => setEnded(true);
     window.addEventListener(LOGGED_OUT, logOff);
     return () => window.removeEventListener(LOGGED_OUT, logOff);
   }, []);
   const shown = findPage(route);
   const parts =
-    admission === "rejected" ? ["Log in"] : [shown?.title ?? "Invalid address", shown?.name];
+    admission === "rejected" || isEnded
+      ? ["Log in"]
+      : [shown?.title ?? "Invalid address", shown?.name];
   document.title = [CLUSTER, ...parts].filter(Boolean).join(" · ");
   if (admission === "asking") {
     return null;
   }
   if (admission === "rejected") {
-    return <LogIn cluster={CLUSTER} onUser={setAdmission} />;
+    return <LogIn cluster={CLUSTER} onUser={admit} />;
   }
   if (admission instanceof ApiError) {
     return (
@@ -125,8 +133,8 @@ export function App() {
     );
   }
   const { user, isRestricted = false } = admission;
-  return (
-    <div class="frame">
+  const frame = (
+    <div class="frame" key={user} hidden={isEnded}>
       <header>
         <button type="button" class="skip" onClick={() => document.querySelector("main")?.focus()}>
           Skip to the page
@@ -179,5 +187,11 @@ export function App() {
         )}
       </main>
     </div>
+  );
+  return (
+    <>
+      {frame}
+      {isEnded ? <LogIn cluster={CLUSTER} endedUser={user} onUser={admit} /> : null}
+    </>
   );
 }

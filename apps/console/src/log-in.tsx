@@ -6,9 +6,12 @@ import { textField } from "./ui/text-field.ts";
 
 export function LogIn({
   cluster,
+  endedUser,
   onUser,
 }: {
   readonly cluster: string;
+  /** The user whose session has ended. */
+  readonly endedUser?: string;
   readonly onUser: (user: User) => void;
 }) {
   const [error, setError] = useState<ApiError | null>(null);
@@ -25,6 +28,12 @@ export function LogIn({
         <Boxes />
       </div>
       <h1>Log in to {cluster}</h1>
+      {endedUser === undefined ? null : (
+        <p role="status">
+          Your session has ended, for example because the node restarted. Log in as {endedUser} to
+          continue with your unsaved edits. Reloading the page discards them.
+        </p>
+      )}
       <form onSubmit={submit}>
         <label>
           User <input name="user" autocomplete="username" required autofocus />

@@ -352,6 +352,10 @@ test("a long directory is listed in pages, with its values", async () => {
   await shows(".excerpt", ["v200"]);
   await button("Previous keys").click();
   await shows("tr:last-child .excerpt", ["v199"]);
+  await button("Next keys").click();
+  await shows(".excerpt", ["v200"]);
+  await kv.delete("teams/shop/many/300");
+  await shows("tr:last-child .excerpt", ["v199"]);
 });
 
 test("a lock shows its holder and its waiters in order, apart from instance records", async () => {
@@ -471,6 +475,11 @@ test("the jobs page checks the permissions on a queue's topic and on its dead-le
   await open("/jobs/shop.jobs/q");
   await button("Resume").waitFor();
   expect(await button("Pause queue").count()).toBe(0);
+  await button("dead").click();
+  await page.getByRole("alert").getByText("DT_HTTP_DENIED").waitFor();
+  expect((await page.waitForResponse(/jobs\.json/u)).status()).toBe(200);
+  await button("waiting 0").click();
+  await page.getByText("No waiting jobs.").waitFor();
 });
 
 test("dead jobs are searched and removed, a running job is canceled, and a finished one shows its duration", async () => {
@@ -504,6 +513,7 @@ test("dead jobs are searched and removed, a running job is canceled, and a finis
   await button("delayed 1").waitFor();
   await button("waiting 0").waitFor();
   await button("Cancel job").click();
+  await button("Yes, cancel it").click();
   await button("canceled 1").click();
   await shows(".jobs .id", ["slow"]);
   await button("completed 1").click();
@@ -523,6 +533,9 @@ test("dead jobs are searched and removed, a running job is canceled, and a finis
   await page.getByText("Removed 27 jobs.").waitFor();
   await button("dead 0").waitFor();
   expect(await mq.deadLetters("shop.dead").next()).toMatchObject({ done: true });
+  await expect
+    .poll(() => readAudit(raft, { target: "shop.dead", user: "bob", limit: 9 }), SOON)
+    .toMatchObject([{ action: "delete-jobs", detail: "removed dead jobs" }]);
 });
 
 test("a large namespace has pages and folders", async () => {
@@ -587,6 +600,13 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
     await page.getByRole("alert").filter({ hasText: problem }).waitFor();
   }
   await retype(text.replace("pool: 1", "pool: 2").replace(/.*@0.*\n/u, ""));
+  // The edits outlast the session.
+  await page.context().clearCookies();
+  await page.getByText("Your session has ended").waitFor();
+  expect(await editor.isVisible()).toBe(false);
+  await page.locator(".log-in").getByLabel("User").fill("bob");
+  await page.locator(".log-in").getByLabel("Password").fill(PASSWORD);
+  await button("Log in").click();
   await button("Save to draft").click();
   await button("Review 3 changes").waitFor();
   expect(await drafted()).toEqual({
@@ -648,6 +668,8 @@ test("a rolling release shows its wave and its failure, and is audited", async (
   await page
     .getByText("Release 2 is rolling out. In wave 3 of 3, 1 instance must run it")
     .waitFor();
+  await expect.poll(() => page.evaluate("scrollY"), SOON).toBe(0);
+  await button("Skip remaining waves").waitFor();
   await expect.poll(() => releases.instances(), SOON).toMatchObject([{ release: 2 }]);
   settings.reject("too slow");
   await page

@@ -149,6 +149,16 @@ test("the record survives a failover, and a dead letter without a topic stays li
   expect(await drain("mail", "pass")).toEqual(["orders"]);
 });
 
+test("a dead job is removed on a leader of an earlier version", async () => {
+  await start(["a"]);
+  await drain("mail", "fail");
+  cluster.servers[0]?.commands(DEAD).off(MqCommand.removeLetters);
+  const queue = mq.queue("orders", "mail", { deadLetterTopic: "dead" });
+  const { jobs } = await queue.list("dead");
+  expect(await queue.remove(jobs[0]!)).toBe(true);
+  expect(await list()).toEqual([]);
+});
+
 test("sends nothing below feature level 2, or with a bad filter", async () => {
   await start(["a"], 1, { maxLevel: 1 });
   await drain("mail", "fail");

@@ -30,6 +30,15 @@ export interface User {
 
 /** Window event for a request that was rejected because the user is not logged in. */
 export const LOGGED_OUT = "dt-logged-out";
+export const LOGGED_IN = "dt-logged-in";
+
+const SESSION = "/console/session";
+let isEnded = false;
+let userName = "";
+
+export function hasSessionEnded(): boolean {
+  return isEnded;
+}
 
 /** CSRF token, sent with every request. Other origins cannot read it. */
 let token = "";
@@ -46,8 +55,9 @@ export function addressOf(path: string): string {
   return path.startsWith("/") ? `..${path}` : path;
 }
 
-/** Sends a request. Throws an `ApiError`. */
+/** Sends a request. Throws an `ApiError`. If the session has ended, a read waits for the next login. */
 export async function ask<T>(path: string, request: Request = {}): Promise<T> {
+  const sender = userName;
   const headers = {
     // Background polling must not keep the session alive.
     "Dt-Console": isUserActive() ? "1" : "idle",
@@ -61,11 +71,23 @@ export async function ask<T>(path: string, request: Request = {}): Promise<T> {
     throw new ApiError(0, OFFLINE, "the node does not respond");
   });
   const text = await response.text();
-  if (response.ok) {
+  if (response.ok && !isPage(text)) {
     return JSON.parse(text) as T;
   }
-  if (response.status === 401) {
+  if (response.status === 401 && headers["Dt-Token"] === token) {
+    isEnded = token !== "";
     window.dispatchEvent(new Event(LOGGED_OUT));
+  }
+  if (response.status === 401 && token !== "" && path !== SESSION) {
+    if (request.method !== undefined) {
+      throw new ApiError(401, "HTTP 401", "the session had ended, so nothing was changed");
+    }
+    if (isEnded) {
+      await new Promise((resolve) => window.addEventListener(LOGGED_IN, resolve, { once: true }));
+    }
+    if (userName === sender) {
+      return ask(path, request);
+    }
   }
   throw toApiError(response.status, text);
 }
@@ -78,28 +100,38 @@ function toApiError(status: number, text: string): ApiError {
     };
     return new ApiError(status, code, message);
   } catch {
-    return new ApiError(status, `HTTP ${status}`, text);
+    if ([502, 503, 504].includes(status)) {
+      return new ApiError(status, OFFLINE, `the node is unreachable (HTTP ${status} from a proxy)`);
+    }
+    const message = isPage(text) ? "a proxy responded instead of the node" : text;
+    return new ApiError(status, `HTTP ${status}`, message);
   }
 }
 
+function isPage(text: string): boolean {
+  return /^\s*</u.test(text);
+}
+
 export async function findUser(): Promise<User> {
-  return remember(await ask<User>("/console/session"));
+  return remember(await ask<User>(SESSION));
 }
 
 export async function logIn(user: string, password: string): Promise<User> {
   const bytes = new TextEncoder().encode(`${user}:${password}`);
   const credentials = btoa(String.fromCharCode(...bytes));
   const headers = { Authorization: `Basic ${credentials}` };
-  return remember(await ask<User>("/console/session", { method: "POST", headers }));
+  return remember(await ask<User>(SESSION, { method: "POST", headers }));
 }
 
 export async function logOut(): Promise<void> {
-  await ask("/console/session", { method: "DELETE" });
+  await ask(SESSION, { method: "DELETE" });
   token = "";
 }
 
 function remember(user: User): User {
-  ({ token } = user);
+  ({ token, user: userName } = user);
+  isEnded = false;
+  window.dispatchEvent(new Event(LOGGED_IN));
   return user;
 }
 

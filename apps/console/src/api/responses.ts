@@ -468,6 +468,8 @@ export interface Instance {
   readonly addresses: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly release: number;
+  /** The release with which the process is restarting. `release` is 0 meanwhile. */
+  readonly starting?: number | undefined;
   readonly due: number;
   readonly problem: string | null;
 }

@@ -23,7 +23,6 @@ const VERBS: Readonly<Record<string, string>> = {
   "take-over": "Forced a takeover on",
   backup: "Saved a backup from",
   trim: "Trimmed the topic",
-  "delete-jobs": "Removed jobs from",
   "delete-offsets": "Deleted the offsets of",
 };
 
@@ -64,8 +63,18 @@ function split({ action, detail }: AuditRecord): readonly [string, string] {
       /^(\w+) (.*?)(?:; (further .*))?$/su.exec(detail) ?? [];
     return [`${SCHEDULE_VERBS[verb] ?? "Changed"} the schedule ${name} of`, rest];
   }
+  if (action === "delete-jobs") {
+    const [deed = "", rest = ""] = detail
+      .replace(/^aborted a/u, "canceled a running")
+      .split(/; (?=further )/u);
+    return [`${deed.charAt(0).toUpperCase()}${deed.slice(1)} in`, rest];
+  }
   const verb = Object.hasOwn(VERBS, action) ? VERBS[action] : undefined;
-  return [verb ?? action, detail.replace(/^(release \d+); (?=\1 for )/u, "")];
+  const rest = detail
+    .replace(/^(release \d+); (?=\1 for )/u, "")
+    // The percentage of a wave's rule is a hash threshold, not a share of the instances.
+    .replace(/ for \{[^{}]*"percent"[^{}]*\}(.*); (wave \d+)$/u, " in $2$1");
+  return [verb ?? action, rest];
 }
 
 function wordsOf(value: unknown): string {

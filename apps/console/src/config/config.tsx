@@ -93,7 +93,11 @@ function Row({ name, current, draftChanges = 0, instances, failing = 0, problem 
       </td>
       <td class="name">
         {problem ?? (
-          <span class={`tag ${release === 0 ? "" : "live"}`}>{releaseName(release)}</span>
+          <span
+            class={`tag ${release === 0 || (failing > 0 && failing === instances) ? "" : "live"}`}
+          >
+            {releaseName(release)}
+          </span>
         )}
         {rules.map((rule, at) => (
           <span key={at} class="tag canary">

@@ -27,7 +27,7 @@ export function Instances({ instances }: { readonly instances: readonly Instance
           </tr>
         </thead>
         <tbody>
-          {shown.map(({ id, addresses, labels, release, due, problem }, at) => (
+          {shown.map(({ id, addresses, labels, release, starting, due, problem }, at) => (
             <tr key={at} class={problem === null ? "" : "bad"}>
               <td>
                 {id}
@@ -36,8 +36,8 @@ export function Instances({ instances }: { readonly instances: readonly Instance
                 </div>
               </td>
               <td>
-                runs {releaseName(release)}
-                {release === due ? "" : `, assigned ${due}`}
+                {starting === undefined ? "runs" : "is starting"} {releaseName(starting ?? release)}
+                {(starting ?? release) === due ? "" : `, assigned ${due}`}
                 {problem === null ? "" : `: ${problem}`}
               </td>
             </tr>

@@ -85,7 +85,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
                 <button
                   type="button"
                   class="end drafted"
-                  hidden={shown.editors.length === 0}
+                  hidden={shown.changes.length === 0}
                   onClick={() => document.querySelector(".draft")?.scrollIntoView()}
                 >
                   Review {countText(shown.changes.length, "change")}

@@ -82,6 +82,10 @@ export function Rollout({
     task.run(async () => {
       if (proposal !== null && (await run({ action, comment, ...proposal, rolling }))) {
         onDone?.();
+        if (rolling !== undefined || release === undefined) {
+          // The status at the top shows the result.
+          window.scrollTo(0, 0);
+        }
       }
     });
   };

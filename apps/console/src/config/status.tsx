@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import type { Change, Instance } from "../api/responses.ts";
 import { useTask } from "../hooks/use-task.ts";
 import { countText } from "../ui/count-text.ts";
+import { focus } from "../ui/focus.ts";
 import { releaseName, targetText, type PartProps } from "./releases.ts";
 
 /** With more instances, each is a square without its name. */
@@ -61,11 +62,6 @@ export function Status({ namespace: { current, instances, mayPublish }, run }: P
   );
 }
 
-/** The focused button has just disappeared. */
-function focus(button: HTMLButtonElement | null): void {
-  button?.focus();
-}
-
 function Waves({ waves, wave, state }: Rollout) {
   return (
     <ol class="waves" aria-label="Waves">
@@ -76,7 +72,7 @@ function Waves({ waves, wave, state }: Rollout) {
             <strong>
               {step === "reached" ? <Check /> : step === "failed" ? <X /> : null} {percent} %
             </strong>{" "}
-            Wave {at + 1}: {step}
+            Wave {at + 1}: {step === "pending" && state === "failed" ? "not started" : step}
           </li>
         );
       })}
@@ -92,12 +88,14 @@ function Fleet({
   readonly instances: readonly Instance[];
   readonly live: number;
 }) {
-  const stateOf = ({ problem, release, due }: Instance): string =>
+  const stateOf = ({ problem, release, due, starting }: Instance): string =>
     problem !== null
       ? "failing"
-      : release === due
-        ? `on ${releaseName(release)}`
-        : `loading ${releaseName(due)}`;
+      : starting !== undefined
+        ? `starting ${releaseName(starting)}`
+        : release === due
+          ? `on ${releaseName(release)}`
+          : `loading ${releaseName(due)}`;
   const styleOf = ({ problem, release, due }: Instance): string =>
     problem !== null ? "bad" : release !== due ? "drafted" : release === live ? "live" : "canary";
   const groups = [...Map.groupBy(instances, stateOf)].toSorted(([a], [b]) => a.localeCompare(b));

@@ -14,7 +14,7 @@ const PAGE_SIZE = 8;
 
 /** Shows the history of a namespace, with rollback. */
 export function Timeline(props: PartProps) {
-  const { current, history, mayPublish } = props.namespace;
+  const { current, history, instances, mayPublish } = props.namespace;
   /** The release whose assignment form is open. */
   const [chosen, setChosen] = useState(0);
   // The user may have chosen another release before the response arrives.
@@ -28,6 +28,12 @@ export function Timeline(props: PartProps) {
   );
   const [shown, pages] = usePages(steps, PAGE_SIZE, "changes");
   const setbacks = setbacksOf(history);
+  const assigned = instances.filter(({ due }) => due === current?.release);
+  const isRejected =
+    assigned.length > 0 &&
+    assigned.every(({ problem, release, due }) => problem !== null && release !== due);
+  const liveStyle = isRejected ? "bad" : "live";
+  const rolling = current?.rollout?.state === "running" ? current.rollout.release : null;
   if (history.length === 0) {
     return null;
   }
@@ -42,12 +48,19 @@ export function Timeline(props: PartProps) {
           const mayAssign = mayPublish && kind === "publish" && !isEverywhere(current, newest);
           const isRollback = setback === undefined && isBack(current, newest);
           return (
-            <li key={change.change} class={setback === undefined ? (isLive ? "live" : "") : "bad"}>
+            <li
+              key={change.change}
+              class={setback === undefined ? (isLive ? liveStyle : "") : "bad"}
+            >
               <div class="step">
                 <div>
                   <strong>{describe(change)}</strong>{" "}
                   {setback === undefined ? null : <span class="tag bad">{setback}</span>}
-                  {isLive ? <span class="tag live">live</span> : null}
+                  {isLive ? (
+                    <span class={`tag ${liveStyle}`}>
+                      {isRejected ? "rejected by its instances" : "live"}
+                    </span>
+                  ) : null}
                   <p>
                     <TimeText ms={change.timeMs} />, {change.author}
                     {change.onBehalfOf === undefined ? "" : ` for ${change.onBehalfOf}`}
@@ -61,11 +74,13 @@ export function Timeline(props: PartProps) {
                     onClick={() => setChosen(newest)}
                   >
                     {isRollback ? <Undo2 /> : null}
-                    {isRollback
-                      ? `Roll back to ${newest}`
-                      : setback === undefined
-                        ? `Roll out release ${newest}`
-                        : `Try ${newest} again`}
+                    {newest === rolling
+                      ? "Skip remaining waves"
+                      : isRollback
+                        ? `Roll back to ${newest}`
+                        : setback === undefined
+                          ? `Roll out release ${newest}`
+                          : `Try ${newest} again`}
                   </button>
                 ) : null}
               </div>

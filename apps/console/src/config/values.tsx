@@ -2,6 +2,7 @@ import { Pencil, Plus, SlidersHorizontal, Trash2 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { Namespace, Shown } from "../api/responses.ts";
 import { Filter } from "../ui/filter.tsx";
+import { focus } from "../ui/focus.ts";
 import { KeyName } from "../ui/key-name.tsx";
 import { usePages } from "../ui/pages.tsx";
 import { withEndingsOf } from "../ui/line-endings.ts";
@@ -176,7 +177,12 @@ function Editor({ name, value, mayMark, run, onClose }: EditorProps) {
   const save = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
-    void put(run, form, name, withEndingsOf(text, textField(form, "value"))).then((isDone) => {
+    const typed = withEndingsOf(text, textField(form, "value"));
+    if (typed === value && textField(form, "secret") === "") {
+      onClose();
+      return;
+    }
+    void put(run, form, name, typed).then((isDone) => {
       if (isDone) {
         onClose();
       }
@@ -193,6 +199,7 @@ function Editor({ name, value, mayMark, run, onClose }: EditorProps) {
         autocapitalize="off"
         rows={Math.min(20, text.split("\n").length + 1)}
         defaultValue={text}
+        ref={focus}
       />
       <div class="row">
         <button type="submit" class="main">

@@ -1,5 +1,5 @@
 import { useCallback, useEffect } from "preact/hooks";
-import { addressOf, ask } from "../api/client.ts";
+import { addressOf, ask, hasSessionEnded, LOGGED_IN, LOGGED_OUT } from "../api/client.ts";
 import { usePolled, type Polled } from "./use-polled.ts";
 import { useRetry } from "./use-retry.ts";
 
@@ -47,22 +47,23 @@ function watch(url: string, onChange: () => void): () => void {
     });
     opened.addEventListener("message", () => {
       rest();
-      timer = window.setTimeout(follow, PAUSE_MS);
+      timer = window.setTimeout(turn, PAUSE_MS);
     });
     opened.addEventListener("error", () => {
       // The reload reveals the cause. The browser reconnects automatically, unless the server rejected the request.
       onChange();
       if (opened.readyState === EventSource.CLOSED) {
-        timer = window.setTimeout(follow, retryMs);
+        timer = window.setTimeout(turn, retryMs);
         retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs);
       }
     });
   };
-  const turn = (): void => (document.hidden ? rest() : follow());
-  document.addEventListener("visibilitychange", turn);
+  const turn = (): void => (document.hidden || hasSessionEnded() ? rest() : follow());
+  const events = ["visibilitychange", LOGGED_OUT, LOGGED_IN];
+  events.forEach((name) => window.addEventListener(name, turn, true));
   turn();
   return () => {
-    document.removeEventListener("visibilitychange", turn);
+    events.forEach((name) => window.removeEventListener(name, turn, true));
     rest();
   };
 }

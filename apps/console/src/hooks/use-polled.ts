@@ -54,8 +54,10 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
       restMs = endMs + Math.max(IDLE_PAUSES * pauseMs, workMs);
       if (!isOver) {
         setState({ value: last, error });
+        // The node logs denied requests, and permissions rarely change.
+        const nextMs = error?.status === 403 ? MOST_IDLE_MS : pauseMs;
         timer =
-          waiting.current.length > 0 ? window.setTimeout(turn) : window.setTimeout(wait, pauseMs);
+          waiting.current.length > 0 ? window.setTimeout(turn) : window.setTimeout(wait, nextMs);
       }
       served.forEach((resolve) => resolve());
     };

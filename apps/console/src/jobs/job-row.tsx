@@ -1,8 +1,13 @@
 import { Ban, Play, RotateCcw, Trash2 } from "lucide-preact";
+import { useState } from "preact/hooks";
 import type { ShownJob } from "../api/responses.ts";
 import { countText, durationText } from "../ui/count-text.ts";
+import { focus } from "../ui/focus.ts";
 import { readable } from "../ui/readable.ts";
 import { TimeText } from "../ui/time-text.tsx";
+
+/** Headers in which the queue stores a job's options. */
+const INTERNAL_HEADER = /^dt-(?:attempts|keep-result|unique)$/u;
 
 interface JobRowProps {
   readonly job: ShownJob;
@@ -31,11 +36,14 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
   } = job;
   const isDead = state === "dead";
   const isFinished = ["completed", "failed", "canceled"].includes(state);
+  const ending = state === "running" ? "cancel" : "remove";
+  const [isAsked, setAsked] = useState(false);
+  const [partition, offset] = position.split(/[/@]/u);
   const facts = [
     ["state", state],
-    ["position", position],
+    ["position", `partition ${partition}, offset ${offset}`],
     ...(key === null ? [] : [["key", key]]),
-    ...job.headers,
+    ...job.headers.filter(([name]) => !INTERNAL_HEADER.test(name)),
   ];
   return (
     <li>
@@ -69,14 +77,27 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
             )}
           </span>
         </summary>
-        {onAction === null || isFinished ? null : state === "running" ? (
-          <p class="row">
+        {onAction === null || isFinished ? null : isAsked ? (
+          <p class="banner warning row" role="alert">
+            This cannot be undone.
             <button
               type="button"
-              class="danger"
+              class="danger main"
               disabled={isBusy}
-              onClick={() => onAction("cancel")}
+              onClick={() => {
+                setAsked(false);
+                onAction(ending);
+              }}
             >
+              Yes, {ending} it
+            </button>
+            <button type="button" onClick={() => setAsked(false)} ref={focus}>
+              Keep
+            </button>
+          </p>
+        ) : state === "running" ? (
+          <p class="row">
+            <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
               <Ban /> Cancel job
             </button>
           </p>
@@ -90,12 +111,7 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
               {isDead ? <RotateCcw /> : <Play />}
               {isDead ? "Retry" : "Run now"}
             </button>
-            <button
-              type="button"
-              class="danger"
-              disabled={isBusy}
-              onClick={() => onAction("remove")}
-            >
+            <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
               <Trash2 /> Remove job
             </button>
           </p>

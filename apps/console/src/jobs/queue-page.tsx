@@ -1,5 +1,6 @@
 import { Inbox, Pause, Play, RotateCcw, Trash2 } from "lucide-preact";
-import { useCallback, useState } from "preact/hooks";
+import { useCallback, useEffect, useState } from "preact/hooks";
+import { ApiError } from "../api/client.ts";
 import type { JobsPage, JobState } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
 import { usePolled } from "../hooks/use-polled.ts";
@@ -37,6 +38,15 @@ const DONE = {
 
 type ChangeAll = "drain" | "retryAll" | "removeAll";
 
+interface Loaded {
+  readonly state: JobState;
+  readonly cursor: string;
+  readonly text: string;
+  readonly page: JobsPage;
+  /** The user may not read the dead-letter topic, so `page` has only the counts. */
+  readonly denial: ApiError | null;
+}
+
 export function QueuePage({ topic, queue }: { readonly topic: string; readonly queue: string }) {
   const [state, setState] = useState<JobState>("waiting");
   /** The cursors of the pages after the first, up to the shown one. */
@@ -47,15 +57,27 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
   const text = useDebounced(filter);
   const isDead = state === "dead";
   const cursor = cursors.at(-1) ?? "";
-  const load = useCallback(async () => {
-    const selection = isDead ? { find: text, skip: cursor || "0" } : { id: text, cursor };
-    return {
-      state,
-      cursor,
-      text,
-      page: await loadJobs<JobsPage>({ topic, queue, state, ...selection }),
-    };
-  }, [topic, queue, state, cursor, text]);
+  const load = useCallback(
+    async (last: Loaded | null): Promise<Loaded> => {
+      const selection = isDead ? { find: text, skip: cursor || "0" } : { id: text, cursor };
+      const found =
+        last?.denial ??
+        (await loadJobs<JobsPage>({ topic, queue, state, ...selection }).catch(
+          (failure: unknown) => {
+            if (isDead && failure instanceof ApiError && failure.status === 403) {
+              return failure;
+            }
+            throw failure;
+          },
+        ));
+      if (found instanceof ApiError) {
+        const other = await loadJobs<JobsPage>({ topic, queue, state: "running" });
+        return { state, cursor, text, page: { ...other, jobs: [], cursor: null }, denial: found };
+      }
+      return { state, cursor, text, page: found, denial: null };
+    },
+    [topic, queue, state, cursor, text],
+  );
   const { value, error, refresh } = usePolled(load, POLL_MS);
   const task = useTask();
   const page = value?.page ?? null;
@@ -82,6 +104,13 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
     await refresh();
   };
   const jobs = isCurrent ? (page?.jobs ?? []) : [];
+  const denial = isCurrent ? value.denial : null;
+  const isPastEnd = isCurrent && jobs.length === 0 && page?.cursor === null && cursor !== "";
+  useEffect(() => {
+    if (isPastEnd) {
+      setCursors(cursors.slice(0, -1));
+    }
+  }, [value]);
   const counts = { ...page?.counts, ...page?.endedCounts };
   const mayDrain =
     page?.mayChangeQueue === true && ["waiting", "delayed", "retrying"].includes(state);
@@ -128,8 +157,8 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
           </button>
         ))}
       </div>
-      <Notice error={task.error ?? error} />
-      <section>
+      <Notice error={task.error ?? error ?? denial} />
+      <section hidden={denial !== null}>
         <div class="row">
           <Filter
             label={isDead ? "Search ids, errors and data" : "Find a job by its id"}
@@ -168,7 +197,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
             <p>This applies to every {state} job of the queue, including those on other pages.</p>
           </Confirmation>
         )}
-        {isCurrent && jobs.length === 0 ? (
+        {isCurrent && jobs.length === 0 && !isPastEnd ? (
           <Empty
             icon={Inbox}
             title={
@@ -179,6 +208,9 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
                   : "No job has this id."
             }
           />
+        ) : null}
+        {jobs.length > 1 && (state === "delayed" || state === "retrying") ? (
+          <p class="quiet">Each partition's jobs are listed in the order sent, not by due time.</p>
         ) : null}
         <ol class="jobs">
           {jobs.map((job) => (

@@ -1,5 +1,5 @@
 import { KeyRound } from "lucide-preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { keyPath } from "../api/client.ts";
 import type { KeyView } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
@@ -36,6 +36,12 @@ export function Keys({ name: key }: { readonly name: string }) {
     isSecret = false,
     stores = [],
   } = live.value ?? {};
+  useEffect(() => {
+    // The keys of this page were deleted.
+    if (after !== "" && listing?.entries.length === 0) {
+      setPages(pages.slice(0, -1));
+    }
+  }, [listing]);
   const mayWrite = live.value?.mayWrite === true && !isStale(live);
   const segments = segmentsOf(key);
   const prefix = isFlat || key === "" ? key : `${key}/`;

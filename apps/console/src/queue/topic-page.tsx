@@ -1,4 +1,4 @@
-import { useCallback, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Partition, TopicView } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { sizeText } from "../ui/size-text.ts";
@@ -20,6 +20,12 @@ export function TopicPage({ topic }: { readonly topic: string }) {
     [topic, from],
   );
   const { value: view, error } = usePolled(load, POLL_MS);
+  useEffect(() => {
+    // The topic was created again with fewer partitions.
+    if (view !== null && view.from >= view.partitionCount) {
+      setFrom(0);
+    }
+  }, [view]);
   const [clicked, setClicked] = useState<number | null>(null);
   /** The first partition that had messages when the page was opened. */
   const first = useRef<number | null>(null);

@@ -22,10 +22,10 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
               Oldest due
             </th>
             <th class="number" title="Since the queue was created">
-              Total retries
+              All-time retries
             </th>
-            <th class="number" title="Since the queue was created">
-              Total dead
+            <th class="number" title="Includes the dead jobs that were retried or removed">
+              All-time dead
             </th>
           </tr>
         </thead>

@@ -5,7 +5,8 @@ import type { Polled } from "../hooks/use-polled.ts";
 const MISSING_NODES = "The overview shows which nodes are down.";
 /** Hints by error code. The server's message describes the problem. */
 const NEXT_STEPS: Readonly<Record<string, string>> = {
-  DT_CONSOLE_OFFLINE: "Open the console on another node.",
+  DT_CONSOLE_OFFLINE:
+    "Open the console on another node. Check whether your last change was applied.",
   DT_HTTP_CHANGED: "Review the current state and try again.",
   DT_HTTP_DENIED:
     "Ask an administrator. The other pages show the keys and topics that you may read.",
@@ -24,6 +25,7 @@ const NEXT_STEPS: Readonly<Record<string, string>> = {
 /** Hints by HTTP status, for the other codes. */
 const COMMON_STEPS: Readonly<Record<number, string>> = {
   400: "Correct the input and try again.",
+  401: "Try again.",
   404: "It may have been deleted. Check the list.",
   409: "Review the current state before you try again.",
   413: "Reduce its size or split it.",

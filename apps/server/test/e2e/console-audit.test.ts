@@ -92,5 +92,10 @@ test(
         "Published web: release 1.",
       ]);
     expect(strays).toEqual([]);
+
+    const body = "<html><h1>502 Bad Gateway</h1></html>";
+    await page.route("**/console/audit?*", (route) => route.fulfill({ status: 502, body }));
+    await page.getByLabel("Namespace or topic").fill("");
+    await page.getByRole("alert").getByText("the node is unreachable").waitFor();
   },
 );

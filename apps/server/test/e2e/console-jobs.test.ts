@@ -89,6 +89,9 @@ test(
     await showsIds(page, "welcome-3");
     await page.locator(".jobs summary").click();
     await click(page, "Remove job");
+    await click(page, "Keep");
+    await click(page, "Remove job");
+    await click(page, "Yes, remove it");
     await page.getByText("No job has this id.").waitFor();
 
     await click(page, "running 1");
@@ -111,6 +114,7 @@ test(
     await showsIds(page, "dead-3", "dead-2");
     await page.getByText("dead-2", { exact: true }).click();
     await click(page, "Remove job");
+    await click(page, "Yes, remove it");
     await showsIds(page, "dead-3");
     await click(page, "Retry all dead jobs");
     await confirm(page, "Queue name", "mail/er", "Retry all");
@@ -118,9 +122,12 @@ test(
 
     await click(page, "Pause queue");
     await click(page, "waiting 32");
+    await click(page, "Next");
+    await page.getByText("Page 2").waitFor();
     await click(page, "Remove all waiting jobs");
     await confirm(page, "Queue name", "mail/er", "Remove all");
     await page.getByText("Removed 32 jobs.").waitFor();
+    await page.getByText("Page 2").waitFor({ state: "detached" });
     expect(await queue.status()).toMatchObject({ isPaused: true, waiting: 0, retrying: 1 });
 
     await page.getByRole("main").getByRole("link", { name: "Jobs" }).click();
@@ -131,6 +138,11 @@ test(
     await click(page, "Remove");
     await confirm(page, "Schedule name", "leap-day", "Remove schedule");
     await expect.poll(() => mq.schedules("mail").list(), SOON).toEqual([]);
+
+    await page.getByRole("link", { name: "Audit" }).click();
+    await page.getByText(/^Removed the dead job at offset \d in mail-dead\./u).waitFor();
+    // The retries have no record.
+    expect(await page.getByText("dead job").count()).toBe(1);
   },
 );
 

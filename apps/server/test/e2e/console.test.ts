@@ -274,6 +274,10 @@ test("a setting is edited, compared, published as a canary, promoted and rolled 
   using there = await follow("there", "us");
 
   await page.getByRole("button", { name: "Edit port" }).click();
+  await page.locator("textarea:focus").waitFor();
+  await page.getByRole("button", { name: "Save to draft" }).click();
+  await page.getByRole("button", { name: "Edit port" }).click();
+  expect((await new Releases(kv, "shop").state()).draft).toEqual([]);
   await page.getByRole("textbox", { name: "port" }).fill("8080");
   await page.getByRole("button", { name: "Save to draft" }).click();
   const draft = (): Promise<string[]> => page.locator(".draft tbody td").allInnerTexts();
@@ -327,6 +331,7 @@ test("a release that an instance rejects is shown immediately", async () => {
     .getByText("1 of 1 instances cannot apply their release and still run the previous one.")
     .waitFor();
   await page.getByText(/^runs release 1, assigned 2: DT_KV_SETTINGS_INVALID/u).waitFor();
+  await page.locator(".time-line").getByText("rejected by its instances").waitFor();
   expect(settings.current.port).toBe(80);
 });
 

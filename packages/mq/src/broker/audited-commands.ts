@@ -5,7 +5,7 @@ import type { CommandTable } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import { readQueueRequest } from "../command/queue.ts";
-import { readJobRequest } from "../command/work.ts";
+import { readJobRequest, readLetters } from "../command/work.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
 const OFFSET_BYTES = 8;
@@ -42,6 +42,11 @@ export function auditPartition(
     "delete-jobs",
     `canceled a job of ${readJobRequest(body, 0, body.length)?.queue}`,
   ]);
+  add(MqCommand.removeLetters, (body) => {
+    const offsets = readLetters(body, 0, body.length) ?? [];
+    const which = offsets.length === 1 ? `the dead job at offset ${offsets[0]}` : "dead jobs";
+    return offsets.length === 0 ? null : ["delete-jobs", `removed ${which}`];
+  });
   for (const command of [MqCommand.changeJobs, MqCommand.manageQueue]) {
     add(command, (body) => {
       const request = readQueueRequest(command, body);

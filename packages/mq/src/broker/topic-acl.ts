@@ -25,6 +25,7 @@ const REQUIRED_PERMISSIONS: ReadonlyMap<number, Permission> = new Map([
   [MqCommand.cancelJob, "write"],
   [MqCommand.notRetried, "read"],
   [MqCommand.markRetried, "write"],
+  [MqCommand.removeLetters, "write"],
   [MqCommand.deleteQueue, "admin"],
   [MqCommand.inspectQueue, "read"],
   [MqCommand.changeJobs, "write"],

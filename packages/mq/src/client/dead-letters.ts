@@ -7,7 +7,7 @@ import { MqCommand } from "../command/numbers.ts";
 import { decodeLost, encodeLost, MAX_LETTERS } from "../command/work.ts";
 import type { Delivery, StoredRun } from "../delivery.ts";
 import { MqError } from "../errors.ts";
-import type { MqChannel } from "./channel.ts";
+import type { ChannelCallOptions, MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./consumer/received-message.ts";
@@ -55,6 +55,8 @@ const RULES = {
   startOffset: INDEX,
   endOffset: INDEX,
 };
+
+type Letters = readonly { readonly message: { readonly offset: number } }[];
 
 /** A part of a partition. */
 interface Span extends MessageSource {
@@ -139,19 +141,12 @@ export class DeadLetters {
 
   /** Records a dead letter as retried, without sending it back. Resolves with false if it was recorded before. */
   async remove({ topic, partition, offset }: ReceivedMessage): Promise<boolean> {
-    const { markRetried } = MqCommand;
     const groupIds = (await this.#groupsOf(topic)).slice(partition, partition + 1);
-    return changeAll(markRetried, groupIds, async (id, options) => {
-      const added = await this.#channel.call(
-        markRetried,
-        id,
-        encodeLost,
-        [offset],
-        decodeLost,
-        options,
-      );
-      return added.length;
-    });
+    return changeAll(
+      MqCommand.markRetried,
+      groupIds,
+      async (id, options) => (await this.#remove(id, [{ message: { offset } }], options)).length,
+    );
   }
 
   /** Like `remove` for all that match. Resolves with their number. After a failure, call it again to continue. */
@@ -159,7 +154,7 @@ export class DeadLetters {
     let count = 0;
     try {
       for await (const [groupId, letters] of this.#pages(topic, filter)) {
-        await this.#call(MqCommand.markRetried, groupId, letters);
+        await this.#remove(groupId, letters, JOB_CALL);
         count += letters.length;
       }
     } catch (error) {
@@ -281,13 +276,24 @@ export class DeadLetters {
     return (await this.#topics.find(topic)).groupIds;
   }
 
+  /** `removeLetters` is `markRetried` with an audit record. A leader of an earlier version has only the latter. */
+  async #remove(
+    groupId: number,
+    letters: Letters,
+    options: ChannelCallOptions,
+  ): Promise<readonly number[]> {
+    const call = (command: number) => this.#call(command, groupId, letters, options);
+    return (await call(MqCommand.removeLetters).catch(unlessLevel)) ?? call(MqCommand.markRetried);
+  }
+
   #call(
     command: number,
     groupId: number,
-    letters: readonly { readonly message: { readonly offset: number } }[],
+    letters: Letters,
+    options: ChannelCallOptions = JOB_CALL,
   ): Promise<readonly number[]> {
     const offsets = letters.map(({ message }) => message.offset);
-    return this.#channel.call(command, groupId, encodeLost, offsets, decodeLost, JOB_CALL);
+    return this.#channel.call(command, groupId, encodeLost, offsets, decodeLost, options);
   }
 }
 

@@ -29,6 +29,7 @@ export const MqCommand = {
   inspectQueue: 122,
   changeJobs: 123,
   manageQueue: 124,
+  removeLetters: 125,
   schedules: 127,
 } as const;
 

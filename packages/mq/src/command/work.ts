@@ -6,7 +6,7 @@ export const MAX_NAME_BYTES: number = 3 * MAX_NAME_LENGTH;
 export const MAX_TAGS = 20;
 /** Maximum number of jobs in one response. */
 export const MAX_TAKE = 1000;
-/** Maximum number of offsets in one `notRetried` or `markRetried` request. */
+/** Maximum number of offsets in one `notRetried`, `markRetried` or `removeLetters` request. */
 export const MAX_LETTERS = 1000;
 /** Maximum number of items in one `settle` request. */
 const MAX_SETTLE_ITEMS = 10_000;

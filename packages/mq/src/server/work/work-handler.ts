@@ -92,6 +92,7 @@ export class WorkQueueHandler {
       case MqCommand.notRetried:
         return this.#lookUp(request, readLetters(body, start, end), this.#notRetried);
       case MqCommand.markRetried:
+      case MqCommand.removeLetters:
         return this.#lookUp(request, readLetters(body, start, end), this.#markRetried);
       case MqCommand.queues:
         // A request with a body asks for descriptions. Earlier versions ignore the body.
