@@ -8,7 +8,8 @@ import { connect as connectMq } from "@dt/mq";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, parseScramSecret, RpcServer, scramAuth, scramCredentials } from "@dt/rpc";
 import { startCluster, type ClusterNode } from "@dt/server";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { defineService, serve } from "@dt/service";
+import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
 import type { Command } from "commander";
 import { afterAll, beforeEach, expect, test, vi } from "vitest";
 import { CliContext } from "../src/cli-context.ts";
@@ -46,6 +47,7 @@ const addressOf = ({ host, port }: ClusterNode): string => `${host}:${port}`;
 
 /** The commands run in this process. Their connections to any other node go to a closed port. */
 const outside = new AsyncLocalStorage<true>();
+const hiddenPorts = new Set<number>();
 const [closedPort = 0] = await freePorts(1);
 const connect = Reflect.get(Socket.prototype, "connect") as (...args: unknown[]) => Socket;
 vi.spyOn(Socket.prototype, "connect").mockImplementation(function (
@@ -53,7 +55,9 @@ vi.spyOn(Socket.prototype, "connect").mockImplementation(function (
   ...args: unknown[]
 ) {
   const [options] = args.flat() as [TcpSocketConnectOpts];
-  const isHidden = cluster.nodes.some((node) => node !== follower && node.port === options.port);
+  const isHidden =
+    hiddenPorts.has(options.port) ||
+    cluster.nodes.some((node) => node !== follower && node.port === options.port);
   if (outside.getStore() === true && isHidden) {
     options.port = closedPort;
   }
@@ -76,20 +80,20 @@ const terminal = {
 /** The commands that have run. */
 const lines: string[] = [];
 
-function attempt(line: string): Promise<Finished> {
+function attempt(line: string, variables: NodeJS.ProcessEnv = env): Promise<Finished> {
   lines.push(line);
   const [command = "", ...child] = line.split(" -- ");
   const argv = [...command.split(" "), "--timeout", String(TIMEOUT_MS)];
   return outside.run(true, () =>
-    dt([...argv, ...child.flatMap((each) => ["--", each])], { cwd, env }),
+    dt([...argv, ...child.flatMap((each) => ["--", each])], { cwd, env: variables }),
   );
 }
 
 /** Each command must succeed, and reach every node. Resolves with the last output. */
-async function run(script: string): Promise<string> {
+async function run(script: string, variables: NodeJS.ProcessEnv = env): Promise<string> {
   let output = "";
   for (const line of script.trim().split(/\n\s*/u)) {
-    const { code, stdout, stderr } = await attempt(line);
+    const { code, stdout, stderr } = await attempt(line, variables);
     expect.soft({ line, code, stderr }).toEqual({ line, code: 0, stderr });
     expect.soft(stdout + stderr, line).not.toMatch(/unreachable|DT_RPC_|no leader|not respond/u);
     output = stdout;
@@ -287,6 +291,40 @@ test("dt cluster and dt top", async () => {
     cluster balance
     cluster replace 4 5=${addressOf(fifth)} --yes
     cluster remove 5 --yes`);
+});
+
+test("dt service", async () => {
+  const Visits = defineService({
+    name: "visits",
+    database: "sqlite",
+    migrations: ["CREATE TABLE visits (id INTEGER PRIMARY KEY)"],
+    methods: ({ write }) => ({
+      add: write((db) => void db.run`INSERT INTO visits DEFAULT VALUES`),
+    }),
+  });
+  const ports = await freePorts(3);
+  const members = ports.map((port) => `127.0.0.1:${port}`).join();
+  await using stack = new AsyncDisposableStack();
+  const nodes = await Promise.all(
+    [1, 2, 3].map(async (nodeId) => {
+      const dataDir = join(cwd, `visits-${nodeId}`);
+      return stack.use(await serve(Visits, { members, nodeId, dataDir, group: STEADY }));
+    }),
+  );
+  await Promise.all(nodes.map((each) => each.ready({ timeoutMs: TIMEOUT_MS })));
+  const at = nodes.findIndex(({ node }) => node.raft.groups().every((group) => !group.isLeader));
+  ports.filter((port) => port !== ports[at]).forEach((port) => hiddenPorts.add(port));
+  const reachable = {
+    ...env,
+    DT_ENDPOINTS: `127.0.0.1:${ports[at]}`,
+    DT_USER: undefined,
+    DT_PASSWORD_FILE: undefined,
+  };
+  const script = `
+    service call visits add
+    service status
+    service sql visits SELECT(SELECT(count(*))FROM(visits))+41`;
+  expect(await run(script, reachable)).toContain("42");
 });
 
 test("the tests above run every command that has --endpoints", async () => {
