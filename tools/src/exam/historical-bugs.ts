@@ -118,8 +118,8 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     patches: [
       {
         file: "node/pipeline/write-stage.js",
-        find: "if (error === null) {",
-        replace: "if (error === null || !isNoSpace(error)) {",
+        find: "if (error !== null) {",
+        replace: "if (error !== null && isNoSpace(error)) {",
       },
     ],
     runs: "group",
