@@ -1,9 +1,13 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import {
   Comment,
   DocumentReflection,
   IndexEvent,
   JSX,
   KindRouter,
+  ReflectionKind,
+  RendererEvent,
   Slugger,
   type Application,
   type RouterTarget,
@@ -13,8 +17,16 @@ import {
 const SECTION = /^#+ (.+)((?:```[^]*?```|(?!^#+ )[^])*)/gmu;
 /** The first cell of a table row, if it is an error code, a metric or a setting. */
 const ENTRY = /(?<=^\| `)\w+[._]\w+(?=` \|)/gmu;
-/** The weight of a folder's sections. A name of the API has the weight 1. */
-const WEIGHTS: Readonly<Record<string, number>> = { Guides: 5, Operations: 5, Reference: 3 };
+/** The weight of a folder's sections. Other sections have the weight 1. */
+const WEIGHTS: Readonly<Record<string, number>> = {
+  Guides: 5,
+  Operations: 5,
+  Reference: 3,
+  Options: 0.3,
+  Internals: 0.2,
+};
+/** TypeDoc favors a name that equals the query a hundredfold. Many members are named with a common word, such as `retry`. */
+const API_WEIGHTS = { exported: 0.1, member: 0.01 };
 /** An entry should come first only if the query is its whole name. */
 const ENTRY_WEIGHT = 0.4;
 
@@ -56,9 +68,27 @@ export function useSectionSearch(app: Application): void {
       if (each.isDocument()) {
         return each.relevanceBoost === 0 ? [] : sectionsOf(each);
       }
+      const isExported = each.parent?.kindOf(ReflectionKind.Module) === true;
+      each.relevanceBoost = isExported ? API_WEIGHTS.exported : API_WEIGHTS.member;
       return each.inheritedFrom?.reflection === undefined ? [each] : [];
     });
   });
+  app.renderer.on(RendererEvent.END, ({ outputDirectory }) =>
+    separateEdges(join(outputDirectory, "assets", "main.js")),
+  );
+}
+
+/**
+ * lunr 2.3.9 identifies a node of its word graph by the letters and ids of its edges, without a separator. Words with digits
+ * make that ambiguous. lunr then merges different nodes, and throws for some queries.
+ */
+function separateEdges(script: string): void {
+  const text = readFileSync(script, "utf8");
+  const patched = text.replace(/TokenSet\.prototype\.toString=[^}]*\.id(?=\})/u, '$&+","');
+  if (patched === text) {
+    throw new Error("TypeDoc's copy of lunr has changed; check whether it still needs this patch");
+  }
+  writeFileSync(script, patched);
 }
 
 function sectionsOf(page: DocumentReflection): Section[] {
