@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { commandsPage } from "./commands.ts";
 import { errorsPage } from "./errors.ts";
 import { metricsPage } from "./metrics.ts";
+import { optionPages } from "./options.ts";
 import { settingsPage } from "./settings.ts";
 import { ROOT } from "./source.ts";
 
@@ -11,6 +12,7 @@ const pages = {
   "docs/reference/server.md": await settingsPage(),
   "docs/reference/metrics.md": await metricsPage(),
   "docs/reference/errors.md": errorsPage(),
+  ...optionPages(),
 };
 
 for (const [path, text] of Object.entries(pages)) {

@@ -1,34 +1,16 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  TypeScript,
-  type Application,
-  type DeclarationReflection,
-  type ProjectReflection,
-} from "typedoc";
+import type { Application, DeclarationReflection, ProjectReflection } from "typedoc";
+import { entryPoints, hideLegacyExports } from "../references/entry-points.ts";
 
 /** Reads the type declarations of each entry point of `dt`, as a module with the name that users import. */
 export async function readApi(app: Application, root: string): Promise<ProjectReflection> {
-  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
-    exports: Record<string, { types?: string }>;
-  };
-  const names = new Map(
-    Object.entries(exports).flatMap(([path, { types }]) =>
-      types === undefined ? [] : [[join(root, types), join("dt", path)] as const],
-    ),
-  );
-  // A name that several modules export belongs to the first, and the others re-export names of dt/rpc.
-  const files = [...names.keys()].toSorted(
-    (a, b) => Number(names.get(b) === "dt/rpc") - Number(names.get(a) === "dt/rpc"),
-  );
+  const names = entryPoints(root);
+  const files = [...names.keys()];
   app.options.setValue("entryPoints", files);
   app.options.setValue("displayBasePath", root);
   app.options.setCompilerOptions(files, { strict: true, types: ["node"] }, []);
 
-  // TypeDoc's filters see only the original declaration of an alias, so the legacy exports are hidden from its compiler.
-  const readFile = TypeScript.sys.readFile.bind(TypeScript.sys);
-  TypeScript.sys.readFile = (path) => readFile(path)?.replace('export * from "./legacy.ts";', "");
-
+  hideLegacyExports();
   const project = await app.convert();
   if (project === undefined) {
     throw new Error("TypeDoc cannot read the type declarations; run npm run build");

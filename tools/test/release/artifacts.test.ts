@@ -7,6 +7,7 @@ import { freePorts } from "@dt/raft/testing";
 import { needs, needsPrograms, TIMEOUT_MS } from "@dt/test-kit";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { Terminal } from "../guides/terminal.ts";
+import { brokenLinks, pagesOf } from "../links.kit.ts";
 import { root, userEnv } from "../user-machine.kit.ts";
 import { buildImage, rooted, type Stage } from "./image.ts";
 
@@ -162,6 +163,14 @@ describe("the prebuilt package", () => {
     expect(() => sh(project, onNode("22.12.0", "node_modules/.bin/dt --version"))).toThrow(
       "dt needs Node 24.11 or later, but this is Node 22.12.0",
     );
+  });
+
+  test("has a manual that lists the options, and whose links all resolve", () => {
+    const installed = join(project, "node_modules/dt");
+    expect(pagesOf(installed)).toContain("docs/reference/options/mq.md");
+    expect(brokenLinks(installed)).toEqual([]);
+    expect(read(installed, "docs/reference/mq.md")).toContain("/dist/src/client/connect.d.ts)");
+    expect(read(installed, "docs/reference/options/mq.md")).toContain("| `maxTries` | `number` |");
   });
 
   test("installs no build script, no test and no dependency of the benchmarks", () => {

@@ -16,6 +16,7 @@ import { SnapshotFile, type SavedGroup } from "./snapshot-file.ts";
 export interface RestoreOptions extends BackupOptions {
   /** May be the id of the old cluster. */
   readonly clusterId: string;
+  /** The member whose data directory is created. */
   readonly nodeId: number;
   /** Every node of the new cluster. */
   readonly members: readonly Member[];

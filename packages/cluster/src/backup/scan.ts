@@ -20,6 +20,7 @@ import type { SavedGroup, SavedPart, SnapshotFile } from "./snapshot-file.ts";
 
 /** Options of every function that writes or reads a backup. */
 export interface BackupOptions extends Pick<OfflineOptions, "queue"> {
+  /** Creates a progress indicator for each long step. Default: none. */
   readonly progress?: StartProgress | undefined;
   /** The name of the file in errors. Default: its path. @internal */
   readonly displayName?: string;

@@ -44,9 +44,11 @@ export interface NodeLogger extends Logger {
 export interface NodeOptions<S = undefined> extends NodeLabels {
   /** Nodes and data directories of another cluster are rejected. */
   readonly clusterId: string;
+  /** The id of this node, unique in the cluster. */
   readonly nodeId: number;
   /** The initial members of a new cluster, including this node. Empty for a node that waits to be added. */
   readonly members: readonly Member[];
+  /** The directory for the logs and snapshots of this node. It is created if it is missing. */
   readonly dataDir: string;
   /** Default: the address of this node in `members`. */
   readonly listen?: HostPort | undefined;
@@ -68,7 +70,7 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly ports?: readonly string[] | undefined;
   /** Default: no TLS and no authentication, so every client may do everything. */
   readonly security?: ClusterSecurity | undefined;
-  /** Default: nothing is logged. */
+  /** By default, `startNode` logs nothing, and `serve` of `dt/service` prints warnings and errors. */
   readonly logger?: NodeLogger | undefined;
   /** Called if the config group fails on this node. Close the node and start it again. Default: the error is logged. */
   readonly onFailed?: ((error: RaftError) => void) | undefined;

@@ -15,6 +15,7 @@ export interface RecordInput {
   readonly key?: BytesInput | null | undefined;
   /** Null is a tombstone: readers may treat it as the deletion of the key. */
   readonly value: BytesInput | null;
+  /** Metadata that readers receive with the message. Default: none. */
   readonly headers?: Readonly<Record<string, BytesInput | null>> | undefined;
   /** Milliseconds since the epoch. Default: now. */
   readonly timestampMs?: number | undefined;

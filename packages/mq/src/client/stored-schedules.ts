@@ -28,7 +28,9 @@ import { asJob } from "./worker/as-job.ts";
 
 /** Options of `StoredSchedules.set`. It needs either `cron` or `everyMs`. */
 export type StoredScheduleOptions = Pick<ScheduleTiming, "name"> & {
-  readonly [K in "cron" | "timeZone" | "missed" | "overlap"]?: ScheduleTiming[K] | undefined;
+  readonly [K in keyof Pick<ScheduleTiming, "cron" | "timeZone" | "missed" | "overlap">]?:
+    | ScheduleTiming[K]
+    | undefined;
 } & {
   /** An interval of whole seconds, in milliseconds. The occurrences are its multiples since the epoch. It requires feature level 4. */
   readonly everyMs?: number | undefined;

@@ -33,6 +33,7 @@ import { SharedJournal, type SharedJournalOptions } from "../journal/shared-jour
 
 /** The location and owner of a data directory. */
 export interface DataDirectoryOptions {
+  /** The directory. It is created if it is missing. */
   readonly path: string;
   /** At most 255 bytes of UTF-8. */
   readonly clusterId: string;

@@ -74,6 +74,7 @@ export interface RemoveOptions {
 export interface RaftServerConfig {
   /** Members of other clusters are rejected. */
   readonly clusterId: string;
+  /** The id of this node, unique in the cluster. */
   readonly nodeId: NodeId;
   /**
    * The initial voters of new groups, including this node, with their advertised addresses. A

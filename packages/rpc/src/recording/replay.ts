@@ -13,6 +13,7 @@ import type { RecordedFrame } from "./recorded-frame.ts";
 
 /** Options of `replayRecording`. */
 export interface ReplayOptions {
+  /** The path of the recording. */
   readonly file: string;
   /** A client that is connected to the target server. */
   readonly client: RpcClient;
