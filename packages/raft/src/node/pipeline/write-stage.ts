@@ -83,12 +83,12 @@ export class WriteStage {
     this.#send(write);
   }
 
-  get #isBlocked(): boolean {
+  #isBlocked(): boolean {
     return this.#rejected.length + this.#held.length > 0;
   }
 
   #send(write: Write): void {
-    if (this.#isBlocked) {
+    if (this.#isBlocked()) {
       this.#held.push(write);
       return;
     }
@@ -144,7 +144,7 @@ export class WriteStage {
       return;
     }
     this.#bytes -= byteLength(write.batches);
-    if (this.#isFull && !this.#isBlocked) {
+    if (this.#isFull && !this.#isBlocked()) {
       this.#isFull = false;
       this.#events.onSpaceReturned();
     }
