@@ -28,6 +28,8 @@ export interface SourceOptions {
   readonly normalizeNumbers?: boolean;
   /** See `Reading`. */
   readonly keepsTypes?: boolean;
+  /** As in Spring, a name without a value keeps the keys that earlier documents define below it. */
+  readonly keepsSections?: boolean;
   /** Reads the hidden env files of a directory even if it has files of other formats. */
   readonly includeHidden?: boolean;
 }
@@ -100,6 +102,8 @@ export function groupSources(
   readonly groups: Map<string, StoredNode[]>;
   readonly documents: SpringDocument[];
   readonly notes: string[];
+  /** No file has a document. */
+  readonly isEmpty: boolean;
 } {
   const notes: string[] = [];
   const problems: TreeProblem[] = [];
@@ -107,10 +111,12 @@ export function groupSources(
   const all: SpringDocument[] = [];
   const joined = new Map<string, Tree>();
   const assign = grouping?.([...files.keys()]);
+  let isEmpty = true;
   for (const [file, bytes] of files) {
     const reading = startReading([], options);
     const format = options.format ?? formatOfFile(file);
     const documents = readTrees(bytes, format ?? "yaml", reading, assign !== undefined);
+    isEmpty &&= documents.length === 0;
     if (format === null && reading.problems.length > 0) {
       reading.problems.unshift({ path: "", message: adviceFor(file) });
     }
@@ -123,10 +129,14 @@ export function groupSources(
         joinDocuments(
           members.map((each) => each.tree),
           reading,
+          options.keepsSections,
         ) ?? null;
       const lower = joined.get(group);
       const onReplaced = (key: string): number => replaced.push(`${key} (${file})`);
-      joined.set(group, lower === undefined ? tree : overlay(lower, tree, onReplaced));
+      joined.set(
+        group,
+        lower === undefined ? tree : overlay(lower, tree, onReplaced, options.keepsSections),
+      );
     }
     for (const problem of reading.problems) {
       problems.push(file === path ? problem : { ...problem, path: join(file, problem.path) });
@@ -147,7 +157,7 @@ export function groupSources(
       `several documents define these keys, and the last one wins: ${replaced.join(", ")}`,
     );
   }
-  return { groups, documents: all, notes };
+  return { groups, documents: all, notes, isEmpty };
 }
 
 function adviceFor(file: string): string {

@@ -159,6 +159,31 @@ pool: 5
     expect(stdout).toContain("bills-docker: nothing was published");
   });
 
+  it("imports a file whose settings are commented out, unless all files are empty", async () => {
+    const load = (name: string, text: string): Promise<Finished> => {
+      writeFileSync(join(cwd, "emptied", name), text);
+      return config("import emptied --prefix emptied");
+    };
+    mkdirSync(join(cwd, "emptied"));
+    await load("web.yml", "debug: false");
+    await load("web-prod.yml", "debug: true");
+    await load("web-prod.yml", "# debug: true");
+    expect((await load("web.yml", "")).stderr).toContain("no documents found");
+    expect(await spring("web/prod/emptied")).toEqual({ debug: false });
+  });
+
+  it("imports the settings of a section that a later document leaves empty", async () => {
+    mkdirSync(join(cwd, "sections"));
+    writeFileSync(join(cwd, "sections/web.yaml"), "db: {pool: {size: 1}}\nname: a");
+    writeFileSync(join(cwd, "sections/web.yml"), "log: {level: 2}\n---\nlog:\nname:\ndb:\n  pool:");
+    await config("import sections --prefix sections");
+    expect(await spring("web/default/sections")).toEqual({
+      "db.pool.size": 1,
+      "log.level": 2,
+      name: "",
+    });
+  });
+
   it("merges other files, and everything with --no-profiles", async () => {
     await publish("plain", { "plain.yml": "a: 1", "plain-db.yml": "b: 2" });
     expect(await spring("plain/default")).toEqual({ a: 1, b: 2 });

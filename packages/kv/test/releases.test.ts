@@ -125,6 +125,17 @@ describe("settings", () => {
     ]);
   });
 
+  it("record the end of an older release's canary as a rollback", async () => {
+    const releases = new Releases(kv, "older");
+    const note = { author: "ann" };
+    await releases.replace(await releases.state(), new Map([["a", Buffer.from("1")]]), note);
+    await releases.replace(await releases.state(), new Map([["a", Buffer.from("2")]]), note);
+    const rules = [{ release: 1, percent: 10 }];
+    await releases.assign(await releases.state(), { release: 2, rules }, note);
+    const change = await releases.assign(await releases.state(), { release: 2, rules: [] }, note);
+    expect(change.kind).toBe("rollback");
+  });
+
   it("from the local file report their release while the cluster is unavailable", async () => {
     const directory = mkdtempSync(join(tmpdir(), "dt-releases-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));

@@ -171,13 +171,17 @@ function orNothing(tree: TreeMap): Tree | undefined {
 }
 
 /** Merges the documents of one file, and notes the values that they replace. */
-export function joinDocuments(documents: readonly Tree[], reading: Reading): Tree | undefined {
+export function joinDocuments(
+  documents: readonly Tree[],
+  reading: Reading,
+  keepsSections = false,
+): Tree | undefined {
   if (documents.length <= 1) {
     return documents[0];
   }
   const replaced: string[] = [];
   const tree = documents.reduce((lower, upper) =>
-    overlay(lower, upper, (path) => replaced.push(path)),
+    overlay(lower, upper, (path) => replaced.push(path), keepsSections),
   );
   const [first] = replaced;
   if (first !== undefined) {

@@ -66,7 +66,9 @@ export function byApplication(
         names.find((name) => stems.has(name)) ??
         names.find((name) => profiles.has(profileAfter(name))) ??
         stem;
-      return toDocuments(application, profileAfter(application), documents, reading);
+      // A file without settings empties its namespace.
+      const trees = documents.length === 0 ? [new Map()] : documents;
+      return toDocuments(application, profileAfter(application), trees, reading);
     };
   };
 }

@@ -257,7 +257,9 @@ export class Releases {
     rejectViolations(
       await this.#violations(seen.policy.schema, seen.current, { release, rules }, valuesOf),
     );
-    const isBack = release < (seen.base?.release ?? 0);
+    const base = seen.base?.release ?? 0;
+    // A cancelled canary release can be older than the stable one.
+    const isBack = release < base || (release > base && release === seen.current?.release);
     const next = await this.#inWaves(seen, { release, rules }, note.rolling);
     const kind = next.rules.length > 0 ? "gray" : isBack ? "rollback" : "promote";
     const { newest = 0 } = seen.current ?? {};

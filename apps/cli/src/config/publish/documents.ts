@@ -56,8 +56,8 @@ export function toApplications(
 ): Map<string, Documents> {
   const subject = `${sources.path} cannot be published`;
   const typed = { ...options, keepsTypes: true };
-  const { groups, documents, notes } = groupSources(sources, "", subject, typed, grouping);
-  if (groups.size === 0) {
+  const { groups, documents, notes, isEmpty } = groupSources(sources, "", subject, typed, grouping);
+  if (isEmpty) {
     const problems = [{ path: "", message: "no documents found" }];
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }

@@ -27,7 +27,13 @@ export async function importRepository(
   given: ImportOptions,
 ): Promise<void> {
   const { terminal } = context;
-  const options = { ...given, label: {}, address: [], formatCheck: "used" } as const;
+  const options = {
+    ...given,
+    label: {},
+    address: [],
+    formatCheck: "used",
+    keepsSections: true,
+  } as const;
   const sources = await readRepository(terminal, directory);
   const read = (profiles: Iterable<string>): Map<string, Documents> =>
     toApplications(sources, options, byApplication(options.application, new Set(profiles)));
