@@ -124,6 +124,15 @@ test("with TLS and logins, users call a service, and only administrators inspect
   expect(await failure("admin", "service", "sql", "seats", "SELECT 1")).toContain(
     "DT_SERVICE_SHARD",
   );
+  for (const argv of [
+    ["call", "seats", "count"],
+    ["sql", "seats", "SELECT 1"],
+  ]) {
+    const inGroup = (group: string) => ["service", ...argv, "--shard", "0", "--group", group];
+    expect(await failure("admin", ...inGroup("3"))).toContain("seats has the groupId 2, not 3");
+    const missing = [...inGroup("9"), ...flags, "--user", "admin", "--timeout", "2000"];
+    await expect.poll(async () => (await dt(missing, { cwd })).stderr).toContain("--group");
+  }
   const copy = join(cwd, "copy.db");
   for (const text of [
     "DELETE FROM seats RETURNING seat",

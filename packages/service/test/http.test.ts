@@ -40,7 +40,7 @@ async function start() {
 }
 
 test("the handler calls the chosen methods as the application's caller, and reports each failure", async () => {
-  const { send } = await start();
+  const { users, send } = await start();
   const outcome = async (...request: Parameters<typeof send>) => {
     const response = await send(...request);
     return [response.status, await response.json()];
@@ -59,6 +59,7 @@ test("the handler calls the chosen methods as the application's caller, and repo
   expect(await outcome("mine", { user: "eve" })).toEqual(failure(401, "DT_SERVICE_REQUEST"));
   expect(await outcome("hidden")).toEqual(failure(404, "DT_SERVICE_REQUEST"));
   expect(await outcome('put?input="x"')).toEqual(failure(405, "DT_SERVICE_REQUEST"));
+  expect((await send("put")).headers.get("allow")).toBe("POST");
   expect(await outcome("put", { "content-type": "text/plain" }, '"x"')).toEqual(
     failure(415, "DT_SERVICE_REQUEST"),
   );
@@ -70,6 +71,12 @@ test("the handler calls the chosen methods as the application's caller, and repo
   expect(await outcome("mine?shard=1")).toEqual(failure(400, "DT_SERVICE_SHARD"));
   expect(await outcome("bug?input=1")).toEqual(failure(500, "DT_SERVICE_FAILED"));
   expect(await (await send("bug?input=1")).text()).not.toContain("secret");
+  const user = "x".repeat(256);
+  users.add(user);
+  expect(await outcome("mine", { user })).toMatchObject([
+    500,
+    { message: "the caller must be a string of at most 256 characters" },
+  ]);
 });
 
 test("a live read is an event stream, which ends when its caller is no longer admitted", async () => {

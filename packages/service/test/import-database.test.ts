@@ -62,3 +62,14 @@ test(
     expect(await client.order()).toEqual([[[1501, 3002]], [{ id: 1502, twice: 3004 }]]);
   },
 );
+
+test("an import names a missing file, and rejects text that it would change", NEEDS_SQLITE, () => {
+  const file = join(scratch(), "old.db");
+  const run = () => importDatabase(file)({ run() {}, get() {} } as never);
+  expect(run).toThrow(file);
+  using source = new (loadSqlite().DatabaseSync)(file);
+  source.exec("CREATE TABLE users (name); INSERT INTO users VALUES (char(0xfffd)), (x'ff')");
+  expect(run).not.toThrow();
+  source.exec("INSERT INTO users VALUES (CAST(x'52656ee9' AS TEXT))");
+  expect(run).toThrow('"users"."name" has text that is not UTF-8');
+});

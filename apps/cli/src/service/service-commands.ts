@@ -1,6 +1,6 @@
 import { ClusterAdmin } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
-import { messageOf } from "@dt/codec/internal";
+import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import { connect, type Method, type Service } from "@dt/service";
 import { FIRST_GROUP, queryService, serviceStatus, type ServiceStatus } from "@dt/service/internal";
 import type { Command } from "commander";
@@ -18,6 +18,8 @@ import { StopSignal } from "../stop-signal.ts";
 import { print, printableLines, warn } from "../terminal.ts";
 
 const UNKNOWN_ADVICE = "a write may have been applied: read the state before you retry";
+const GROUP_ADVICE =
+  "see dt service status: the shard needs a leader, and --group must be the group of shard 0";
 
 interface ShardOptions {
   readonly group: number;
@@ -62,7 +64,12 @@ export function registerServiceCommands(program: Command, context: CliContext): 
 
 function withShardOptions(command: Command): Command {
   return command
-    .option("--group <id>", "the groupId of the service", positiveInteger, FIRST_GROUP)
+    .option(
+      "--group <id>",
+      "the groupId of the service, which is the group of shard 0",
+      positiveInteger,
+      FIRST_GROUP,
+    )
     .option("--shard <number>", "the shard, counted from 0, if no input selects it", wholeNumber);
 }
 
@@ -147,7 +154,7 @@ async function call(
     ...resolveSecurity(options, terminal),
     groupId,
     timeoutMs,
-  });
+  }).catch((error: unknown) => adviseOnGroup(context, error));
   const method = client[methodName];
   if (method?.watch === undefined) {
     throw usageError(`${methodName} is not the name of a method`);
@@ -174,6 +181,15 @@ async function call(
   }
 }
 
+/** Rethrows the error. A search for a missing group may also end as one without a leader. */
+function adviseOnGroup(context: CliContext, error: unknown): never {
+  const code = errorCodeOf(error);
+  if (code === "DT_RAFT_GROUP_NOT_FOUND" || code === "DT_RAFT_NO_LEADER") {
+    context.advice = GROUP_ADVICE;
+  }
+  throw error;
+}
+
 async function sql(
   context: CliContext,
   name: string,
@@ -182,7 +198,7 @@ async function sql(
 ): Promise<void> {
   const target = { name, groupId: options.group, shard: options.shard };
   const result = await withCluster(context, options, true, (raft) =>
-    queryService(raft, target, query),
+    queryService(raft, target, query).catch((error: unknown) => adviseOnGroup(context, error)),
   );
   const rows = result.rows.map((row) => row.map((value) => value ?? "NULL"));
   await print(

@@ -11,6 +11,8 @@ export interface Description {
   readonly methods: readonly MethodDescription[];
   readonly shards: number;
   readonly shardBy?: string | undefined;
+  /** The group of shard 0. Absent for a service without state, and from older servers. */
+  readonly groupId?: number | undefined;
   /** A write that throws leaves no change. */
   readonly rollsBack: boolean;
 }
@@ -44,8 +46,8 @@ export function describe(service: Service): Description {
     kind: method.kind,
     command: commandOf(service.name, name, method),
   }));
-  const { shards = 1, shardBy } = service.state === undefined ? {} : service;
-  return { methods, shards, shardBy, rollsBack: service.state === "sqlite" };
+  const { shards = 1, shardBy, groupId } = service.state === undefined ? {} : service;
+  return { methods, shards, shardBy, groupId, rollsBack: service.state === "sqlite" };
 }
 
 /** The shard of an input: the CRC-32 of its key as UTF-8, modulo the number of shards. Null if it has no key. */

@@ -1,6 +1,7 @@
 import { is, messageOf } from "@dt/codec/internal";
 import type { Caller } from "../client/caller.ts";
 import { CALLERS } from "../client/connect.ts";
+import { MAX_CALLER_LENGTH } from "../definition/description.ts";
 import { checker, INPUT, MethodError, SHARD } from "../errors.ts";
 import { eventStream } from "./event-stream.ts";
 import { describeFailure, RequestError } from "./failures.ts";
@@ -39,6 +40,12 @@ export function fetchHandler<Client extends AsyncDisposable>(
   const exposed = new Set<string>(options.methods);
 
   const respond = async (request: Request, caller: string): Promise<Response> => {
+    if (typeof caller !== "string" || caller.length > MAX_CALLER_LENGTH) {
+      throw new RequestError(
+        500,
+        `the caller must be a string of at most ${MAX_CALLER_LENGTH} characters`,
+      );
+    }
     const { pathname, searchParams } = new URL(request.url);
     const name = pathname.slice(pathname.lastIndexOf("/") + 1);
     if (!exposed.has(name)) {
@@ -52,8 +59,11 @@ export function fetchHandler<Client extends AsyncDisposable>(
     if (request.method === "POST") {
       return call(parseInput(await readBody(request)));
     }
-    if (request.method !== "GET" || (await service.describe(name, {})).kind !== "read") {
-      throw new RequestError(405, "use POST, or GET for a read");
+    const isRead = (await service.describe(name, {})).kind === "read";
+    if (request.method !== "GET" || !isRead) {
+      const response = failureResponse(new RequestError(405, "use POST, or GET for a read"));
+      response.headers.set("allow", isRead ? "GET, POST" : "POST");
+      return response;
     }
     const input = parseInput(searchParams.get("input") ?? "");
     if (request.headers.get("accept")?.includes("text/event-stream") !== true) {

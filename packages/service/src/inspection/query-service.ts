@@ -1,8 +1,6 @@
-import { encodeNothing } from "@dt/codec/internal";
 import type { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
-import { described, isUnknownMethod, writeText } from "../client/transports.ts";
-import { describeCommand } from "../definition/description.ts";
+import { describeGroup, isUnknownMethod, writeText } from "../client/transports.ts";
 import { decodeValue } from "../definition/values.ts";
 import { MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
 import { InspectCommand, type QueryResult } from "./protocol.ts";
@@ -17,12 +15,7 @@ export async function queryService(
   }: { readonly name: string; readonly groupId: number; readonly shard?: number | undefined },
   sql: string,
 ): Promise<QueryResult> {
-  const { shards } = await described(
-    name,
-    raft.call(describeCommand(name), groupId, encodeNothing, null, decodeValue, {
-      idempotent: true,
-    }),
-  );
+  const { shards } = await describeGroup(raft, name, groupId, { idempotent: true });
   if (shard === undefined ? shards > 1 : shard >= shards) {
     throw new MethodError(SHARD, `choose one of the shards 0 to ${shards - 1} of ${name}`);
   }

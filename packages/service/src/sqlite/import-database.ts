@@ -1,3 +1,5 @@
+import { isUtf8 } from "node:buffer";
+import { accessSync, constants } from "node:fs";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { loadSqlite } from "./connection.ts";
 import type { Database } from "./database.ts";
@@ -13,13 +15,15 @@ const OBJECTS = `
 
 /**
  * Creates a migration that copies the schema and the rows of a SQLite file, for a service with `database`. Make it the first
- * one. Every node needs the file until the migration has run, and never opens it afterwards. Like any migration, it may log 64 MiB. Each
- * shard gets all rows.
+ * one. Every node needs the file until the migration has run, and never opens it afterwards. `simulateService` and a new cluster need it again.
+ * Like any migration, it may log 64 MiB. Each shard gets all rows.
  */
 export function importDatabase(path: string): (db: Database) => void {
   return (db) => {
     // This text lets the rows arrive in any order. Their foreign keys are checked at the end.
     db.run("PRAGMA foreign_keys = OFF");
+    // SQLite's own error names neither the file nor the cause.
+    accessSync(path, constants.R_OK);
     const source = new (loadSqlite().DatabaseSync)(path, { readOnly: true, readBigInts: true });
     try {
       source.exec("BEGIN");
@@ -63,13 +67,36 @@ function copyRows(source: DatabaseSync, db: Database, table: string, hasRowid: b
       ...rows.flat(),
     );
   };
+  let hasReplacement = false;
   for (const row of select.iterate()) {
-    if (batch.push(Object.values(row)) * columns.length >= BATCH_VALUES) {
+    const values = Object.values(row);
+    hasReplacement ||= values.some(
+      (value) => typeof value === "string" && value.includes("\uFFFD"),
+    );
+    batch.push(values);
+    if (batch.length * columns.length >= BATCH_VALUES) {
       insert();
     }
   }
   if (batch.length > 0) {
     insert();
+  }
+  if (hasReplacement && source.prepare("PRAGMA encoding").get()?.["encoding"] === "UTF-8") {
+    columns.forEach((column) => checkText(source, quote(table), column));
+  }
+}
+
+/** SQLite stores any bytes as text, and Node reads the invalid ones as U+FFFD. The names must be quoted. */
+function checkText(source: DatabaseSync, table: string, column: string): void {
+  const select = source.prepare(
+    `SELECT CAST(${column} AS BLOB) AS bytes FROM ${table} WHERE typeof(${column}) = 'text'`,
+  );
+  for (const { bytes } of select.iterate()) {
+    if (bytes instanceof Uint8Array && !isUtf8(bytes)) {
+      throw new Error(
+        `${table}.${column} has text that is not UTF-8; convert it, or store it as a blob`,
+      );
+    }
   }
 }
 
