@@ -84,7 +84,9 @@ export function isUnexpected(code: string): boolean {
   return code === FAILED || code === VALUE;
 }
 
+export function optionsError(...problems: readonly string[]): RpcError {
+  return new RpcError({ code: "DT_RPC_OPTIONS", problems });
+}
+
 /** Throws DT_RPC_OPTIONS. */
-export const checker: OptionChecker = new OptionChecker(
-  (problems) => new RpcError({ code: "DT_RPC_OPTIONS", problems }),
-);
+export const checker: OptionChecker = new OptionChecker((problems) => optionsError(...problems));

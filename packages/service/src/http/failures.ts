@@ -52,13 +52,26 @@ export function describeFailure(error: unknown): {
 } {
   const code = (error instanceof RpcError ? error.remoteCode : null) ?? errorCodeOf(error) ?? "";
   const { mayHaveExecuted = true } = error as { readonly mayHaveExecuted?: boolean };
-  const isOwn = error instanceof MethodError;
-  const other = isOwn && !code.startsWith("DT_") ? REJECTED_STATUS : UNAVAILABLE_STATUS;
-  const ofCode = isUnexpected(code) ? 500 : (STATUSES.get(code) ?? other);
-  const status = error instanceof RequestError ? error.status : ofCode;
-  const message =
-    isOwn && status !== UNAVAILABLE_STATUS
-      ? error.message.slice(code.length + 2)
-      : ((code === "DT_RAFT_CANCELLED" ? null : MESSAGES.get(status)) ?? "the call failed");
-  return { status, body: { code, message, mayHaveExecuted, data: isOwn ? error.data : undefined } };
+  const status = statusOf(error, code);
+  const message = publicMessage(error, code, status);
+  const data = error instanceof MethodError ? error.data : undefined;
+  return { status, body: { code, message, mayHaveExecuted, data } };
+}
+
+function statusOf(error: unknown, code: string): number {
+  if (error instanceof RequestError) {
+    return error.status;
+  }
+  if (error instanceof MethodError && !code.startsWith("DT_")) {
+    return REJECTED_STATUS;
+  }
+  return isUnexpected(code) ? 500 : (STATUSES.get(code) ?? UNAVAILABLE_STATUS);
+}
+
+function publicMessage(error: unknown, code: string, status: number): string {
+  if (error instanceof MethodError && status !== UNAVAILABLE_STATUS) {
+    return error.message.slice(`${code}: `.length);
+  }
+  const ofStatus = code === "DT_RAFT_CANCELLED" ? undefined : MESSAGES.get(status);
+  return ofStatus ?? "the call failed";
 }

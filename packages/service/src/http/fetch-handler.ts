@@ -1,8 +1,7 @@
 import { is, messageOf } from "@dt/codec/internal";
-import type { Caller } from "../client/caller.ts";
 import { CALLERS } from "../client/connect.ts";
 import { MAX_CALLER_LENGTH } from "../definition/description.ts";
-import { checker, INPUT, MethodError, SHARD } from "../errors.ts";
+import { checker, INPUT, MethodError, optionsError, SHARD } from "../errors.ts";
 import { eventStream } from "./event-stream.ts";
 import { describeFailure, RequestError } from "./failures.ts";
 
@@ -33,8 +32,10 @@ export function fetchHandler<Client extends AsyncDisposable>(
   client: Client,
   options: FetchOptions<Exclude<keyof Client & string, "close">>,
 ): (request: Request) => Promise<Response> {
-  const service = CALLERS.get(client) as Caller;
-  checker.reject(CALLERS.has(client) ? [] : ["client: must be the result of connect"]);
+  const service = CALLERS.get(client);
+  if (service === undefined) {
+    throw optionsError("client: must be the result of connect");
+  }
   checker.check(options, RULES);
   checker.resolve(options, { methods: [], caller: options.caller }, RULES);
   const exposed = new Set<string>(options.methods);

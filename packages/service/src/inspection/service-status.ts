@@ -51,7 +51,11 @@ export async function serviceStatus(
   timeoutMs: number = 2000,
 ): Promise<ServiceStatus[]> {
   const ask: Ask = async (nodeId, groupId, command) => {
-    const { host, port } = nodes.find((node) => node.nodeId === nodeId) as NodeRow;
+    const node = nodes.find((each) => each.nodeId === nodeId);
+    if (node === undefined) {
+      throw new Error(`the cluster's status lacks node ${nodeId}`);
+    }
+    const { host, port } = node;
     const channel = await connectWithin(raft, { host, port }, timeoutMs);
     const options = { groupId, timeoutMs, commands: { ask: command } };
     const { ask: send } = createClient(rpcDefinition("dt.inspect", ["ask"]), channel, options);
@@ -73,14 +77,17 @@ export async function serviceStatus(
 
 async function isService(name: string, rows: readonly GroupRow[], ask: Ask): Promise<boolean> {
   const row = rows.find((each) => runningOn(each).length > 0);
-  const codes = (row === undefined ? [] : runningOn(row)).map((nodeId) =>
-    ask(nodeId, row?.groupId ?? 0, describeCommand(name)).then(() => "", errorCode),
+  if (row === undefined) {
+    return true;
+  }
+  const codes = runningOn(row).map((nodeId) =>
+    ask(nodeId, row.groupId, describeCommand(name)).then(() => "", errorCode),
   );
   return !(await Promise.all(codes)).includes(UNKNOWN_COMMAND);
 }
 
 function runningOn({ nodes }: GroupRow): number[] {
-  return nodes.flatMap(({ nodeId, phase }) => (phase === "running" ? nodeId : []));
+  return nodes.filter(({ phase }) => phase === "running").map(({ nodeId }) => nodeId);
 }
 
 async function shardOf(

@@ -11,7 +11,7 @@ import {
   type ScramSecret,
   Status,
 } from "@dt/rpc";
-import { checker } from "../errors.ts";
+import { checker, optionsError } from "../errors.ts";
 import { IDENTITIES } from "./caller.ts";
 
 const KEY_VALUE_COMMANDS = { first: 32, last: 63 };
@@ -71,10 +71,10 @@ function parseUsers(text: string): Map<string, ScramSecret> {
     if (!/^\s*(?:#|$)/u.test(line)) {
       const [, name = "", written = ""] = /^\s*(.*?)\s+(\S+)\s*$/u.exec(line) ?? [];
       const secret = parseScramSecret(written);
-      checker.reject(
-        secret === null ? [`users: line ${at + 1} is not a line of dt auth secret`] : [],
-      );
-      users.set(saslPrep(name) ?? name, secret as ScramSecret);
+      if (secret === null) {
+        throw optionsError(`users: line ${at + 1} is not a line of dt auth secret`);
+      }
+      users.set(saslPrep(name) ?? name, secret);
     }
   }
   return users;

@@ -17,7 +17,7 @@ import {
 } from "@dt/codec/internal";
 import type { Logger, Member, RaftServerDeps } from "@dt/raft";
 import type { ReplicatedService } from "../definition/service.ts";
-import { checker } from "../errors.ts";
+import { checker, optionsError } from "../errors.ts";
 import { loadSqlite } from "../sqlite/connection.ts";
 import type { GatewayOptions } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
@@ -126,9 +126,9 @@ export async function serveReplica(
     options[option] === undefined ? undefined : addressOf(options[option], option),
   );
   const own = advertise ?? members.find((member) => member.nodeId === nodeId) ?? listen;
-  checker.reject(
-    own === undefined ? [`listen: is required, because node ${nodeId} is not in members`] : [],
-  );
+  if (own === undefined) {
+    throw optionsError(`listen: is required, because node ${nodeId} is not in members`);
+  }
   if (service.state === "sqlite") {
     loadSqlite();
   }
@@ -153,7 +153,7 @@ export async function serveReplica(
     closing.abort();
     await Promise.all([node.close(), creating]);
   };
-  const { host, port } = own as HostPort;
+  const { host, port } = own;
   return {
     node,
     endpoint: formatAddress({ host, port: port || node.port }),

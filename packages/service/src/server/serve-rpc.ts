@@ -10,7 +10,7 @@ import { describe, describeCommand } from "../definition/description.ts";
 import { rpcDefinition } from "../definition/rpc-definition.ts";
 import type { CallContext, Method, RpcService } from "../definition/service.ts";
 import { encodeValue, readInput } from "../definition/values.ts";
-import { asRejection, checker, isUnexpected } from "../errors.ts";
+import { asRejection, isUnexpected, optionsError } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
 import { type GatewayOptions, Gateways } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
@@ -114,6 +114,8 @@ export function addressOf(given: string | HostPort, option: string): HostPort {
   const isAnyPort = typeof given === "string" && given.endsWith(":0");
   const address =
     typeof given === "string" ? parseAddress(isAnyPort ? `${given.slice(0, -1)}1` : given) : given;
-  checker.reject(address?.host === undefined ? [`${option}: must be host:port`] : []);
-  return isAnyPort ? { ...(address as HostPort), port: 0 } : (address as HostPort);
+  if (address?.host === undefined) {
+    throw optionsError(`${option}: must be host:port`);
+  }
+  return isAnyPort ? { ...address, port: 0 } : address;
 }

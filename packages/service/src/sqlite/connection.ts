@@ -1,7 +1,7 @@
 // Hot path: per statement. Bench: apps/bench service.
 import type * as Sqlite from "node:sqlite";
 import { crc32 } from "node:zlib";
-import { checker, CONSTRAINT, MAX_MESSAGE_LENGTH, Rejection } from "../errors.ts";
+import { CONSTRAINT, MAX_MESSAGE_LENGTH, optionsError, Rejection } from "../errors.ts";
 import type { Query, SqliteDatabase, SqlValue } from "./database.ts";
 import { FAILS, type Recording, restore, type Step, SUCCEEDS } from "./recording.ts";
 import {
@@ -26,9 +26,9 @@ const CORRUPT_VTAB = 267;
 export function loadSqlite(): typeof Sqlite {
   const sqlite = process.getBuiltinModule("node:sqlite") as typeof Sqlite | undefined;
   if (sqlite === undefined || !("setAuthorizer" in sqlite.DatabaseSync.prototype)) {
-    checker.reject([`state: SQLite needs Node 24.11 or later, not ${process.versions.node}`]);
+    throw optionsError(`state: SQLite needs Node 24.11 or later, not ${process.versions.node}`);
   }
-  return sqlite as NonNullable<typeof sqlite>;
+  return sqlite;
 }
 
 type How = "get" | "all" | "values" | "run";
