@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
@@ -81,6 +82,16 @@ describe("a service with a database", NEEDS_SQLITE, () => {
     await client.add(2);
     expect(await client.schema()).not.toContain("token");
     expect(cluster.group(1)?.isLeader).toBe(false);
+  });
+
+  test("is never ready if a migration fails at its first start", async () => {
+    const cluster = await Cluster.start(notes("effects", ["NOT SQL"], addWithToken), 1);
+    const node = cluster.nodes.get(1)!;
+    // The group has a leader for only a moment before it tries the migration.
+    for (let reason = ""; !/a migration failed|closing/u.test(reason); await setImmediate()) {
+      reason = await node.ready({ timeoutMs: 0 }).then(() => "ready", String);
+      expect(reason).not.toBe("ready");
+    }
   });
 
   test("stops a rolling deploy at its first node if a migration would fail", async () => {

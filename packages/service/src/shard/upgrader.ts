@@ -74,6 +74,10 @@ export class Upgrader {
     const context = this.#context;
     const { group, replica, logger } = context;
     const { progress, effects } = replica;
+    // A new group enables its log format before it can try a migration.
+    if (progress.isNew && !progress.hasEffects && replica.service.database !== undefined) {
+      return "its migrations have not run";
+    }
     const [upgrade] =
       progress.hasEffects && progress.fit === Fit.newer ? this.#split(progress.pending()) : [];
     if (upgrade === undefined || effects === null) {
