@@ -1,7 +1,7 @@
 import { isUserActive } from "./user-activity.ts";
 
 /** The browser cannot reach the node that served the console. */
-const OFFLINE = "DT_CONSOLE_OFFLINE";
+export const OFFLINE = "DT_CONSOLE_OFFLINE";
 
 /** An error response from the server. */
 export class ApiError extends Error {

@@ -38,7 +38,10 @@ export function Audit() {
       </div>
       <Notice error={error} />
       {value?.records.length === 0 ? (
-        <Empty icon={ScrollText} title="No records.">
+        <Empty
+          icon={ScrollText}
+          title={user + target + action === "" ? "No records." : "No record matches."}
+        >
           The trail records changes to releases, permissions, topics and nodes.
         </Empty>
       ) : null}
@@ -52,15 +55,15 @@ export function Audit() {
         </thead>
         <tbody>
           {value?.records.map((record, at) => {
-            const [before, after] = sentenceOf(record);
+            const [before, subject, after] = sentenceOf(record);
             return (
               <tr key={`${record.timeMs} ${String(at)}`}>
                 <td class="quiet">{timeOf(record.timeMs)}</td>
                 <td title={record.address}>{record.user.replace(/:$/u, "")}</td>
                 <td class="name" title={record.action}>
                   {before}
-                  {record.target === "" ? "" : " "}
-                  <strong>{record.target}</strong>
+                  {subject === "" ? "" : " "}
+                  <strong>{subject}</strong>
                   {after}{" "}
                   {record.outcome === "ok" ? null : (
                     <span class="tag bad">

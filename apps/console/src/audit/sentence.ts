@@ -36,8 +36,9 @@ const SCHEDULE_VERBS: Readonly<Record<string, string>> = {
 const INTERNAL = new Set(["format", "founders", "incarnation"]);
 const LIST = new Intl.ListFormat("en-GB");
 
-/** Describes a record as the words before and after its target. */
-export function sentenceOf(record: AuditRecord): readonly [string, string] {
+/** Describes a record as its subject, with the words before and after it. */
+export function sentenceOf(record: AuditRecord): readonly [string, string, string] {
+  const { action, target } = record;
   const [verb, detail] = split(record);
   const isRelease = /^release \d/u.test(detail);
   // A detail has JSON objects, with text between them.
@@ -49,7 +50,16 @@ export function sentenceOf(record: AuditRecord): readonly [string, string] {
       return json;
     }
   });
-  return [verb, words === "" ? "." : `: ${words}.`];
+  const after =
+    words === "" ? "." : `${action === "rollback" && isRelease ? " to" : ":"} ${words}.`;
+  if (action !== "permissions") {
+    return [verb, target, after];
+  }
+  if (target === "switch" && /^(?:not )?on$/u.test(words)) {
+    return ["Switched the", "permission checks", words === "on" ? " on." : " off."];
+  }
+  const [, kind, name = target] = /^(user|role)s\/(.+)$/su.exec(target) ?? [];
+  return [kind === undefined ? verb : `Changed the ${kind}`, name, after];
 }
 
 /** Returns the words before the target, and the part of the detail that they do not cover. */
@@ -102,7 +112,7 @@ function fieldText([name, value]: readonly [string, unknown]): string {
   }
   const subject = words.replace(/ ms$/u, "");
   if (value === null) {
-    return `no ${subject}`;
+    return `no ${subject.replace(/(?:concurrency|^rate)$/u, "$& limit")}`;
   }
   if (subject !== words && typeof value === "number") {
     return `${subject} ${value < 1000 ? `${value} ms` : durationText(value)}`;

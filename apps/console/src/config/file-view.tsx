@@ -1,8 +1,9 @@
 import { Download, Search, Upload } from "lucide-preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { ask } from "../api/client.ts";
+import { ApiError, ask, OFFLINE } from "../api/client.ts";
 import type { NamespaceFile } from "../api/responses.ts";
 import { useResponse } from "../hooks/use-response.ts";
+import { useRetry } from "../hooks/use-retry.ts";
 import { useTask } from "../hooks/use-task.ts";
 import { firstProblem, Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
@@ -28,20 +29,32 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
   const loading = useTask();
   const shownSeen = useRef(seen);
   shownSeen.current = shown?.seen ?? seen;
-  useEffect(() => {
+  const load = (): void =>
     loading.run(async () => {
-      const loaded = await import("./editor.ts");
+      const loaded = await import("./editor.ts").catch(() => {
+        throw new ApiError(
+          0,
+          OFFLINE,
+          "the editor did not load; if this persists, reload the page",
+        );
+      });
       const onInput = (text: string): void => setEdited({ text, seen: shownSeen.current });
       setEditor(host.current && new loaded.Editor(host.current, onInput));
     });
-  }, []);
+  useEffect(load, []);
+  useRetry(loading.error, load);
   useEffect(() => () => editor?.close(), [editor]);
   useLayoutEffect(
     () => editor?.show({ text: shown?.text ?? "", format, isReadOnly: !mayEdit || shown === null }),
     [editor, shown, format, mayEdit],
   );
-  // An import is possible only without edits, so its errors are not marked.
-  useEffect(() => editor?.mark(rejection && edited ? firstProblem(rejection) : ""), [rejection]);
+  /** An error's line number applies only to the text that was sent. */
+  const sent = useRef<NamespaceFile | null>(null);
+  useEffect(
+    () =>
+      editor?.mark(rejection && edited && edited === sent.current ? firstProblem(rejection) : ""),
+    [rejection],
+  );
   const send = async (
     file: Blob,
     fileName: string,
@@ -58,6 +71,7 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
     });
   const save = (): void =>
     task.run(async () => {
+      sent.current = edited;
       if (
         edited !== null &&
         (await send(new Blob([edited.text]), `draft.${format}`, edited.seen))

@@ -1,6 +1,6 @@
 import type { Instance } from "../api/responses.ts";
 import { usePages } from "../ui/pages.tsx";
-import { releaseName, targetText } from "./releases.ts";
+import { byId, releaseName, targetText } from "./releases.ts";
 
 const PAGE_SIZE = 5;
 
@@ -9,7 +9,7 @@ export function Instances({ instances }: { readonly instances: readonly Instance
   const rank = ({ problem, release, due }: Instance): number =>
     problem === null ? Number(release !== due) : 2;
   const [shown, pages] = usePages(
-    instances.toSorted((a, b) => rank(b) - rank(a) || b.release - a.release),
+    instances.toSorted((a, b) => rank(b) - rank(a) || b.release - a.release || byId(a, b)),
     PAGE_SIZE,
     "instances",
   );
@@ -20,17 +20,11 @@ export function Instances({ instances }: { readonly instances: readonly Instance
         No instances are subscribed to these settings.
       </p>
       <table hidden={instances.length === 0} class="instances">
-        <thead>
-          <tr>
-            <th>Instance</th>
-            <th>State</th>
-          </tr>
-        </thead>
         <tbody>
           {shown.map(({ id, addresses, labels, release, starting, due, problem }, at) => (
             <tr key={at} class={problem === null ? "" : "bad"}>
               <td>
-                {id}
+                <strong>{id}</strong>
                 <div class="quiet">
                   {[targetText({ labels }), ...addresses].filter((text) => text !== "").join(", ")}
                 </div>

@@ -55,6 +55,13 @@ export function act(name: string, action: Action): Promise<Namespace> {
   return ask(urlOf(name), { method: "POST", body: JSON.stringify(action) });
 }
 
+const NUMERIC = new Intl.Collator("en", { numeric: true });
+
+/** Sorts `web-2` before `web-10`. */
+export function byId(a: { readonly id: string }, b: { readonly id: string }): number {
+  return NUMERIC.compare(a.id, b.id);
+}
+
 export function releaseName(release: number): string {
   return release === 0 ? "no release" : `release ${release}`;
 }

@@ -3,8 +3,8 @@ import { useState } from "preact/hooks";
 import type { Change, Instance } from "../api/responses.ts";
 import { useTask } from "../hooks/use-task.ts";
 import { countText } from "../ui/count-text.ts";
-import { focus } from "../ui/focus.ts";
-import { releaseName, targetText, type PartProps } from "./releases.ts";
+import { focus, onEscape } from "../ui/focus.ts";
+import { byId, releaseName, targetText, type PartProps } from "./releases.ts";
 
 /** With more instances, each is a square without its name. */
 const MAX_NAMED = 24;
@@ -39,8 +39,15 @@ export function Status({ namespace: { current, instances, mayPublish }, run }: P
           </button>
         ) : null}
       </div>
+      {rollout?.state === "failed" ? (
+        <ul class="problems">
+          {rollout.problems.map((problem) => (
+            <li key={problem}>{problem}</li>
+          ))}
+        </ul>
+      ) : null}
       {isRolling && asked === rollout.release ? (
-        <p class="banner warning row" role="alert">
+        <p class="banner warning row" role="alert" onKeyDown={onEscape(() => setAsked(0))}>
           The instances with release {asked} return to their previous release.
           <button
             type="button"
@@ -107,7 +114,7 @@ function Fleet({
             <strong>{all.length}</strong> {state}
           </dt>
           <dd>
-            {all.map((each, at) => (
+            {all.toSorted(byId).map((each, at) => (
               <span
                 key={at}
                 class={`tag ${styleOf(each)}`}
@@ -134,7 +141,7 @@ function whoRunsWhat(current: Change | null): string {
     return `Release ${release} is rolling out. In wave ${wave} of ${waves.length}, ${countText(instances, "instance")} must run it for ${healthyMs / 1000} s. A failure restores ${rest}.`;
   }
   if (rollout?.state === "failed") {
-    return `Release ${rollout.release} failed in wave ${rollout.wave}, and ${rest} was restored: ${rollout.problems.join("; ")}.`;
+    return `Release ${rollout.release} failed in wave ${rollout.wave}, and ${rest} was restored: `;
   }
   const parts = current.rules.map((rule) => `${targetText(rule)}: release ${rule.release}`);
   return parts.length === 0

@@ -64,7 +64,7 @@ export function Timeline(props: PartProps) {
                   <p>
                     <TimeText ms={change.timeMs} />, {change.author}
                     {change.onBehalfOf === undefined ? "" : ` for ${change.onBehalfOf}`}
-                    {change.comment === "" ? "" : `: ${change.comment}`}
+                    {/^(?:wave \d+ of \d+)?$/u.test(change.comment) ? "" : `: ${change.comment}`}
                   </p>
                 </div>
                 {mayAssign ? (

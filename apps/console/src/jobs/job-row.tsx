@@ -2,7 +2,7 @@ import { Ban, Play, RotateCcw, Trash2 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { ShownJob } from "../api/responses.ts";
 import { countText, durationText } from "../ui/count-text.ts";
-import { focus } from "../ui/focus.ts";
+import { focus, onEscape } from "../ui/focus.ts";
 import { readable } from "../ui/readable.ts";
 import { TimeText } from "../ui/time-text.tsx";
 
@@ -78,7 +78,7 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
           </span>
         </summary>
         {onAction === null || isFinished ? null : isAsked ? (
-          <p class="banner warning row" role="alert">
+          <p class="banner warning row" role="alert" onKeyDown={onEscape(() => setAsked(false))}>
             This cannot be undone.
             <button
               type="button"

@@ -32,7 +32,10 @@ function Queues() {
       </div>
       <Notice error={error} />
       {value?.queues.length === 0 ? (
-        <Empty icon={ListChecks} title="No work queues.">
+        <Empty
+          icon={ListChecks}
+          title={find === "" ? "No work queues." : "No topic with a work queue matches."}
+        >
           The first worker of a queue creates it.
         </Empty>
       ) : null}

@@ -26,8 +26,8 @@ export function Facts({ entry, isStale }: { readonly entry: Entry; readonly isSt
     <dl class="facts">
       <dt>Written</dt>
       <dd>
-        {timeOf(updatedAt)}, revision {modRevision}, {version === 1 ? "once" : `${version} times`}{" "}
-        since {timeOf(createdAt)}
+        {timeOf(updatedAt)}, revision {modRevision}
+        {version === 1 ? "" : `, ${version} times since ${timeOf(createdAt)}`}
       </dd>
       {lease === undefined ? null : (
         <>

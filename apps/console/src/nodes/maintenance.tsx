@@ -20,6 +20,7 @@ export function Maintenance({ nodes }: { readonly nodes: readonly ManagedNode[] 
   return (
     <section>
       <h2>Maintenance</h2>
+      <p>Choose a node to see how the action affects fault tolerance, before you confirm it.</p>
       <p class="row">
         <span>
           Node{" "}

@@ -16,12 +16,12 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
               Depth
             </th>
             <th class="number extra">Delayed</th>
-            <th class="number extra">Running</th>
+            <th class="number">Running</th>
             <th class="number extra">Retrying</th>
             <th class="number" title="How long the oldest due job has waited for a worker">
               Oldest due
             </th>
-            <th class="number" title="Since the queue was created">
+            <th class="number extra" title="Since the queue was created">
               All-time retries
             </th>
             <th class="number" title="Includes the dead jobs that were retried or removed">
@@ -48,12 +48,12 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
               </td>
               <Count of={left + open} />
               <Count of={counts.delayed} style="extra" />
-              <Count of={counts.running} style="extra" />
+              <Count of={counts.running} />
               <Count of={counts.retrying} style="extra" />
               <td class={`number ${(ageMs ?? 0) > LONG_WAIT_MS ? "alarm" : ""}`}>
                 {ageMs === undefined ? "unknown" : ageMs === 0 ? "none" : durationText(ageMs)}
               </td>
-              <Count of={counts.retries} />
+              <Count of={counts.retries} style="extra" />
               <Count of={counts.deadLetters} />
             </tr>
           ))}

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { focus, onEscape } from "./focus.ts";
 import { Notice } from "./notice.tsx";
 import { useTask } from "../hooks/use-task.ts";
 
@@ -12,7 +13,7 @@ interface ConfirmationProps {
   readonly action: string;
   /** The explanation and any further fields. */
   readonly children: ComponentChildren;
-  /** Adds a cancel button. */
+  /** Adds a cancel button, and moves the focus to the field. */
   readonly onCancel?: () => void;
   readonly onConfirm: (form: HTMLFormElement) => Promise<void>;
 }
@@ -37,7 +38,11 @@ export function Confirmation({
     });
   };
   return (
-    <form onSubmit={submit} class="stacked confirmation">
+    <form
+      onSubmit={submit}
+      onKeyDown={onEscape(onCancel)}
+      class="stacked confirmation banner warning"
+    >
       {children}
       <p>
         Type <code>{name}</code> to confirm.
@@ -47,6 +52,7 @@ export function Confirmation({
           value={typed}
           aria-label={label}
           autocomplete="off"
+          ref={onCancel === undefined ? null : focus}
           onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
         <button type="submit" class="danger main" disabled={isBusy || typed !== name}>

@@ -63,6 +63,8 @@ test(
     const watched = page.waitForResponse(/\/ops\/dt\/v1\/watch\//u);
     await page.goto(`${address}console/#/config/web`);
     expect((await watched).status()).toBe(200);
+    // The editor recovers from a failed download.
+    await page.route("**/editor.js", (route) => route.fulfill({ status: 502 }), { times: 1 });
     await page.getByRole("button", { name: "File" }).click();
     await page.getByLabel("Settings file").getByText("******").waitFor();
     const releases = new Releases(kv, "web");
@@ -91,7 +93,33 @@ test(
         "Changed the policy of web: no schema; secret keys: key.",
         "Published web: release 1.",
       ]);
+    await page.getByLabel("Namespace or topic").fill("other");
+    await page.getByText("No record matches.").waitFor();
     expect(strays).toEqual([]);
+
+    const records = [
+      ["rollback", "web", "release 1"],
+      ["permissions", "switch", '{"isOn":false}'],
+      ["permissions", "users/scram:ann", '{"roles":["dev"]}'],
+    ].map(([action, target, detail]) => ({
+      action,
+      target,
+      detail,
+      user: "",
+      timeMs: 1,
+      outcome: "ok",
+    }));
+    await page.route("**/console/audit?*", (route) =>
+      route.fulfill({ json: { records, actions: [] } }),
+    );
+    await page.getByLabel("User").fill("ann");
+    await expect
+      .poll(events, SOON)
+      .toEqual([
+        "Rolled back web to release 1.",
+        "Switched the permission checks off.",
+        "Changed the user scram:ann: roles dev.",
+      ]);
 
     const body = "<html><h1>502 Bad Gateway</h1></html>";
     await page.route("**/console/audit?*", (route) => route.fulfill({ status: 502, body }));

@@ -91,6 +91,8 @@ test(
     await click(page, "Remove job");
     await click(page, "Keep");
     await click(page, "Remove job");
+    await page.keyboard.press("Escape");
+    await click(page, "Remove job");
     await click(page, "Yes, remove it");
     await page.getByText("No job has this id.").waitFor();
 
@@ -116,6 +118,10 @@ test(
     await click(page, "Remove job");
     await click(page, "Yes, remove it");
     await showsIds(page, "dead-3");
+    await click(page, "Remove all dead jobs");
+    await page.locator(".confirmation input:focus").waitFor();
+    await expectAccessible(page);
+    await page.keyboard.press("Escape");
     await click(page, "Retry all dead jobs");
     await confirm(page, "Queue name", "mail/er", "Retry all");
     await page.getByText("No dead jobs.").waitFor();
@@ -138,6 +144,9 @@ test(
     await click(page, "Remove");
     await confirm(page, "Schedule name", "leap-day", "Remove schedule");
     await expect.poll(() => mq.schedules("mail").list(), SOON).toEqual([]);
+
+    await page.getByLabel("Search topics").fill("other");
+    await page.getByText("No topic with a work queue matches.").waitFor();
 
     await page.getByRole("link", { name: "Audit" }).click();
     await page.getByText(/^Removed the dead job at offset \d in mail-dead\./u).waitFor();
