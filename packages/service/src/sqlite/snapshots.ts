@@ -8,6 +8,8 @@ import { loadSqlite } from "./connection.ts";
 const FORMAT = 1;
 /** The pages that one job of the thread pool copies. */
 const COPY = { rate: 1000 };
+/** Each chunk costs a job of the thread pool and a turn of the event loop. */
+const READ = { highWaterMark: 256 << 10 };
 
 /** Deletes the copies that a crash has left. */
 export function removeCopies(path: string): void {
@@ -29,7 +31,7 @@ export async function* streamDatabase(path: string): AsyncGenerator<Buffer> {
     yield Buffer.of(FORMAT);
     await backup(view, copy, COPY);
     view.close();
-    yield* createReadStream(copy) as AsyncIterable<Buffer>;
+    yield* createReadStream(copy, READ) as AsyncIterable<Buffer>;
   } finally {
     view[Symbol.dispose]();
     removeFiles(copy);
