@@ -29,9 +29,11 @@ export function describeFailure(error: unknown, advice: string | null = null): F
   if (error instanceof CallFailure) {
     const { cause, view, from, isRead } = error;
     const isOneGroup = nameCall(cause).code === "DT_RAFT_NO_LEADER" && view.leader !== null;
+    // The view shows the config group, whose leader has no part in a service's error.
+    const isOfService = nameCall(cause).code.startsWith("DT_SERVICE_");
     return describeCall(
       cause,
-      describeView(view, from),
+      isOfService ? undefined : describeView(view, from),
       isRead,
       advice ?? (isOneGroup ? UNAVAILABLE_ADVICE : null),
     );

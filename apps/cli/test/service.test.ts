@@ -133,6 +133,7 @@ test("with TLS and logins, users call a service, and only administrators inspect
     const missing = [...inGroup("9"), ...flags, "--user", "admin", "--timeout", "2000"];
     await expect.poll(async () => (await dt(missing, { cwd })).stderr).toContain("--group");
   }
+  expect(await failure("admin", ...sql("SELECT missing"))).not.toContain("leader:");
   const copy = join(cwd, "copy.db");
   for (const text of [
     "DELETE FROM seats RETURNING seat",

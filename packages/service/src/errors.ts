@@ -16,7 +16,7 @@ export const LIMIT = "DT_SERVICE_LIMIT";
 export const REQUEST = "DT_SERVICE_REQUEST";
 /** A query of `dt service sql` is invalid or not read-only, or the service has no database. */
 export const SQL = "DT_SERVICE_SQL";
-/** The input has no key, or belongs to another shard, or `groupId` is not the group of shard 0. */
+/** The input has no key, or belongs to another shard, or `--group` of `dt service` is not the group of shard 0. */
 export const SHARD = "DT_SERVICE_SHARD";
 /** The statements and values of one write or migration exceed 64 MiB. Nothing has changed. */
 export const TOO_LARGE = "DT_SERVICE_TOO_LARGE";

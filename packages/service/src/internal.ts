@@ -1,5 +1,6 @@
 // For the other packages of this repository. These names can change in any release.
 export { FIRST_GROUP } from "./definition/description.ts";
+export { checkFirstGroup, firstGroupOf } from "./inspection/first-group.ts";
 export type { ReplicaReport } from "./inspection/protocol.ts";
 export { queryService } from "./inspection/query-service.ts";
 export {

@@ -17,7 +17,7 @@ export class MethodErrors {
   note(method: string, err: unknown): void {
     // Numbers in a message usually come from the input.
     const kind = `${method} ${messageOf(err).replaceAll(/\d+/gu, "")}`;
-    this.#log.note(kind, { address: undefined, service: this.#service, method, err });
+    this.#log.note(kind, { service: this.#service, method, err });
   }
 
   flush(): void {

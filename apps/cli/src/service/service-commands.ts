@@ -2,7 +2,14 @@ import { ClusterAdmin } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
 import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import { connect, type Method, type Service } from "@dt/service";
-import { FIRST_GROUP, queryService, serviceStatus, type ServiceStatus } from "@dt/service/internal";
+import {
+  checkFirstGroup,
+  FIRST_GROUP,
+  firstGroupOf,
+  queryService,
+  serviceStatus,
+  type ServiceStatus,
+} from "@dt/service/internal";
 import type { Command } from "commander";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
@@ -155,6 +162,7 @@ async function call(
     groupId,
     timeoutMs,
   }).catch((error: unknown) => adviseOnGroup(context, error));
+  checkFirstGroup(name, groupId, firstGroupOf(client));
   const method = client[methodName];
   if (method?.watch === undefined) {
     throw usageError(`${methodName} is not the name of a method`);

@@ -126,7 +126,7 @@ export class RolloutController {
 
   #fail(namespace: string, error: unknown): void {
     if (!this.#isClosed) {
-      this.#failures.note(namespace, { error, namespace, address: undefined });
+      this.#failures.note(namespace, { error, namespace });
     }
   }
 }

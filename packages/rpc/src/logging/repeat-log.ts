@@ -34,7 +34,7 @@ export class RepeatLog {
   }
 
   /** Events from one host count as repetitions if their `kind` is equal. */
-  note<F extends Facts>(kind: string, facts: F): void {
+  note<F extends object>(kind: string, facts: F & Facts): void {
     const { message, windowMs, maxKinds } = this.#options;
     const key = `${facts.address?.replace(/:\d+$/u, "")} ${cut(kind)}`;
     const known = this.#counts.get(key);

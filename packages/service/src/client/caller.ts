@@ -63,6 +63,10 @@ export class Caller {
     this.#methods = byName(description);
   }
 
+  get firstGroupId(): number | undefined {
+    return this.#description.groupId;
+  }
+
   async call(name: string, input: unknown, given: CallOptions | undefined): Promise<unknown> {
     const options = given === undefined ? NO_OPTIONS : checker.resolve(given, NO_OPTIONS, RULES);
     const method = this.#methods.get(name) ?? (await this.#find(name, options));

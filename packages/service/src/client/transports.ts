@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { definedFields, encodeNothing, errorCodeOf } from "@dt/codec/internal";
-import { type CallOptions as RaftCallOptions, RaftClient } from "@dt/raft";
+import { RaftClient } from "@dt/raft";
 import {
   type ByteWriter,
   createClient,
@@ -168,7 +168,10 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
     describe: (isFirst, { timeoutMs: given, signal } = {}) =>
       whenCreated(given, (timeoutMs) => {
         const options = { idempotent: true, anyMember: isFirst, timeoutMs, signal };
-        return describeGroup(raft, service, groupId, options);
+        return described(
+          service,
+          raft.call(describeCommand(service), groupId, encodeNothing, null, decodeValue, options),
+        );
       }),
     call(method, shard, input, options) {
       if (shard === 0 || created.has(shard)) {
@@ -208,28 +211,7 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
   };
 }
 
-/** Rejects the group of a later shard, because every call would then reach the wrong shard. */
-export async function describeGroup(
-  raft: RaftClient,
-  service: string,
-  groupId: number,
-  options: RaftCallOptions,
-): Promise<Description> {
-  const description = await described(
-    service,
-    raft.call(describeCommand(service), groupId, encodeNothing, null, decodeValue, options),
-  );
-  const { groupId: firstId = groupId } = description;
-  if (firstId !== groupId) {
-    throw new MethodError(
-      SHARD,
-      `${service} has the groupId ${firstId}, not ${groupId}, which is its shard ${groupId - firstId}`,
-    );
-  }
-  return description;
-}
-
-async function described(service: string, response: Promise<unknown>): Promise<Description> {
+export async function described(service: string, response: Promise<unknown>): Promise<Description> {
   try {
     return (await response) as Description;
   } catch (cause) {

@@ -1,8 +1,11 @@
+import { encodeNothing } from "@dt/codec/internal";
 import type { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
-import { describeGroup, isUnknownMethod, writeText } from "../client/transports.ts";
+import { described, isUnknownMethod, writeText } from "../client/transports.ts";
+import { describeCommand } from "../definition/description.ts";
 import { decodeValue } from "../definition/values.ts";
 import { MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
+import { checkFirstGroup } from "./first-group.ts";
 import { InspectCommand, type QueryResult } from "./protocol.ts";
 
 /** Runs a linearizable, read-only query on the leader of one shard. `groupId` is that of the first shard. */
@@ -15,7 +18,13 @@ export async function queryService(
   }: { readonly name: string; readonly groupId: number; readonly shard?: number | undefined },
   sql: string,
 ): Promise<QueryResult> {
-  const { shards } = await describeGroup(raft, name, groupId, { idempotent: true });
+  const { shards, groupId: firstId } = await described(
+    name,
+    raft.call(describeCommand(name), groupId, encodeNothing, null, decodeValue, {
+      idempotent: true,
+    }),
+  );
+  checkFirstGroup(name, groupId, firstId);
   if (shard === undefined ? shards > 1 : shard >= shards) {
     throw new MethodError(SHARD, `choose one of the shards 0 to ${shards - 1} of ${name}`);
   }
