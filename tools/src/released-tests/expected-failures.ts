@@ -13,6 +13,20 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   })),
   {
     releases: ["b04252e8"],
+    file: "packages/kv/test/schema-thread.test.ts",
+    tests: [],
+    kind: "internals",
+    reason: "it imports a private module that has moved to another folder",
+  },
+  {
+    releases: ["b04252e8"],
+    file: "apps/bench/test/service-bench.test.ts",
+    tests: ["measures each load on both sides"],
+    kind: "internals",
+    reason: "it allows no further row in the report",
+  },
+  {
+    releases: ["b04252e8"],
     file: "packages/service/test/replicated.test.ts",
     tests: ["a key selects the shard"],
     kind: "corrected",
