@@ -573,6 +573,7 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
   await editor.getByText("pool: 1").waitFor();
   // With `fill`, Chromium itself tries to add inline styles, which the policy reports.
   const retype = async (typed: string): Promise<void> => {
+    await page.locator(".editor[aria-busy=false]").waitFor();
     await editor.press("ControlOrMeta+a");
     await editor.press("Backspace");
     await page.keyboard.insertText(typed);
@@ -587,17 +588,20 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
   await editor.locator(`.cm-line:nth-child(${line}) .cm-lintRange-error`).first().waitFor();
   expect((await page.getByRole("alert").innerText()).match(/line \d/gu)).toHaveLength(1);
   await expectAccessible(page);
-  // A late error does not mark text that was corrected meanwhile.
+  // The text cannot change while it is being saved.
   await retype("a: 1\n\n\n\n\nb: 2: 3");
   await page.route(/config\/shop\/file/u, async (route) => {
-    await (route.request().method() === "POST" ? retype("a: 1") : null);
+    if (route.request().method() === "POST") {
+      await editor.press("ControlOrMeta+z");
+      await editor.press("x");
+    }
     await route.continue();
   });
   await button("Save to draft").click();
   await page.getByRole("alert").filter({ hasText: "line 6" }).waitFor();
   await page.unrouteAll({ behavior: "wait" });
   await button("Save to draft").click({ trial: true });
-  expect(await editor.locator(".cm-lintRange-error").count()).toBe(0);
+  expect((await editor.locator(".cm-line").allTextContents()).join("")).toBe("a: 1b: 2: 3");
   expect(text).not.toMatch(/hunter|t0/u);
   for (const [edited, problem] of [
     [text.replace("password", "renamed"), "db/renamed: the value is a mask"],

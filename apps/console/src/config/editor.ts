@@ -63,11 +63,18 @@ export class Editor {
   readonly #view: EditorView;
   readonly #onInput: (text: string) => void;
   #mode = "";
+  #isLocked = false;
 
   constructor(host: HTMLElement, onInput: (text: string) => void) {
     // In a shadow root, CodeMirror needs no <style> element, which the content security policy forbids.
     const root = host.attachShadow({ mode: "open" });
-    this.#view = new EditorView({ parent: root, root });
+    this.#view = new EditorView({
+      parent: root,
+      root,
+      // A change filter would let an undo pass.
+      dispatchTransactions: (all, view) =>
+        view.update(this.#isLocked && all.some(({ docChanged }) => docChanged) ? [] : all),
+    });
     this.#onInput = onInput;
   }
 
@@ -111,6 +118,11 @@ export class Editor {
       effects: EditorView.scrollIntoView(anchor, { y: "nearest", yMargin: 80 }),
     });
     view.focus();
+  }
+
+  /** Ignores edits, and keeps the cursor. */
+  lock(isLocked: boolean): void {
+    this.#isLocked = isLocked;
   }
 
   search(): void {

@@ -48,13 +48,9 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
     () => editor?.show({ text: shown?.text ?? "", format, isReadOnly: !mayEdit || shown === null }),
     [editor, shown, format, mayEdit],
   );
-  /** An error's line number applies only to the text that was sent. */
-  const sent = useRef<NamespaceFile | null>(null);
-  useEffect(
-    () =>
-      editor?.mark(rejection && edited && edited === sent.current ? firstProblem(rejection) : ""),
-    [rejection],
-  );
+  // A save is compared with the state that the edits started from, so the next one would miss an edit that undoes this one.
+  useLayoutEffect(() => editor?.lock(task.isBusy), [editor, task.isBusy]);
+  useEffect(() => editor?.mark(rejection && edited ? firstProblem(rejection) : ""), [rejection]);
   const send = async (
     file: Blob,
     fileName: string,
@@ -71,12 +67,11 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
     });
   const save = (): void =>
     task.run(async () => {
-      sent.current = edited;
       if (
         edited !== null &&
         (await send(new Blob([edited.text]), `draft.${format}`, edited.seen))
       ) {
-        setEdited((now) => (now === edited ? null : now));
+        setEdited(null);
       }
     });
   const importFile = (event: SubmitEvent): void => {
@@ -131,7 +126,7 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
           <Search /> Search
         </button>
       </div>
-      <div class="editor" ref={host} />
+      <div class="editor" ref={host} aria-busy={shown === null || task.isBusy} />
       <p class="quiet">
         The settings with the draft applied. Comments and the order of keys are not stored.
         {hasSecrets && !reveal
