@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { MessageKind } from "../../src/core/message.ts";
 import type { Write } from "../../src/core/output.ts";
 import { MemoryLog } from "../../src/log/memory-log.ts";
 import type { GroupOptions } from "../../src/node/group-options.ts";
@@ -133,6 +134,33 @@ describe("a log that is the data", () => {
     const other = cluster.node(lagging);
     await cluster.runUntil("the member", () => other.group?.status().appliedIndex === newest);
     expect(other.log.firstIndex).toBe(second + 1);
+    expect(await readFrom(other.group, mark)).toEqual(await readFrom(group, mark));
+  });
+
+  test("S20 stays complete on a lagging member that asks for a snapshot, if the leader has only later ones", async () => {
+    const cluster = await journals(3, [3]);
+    const { id, group } = await cluster.leader();
+    const [, , third = 0] = await fill(cluster, group);
+    const mark = third + 5;
+    await keepFrom(cluster, group, mark);
+    const other = cluster.node(3);
+    cluster.onWay = (message) =>
+      message.to === 3 && message.kind === MessageKind.append && other.log.firstIndex > 1
+        ? null
+        : message;
+    await cluster.start(3);
+    await cluster.runUntil("the snapshot", () => other.group?.status().appliedIndex === third);
+    await cluster.stop(3);
+    for (const { snapshots } of [other, cluster.node(id)]) {
+      const damaged = (await snapshots!.open()).find(({ index }) => index === third);
+      snapshots!.damage(damaged!.id, 30);
+    }
+    await cluster.start(3);
+    await cluster.run(2000);
+    cluster.onWay = (message) => message;
+    const newest = group.status().lastIndex;
+    await cluster.runUntil("the member", () => other.group?.status().appliedIndex === newest);
+    expect(other.log.firstIndex).toBe(third + 1);
     expect(await readFrom(other.group, mark)).toEqual(await readFrom(group, mark));
   });
 

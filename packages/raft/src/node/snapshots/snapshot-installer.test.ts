@@ -1,5 +1,5 @@
 import { VirtualClock } from "@dt/fiber";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { HandDriven } from "../../core/hand-driven.test.kit.ts";
 import { InputKind } from "../../core/input.ts";
 import { MemoryLog } from "../../log/memory-log.ts";
@@ -42,6 +42,7 @@ async function started() {
   }
   const gates: (() => void)[] = [];
   const restored: number[] = [];
+  const sent: unknown[] = [];
   const { core } = new HandDriven();
   const applies = {
     appliedIndex: 0,
@@ -83,7 +84,7 @@ async function started() {
     options: resolveGroupOptions({}),
     clock,
     logger: SILENT_LOGGER,
-    send: () => true,
+    send: (message) => sent.push(message) > 0,
     onInput: () => {},
     onRestored: () => {},
     onFailed: (error) => {
@@ -97,7 +98,7 @@ async function started() {
     expect(base?.index).toBe(index);
     installer.install(base!, sequence);
   };
-  return { installer, install, gates, restored, settle };
+  return { installer, install, gates, restored, settle, core, sent };
 }
 
 test("a snapshot that becomes durable during another restore is restored next", async () => {
@@ -133,4 +134,16 @@ test("a snapshot that is received again during its restore is restored only once
   await settle();
   expect(restored).toEqual([10]);
   expect(gates).toHaveLength(0);
+});
+
+test("asks for no snapshot between a restore and the turn that tells the core", async () => {
+  const { installer, install, gates, restored, settle, core, sent } = await started();
+  vi.spyOn(core, "leaderId", "get").mockReturnValue(2);
+  install(10, 0);
+  await settle();
+  gates.shift()?.();
+  await settle();
+  expect([restored, core.isStateMissing]).toEqual([[10], true]);
+  installer.askForOne(1000, false);
+  expect(sent).toEqual([]);
 });

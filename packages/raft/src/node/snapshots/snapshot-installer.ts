@@ -47,7 +47,7 @@ export class SnapshotInstaller {
   askForOne(nowMs: number, isReceiving: boolean): void {
     const { core, options, send } = this.#parts;
     const isOnItsWay = this.#install !== null || this.#isRestoring || isReceiving;
-    if (isOnItsWay || core.leaderId === 0 || nowMs < this.#askAtMs) {
+    if (isOnItsWay || !this.#isStateMissing() || core.leaderId === 0 || nowMs < this.#askAtMs) {
       return;
     }
     this.#askAtMs = nowMs + options.heartbeatMs;
@@ -67,17 +67,21 @@ export class SnapshotInstaller {
     this.#isClosed = true;
   }
 
+  /** The core learns of a restore only in the next turn. */
+  #isStateMissing(): boolean {
+    const { applies, core } = this.#parts;
+    return applies.appliedIndex < core.firstIndex - 1;
+  }
+
   #restore(): void {
     const install = this.#install;
     if (install === null || this.#isRestoring || this.#isClosed) {
       return;
     }
     this.#install = null;
-    const { applies, catalog, core } = this.#parts;
+    const meta = this.#parts.catalog.find(install.base.index);
     // An earlier restore may have recovered the state, and applying may have resumed.
-    const isStateMissing = applies.appliedIndex < core.firstIndex - 1;
-    const meta = catalog.find(install.base.index);
-    if (meta !== null && isStateMissing) {
+    if (meta !== null && this.#isStateMissing()) {
       this.#isRestoring = true;
       void this.#restoreFrom(meta);
     }

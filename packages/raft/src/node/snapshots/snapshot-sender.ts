@@ -51,10 +51,11 @@ export class SnapshotSender {
 
   /** The first index that the log must keep for the followers that are catching up. */
   firstNeeded(): number {
-    const { core, clock } = this.#parts;
-    const matchOf = (id: NodeId): number =>
-      core.progress().find((peer) => peer.id === id)?.matchIndex ?? 0;
-    return this.#catchUps.firstNeeded(matchOf, clock.nowMs());
+    return this.#catchUps.firstNeeded((id) => this.#matchOf(id), this.#parts.clock.nowMs());
+  }
+
+  #matchOf(id: NodeId): number {
+    return this.#parts.core.progress().find((peer) => peer.id === id)?.matchIndex ?? 0;
   }
 
   get isIdle(): boolean {
@@ -153,6 +154,13 @@ export class SnapshotSender {
       delivery.builds++;
       this.#releaseSlot(delivery);
       this.#build();
+      return;
+    }
+    const heldIndex = Math.max(delivery.leastIndex, this.#matchOf(delivery.to));
+    const skipsRetained = meta.index >= firstRetainedIndex() && meta.index > heldIndex;
+    if (skipsRetained && delivery.leastIndex > 0) {
+      // The follower has asked for a snapshot, but this one would replace its log. It gets the entries first, and asks again.
+      this.#end(delivery, heldIndex);
       return;
     }
     delivery.isOpening = true;
