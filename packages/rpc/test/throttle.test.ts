@@ -65,6 +65,27 @@ describe("memory budget", () => {
     expect(seqs).toEqual(seqs.toSorted((a, b) => a - b));
   });
 
+  test("a client whose backlog has ended does not wait behind large requests", async () => {
+    const { server, address } = await startThrottled(BUDGET);
+    const held = holdOn(server.commands);
+    const [heavy, light] = [await startClient({ address }), await startClient({ address })];
+    const backlog = Array.from({ length: 300 }, () => light.request(HOLD, NOTHING, LONG));
+    await until("the backlog", () => held.length === 300);
+    const large = Buffer.alloc(4 * MIB);
+    const first = heavy.request(HOLD, large, LONG);
+    await until("the first large request", () => held.length === 301);
+    const heavyWaits = exhausted();
+    const second = heavy.request(ECHO, large, LONG);
+    await heavyWaits;
+    const lightWaits = exhausted();
+    const small = light.request(ECHO, "small", { timeoutMs: 4000 });
+    await lightWaits;
+    held.splice(0, 300).forEach((request) => request.replyEmpty());
+    expect(String(await small)).toBe("small");
+    held[0]?.replyEmpty();
+    await Promise.all([...backlog, first, second]);
+  });
+
   test("a peer that is not throttled continues at the budget", async () => {
     const { server, address } = await startThrottled(BUDGET);
     const held = holdOn(server.commands);

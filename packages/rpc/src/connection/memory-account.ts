@@ -39,6 +39,8 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
   #wantedBytes = 0;
   #lingering: NodeJS.Timeout | null = null;
   #cancelWait: (() => void) | null = null;
+  /** The size to wait for once the connection holds little again. Null if the wait does not depend on what it holds. */
+  #smallWaitBytes: number | null = null;
   /** The wait has ended, so the next chunk is admitted. */
   #hasWaited = false;
   #isClosed = false;
@@ -77,12 +79,14 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
       return false;
     }
     const frameBytes = this.#frameBytes() > UNRESERVED_FRAME_BYTES ? this.#frameBytes() : 0;
-    const bytes = this.#asReservation(Math.max(frameBytes, this.#wantedBytes));
+    const neededBytes = Math.max(frameBytes, this.#wantedBytes);
+    const bytes = this.#asReservation(neededBytes);
     this.#wantedBytes = 0;
     if (memoryBudget.tryReserve("rpc", bytes)) {
       this.#onReserved(bytes);
       return true;
     }
+    this.#smallWaitBytes = neededBytes < bytes ? neededBytes : null;
     this.#wait(bytes);
     return false;
   }
@@ -117,6 +121,16 @@ export class MemoryAccount implements MemoryHolder, SendLimit {
     }
     this.#charge(this.#currentBytes());
     this.#chargeUnadmitted();
+    if (
+      this.#cancelWait !== null &&
+      this.#smallWaitBytes !== null &&
+      this.#chargedBytes <= SMALL_BYTES
+    ) {
+      // Behind the large reservations, the client would build a backlog that makes it wait there again.
+      this.#cancelWait();
+      this.#wait(this.#smallWaitBytes);
+      this.#smallWaitBytes = null;
+    }
   }
 
   onPressure(): void {
