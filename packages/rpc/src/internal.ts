@@ -6,6 +6,7 @@ export { ErrorLog } from "./logging/error-log.ts";
 export { RepeatLog } from "./logging/repeat-log.ts";
 export { Reservation } from "./reservation.ts";
 export { Lane, pace, scheduler } from "./scheduler.ts";
+export { RAW, TextCodec } from "./service/typed-message.ts";
 export { PortListener } from "./socket/port-listener.ts";
 export { relayedBy } from "./tunnel/relay.ts";
 export { Capability } from "./wire/capabilities.ts";

@@ -1,6 +1,6 @@
 import { OptionChecker } from "@dt/codec/internal";
 import { RpcError, ServiceError, Status } from "@dt/rpc";
-import { BYTES } from "./definition/rpc-definition.ts";
+import { RAW } from "@dt/rpc/internal";
 
 /** A statement violated a constraint. */
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";
@@ -67,7 +67,7 @@ export class Rejection extends ServiceError {
     super(Status.invalid, code, message, options);
     this.data = options?.data;
     if (this.data !== undefined) {
-      this.with(BYTES, Buffer.from(this.data));
+      this.with(RAW, Buffer.from(this.data));
     }
   }
 }

@@ -1,4 +1,5 @@
 import { decodeMessage, encodeMessage, type ByteWriter, type MessageCodec } from "@dt/codec";
+import type { Decode } from "../outgoing/call-completion.ts";
 
 /** A message with its codec: the argument of `encodeTyped`. */
 export class TypedMessage {
@@ -17,8 +18,29 @@ export const RAW: MessageCodec<unknown> = {
   decode: (bytes) => bytes,
 };
 
-export function encodeTyped(writer: ByteWriter, typed: TypedMessage): void {
-  encodeMessage(writer, typed.codec, typed.message);
+/** Sends a string as UTF-8. Calls write and `read` it in the connection's buffers, without a copy. */
+export class TextCodec implements MessageCodec<unknown> {
+  readonly read: Decode<unknown>;
+
+  constructor(read: Decode<unknown>) {
+    this.read = read;
+  }
+
+  encode(text: unknown): { finish(): Uint8Array } {
+    return RAW.encode(Buffer.from(String(text)));
+  }
+
+  decode(bytes: Uint8Array): unknown {
+    return this.read(Buffer.from(bytes), 0, bytes.length);
+  }
+}
+
+export function encodeTyped(writer: ByteWriter, { codec, message }: TypedMessage): void {
+  if (codec instanceof TextCodec) {
+    writer.utf8(String(message));
+  } else {
+    encodeMessage(writer, codec, message);
+  }
 }
 
 /**
@@ -30,6 +52,9 @@ export function decodeTyped(
   start: number,
   end: number,
 ): unknown {
+  if (codec instanceof TextCodec) {
+    return codec.read(body, start, end);
+  }
   const copy = Buffer.from(body.subarray(start, end));
   return decodeMessage(codec, copy, 0, copy.length);
 }

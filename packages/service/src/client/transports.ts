@@ -17,7 +17,7 @@ import {
   type MethodDescription,
   ReadMode,
 } from "../definition/description.ts";
-import { rpcDefinition } from "../definition/rpc-definition.ts";
+import { type JsonCall, rpcDefinition } from "../definition/rpc-definition.ts";
 import { decodeValue } from "../definition/values.ts";
 import { checker, INPUT, MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
 import type { CallOptions, ConnectOptions, WatchOptions } from "./options.ts";
@@ -94,9 +94,8 @@ export function isUnknownMethod({ remoteCode }: RpcError): boolean {
 }
 
 function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Transport {
-  type Call = (body: Buffer, options?: object) => Promise<Buffer>;
-  const calls = new Map<number, Call>();
-  const call = async (
+  const calls = new Map<number, JsonCall>();
+  const call = (
     name: string,
     command: number,
     input: string,
@@ -110,16 +109,12 @@ function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Trans
         waitForConnection: true,
         commands,
       });
-      send = client[name] as unknown as Call;
+      send = client[name] as unknown as JsonCall;
       calls.set(command, send);
     }
     const { timeoutMs: given, signal } = options;
     const isPlain = given === undefined && signal === undefined;
-    const body = await send(
-      Buffer.from(input),
-      isPlain ? undefined : definedFields({ timeoutMs: given, signal }),
-    );
-    return decodeValue(body, 0, body.length);
+    return send(input, isPlain ? undefined : definedFields({ timeoutMs: given, signal }));
   };
   return {
     describe: (_, options) =>

@@ -1,19 +1,20 @@
-import type { MessageCodec, ServiceDefinition } from "@dt/rpc";
+import type { ServiceDefinition } from "@dt/rpc";
+import { TextCodec } from "@dt/rpc/internal";
+import { decodeValue } from "./values.ts";
 
-/** Bodies pass through as bytes, because the methods encode their own values. */
-export const BYTES: MessageCodec<Uint8Array> = {
-  encode: (bytes) => ({ finish: () => bytes }),
-  decode: (bytes) => bytes,
+const UNARY = {
+  // The handler gets a view, which is valid until it returns.
+  requestType: new TextCodec((body, start, end) => body.subarray(start, end)),
+  responseType: new TextCodec(decodeValue),
+  requestStream: false,
+  responseStream: false,
 };
+
+/** A method of a client of `rpcDefinition`. It takes JSON, and resolves with the decoded result. */
+export type JsonCall = (input: string, options?: object) => Promise<unknown>;
 
 /** A typed service of `@dt/rpc` with these unary methods. */
 export function rpcDefinition(service: string, names: readonly string[]): ServiceDefinition {
-  const unary = {
-    requestType: BYTES,
-    responseType: BYTES,
-    requestStream: false,
-    responseStream: false,
-  };
-  const methods = Object.fromEntries(names.map((name) => [name, { name, ...unary }]));
+  const methods = Object.fromEntries(names.map((name) => [name, { name, ...UNARY }]));
   return { name: service, fullName: service, methods };
 }

@@ -10,8 +10,7 @@ import {
 import type { RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
 import { describeCommand } from "../definition/description.ts";
-import { rpcDefinition } from "../definition/rpc-definition.ts";
-import { decodeValue } from "../definition/values.ts";
+import { type JsonCall, rpcDefinition } from "../definition/rpc-definition.ts";
 import { UNSUPPORTED } from "../errors.ts";
 import { InspectCommand, type ReplicaReport } from "./protocol.ts";
 
@@ -59,8 +58,7 @@ export async function serviceStatus(
     const channel = await connectWithin(raft, { host, port }, timeoutMs);
     const options = { groupId, timeoutMs, commands: { ask: command } };
     const { ask: send } = createClient(rpcDefinition("dt.inspect", ["ask"]), channel, options);
-    const body = await (send as unknown as (body: Buffer) => Promise<Buffer>)(Buffer.alloc(0));
-    return decodeValue(body, 0, body.length);
+    return (send as unknown as JsonCall)("");
   };
   const kinds = Map.groupBy(
     groups.filter(({ kind, state }) => state === "wanted" && !BUILT_IN.has(kind)),

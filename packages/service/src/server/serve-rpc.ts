@@ -59,7 +59,7 @@ export async function serveRpc(
       throw rejection;
     };
     // A method that does not wait is answered at once, which costs much less than a promise.
-    const respond = (input: unknown, context: CallContext): Buffer | Promise<Buffer> => {
+    const respond = (input: unknown, context: CallContext): string | Promise<string> => {
       try {
         const result = run(...([input, context] as never[]));
         return isPromise(result)
@@ -105,8 +105,8 @@ export async function serveRpc(
   };
 }
 
-function encodeResult(result: unknown): Buffer {
-  return Buffer.from(encodeValue(result, "the result"));
+function encodeResult(result: unknown): string {
+  return encodeValue(result, "the result");
 }
 
 /** Throws DT_RPC_OPTIONS. */
