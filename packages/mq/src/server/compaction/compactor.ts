@@ -72,7 +72,7 @@ export class Compactor {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
   readonly #reader: CompactedReader;
-  readonly #options: () => Required<PartitionOptions>;
+  readonly #options: () => PartitionOptions;
   readonly #hooks: PartitionHooks;
   /** 0 unless this node is the leader. */
   #term = 0;
@@ -100,7 +100,7 @@ export class Compactor {
     this.#group = group;
     this.#state = state;
     this.#reader = reader;
-    this.#options = () => ({ ...COMPACTION_DEFAULTS, ...options() });
+    this.#options = options;
     this.#hooks = hooks;
     state.onCheckpoint = (step) => queueMicrotask(() => this.#onCheckpoint(step));
   }
@@ -121,7 +121,7 @@ export class Compactor {
       performance.now() >= this.#retryAtMs &&
       isCompactionDue(
         this.#state,
-        this.#options(),
+        { ...COMPACTION_DEFAULTS, ...this.#options() },
         this.#deferredStampMs,
         Date.now(),
         this.#isSpaceShort(),
@@ -136,6 +136,9 @@ export class Compactor {
    * free their garbage, so this starts a pass early and keeps its space. Tombstones may use the reserve.
    */
   hasRoomFor(body: Buffer, start: number, end: number): boolean {
+    if (!isCompacted(this.#options())) {
+      return !this.#group.lacksSpace;
+    }
     const nowMs = performance.now();
     if (nowMs >= this.#spaceCheckMs && this.#term !== 0) {
       this.#spaceCheckMs = nowMs + SPACE_CHECK_MS;
@@ -148,9 +151,7 @@ export class Compactor {
     }
     return (
       !this.#group.lacksSpace ||
-      (this.#spareBytes() > end - start &&
-        isCompacted(this.#options()) &&
-        hasOnlyTombstones(body, start, end))
+      (this.#spareBytes() > end - start && hasOnlyTombstones(body, start, end))
     );
   }
 
@@ -279,7 +280,8 @@ export class Compactor {
     try {
       await this.#propose(EntryKind.trim, NO_TRIM, term);
       const { lastStampMs } = group.status();
-      const { cleanup, retentionMs, minCompactionLagMs, tombstoneRetentionMs } = this.#options();
+      const options = { ...COMPACTION_DEFAULTS, ...this.#options() };
+      const { cleanup, retentionMs, minCompactionLagMs, tombstoneRetentionMs } = options;
       const mapBytes = Math.min(MAX_MAP_BYTES, memoryBudget.limitBytes / 8);
       const reserveBytes = Math.min(MAX_RESERVE_BYTES, this.#state.retainedBytes / 2);
       const pass = new CompactionPass(this.#state, this.#reader, {
