@@ -15,8 +15,8 @@ import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/back
 /** Administration commands: only nodes and administrators may send them. */
 export const BACKUP_COMMANDS = { save: 68 } as const;
 
-/** The bytes read from the log at a time. */
-const ENTRIES_BYTES = 1 << 20;
+/** The bytes read from the log or from a snapshot at a time. */
+const READ_BYTES = 1 << 20;
 /** Well below the maximum message size of a stream. */
 const PART_BYTES = 128 << 10;
 /** The interval of keepalive messages while the snapshot is being taken. */
@@ -139,7 +139,7 @@ export async function* entriesOf(
   endIndex: number,
 ): AsyncGenerator<BackupPart> {
   for (let next = firstIndex; next <= endIndex;) {
-    const read = await group.batches(next, ENTRIES_BYTES);
+    const read = await group.batches(next, READ_BYTES);
     const batches = read.batches
       .filter((batch) => batch.firstIndex <= endIndex)
       .map((batch) => sliceBatch(batch, batch.firstIndex, Math.min(batch.lastIndex, endIndex)));
@@ -148,10 +148,7 @@ export async function* entriesOf(
     const entries = { firstIndex: next, lastIndex, byteLength, endIndex };
     yield { head: undefined, entries, content: NOTHING };
     for (const { bytes } of batches) {
-      for (let at = 0; at < bytes.length; at += PART_BYTES) {
-        const content = bytes.subarray(at, at + PART_BYTES);
-        yield { head: undefined, entries: undefined, content };
-      }
+      yield* split(bytes);
     }
     next = lastIndex + 1;
   }
@@ -166,9 +163,14 @@ async function* contentOf(
   const history = historyId?.toString("hex") ?? "";
   const head = { ...meta, endIndex, clusterId, nodeId, historyId: history };
   yield { head, entries: undefined, content: NOTHING };
-  for (let at = 0; at < meta.byteLength; at += PART_BYTES) {
-    const content = await reader.read(at, PART_BYTES);
-    yield { head: undefined, entries: undefined, content };
+  for (let at = 0; at < meta.byteLength; at += READ_BYTES) {
+    yield* split(await reader.read(at, READ_BYTES));
+  }
+}
+
+function* split(bytes: Buffer): Generator<BackupPart> {
+  for (let at = 0; at < bytes.length; at += PART_BYTES) {
+    yield { head: undefined, entries: undefined, content: bytes.subarray(at, at + PART_BYTES) };
   }
 }
 

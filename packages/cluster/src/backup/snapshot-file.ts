@@ -270,7 +270,7 @@ export async function storeSnapshot(
   const writer = await snapshots.create(meta);
   try {
     for await (const chunk of content) {
-      await writer.write(chunk);
+      await writer.write(chunk, true);
     }
     await writer.finish();
   } finally {

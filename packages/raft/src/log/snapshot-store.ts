@@ -65,7 +65,7 @@ export interface SnapshotWriter {
   readonly position: number;
   /**
    * Appends a chunk, whose buffer may be reused once the promise resolves. `isUrgent` means that the group's
-   * writes are outpacing the snapshot, so the store should not throttle it in favor of the logs.
+   * writes are outpacing the snapshot or that a caller waits for it, so the store should not throttle it in favor of the logs.
    */
   write(chunk: Buffer, isUrgent?: boolean): Promise<void>;
   /** Completes the snapshot. It is durable and listed when the promise resolves. */

@@ -24,7 +24,7 @@ interface Built {
 }
 
 /** Builds a snapshot of a group that applies `turnBytes` per turn. */
-async function build(turnBytes: number): Promise<Built> {
+async function build(turnBytes: number, isAwaited = false): Promise<Built> {
   const built = { appliedBytes: 0, urgentWrites: 0, mostBytes: 0 };
   let [leftBytes, bytesInARow] = [STATE_BYTES, 0];
   const state = {
@@ -57,6 +57,7 @@ async function build(turnBytes: number): Promise<Built> {
   };
   const meta = await buildSnapshot(store, META, () => new EnvelopeSource(Buffer.alloc(0), state), {
     clock,
+    isAwaited,
     isWanted: () => true,
     appliedBytes: () => 1e9 + built.appliedBytes,
     mayEnd: () => Promise.resolve(),
@@ -74,4 +75,10 @@ test("under heavy load, a snapshot completes before writes replace much of the s
   expect(appliedBytes).toBeLessThan(STATE_BYTES / 5);
   expect(urgentWrites).toBeGreaterThan(0);
   expect(mostBytes).toBeLessThanOrEqual(2 << 20);
+});
+
+test("an awaited snapshot is not throttled, and is still built in small steps", async () => {
+  const { urgentWrites, mostBytes } = await build(0, true);
+  expect(urgentWrites).toBeGreaterThanOrEqual(STATE_BYTES / mostBytes);
+  expect(mostBytes).toBe(64 << 10);
 });

@@ -16,6 +16,8 @@ const URGENT_STEPS = 32;
 /** The group state that a snapshot build needs. */
 export interface BuildContext {
   readonly clock: Clock;
+  /** A caller, such as a backup, waits for the snapshot. */
+  readonly isAwaited?: boolean;
   isWanted(): boolean;
   /** Total bytes of all applied entries. */
   appliedBytes(): number;
@@ -43,7 +45,7 @@ export async function buildSnapshot(
     for (let parts = source.next(STEP_BYTES); parts !== null; parts = source.next(STEP_BYTES)) {
       const isUrgent = writer.position < (group.appliedBytes() - freeUntil) * PACE;
       for (const part of parts) {
-        await writer.write(part, isUrgent);
+        await writer.write(part, isUrgent || group.isAwaited === true);
       }
       steps++;
       if (!isUrgent || steps === URGENT_STEPS) {

@@ -189,6 +189,7 @@ export class SnapshotManager {
       new EnvelopeSource(this.#parts.encodeSessions(), takeState(applies.level), applies.level);
     buildSnapshot(catalog.store, meta, begin, {
       clock,
+      isAwaited: waiters.length > 0,
       isWanted: () => !this.#isClosed,
       appliedBytes: () => applies.appliedBytes,
       mayEnd: () => this.#untilDurable(meta.index),
