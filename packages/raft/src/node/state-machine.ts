@@ -74,6 +74,9 @@ export interface StateMachine<R = unknown> {
    * member, including a new one, keeps its log and snapshots back to this index and may compact
    * earlier entries. Without this method, any entry covered by a snapshot may be compacted. The value
    * must derive from the applied state and never decrease. Called often.
+   *
+   * A leader whose snapshots before this index are all corrupt transfers leadership when a member needs one. Without
+   * another voter, that member waits until the index has passed an intact snapshot.
    */
   firstRetainedIndex?(): number;
 

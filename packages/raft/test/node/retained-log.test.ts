@@ -164,6 +164,23 @@ describe("a log that is the data", () => {
     expect(await readFrom(other.group, mark)).toEqual(await readFrom(group, mark));
   });
 
+  test("S20 reaches a new member through another leader, if the leader has only later snapshots", async () => {
+    const cluster = await journals(3, [3]);
+    const { id, group } = await cluster.leader();
+    const [, , third = 0] = await fill(cluster, group);
+    const mark = third + 5;
+    await keepFrom(cluster, group, mark);
+    const { snapshots } = cluster.node(id);
+    for (const early of (await snapshots!.open()).filter(({ index }) => index < mark)) {
+      snapshots!.damage(early.id, 30);
+    }
+    await cluster.start(3);
+    const newest = group.status().lastIndex;
+    const other = cluster.node(3);
+    await cluster.runUntil("the member", () => other.group!.status().appliedIndex >= newest);
+    expect(await readFrom(other.group, mark)).toEqual(await readFrom(group, mark));
+  });
+
   test("S20 stays complete across a restart from the newest snapshot", async () => {
     const cluster = await journals(1);
     const { group } = await cluster.leader();

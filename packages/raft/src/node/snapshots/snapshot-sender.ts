@@ -27,6 +27,8 @@ interface Delivery {
   isWaiting: boolean;
   /** How often it has requested a build. */
   builds: number;
+  /** Every intact snapshot would make the follower skip retained entries. */
+  isWithheld: boolean;
   isOpening: boolean;
   retryAtMs: number;
   transfer: SnapshotTransfer | null;
@@ -67,6 +69,11 @@ export class SnapshotSender {
     return [...this.#deliveries.values()].some(({ isWaiting, builds }) => isWaiting && builds > 1);
   }
 
+  /** Only another leader can serve a follower, until the retained index passes a snapshot. */
+  get isWithholding(): boolean {
+    return [...this.#deliveries.values()].some(({ isWithheld }) => isWithheld);
+  }
+
   /** Starts sending `to` a snapshot at or after `leastIndex`. */
   start(to: NodeId, leastIndex = 0): void {
     this.#stop(to);
@@ -81,6 +88,7 @@ export class SnapshotSender {
       hasSlot: false,
       isWaiting: false,
       builds: 0,
+      isWithheld: false,
       isOpening: false,
       retryAtMs: Infinity,
       transfer: null,
@@ -163,6 +171,11 @@ export class SnapshotSender {
       this.#end(delivery, heldIndex);
       return;
     }
+    if (skipsRetained && meta.index >= core.firstIndex && replayable === 0) {
+      this.#withhold(delivery);
+      return;
+    }
+    delivery.isWithheld = false;
     delivery.isOpening = true;
     this.#catchUps.begin(delivery.to, meta.index);
     catalog.read(meta).then(
@@ -206,6 +219,18 @@ export class SnapshotSender {
       logger.info({ groupId, peer: to, id: meta.id, err: error }, "failed to send a snapshot");
     }
     this.#end(delivery, 0);
+  }
+
+  #withhold(delivery: Delivery): void {
+    const { groupId, logger } = this.#parts;
+    if (!delivery.isWithheld) {
+      logger.error(
+        { groupId, peer: delivery.to },
+        "a follower cannot catch up, because no intact snapshot precedes the retained entries",
+      );
+    }
+    delivery.isWithheld = true;
+    this.#postpone(delivery);
   }
 
   #postpone(delivery: Delivery): void {
