@@ -10,6 +10,7 @@ import { RaftClient } from "@dt/raft";
 import { RpcClient, RpcServer, TrafficRecorder } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
 import { startCluster } from "@dt/server";
+import { makeHolds } from "./kept-holds.ts";
 import { makeSeats, STATES } from "./kept-seats.ts";
 import { readTree } from "./kept-tree.ts";
 import { makeServices } from "./make-services.ts";
@@ -32,6 +33,9 @@ try {
     writeFileSync(join(output, `seats-${state}.json`), `${JSON.stringify(bookings)}\n`);
     writeFileSync(join(output, `seats-${state}.gz`), packDirectory(join(scratch, state)));
   }
+  const holds = await makeHolds(join(scratch, "holds"));
+  writeFileSync(join(output, "holds.json"), `${JSON.stringify(holds)}\n`);
+  writeFileSync(join(output, "holds.gz"), packDirectory(join(scratch, "holds")));
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }

@@ -7,6 +7,7 @@ import { RaftClient } from "@dt/raft";
 import { GroupDirectory, startCluster, type Cluster } from "@dt/server";
 import { FLAT_GROUP_ID, LEASE_ID, readServices, runDt, SERVICE_SETTINGS } from "./kept-services.ts";
 import { readLevel3, writeLevel3 } from "./level-3.ts";
+import { readLevel4, writeLevel4 } from "./level-4.ts";
 import { packDirectory } from "./packed-directory.ts";
 
 const YEAR_MS = 365 * 86_400_000;
@@ -36,6 +37,10 @@ export async function makeServices(directory: string, output: string): Promise<v
   writeFileSync(join(output, "services.json"), expected);
   const level3 = { madeMs: Date.now(), state: await readLevel3(cluster) };
   writeFileSync(join(output, "level-3.json"), `${JSON.stringify(level3, null, 1)}\n`);
+  writeFileSync(
+    join(output, "level-4.json"),
+    `${JSON.stringify(await readLevel4(cluster), null, 1)}\n`,
+  );
   const node = cluster.node(1);
   await node.kill("SIGKILL");
   writeFileSync(join(output, "services.gz"), packDirectory(node.dataDir));
@@ -57,6 +62,7 @@ async function useServices(cluster: Cluster, round: number): Promise<void> {
   await dt("config", "secret", "web", `token-${round}`);
   await dt("auth", "grant", `role-${round}`, "read", "app");
   await writeLevel3(cluster, round);
+  await writeLevel4(cluster, round);
 
   const mq = new MqClient(raft);
   await using producer = mq.producer({ compression: round === 1 ? "none" : "gzip" });

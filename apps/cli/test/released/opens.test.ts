@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "no
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient, KvStateMachine, addKvCommands } from "@dt/kv";
-import { connect } from "@dt/mq";
+import { connect, type TopicQueue } from "@dt/mq";
 import {
   MemoryLog,
   RaftClient,
@@ -22,10 +22,12 @@ import { type Cluster, prepareCluster } from "@dt/server";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { membersOf } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
+import { type Hold, listHolds, serveHolds } from "./kept-holds.ts";
 import { book, serveSeats, STATES } from "./kept-seats.ts";
 import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
 import { readLevel3, ROUNDS } from "./level-3.ts";
+import { readLevel4 } from "./level-4.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
 import { scratchDirectory } from "../scratch.kit.ts";
@@ -98,73 +100,90 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8"])("the services of %s", (version) => {
-  const stored = (name: string): string => join(RELEASED, version, name);
-  const expected = JSON.parse(readFileSync(stored("services.json"), "utf8")) as Record<
-    string,
-    unknown
-  >;
-  const level3 = existsSync(stored("level-3.json"))
-    ? (JSON.parse(readFileSync(stored("level-3.json"), "utf8")) as {
-        madeMs: number;
-        state: object;
-      })
-    : undefined;
+describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0"])(
+  "the services of %s",
+  (version) => {
+    const stored = (name: string): string => join(RELEASED, version, name);
+    const expected = JSON.parse(readFileSync(stored("services.json"), "utf8")) as Record<
+      string,
+      unknown
+    >;
+    const level3 = existsSync(stored("level-3.json"))
+      ? (JSON.parse(readFileSync(stored("level-3.json"), "utf8")) as {
+          madeMs: number;
+          state: object;
+        })
+      : undefined;
 
-  // Results, retry delays and audit records expire, so the node's clock continues where the data ends.
-  beforeEach(() => {
-    if (level3 !== undefined) {
-      const shift = `const{now}=Date,start=now();Date.now=()=>now()-start+${level3.madeMs}`;
-      vi.stubEnv("NODE_OPTIONS", `--import=data:text/javascript,${shift}`);
-    }
-    return () => void vi.unstubAllEnvs();
-  });
+    // Results, retry delays and audit records expire, so the node's clock continues where the data ends.
+    beforeEach(() => {
+      if (level3 !== undefined) {
+        const shift = `const{now}=Date,start=now();Date.now=()=>now()-start+${level3.madeMs}`;
+        vi.stubEnv("NODE_OPTIONS", `--import=data:text/javascript,${shift}`);
+      }
+      return () => void vi.unstubAllEnvs();
+    });
 
-  async function expectLevel3(cluster: Cluster): Promise<void> {
-    if (level3 !== undefined) {
-      expect(await readLevel3(cluster)).toMatchObject(level3.state);
-      for (const round of ROUNDS) {
-        await expectJobsToContinue(cluster, `jobs-${round}`, level3.madeMs);
+    async function expectLevel3(cluster: Cluster): Promise<void> {
+      if (level3 !== undefined) {
+        expect(await readLevel3(cluster)).toMatchObject(level3.state);
+        for (const round of ROUNDS) {
+          await expectJobsToContinue(cluster, `jobs-${round}`, level3.madeMs);
+        }
       }
     }
-  }
 
-  test("a node with history, leases, releases, permissions, topics and queues opens whole", async () => {
-    const cluster = await prepareNode();
-    const { dataDir } = cluster.node(1);
-    unpackDirectory(readFileSync(stored("services.gz")), dataDir);
-    await adoptCopy(dataDir);
-    const clusterId = (await readIdentity(nodeFileSystem, dataDir))?.clusterId ?? "";
-    writeFileSync(
-      join(cluster.directory, "cluster.json"),
-      JSON.stringify({ clusterId, nodes: [{ nodeId: 1, host: "127.0.0.1", port: 1 }] }),
-    );
-    const renamed = await prepareNode(cluster.directory);
-    await renamed.start();
-    await renamed.waitUntilServing();
-    expect(await readServices(renamed)).toMatchObject(expected);
-    await expectLevel3(renamed);
-  });
+    async function expectLevel4(cluster: Cluster): Promise<void> {
+      if (existsSync(stored("level-4.json"))) {
+        const state = JSON.parse(readFileSync(stored("level-4.json"), "utf8")) as object;
+        expect(await readLevel4(cluster)).toMatchObject(state);
+        await using mq = await connect(cluster.endpoints, { timeoutMs: 60_000 });
+        for (const round of ROUNDS) {
+          const queue = mq.topic<string>(`history-${round}`).queue("index");
+          expect(await runJobs(queue, 2)).toEqual(["promoted", "last edit"]);
+        }
+      }
+    }
 
-  test("a backup is verified and restored", async () => {
-    const file = stored("services.backup");
-    expect(await dt(["backup", "verify", file])).toMatchObject({ code: 0 });
-    const cluster = await prepareNode();
-    const identity = ["--data", cluster.node(1).dataDir, "--node", "1"];
-    const members = ["--cluster", cluster.clusterId, "--members", membersOf(cluster)];
-    expect(await dt(["backup", "restore", file, ...identity, ...members])).toMatchObject({
-      code: 0,
+    test("a node with history, leases, releases, permissions, topics and queues opens whole", async () => {
+      const cluster = await prepareNode();
+      const { dataDir } = cluster.node(1);
+      unpackDirectory(readFileSync(stored("services.gz")), dataDir);
+      await adoptCopy(dataDir);
+      const clusterId = (await readIdentity(nodeFileSystem, dataDir))?.clusterId ?? "";
+      writeFileSync(
+        join(cluster.directory, "cluster.json"),
+        JSON.stringify({ clusterId, nodes: [{ nodeId: 1, host: "127.0.0.1", port: 1 }] }),
+      );
+      const renamed = await prepareNode(cluster.directory);
+      await renamed.start();
+      await renamed.waitUntilServing();
+      expect(await readServices(renamed)).toMatchObject(expected);
+      await expectLevel3(renamed);
+      await expectLevel4(renamed);
     });
-    await cluster.start();
-    await cluster.waitUntilServing();
-    // A restore gives keys new revisions, and keeps no history.
-    const { history: _, ...restored } = expected;
-    expect(await readServices(cluster)).toMatchObject(restored);
-    await expectLevel3(cluster);
-  });
-});
 
-describe.each(["0.3.0", "b04252e8"])("the replicated services of %s", (version) => {
+    test("a backup is verified and restored", async () => {
+      const file = stored("services.backup");
+      expect(await dt(["backup", "verify", file])).toMatchObject({ code: 0 });
+      const cluster = await prepareNode();
+      const identity = ["--data", cluster.node(1).dataDir, "--node", "1"];
+      const members = ["--cluster", cluster.clusterId, "--members", membersOf(cluster)];
+      expect(await dt(["backup", "restore", file, ...identity, ...members])).toMatchObject({
+        code: 0,
+      });
+      await cluster.start();
+      await cluster.waitUntilServing();
+      // A restore gives keys new revisions, and keeps no history.
+      const { history: _, ...restored } = expected;
+      expect(await readServices(cluster)).toMatchObject(restored);
+      await expectLevel3(cluster);
+      await expectLevel4(cluster);
+    });
+  },
+);
+
+describe.each(["0.3.0", "b04252e8", "0.4.0"])("the replicated services of %s", (version) => {
   async function expectBookings(state: (typeof STATES)[number], directory: string): Promise<void> {
     const json = readFileSync(join(RELEASED, version, `seats-${state}.json`), "utf8");
     await using replica = await serveSeats(state, directory);
@@ -183,6 +202,29 @@ describe.each(["0.3.0", "b04252e8"])("the replicated services of %s", (version) 
     rmSync(join(directory, "2", "state"), { recursive: true });
     await expectBookings("sqlite", directory);
   });
+});
+
+describe("the logged effects of 0.4.0", () => {
+  const stored = (name: string): string => join(RELEASED, "0.4.0", name);
+
+  test.each(["kept", "lost"])(
+    "open with a %s database, and the overdue timer runs",
+    async (database) => {
+      const holds = JSON.parse(readFileSync(stored("holds.json"), "utf8")) as Hold[];
+      expect(holds.map(({ expiredBy }) => expiredBy)).toEqual(["timer:", null]);
+      const directory = await unpacked(stored("holds.gz"));
+      if (database === "lost") {
+        rmSync(join(directory, "2", "state"), { recursive: true });
+      }
+      await using replica = await serveHolds(directory);
+      await expect
+        .poll(() => listHolds(replica))
+        .toEqual(holds.map((hold) => ({ ...hold, expiredBy: "timer:" })));
+      // An upgrade, a migration, effects and their parts.
+      const { entries } = await replica.node.raft.group(2)!.entries(1, 1 << 20);
+      expect(new Set(entries.map(({ bizType }) => bizType))).toEqual(new Set([0, 1, 3, 4]));
+    },
+  );
 });
 
 describe("the bundles of a21dfb20", () => {
@@ -214,14 +256,18 @@ async function expectJobsToContinue(
   const queue = mq.topic<string>(topic).queue("render");
   const { outcome } = await queue.send("again", { id: "report", unique: "ignore", timestampMs });
   await queue.resume();
+  expect([outcome, await runJobs(queue, 3)]).toEqual(["ignored", ["urgent", "normal", "low"]]);
+}
+
+async function runJobs(queue: TopicQueue<string, string>, count: number): Promise<string[]> {
   const order: string[] = [];
   await using worker = queue.worker();
   await worker.run(({ value }) => {
-    if (order.push(value) === 3) {
+    if (order.push(value) === count) {
       void worker.close();
     }
   });
-  expect([outcome, order]).toEqual(["ignored", ["urgent", "normal", "low"]]);
+  return order;
 }
 
 async function prepareNode(directory = scratchDirectory()): Promise<Cluster> {
