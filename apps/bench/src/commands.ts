@@ -20,6 +20,7 @@ import { formatResults, recordResults, type RecordOptions } from "./suites/recor
 import { compareBullMqCommand } from "./peers/compare-bullmq.ts";
 import { backlogCommand } from "./mq/backlog-bench.ts";
 import { delayedCommand } from "./mq/delayed-bench.ts";
+import { compareDqliteCommand } from "./peers/compare-dqlite.ts";
 import { compareRedisCommand } from "./peers/compare-redis.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
 import { liveReadsCommand } from "./service/live-bench.ts";
@@ -125,6 +126,7 @@ function compareCommand(): Command {
     .addCommand(compareNatsCommand())
     .addCommand(compareRedisCommand())
     .addCommand(compareBullMqCommand())
+    .addCommand(compareDqliteCommand())
     .addCommand(compareDiskCommand());
 }
 

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createScratch, type Scratch } from "../harness/scratch.ts";
 
-export function isInstalled(program: string): boolean {
-  return spawnSync(program, ["--version"], { stdio: "ignore" }).status === 0;
+export function isInstalled(program: string, flag: string = "--version"): boolean {
+  return spawnSync(program, [flag], { stdio: "ignore" }).status === 0;
 }
 
 /** The server processes of another product, with a temporary directory for their data. */
