@@ -43,6 +43,7 @@ export type { DeadLetter } from "./client/worker/dead-letter.ts";
 export type { DeadLetterFilter } from "./client/dead-letters.ts";
 export type { Schedule, ScheduleOptions } from "./client/schedule.ts";
 export type {
+  IntervalScheduleOptions,
   StoredSchedule,
   StoredScheduleOptions,
   StoredSchedules,

@@ -340,6 +340,12 @@ it("gives a dead letter the last real error when the attempts were used up befor
     .toMatchObject([{ lastError: "declined" }]);
 });
 
+it("keeps a handler's own message as the reason", () => {
+  const cause = new Error("inner");
+  expect(reasonOf(new TypeError("BAD_INPUT", { cause }))).toBe("BAD_INPUT");
+  expect(reasonOf(new AggregateError([cause], "PARTIAL"))).toBe("PARTIAL");
+});
+
 it("keeps a useful reason for errors whose message says nothing", () => {
   const refused = new AggregateError([new Error("refused ::1"), new Error("refused 127.0.0.1")]);
   expect(

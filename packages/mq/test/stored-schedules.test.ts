@@ -6,9 +6,9 @@ import { KvClient } from "@dt/kv";
 import { RaftError, type GroupOptions } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { QUICK, STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import { addBroker, startBroker } from "../src/broker/index.ts";
-import { connect, type MqConnection } from "../src/index.ts";
+import { connect, type MqConnection, type StoredScheduleOptions } from "../src/index.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -301,4 +301,8 @@ test("reads the stored format", async () => {
   );
   setClock("01:00");
   await expect.poll(() => stored(mq), SLOW).toEqual(["01:00"]);
+});
+
+test("the options of a schedule always have a cron expression, as in 0.3.0", () => {
+  expectTypeOf<StoredScheduleOptions["cron"]>().toEqualTypeOf<string>();
 });

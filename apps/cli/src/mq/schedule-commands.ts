@@ -11,7 +11,8 @@ import { print, printable } from "../terminal.ts";
 import { bytesJson, shorten } from "./format-message.ts";
 import { withMq } from "./with-mq.ts";
 
-interface SetOptions extends AdminCommandOptions, Omit<StoredScheduleOptions, "name"> {
+interface SetOptions extends AdminCommandOptions, Omit<StoredScheduleOptions, "name" | "cron"> {
+  readonly cron?: string;
   readonly every?: number;
   readonly key?: string;
   readonly header?: Readonly<Record<string, string>>;
@@ -78,14 +79,14 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
     .action(async (topic: string, name: string, value: string, options: SetOptions) => {
       const { key, header: headers, partition, tag, cron, timeZone, missed } = options;
       const { every: everyMs, overlap, priority } = options;
-      if (cron === undefined && everyMs === undefined) {
+      const interval = everyMs === undefined ? null : { everyMs };
+      const timing = cron === undefined ? interval : { cron };
+      if (timing === null) {
         throw usageError("required option '--cron <expression>' or '--every <time>' not specified");
       }
       const message = asJob({ key, value, headers, partition }, tag === undefined ? {} : { tag });
       await withMq(context, options, false, (mq) =>
-        mq
-          .schedules(topic)
-          .set(message, { name, cron, timeZone, missed, everyMs, overlap, priority }),
+        mq.schedules(topic).set(message, { name, ...timing, timeZone, missed, overlap, priority }),
       );
       await report(options, topic, name, "stored");
     });

@@ -26,17 +26,21 @@ import { SCHEDULE_REMEDIES } from "./schedule.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
 
-/** Options of `StoredSchedules.set`. It needs either `cron` or `everyMs`. */
-export type StoredScheduleOptions = Pick<ScheduleTiming, "name"> & {
-  readonly [K in keyof Pick<ScheduleTiming, "cron" | "timeZone" | "missed" | "overlap">]?:
+/** Options of `StoredSchedules.set` for a cron expression. */
+export type StoredScheduleOptions = Pick<ScheduleTiming, "name" | "cron"> & {
+  readonly [K in keyof Pick<ScheduleTiming, "timeZone" | "missed" | "overlap">]?:
     | ScheduleTiming[K]
     | undefined;
 } & {
-  /** An interval of whole seconds, in milliseconds. The occurrences are its multiples since the epoch. It requires feature level 4. */
-  readonly everyMs?: number | undefined;
   /** The priority of each job. Default "normal". */
   readonly priority?: JobPriority | undefined;
 };
+
+/** Options of `StoredSchedules.set` for an interval. */
+export interface IntervalScheduleOptions extends Omit<StoredScheduleOptions, "cron"> {
+  /** An interval of whole seconds, in milliseconds. The occurrences are its multiples since the epoch. It requires feature level 4. */
+  readonly everyMs: number;
+}
 
 /** A schedule that the cluster keeps. */
 export interface StoredSchedule extends ScheduleStatus {
@@ -87,7 +91,10 @@ export class StoredSchedules {
    * Creates a schedule, or replaces the one of that name. A replaced schedule stays paused, and keeps its missed occurrences unless
    * its times change. An application can therefore call this at every start. Rejects with DT_MQ_OPTIONS or DT_MQ_SCHEDULE_LIMIT.
    */
-  async set(input: MessageInput, options: StoredScheduleOptions): Promise<void> {
+  async set(
+    input: MessageInput,
+    options: StoredScheduleOptions | IntervalScheduleOptions,
+  ): Promise<void> {
     const { everyMs, priority, overlap, ...given } = resolveOptions(
       options,
       DEFAULTS,

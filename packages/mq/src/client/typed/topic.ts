@@ -9,7 +9,7 @@ import type { MqClient } from "../mq-client.ts";
 import { checkMessage, copyMessage, type Message } from "../producer/message.ts";
 import type { QueueOptions } from "../queue/job-queue.ts";
 import type { Schedule, ScheduleOptions } from "../schedule.ts";
-import type { StoredScheduleOptions } from "../stored-schedules.ts";
+import type { IntervalScheduleOptions, StoredScheduleOptions } from "../stored-schedules.ts";
 import { asJob, type JobOptions } from "../worker/as-job.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
 import { warnOfIgnored } from "./ignored-options.ts";
@@ -73,7 +73,10 @@ export class Topic<In, Out = In> {
   }
 
   /** Makes the cluster send a value at each occurrence of a cron expression or an interval, like `StoredSchedules.set`. */
-  async storeSchedule(value: In, options: StoredScheduleOptions & ScheduledFields): Promise<void> {
+  async storeSchedule(
+    value: In,
+    options: (StoredScheduleOptions | IntervalScheduleOptions) & ScheduledFields,
+  ): Promise<void> {
     await this.#client.schedules(this.name).set(...(await this.#toScheduled(value, options)));
   }
 
@@ -110,10 +113,10 @@ export class Topic<In, Out = In> {
     );
   }
 
-  async #toScheduled<T extends ScheduledFields>(
+  async #toScheduled<Timing>(
     value: In,
-    options: T,
-  ): Promise<[Message, Omit<T, keyof ScheduledFields>]> {
+    options: Timing & ScheduledFields,
+  ): Promise<[Message, Timing]> {
     checker.check({ options }, { options: is.object });
     const { key, headers, partition, tag, ...timing } = options;
     const message = this.#toMessage({
@@ -121,7 +124,7 @@ export class Topic<In, Out = In> {
       value,
     });
     await this.#format.check([message]);
-    return [message, timing];
+    return [message, timing as Timing];
   }
 
   /** The result is a copy, because it reaches the producer after `send` has returned. */
