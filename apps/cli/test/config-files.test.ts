@@ -32,6 +32,11 @@ async function spring(path: string): Promise<object> {
   return Object.assign({}, ...propertySources.map(({ source }) => source).toReversed()) as object;
 }
 
+it("reports the release of a namespace that is given with a slash", async () => {
+  const { stdout } = await config("publish /slash --from - -o json", "a: 1");
+  expect(JSON.parse(stdout)).toMatchObject({ release: 1 });
+});
+
 describe("Spring profiles", () => {
   const SHOP = `db: {url: memory}
 ---
@@ -112,6 +117,13 @@ pool: 5
       "c.l[1]": 2,
       "e.f": 1,
     });
+  });
+
+  it("prints the application's result last", async () => {
+    await publish("last", { "application.yml": "a: 1", "application-prod.yml": "b: 1" });
+    expect((await publish("last", { "application.yml": "a: 2" })).stdout).toMatch(
+      /\nlast\/prod: nothing to publish.*\nlast: published release 2 for all instances\n$/u,
+    );
   });
 
   it("masks a key in the profiles that were published before it became secret", async () => {

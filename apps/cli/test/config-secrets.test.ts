@@ -66,6 +66,18 @@ it.for(["get pay/prod api.secretKey", "get pay/prod -o json", "export pay/prod"]
   },
 );
 
+it("gives a script a value that only the parent namespace marks, as 0.3.0 did", async () => {
+  await config("secret shop token");
+  await config("draft shop/web token=hunter8");
+  expect((await config("publish shop/web --yes")).stdout).not.toContain("hunter");
+  expect(await config("export shop/web --format env")).toMatchObject({
+    code: 0,
+    stdout: "TOKEN=hunter8\n",
+    stderr: expect.stringContaining("not masked for a program: token"),
+  });
+  expect((await config("export shop/web", true)).code).toBe(2);
+});
+
 it("serves applications the real values", async () => {
   const response = await fetch(`${origin}/v1/spring/pay/prod`);
   expect(await response.text()).toContain('"api.secretKey":"hunter4","db.password":"hunter5"');

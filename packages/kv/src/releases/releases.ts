@@ -113,16 +113,13 @@ export class Releases {
     const base = change === null ? 0 : (change.rules[0]?.release ?? change.release);
     const release = base === 0 ? null : await this.release(base);
     const entries = draft === null ? [] : this.#readDraft(draft);
-    const own = readPolicy(this.#keys.policy, policy);
-    const { ofParent, related, isSharedDenied } = await otherSecrets(this.#kv, this.#keys);
-    const inherited = ofParent.filter((key) => !own.secrets.includes(key));
+    const { related, isSharedDenied } = await otherSecrets(this.#kv, this.#keys);
     return {
       current: change,
       base: release,
       draft: entries,
       values: applyDraft(release?.values ?? new Map(), entries),
-      policy: { ...own, secrets: [...own.secrets, ...inherited] },
-      ...(inherited.length > 0 && { inheritedSecrets: inherited }),
+      policy: readPolicy(this.#keys.policy, policy),
       ...(related.length > 0 && { relatedSecrets: related }),
       ...(isSharedDenied && { isSharedDenied }),
       currentRevision: current?.modRevision ?? 0,
@@ -365,7 +362,7 @@ export class Releases {
       writes.push({ op: "delete", key: this.#keys.draft });
     }
     const added = note.secrets?.filter((key) => !secrets.includes(key)) ?? [];
-    if (added.length > 0 || seen.inheritedSecrets !== undefined) {
+    if (added.length > 0) {
       writes.push(this.#putPolicy(seen, [...secrets, ...added], schema));
     }
     const old = number - KEPT_RELEASES;

@@ -36,16 +36,17 @@ export async function changeSecrets(
     secrets = options.remove
       ? secrets.filter((key) => !keys.includes(key))
       : [...new Set([...secrets, ...keys])].toSorted();
-    secrets = await changeReleases(context, namespace, options, async (releases) => {
-      await releases.setPolicy(seen, { secrets });
-      return (await releases.state()).policy.secrets;
-    });
+    await changeReleases(context, namespace, options, (releases) =>
+      releases.setPolicy(seen, { secrets }),
+    );
   }
-  const inherited = options.remove ? keys.filter((key) => secrets.includes(key)) : [];
+  const inherited = options.remove
+    ? keys.filter((key) => isSecret(key, seen.relatedSecrets ?? []))
+    : [];
   if (inherited.length > 0) {
     warn(
       stderr,
-      `dt: warning: these keys stay secret, because the parent namespace marks them: ${listNames(inherited)}\n`,
+      `dt: warning: these keys stay masked, because a related namespace marks them: ${listNames(inherited)}\n`,
     );
   }
   const names = [...seen.values.keys()];

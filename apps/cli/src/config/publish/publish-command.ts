@@ -213,29 +213,31 @@ export async function publishPlans(
   const say = (namespace: string, text: string): Promise<void> =>
     print(terminal.stdout, isJson ? "" : `${isNamed ? `${printable(namespace)}: ` : ""}${text}\n`);
   const published = new Map<string, number>();
-  for (const batch of isPublishing
-    ? inTransactions(await prepare(context, changed, options))
-    : []) {
-    context.namespace = batch.length === 1 ? (batch[0]?.namespace ?? null) : null;
-    await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
-      commitChanges(tree, batch),
-    );
-    for (const { namespace, release, change } of batch) {
-      published.set(namespace, release.release);
-      await say(
-        namespace,
-        `published release ${release.release} for ${whom(change.rollout !== undefined)}`,
+  const batches = isPublishing ? inTransactions(await prepare(context, changed, options)) : [];
+  // Scripts rely on this order: the last line is that of the application.
+  for (const { namespace, seen, preview, changes, rollingRelease } of plans) {
+    const batch = batches.find(([first]) => first?.seen === seen);
+    if (batch !== undefined) {
+      context.namespace = batch.length === 1 ? namespace : null;
+      await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
+        commitChanges(tree, batch),
       );
     }
-  }
-  for (const { namespace, seen, preview, changes, rollingRelease } of plans) {
-    if (changes.length === 0) {
+    const made = batches.flat().find((each) => each.seen === seen);
+    if (made !== undefined) {
+      const { release } = made.release;
+      published.set(namespace, release);
+      await say(
+        namespace,
+        `published release ${release} for ${whom(made.change.rollout !== undefined)}`,
+      );
+    } else if (changes.length === 0) {
       const why =
         rollingRelease === null
           ? describeLast(seen, preview)
           : `release ${rollingRelease} is rolling out these values`;
       await say(namespace, `nothing to publish: ${why}`);
-    } else if (!isPublishing) {
+    } else {
       await say(namespace, "nothing was published");
     }
   }

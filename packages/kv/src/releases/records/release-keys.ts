@@ -21,12 +21,6 @@ export class ReleaseKeys {
     this.root = `${RELEASES_ROOT}/${this.namespace}`;
   }
 
-  /** The keys of `web` for its profile `web/prod`, or null. */
-  get parent(): ReleaseKeys | null {
-    const at = this.namespace.lastIndexOf("/");
-    return at < 0 ? null : new ReleaseKeys(this.namespace.slice(0, at));
-  }
-
   /** Unpublished edits. */
   get draft(): string {
     return `${this.root}/draft`;

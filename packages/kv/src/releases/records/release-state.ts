@@ -44,13 +44,11 @@ export interface ReleaseState {
   readonly draft: readonly DraftEntry[];
   /** The base with the draft applied. `publish` releases these values. */
   readonly values: StoredValues;
-  /** The schema and the secret keys, including those of the parent namespace. The values in this state are not masked. */
+  /** The schema and the secret keys. The values in this state are not masked. */
   readonly policy: Policy;
-  /** The secret keys that only the parent namespace marks. The next release or policy stores them here too. */
-  readonly inheritedSecrets?: readonly string[] | undefined;
   /**
-   * The secret keys of the namespaces that Spring combines with this one: the shared `application`, and the same application without
-   * a label. They are masked here too, and are never stored here. A namespace that the client may not read adds none.
+   * The secret keys of the namespaces that Spring combines with this one: its parent, the shared `application`, and the same application without
+   * a label. They are masked here too. A namespace that the client may not read adds none.
    */
   readonly relatedSecrets?: readonly string[] | undefined;
   /** Set if the client may not read the secret keys of `application`. It then cannot tell whether that namespace exists either. */

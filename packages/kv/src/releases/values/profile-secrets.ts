@@ -1,5 +1,5 @@
-// The secret keys of `web` are secret in its profiles, such as `web/prod`. A reader of a profile asks the parent. The keys are also
-// copied to the profile, for readers that have no permission on the parent.
+// The secret keys of `web` are secret in its profiles, such as `web/prod`. A reader of a profile asks the parent. A new mark is also
+// copied to the published profiles, for readers that have no permission on the parent.
 import type { KvClient } from "../../client/kv-client.ts";
 import { KvError } from "../../errors.ts";
 import { childrenOf } from "../list-namespaces.ts";
@@ -13,15 +13,14 @@ const UNUSABLE = new Set(["DT_KV_DENIED", "DT_KV_RELEASE_DAMAGED", "DT_KV_KEY_TO
 export const SHARED = "application";
 
 interface OtherSecrets {
-  readonly ofParent: readonly string[];
   readonly related: readonly string[];
   readonly isSharedDenied: boolean;
 }
 
-/** Returns the secret keys of the parent namespace, and those of the related namespaces. One that cannot be read has none. */
+/** Returns the secret keys of the related namespaces, which include the parent. One that cannot be read has none. */
 export async function otherSecrets(
   kv: KvClient,
-  { namespace, parent }: ReleaseKeys,
+  { namespace }: ReleaseKeys,
 ): Promise<OtherSecrets> {
   let isSharedDenied = false;
   const read = async (name: string): Promise<readonly string[]> => {
@@ -33,13 +32,10 @@ export async function otherSecrets(
     });
     return readPolicy(policy, node).secrets;
   };
-  const names = relatedTo(namespace).filter((name) => name !== parent?.namespace);
-  const [ofParent, ...related] = await Promise.all([
-    parent === null ? null : read(parent.namespace).catch(unlessUnusable),
-    ...names.map((name) => read(name).catch(unlessUnusable)),
-  ]);
+  const related = await Promise.all(
+    relatedTo(namespace).map((name) => read(name).catch(unlessUnusable)),
+  );
   return {
-    ofParent: ofParent ?? [],
     related: related.flatMap((secrets) => secrets ?? []),
     isSharedDenied,
   };
