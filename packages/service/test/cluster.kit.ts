@@ -12,7 +12,7 @@ import {
   type ConnectOptions,
   type ReplicaOptions,
   type ReplicatedService,
-  type RunningReplica,
+  type ServedReplica,
   serve,
 } from "../src/index.ts";
 
@@ -40,7 +40,7 @@ export function errorLog() {
 /** The nodes of a service in this process. */
 export class Cluster {
   readonly directory = scratch();
-  readonly nodes = new Map<number, RunningReplica>();
+  readonly nodes = new Map<number, ServedReplica>();
   readonly logs = new Map<number, ReturnType<typeof errorLog>["errors"]>();
   readonly warnings = new Map<number, string[]>();
   readonly endpoints: string;

@@ -3,9 +3,14 @@ import { dirname, join } from "node:path";
 import { ClusterAdmin } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { QUICK, until } from "@dt/test-kit";
-import { describe, expect, test } from "vitest";
+import { describe, expect, expectTypeOf, test } from "vitest";
 import * as z from "zod";
-import { defineService, type Method, type StateBuilders } from "../src/index.ts";
+import {
+  defineService,
+  type Method,
+  type RunningReplica,
+  type StateBuilders,
+} from "../src/index.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
 import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
@@ -140,6 +145,23 @@ describe("state in memory", () => {
     await (await cluster.connect(withFee(1))).pay(9);
     const { entries } = await cluster.group(1)!.entries(1, 1 << 20);
     expect(entries.map(({ payload }) => String(payload)).join()).not.toMatch(/checked|\{/u);
+  });
+
+  test("saves and restores a state of 1,200 levels, as 0.3.0 did", async () => {
+    const Chain = defineService({
+      name: "chain",
+      state: () => ({
+        last: Array.from({ length: 1200 }).reduce((previous) => ({ previous }), null),
+        count: 0,
+      }),
+      methods: ({ write }) => ({ add: write((state) => ++state.count) }),
+    });
+    const cluster = await Cluster.start(Chain, 1);
+    const client = await cluster.connect(Chain);
+    await client.add();
+    await cluster.group(1)!.takeSnapshot();
+    await cluster.deploy(Chain, [1]);
+    expect(await client.add()).toBe(2);
   });
 
   type Odd = { value: unknown; count: number };
@@ -294,3 +316,9 @@ test.each(["state", "database"])(
     expect(new Set(ids).size).toBe(200);
   },
 );
+
+test("a wrapper of a replica needs only the members of 0.3.0", () => {
+  expectTypeOf<keyof RunningReplica>().toEqualTypeOf<
+    "node" | "endpoint" | "close" | typeof Symbol.asyncDispose
+  >();
+});

@@ -1,8 +1,9 @@
 import { isDate, isMap, isSet } from "node:util/types";
+import { deserialize, serialize } from "node:v8";
 import { problemOf } from "./inspect-state.ts";
 
-/** `v8.serialize` accepts more levels than `v8.deserialize`, which manages about 1,800 on the default stack. */
-const MAX_DEPTH = 1000;
+/** `v8.serialize` accepts more levels than `v8.deserialize`, which manages about 1,800 on the default stack. A deeper state than this is tried. */
+const SAFE_DEPTH = 1000;
 
 /**
  * Finds what a snapshot of a state would not restore. It walks the state in steps, so that a large one does not block the event
@@ -13,8 +14,11 @@ export class StateCheck {
   problem: string | null = null;
   readonly #seen = new Set<object>();
   readonly #path: Iterator<unknown>[];
+  readonly #state: object;
+  #isRestorable: boolean | undefined;
 
   constructor(state: object) {
+    this.#state = state;
     this.#path = [[state].values()];
   }
 
@@ -45,8 +49,8 @@ export class StateCheck {
       return;
     }
     this.#seen.add(value);
-    if (this.#path.length > MAX_DEPTH) {
-      this.problem ??= `it nests or links objects more than ${MAX_DEPTH} deep, which a snapshot could not restore; link them by id`;
+    if (this.#path.length > SAFE_DEPTH && !(this.#isRestorable ??= isRestorable(this.#state))) {
+      this.problem ??= `it nests or links objects more than ${SAFE_DEPTH} deep, which a snapshot could not restore; link them by id`;
     } else if (!isDate(value) && !ArrayBuffer.isView(value)) {
       this.#path.push(Array.isArray(value) || isSet(value) ? value.values() : this.#itemsOf(value));
     }
@@ -66,5 +70,14 @@ export class StateCheck {
       }
       yield property?.value;
     }
+  }
+}
+
+function isRestorable(state: object): boolean {
+  try {
+    deserialize(serialize(state));
+    return true;
+  } catch {
+    return false;
   }
 }

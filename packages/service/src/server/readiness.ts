@@ -7,13 +7,13 @@ import { SHARDS } from "./service-kind.ts";
 
 const POLL_MS = 50;
 
-/** The options of `RunningReplica.ready`. */
+/** The options of `ServedReplica.ready`. */
 export interface ReadyOptions {
   /** How long to wait in milliseconds. 0 only checks, as a probe should. Default: until the node closes. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** Implements `RunningReplica.ready`. */
+/** Implements `ServedReplica.ready`. */
 export async function whenReady(
   service: ReplicatedService,
   node: RunningNode,

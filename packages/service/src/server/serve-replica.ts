@@ -85,6 +85,10 @@ export interface ReplicaOptions
 export interface RunningReplica extends RunningService {
   /** The node of `dt/cluster`. `node.raft.groups()` has the status of its replicas. */
   readonly node: RunningNode;
+}
+
+/** The `RunningReplica` that `serve` returns. It has more functions, which a wrapper or a substitute need not implement. */
+export interface ServedReplica extends RunningReplica {
   /**
    * Resolves when all shards exist, and each replica on this node knows its leader and has caught up. With `database`, it
    * also tries this version's pending migrations on each replica, and the node is not ready while one fails. In a rolling deploy, wait for
@@ -96,7 +100,7 @@ export interface RunningReplica extends RunningService {
 export async function serveReplica(
   service: ReplicatedService,
   options: ReplicaOptions,
-): Promise<RunningReplica> {
+): Promise<ServedReplica> {
   const { name } = service;
   const {
     logger = DEFAULT_LOGGER,
